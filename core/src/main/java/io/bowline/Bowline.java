@@ -64,7 +64,7 @@ public final class Bowline implements AutoCloseable {
 
   private final Connected broker;
   private final Optional<BrokerMeters> meters;
-  private final RecentEpochs epochs = new RecentEpochs();
+  private final RecentEpochs recentProducerEpochs = new RecentEpochs();
 
   /**
    * The producers, consumers and relays of this connection, held weakly so that closed ones can be
@@ -92,18 +92,21 @@ public final class Bowline implements AutoCloseable {
     broker = new Connected(transport, config, openClients::add).telemetry(builder.telemetry);
   }
 
-  /** A view of a lazy connection on a transport that its other users do not have yet. */
-  private Bowline(Connected lazy, Transport transport) {
+  /**
+   * Creates the connection that a lazy connection passes to its {@code prepare} callback. It uses
+   * the new transport before any other caller can.
+   */
+  private Bowline(Connected lazyConnection, Transport transport) {
     meters = Optional.empty();
     broker =
         new Connected(
             transport,
-            lazy.config(),
-            lazy.opened(),
-            lazy.state(),
-            lazy.telemetry(),
-            lazy.machine(),
-            lazy.retentions());
+            lazyConnection.config(),
+            lazyConnection.opened(),
+            lazyConnection.state(),
+            lazyConnection.telemetry(),
+            lazyConnection.machine(),
+            lazyConnection.retentions());
   }
 
   private Transport openAndPrepareTransport(Consumer<Bowline> prepare) {
@@ -160,7 +163,7 @@ public final class Bowline implements AutoCloseable {
    * @param source the stable name of the producer, such as the service's name
    */
   public ProducerBuilder producer(String source) {
-    return new ProducerBuilder(broker, source).epochs(epochs);
+    return new ProducerBuilder(broker, source).epochs(recentProducerEpochs);
   }
 
   /**
@@ -221,8 +224,8 @@ public final class Bowline implements AutoCloseable {
    * @throws TransportException REFUSED if a topic does not exist; UNKNOWN if the broker did not
    *     answer within the connect timeout
    */
-  public AuditReport audit(List<Audited> uses) {
-    List<TopicAudit> topics = uses.stream().map(use -> Auditor.audit(admin(), use)).toList();
+  public AuditReport audit(List<Audited> topicUses) {
+    List<TopicAudit> topics = topicUses.stream().map(use -> Auditor.audit(admin(), use)).toList();
     topics.forEach(broker.retentions()::read);
     return new AuditReport(broker.config().address().toString(), topics);
   }
@@ -234,8 +237,8 @@ public final class Bowline implements AutoCloseable {
    * @throws TransportException REFUSED if a topic does not exist; UNKNOWN if the broker did not
    *     answer within the connect timeout
    */
-  public AuditReport audit(AuditMode mode, List<Audited> uses) {
-    AuditReport report = audit(uses);
+  public AuditReport audit(AuditMode mode, List<Audited> topicUses) {
+    AuditReport report = audit(topicUses);
     Auditor.logAndEnforce(mode, report);
     return report;
   }
@@ -264,25 +267,25 @@ public final class Bowline implements AutoCloseable {
     meters.ifPresent(BrokerMeters::close);
   }
 
-  private void closeConcurrently(List<? extends AutoCloseable> all) {
-    AtOnce.close(all, this::closeLoggingFailure);
+  private void closeConcurrently(List<? extends AutoCloseable> clients) {
+    AtOnce.closeConcurrently(clients, this::closeLoggingFailure);
   }
 
-  private void closeLoggingFailure(AutoCloseable one) {
+  private void closeLoggingFailure(AutoCloseable client) {
     try {
-      one.close();
+      client.close();
     } catch (Exception | Error failure) {
       if (failure instanceof InterruptedException) {
         Thread.currentThread().interrupt();
       }
-      log.warn("Closing {} failed; the others are closed all the same", one, failure);
+      log.warn("Closing {} failed; the others are closed all the same", client, failure);
     }
   }
 
   /** Settings for a connection to a broker. Not thread-safe. */
   public static final class Builder {
     private final BrokerAddress address;
-    private final Map<String, String> properties = new HashMap<>();
+    private final Map<String, String> clientProperties = new HashMap<>();
     private Duration connectTimeout = TransportConfig.CONNECT_TIMEOUT;
     private Duration confirmTimeout = TransportConfig.CONFIRM_TIMEOUT;
     private Telemetry telemetry = Telemetry.NONE;
@@ -300,7 +303,7 @@ public final class Bowline implements AutoCloseable {
      * compression.type}. The manual's page for each broker lists them. The default is none.
      */
     public Builder property(String name, String value) {
-      properties.put(name, value);
+      clientProperties.put(name, value);
       return this;
     }
 
@@ -320,8 +323,8 @@ public final class Bowline implements AutoCloseable {
      * How long connecting waits for the broker's first answer. The default is 10 s. A JVM that is
      * still loading classes when that time ends tries its first connection up to three times.
      */
-    public Builder connectTimeout(Duration longest) {
-      this.connectTimeout = longest;
+    public Builder connectTimeout(Duration timeout) {
+      this.connectTimeout = timeout;
       return this;
     }
 
@@ -329,8 +332,8 @@ public final class Bowline implements AutoCloseable {
      * How long one attempt to send waits for the broker to confirm the message. The default is 30
      * s.
      */
-    public Builder confirmTimeout(Duration longest) {
-      this.confirmTimeout = longest;
+    public Builder confirmTimeout(Duration timeout) {
+      this.confirmTimeout = timeout;
       return this;
     }
 
@@ -382,12 +385,12 @@ public final class Bowline implements AutoCloseable {
      *
      * @throws IllegalArgumentException if no topic is named, unless the mode is OFF
      */
-    public Builder audit(AuditMode mode, List<Audited> uses) {
-      if (uses.isEmpty() && mode != AuditMode.OFF) {
+    public Builder audit(AuditMode mode, List<Audited> topicUses) {
+      if (topicUses.isEmpty() && mode != AuditMode.OFF) {
         throw new IllegalArgumentException("An audit needs the names of the topics to look at");
       }
       this.auditMode = mode;
-      this.auditedTopics = List.copyOf(uses);
+      this.auditedTopics = List.copyOf(topicUses);
       return this;
     }
 
@@ -399,7 +402,7 @@ public final class Bowline implements AutoCloseable {
      * @throws AuditRefused if an audit is enforced and confirmed messages may be lost
      */
     public Bowline connect() {
-      SilentLog.warnOnce(LoggerFactory.getILoggerFactory());
+      SilentLog.warnOnceIfNoProvider(LoggerFactory.getILoggerFactory());
       Bowline connected = new Bowline(this, null);
       try {
         if (auditMode != AuditMode.OFF) {
@@ -424,7 +427,7 @@ public final class Bowline implements AutoCloseable {
      *     close it. If it throws, the attempt fails
      */
     public Bowline connectLazily(Consumer<Bowline> prepare) {
-      SilentLog.warnOnce(LoggerFactory.getILoggerFactory());
+      SilentLog.warnOnceIfNoProvider(LoggerFactory.getILoggerFactory());
       AuditMode mode = auditMode;
       List<Audited> uses = auditedTopics;
       return new Bowline(
@@ -440,7 +443,7 @@ public final class Bowline implements AutoCloseable {
     private TransportConfig toTransportConfig() {
       TransportConfig plain = TransportConfig.of(address);
       return (credentials == null ? plain : plain.credentials(credentials))
-          .properties(properties)
+          .properties(clientProperties)
           .connectTimeout(connectTimeout)
           .confirmTimeout(confirmTimeout);
     }

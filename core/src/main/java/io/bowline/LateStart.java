@@ -18,46 +18,46 @@ import java.util.function.Supplier;
 public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
   public static final Duration TRIED_AT_LEAST_EVERY = io.bowline.engine.LateStart.MAX_RETRY_DELAY;
 
-  private final io.bowline.engine.LateStart<T> engine;
+  private final io.bowline.engine.LateStart<T> delegate;
 
-  private LateStart(io.bowline.engine.LateStart<T> engine) {
-    this.engine = engine;
+  private LateStart(io.bowline.engine.LateStart<T> delegate) {
+    this.delegate = delegate;
   }
 
   public static <T extends AutoCloseable> LateStart<T> of(
-      String what, Supplier<? extends T> start) {
-    return new LateStart<T>(io.bowline.engine.LateStart.of(what, start));
+      String description, Supplier<? extends T> start) {
+    return new LateStart<T>(io.bowline.engine.LateStart.of(description, start));
   }
 
   public static <T extends AutoCloseable> LateStart<T> keepingAlive(
-      String what, Supplier<? extends T> start) {
-    return new LateStart<T>(io.bowline.engine.LateStart.startKeepingJvmAlive(what, start));
+      String description, Supplier<? extends T> start) {
+    return new LateStart<T>(io.bowline.engine.LateStart.startKeepingJvmAlive(description, start));
   }
 
   public static <T extends AutoCloseable> LateStart<T> now(
-      String what, Supplier<? extends T> start) {
-    return new LateStart<T>(io.bowline.engine.LateStart.startNow(what, start));
+      String description, Supplier<? extends T> start) {
+    return new LateStart<T>(io.bowline.engine.LateStart.startNow(description, start));
   }
 
   public Optional<T> started() {
-    return engine.started();
+    return delegate.startedResource();
   }
 
   public Optional<Throwable> failure() {
-    return engine.failure();
+    return delegate.lastFailure();
   }
 
   public void retryNow() {
-    engine.retryNow();
+    delegate.retryNow();
   }
 
   @Override
   public void close() {
-    engine.close();
+    delegate.close();
   }
 
   @Override
   public String toString() {
-    return engine.toString();
+    return delegate.toString();
   }
 }

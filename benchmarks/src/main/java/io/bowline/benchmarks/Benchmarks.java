@@ -28,14 +28,14 @@ public final class Benchmarks {
     this.out = out;
   }
 
-  /** Runs; {@code benchmarks/run} is the convenient way to it. */
+  /** Runs the selected benchmarks. The script {@code benchmarks/run} calls this method. */
   public static void main(String[] args) throws Exception {
     if (List.of(args).contains("--help")) {
       System.out.println(Options.USAGE);
       return;
     }
     if (args.length > 0 && args[0].equals("headline")) {
-      Headline.of(Benchmarks.class).renew(List.of(args).subList(1, args.length));
+      Headline.of(Benchmarks.class).measureAndUpdateResults(List.of(args).subList(1, args.length));
     } else {
       new Benchmarks(Options.parse(args), System.out).run();
     }
@@ -50,38 +50,39 @@ public final class Benchmarks {
         Runtime.getRuntime().availableProcessors(),
         Runtime.version(),
         options.rounds(),
-        options.time().toMillis() / 1e3,
+        options.turnDuration().toMillis() / 1e3,
         options.warmUps());
     for (String broker : options.brokers()) {
-      if (options.sides().contains(Side.SEND)) {
+      if (options.benchmarkKinds().contains(Side.SEND)) {
         new Sending(options, out).run(broker);
       }
-      if (options.sides().contains(Side.CONSUME) && !broker.equals("none")) {
+      if (options.benchmarkKinds().contains(Side.CONSUME) && !broker.equals("none")) {
         new Consuming(options, out).run(broker);
       }
-      if (options.sides().contains(Side.UNEVEN) && !broker.equals("none")) {
+      if (options.benchmarkKinds().contains(Side.UNEVEN) && !broker.equals("none")) {
         new Uneven(options, out).run(broker);
       }
-      if (options.sides().contains(Side.QUIET)) {
+      if (options.benchmarkKinds().contains(Side.QUIET)) {
         new FarSending(options, out).run(broker);
         if (broker.equals("kafka")) {
           new QuietConsumers(options, out).run();
         }
       }
-      if (options.sides().contains(Side.RETRIES) && List.of("kafka", "rabbitmq").contains(broker)) {
+      if (options.benchmarkKinds().contains(Side.RETRIES)
+          && List.of("kafka", "rabbitmq").contains(broker)) {
         new Uneven(options, out).runRetries(broker);
       }
     }
-    if (options.sides().contains(Side.EFFECTS)) {
+    if (options.benchmarkKinds().contains(Side.EFFECTS)) {
       Effects.run(options, out);
     }
-    if (options.sides().contains(Side.OUTBOX)) {
+    if (options.benchmarkKinds().contains(Side.OUTBOX)) {
       OutboxScenarios.run(options, out);
     }
-    if (options.sides().contains(Side.SPRING)) {
+    if (options.benchmarkKinds().contains(Side.SPRING)) {
       ShopScenario.run(options, out);
     }
-    if (options.sides().contains(Side.LETTERS)) {
+    if (options.benchmarkKinds().contains(Side.LETTERS)) {
       SummaryScenario.run(options, out);
     }
   }

@@ -49,7 +49,7 @@ final class BenchmarksTest {
     assertTrue(stamp.read().isPresent());
     assertTrue(stamp.write().contains(stamp.id().substring(0, 1)));
     GapBenchmark gaps = new GapBenchmark();
-    gaps.write();
+    gaps.prepareMessages();
     assertEquals(ArrivalKind.BASELINE, gaps.observe());
     ProducerBenchmark producer = new ProducerBenchmark();
     producer.open();
@@ -61,14 +61,14 @@ final class BenchmarksTest {
   void theCommandLineIsUnderstood() {
     Options options =
         Options.parse("kafka", "--seconds", "1.5", "--sizes", "7,8", "--only", "one by one: ba");
-    assertEquals(Duration.ofMillis(1500), options.time());
-    assertEquals("[kafka] [7, 8]", options.brokers() + " " + options.sizes());
-    assertEquals(2, options.sides().size());
-    assertEquals("[CONSUME]", Options.parse("consume").sides().toString());
-    assertEquals("[EFFECTS]", Options.parse("effects").sides().toString());
-    assertEquals("[OUTBOX]", Options.parse("outbox").sides().toString());
-    assertTrue(options.wants("one by one", "bare"));
-    assertTrue(!options.wants("one by one", "Bowline"));
+    assertEquals(Duration.ofMillis(1500), options.turnDuration());
+    assertEquals("[kafka] [7, 8]", options.brokers() + " " + options.bodySizes());
+    assertEquals(2, options.benchmarkKinds().size());
+    assertEquals("[CONSUME]", Options.parse("consume").benchmarkKinds().toString());
+    assertEquals("[EFFECTS]", Options.parse("effects").benchmarkKinds().toString());
+    assertEquals("[OUTBOX]", Options.parse("outbox").benchmarkKinds().toString());
+    assertTrue(options.isSelected("one by one", "bare"));
+    assertTrue(!options.isSelected("one by one", "Bowline"));
     assertThrows(IllegalArgumentException.class, () -> Options.parse("--fast"));
     assertThrows(IllegalArgumentException.class, () -> Options.parse("--sizes"));
   }

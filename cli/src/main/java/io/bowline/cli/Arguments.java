@@ -16,14 +16,14 @@ final class Arguments {
   /** The labels of the parameters that are free text. */
   private static final Set<String> FREE_TEXT_LABELS = Set.of("BODY", "KEY", "ID");
 
-  private final List<String> words = new ArrayList<>();
-  private CommandSpec command;
-  private int position;
-  private boolean awaitsValue;
+  private final List<String> expandedWords = new ArrayList<>();
+  private CommandSpec currentCommand;
+  private int nextPositionalIndex;
+  private boolean expectsOptionValue;
   private boolean optionsEnded;
 
-  private Arguments(CommandSpec command) {
-    this.command = command;
+  private Arguments(CommandSpec currentCommand) {
+    this.currentCommand = currentCommand;
   }
 
   /**
@@ -33,17 +33,17 @@ final class Arguments {
   static List<String> expandAtFiles(CommandLine program, String... typed) {
     Arguments arguments = new Arguments(program.getCommandSpec());
     for (String word : typed) {
-      boolean file = word.startsWith("@") && !arguments.awaitsText();
+      boolean file = word.startsWith("@") && !arguments.isNextWordFreeText();
       (file ? readAtFile(word) : List.of(word)).forEach(arguments::addWord);
     }
-    return withHelpOfAction(program, arguments.words);
+    return rewriteSubcommandHelp(program, arguments.expandedWords);
   }
 
   /**
    * Rewrites {@code help GROUP ACTION} as {@code GROUP ACTION --help}. The parser's own {@code
    * help} reads one word, and would describe the whole group.
    */
-  private static List<String> withHelpOfAction(CommandLine program, List<String> words) {
+  private static List<String> rewriteSubcommandHelp(CommandLine program, List<String> words) {
     boolean asked = words.size() == 3 && words.get(0).equals("help");
     CommandLine group = asked ? program.getSubcommands().get(words.get(1)) : null;
     return group != null && group.getSubcommands().containsKey(words.get(2))
@@ -58,27 +58,28 @@ final class Arguments {
             .toList();
   }
 
-  private boolean awaitsText() {
-    return awaitsValue
-        || command.positionalParameters().stream()
+  private boolean isNextWordFreeText() {
+    return expectsOptionValue
+        || currentCommand.positionalParameters().stream()
             .anyMatch(
                 one ->
-                    one.index().contains(position) && FREE_TEXT_LABELS.contains(one.paramLabel()));
+                    one.index().contains(nextPositionalIndex)
+                        && FREE_TEXT_LABELS.contains(one.paramLabel()));
   }
 
   private void addWord(String word) {
-    words.add(word);
-    CommandLine subcommand = command.subcommands().get(word);
-    if (awaitsValue) {
-      awaitsValue = false;
+    expandedWords.add(word);
+    CommandLine subcommand = currentCommand.subcommands().get(word);
+    if (expectsOptionValue) {
+      expectsOptionValue = false;
     } else if (!optionsEnded && word.startsWith("--")) {
-      OptionSpec option = command.optionsMap().get(word);
-      awaitsValue = option != null && option.arity().min() > 0;
+      OptionSpec option = currentCommand.optionsMap().get(word);
+      expectsOptionValue = option != null && option.arity().min() > 0;
       optionsEnded = word.equals("--");
     } else if (subcommand != null) {
-      command = subcommand.getCommandSpec();
+      currentCommand = subcommand.getCommandSpec();
     } else {
-      position++;
+      nextPositionalIndex++;
     }
   }
 
@@ -86,7 +87,7 @@ final class Arguments {
    * Refuses arguments in which Java has replaced bytes by U+FFFD. Under UTF-8 only {@code send}
    * does so, since other commands may be asked for a stored key that has this character.
    */
-  static void refuseGarbled(ParseResult parsed) {
+  static void requireValidEncoding(ParseResult parsed) {
     List<CommandLine> commands = parsed.asCommandLineList();
     CommandLine command = commands.get(commands.size() - 1);
     String encoding = System.getProperty("sun.jnu.encoding", "UTF-8");

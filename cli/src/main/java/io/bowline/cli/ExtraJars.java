@@ -28,7 +28,7 @@ final class ExtraJars {
   private ExtraJars() {}
 
   /** Runs a command with the jars in its context class loader, which its threads inherit. */
-  static int runWith(Terminal terminal, CommandLine program, IntSupplier command) {
+  static int runWithExtraJars(Terminal terminal, CommandLine program, IntSupplier command) {
     String named = terminal.environment().getOrDefault(CLASSPATH_VARIABLE, "");
     if (named.isBlank()) {
       return command.getAsInt();
@@ -90,11 +90,11 @@ final class ExtraJars {
     }
   }
 
-  private static ParameterException unusableJarError(CommandLine program, Error seen) {
+  private static ParameterException unusableJarError(CommandLine program, Error cause) {
     return new ParameterException(
         program,
         "A jar of %s cannot be used: %s. Add the jars that it depends on"
-            .formatted(CLASSPATH_VARIABLE, seen),
-        seen);
+            .formatted(CLASSPATH_VARIABLE, cause),
+        cause);
   }
 }

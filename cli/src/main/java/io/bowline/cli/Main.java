@@ -87,10 +87,10 @@ public final class Main implements Runnable {
 
   /** Runs the command, and returns its exit status. */
   static int run(Terminal terminal, String... args) {
-    terminal.secrets().addArguments(List.of(args));
+    terminal.secrets().addSecretsInArguments(List.of(args));
     CommandLine program = commandLine(terminal);
     List<String> words = Arguments.expandAtFiles(program, args);
-    terminal.secrets().addArguments(words);
+    terminal.secrets().addSecretsInArguments(words);
     int status = program.execute(words.toArray(String[]::new));
     if (terminal.out().checkError()) {
       terminal
@@ -135,8 +135,8 @@ public final class Main implements Runnable {
         .setExpandAtFiles(false)
         .setExecutionStrategy(
             parsed -> {
-              Arguments.refuseGarbled(parsed);
-              return ExtraJars.runWith(terminal, all, () -> executeAndCloseStores(parsed));
+              Arguments.requireValidEncoding(parsed);
+              return ExtraJars.runWithExtraJars(terminal, all, () -> executeAndCloseStores(parsed));
             })
         .setParameterExceptionHandler(failures)
         .setExecutionExceptionHandler(failures);

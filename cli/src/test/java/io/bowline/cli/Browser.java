@@ -73,7 +73,7 @@ final class Browser {
         .map(folder -> Path.of(folder, program).toAbsolutePath())
         .filter(Files::isExecutable)
         .findFirst()
-        .orElseThrow(() -> MissingServer.of(program, "scripts/install/chromium"))
+        .orElseThrow(() -> MissingServer.failOrSkipException(program, "scripts/install/chromium"))
         .toString();
   }
 

@@ -67,12 +67,12 @@ final class CommandLineRabbitIT {
   @Test
   void thePasswordIsTakenFromTheEnvironment() {
     String named = address.replaceFirst("guest:guest@", "guest@");
-    Shell shell = new Shell().environment(Terminal.PASSWORD, "guest");
+    Shell shell = new Shell().environment(Terminal.BROKER_PASSWORD_VARIABLE, "guest");
     Result right = shell.execute("backlog", named, topic, "service");
     assertEquals(Exit.FINE, right.status(), right.err());
     Result wrong =
         new Shell()
-            .environment(Terminal.PASSWORD, "s3/cret@")
+            .environment(Terminal.BROKER_PASSWORD_VARIABLE, "s3/cret@")
             .execute("backlog", named, topic, "service");
     assertEquals(Exit.UNREACHABLE, wrong.status(), wrong.err());
     assertTrue(!wrong.err().contains("s3"), wrong.err());

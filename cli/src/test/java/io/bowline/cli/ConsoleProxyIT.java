@@ -103,7 +103,7 @@ final class ConsoleProxyIT {
 
   private void startNginx(ServerFolder folder, String users) throws IOException {
     if (!Files.isExecutable(Path.of(PROGRAM))) {
-      throw MissingServer.of("nginx", "scripts/install/nginx");
+      throw MissingServer.failOrSkipException("nginx", "scripts/install/nginx");
     }
     String location =
         Files.readString(Path.of("../docs/operation/console.md"))

@@ -61,8 +61,8 @@ public final class Jar {
   private static Result run(List<String> words, Redirect input, Path out, Path err)
       throws IOException {
     ProcessBuilder how = new ProcessBuilder(words).redirectInput(input);
-    how.environment().remove(Terminal.PASSWORD);
-    how.environment().remove(Terminal.STORE_PASSWORD);
+    how.environment().remove(Terminal.BROKER_PASSWORD_VARIABLE);
+    how.environment().remove(Terminal.STORE_PASSWORD_VARIABLE);
     Process process = how.redirectOutput(out.toFile()).redirectError(err.toFile()).start();
     try {
       process.getOutputStream().close();

@@ -22,8 +22,8 @@ final class ReleasedCommandsTest {
 
   @Test
   void commandsAcceptTheirReleasedOptions() throws IOException {
-    today.add("variable " + Terminal.PASSWORD);
-    today.add("variable " + Terminal.STORE_PASSWORD);
+    today.add("variable " + Terminal.BROKER_PASSWORD_VARIABLE);
+    today.add("variable " + Terminal.STORE_PASSWORD_VARIABLE);
     describe(Main.commandLine(Terminal.system()));
     Set<String> released = Released.compare("commands.txt", today, ReleasedCommandsTest::optional);
     List<String> demanded =

@@ -67,15 +67,17 @@ public record Audited(
    * Returns a copy for consumers that remember processed messages for this time. The audit compares
    * it with the topic's retention. The default is no such check.
    */
-  public Audited dedupeWindow(Duration remembered) {
-    return new Audited(topic, groups, deadLetters, parking, Optional.of(remembered), keepsSent);
+  public Audited dedupeWindow(Duration dedupeRetention) {
+    return new Audited(
+        topic, groups, deadLetters, parking, Optional.of(dedupeRetention), keepsSent);
   }
 
   /**
    * Returns a copy for an outbox that keeps sent messages for this time. The audit compares it with
    * how long consumers remember them. The default is no such check.
    */
-  public Audited keepsSent(Duration kept) {
-    return new Audited(topic, groups, deadLetters, parking, dedupeWindow, Optional.of(kept));
+  public Audited keepsSent(Duration sentRetention) {
+    return new Audited(
+        topic, groups, deadLetters, parking, dedupeWindow, Optional.of(sentRetention));
   }
 }

@@ -21,14 +21,17 @@ public record Fault<T>(Predicate<T> which, String read, String meaning, String r
    * the names of those that have it.
    */
   public Finding judge(
-      Finding.Check check, Fact<List<T>> all, Function<List<T>, String> names, String good) {
-    return all.judge(
+      Finding.Check check,
+      Fact<List<T>> subjects,
+      Function<List<T>, String> formatNames,
+      String meaningIfPassed) {
+    return subjects.judge(
         check,
         known -> {
           List<T> found = known.stream().filter(which).toList();
           return found.isEmpty()
-              ? check.pass("checked " + known.size(), good)
-              : check.fail(read + ": " + names.apply(found), meaning, remedy);
+              ? check.pass("checked " + known.size(), meaningIfPassed)
+              : check.fail(read + ": " + formatNames.apply(found), meaning, remedy);
         });
   }
 }

@@ -33,7 +33,8 @@ public record Finding(Check check, Status status, String read, String meaning, S
   }
 
   /**
-   * A check.
+   * Identifies one check of an audit: what is checked, on which object, and how severe a failure
+   * is.
    *
    * @param name in lower case with hyphens, the same in each version: {@code replication-factor}
    * @param severity the consequence of a wrong value
@@ -56,12 +57,12 @@ public record Finding(Check check, Status status, String read, String meaning, S
       return new Check(name, Severity.NOTICE, where);
     }
 
-    /** The check passed. */
+    /** Returns a finding that this check has passed. */
     public Finding pass(String read, String meaning) {
       return new Finding(this, Status.PASS, read, meaning, "");
     }
 
-    /** The check failed. */
+    /** Returns a finding that this check has failed. */
     public Finding fail(String read, String meaning, String remedy) {
       return new Finding(this, Status.FAIL, read, meaning, remedy);
     }

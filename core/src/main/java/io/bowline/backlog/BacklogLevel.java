@@ -38,7 +38,7 @@ public final class BacklogLevel {
     this.policy = policy;
   }
 
-  /** Adds a measurement. */
+  /** Adds a measurement of the backlog, and returns how it has changed the level. */
   public Change next(BacklogView view) {
     if (!view.isKnown()) {
       consecutiveUnknownCount = Math.min(consecutiveUnknownCount + 1, MOST_UNKNOWN);

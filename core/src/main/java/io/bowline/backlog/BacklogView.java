@@ -103,8 +103,8 @@ public record BacklogView(
         reported.heldBack());
   }
 
-  private static Lane laneFromHeldMessages(HeldLane ours, Instant now) {
-    return new Lane(ours.messages(), Quality.AT_LEAST, ours.age(now), ours.messages());
+  private static Lane laneFromHeldMessages(HeldLane heldLane, Instant now) {
+    return new Lane(heldLane.messages(), Quality.AT_LEAST, heldLane.age(now), heldLane.messages());
   }
 
   private static Optional<Duration> oldestHeldAge(Map<Integer, HeldLane> held, Instant now) {

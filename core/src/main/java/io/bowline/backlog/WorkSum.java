@@ -20,8 +20,14 @@ public record WorkSum(long looks, long atWork, long lines, long held, long ofOne
   public static final WorkSum ZERO = new WorkSum(0, 0, 0, 0, 0);
 
   /** Adds a measurement. */
-  public WorkSum plus(long working, long ready, long all, long most) {
-    return new WorkSum(looks + 1, atWork + working, lines + ready, held + all, ofOneKey + most);
+  public WorkSum plus(
+      long runningMessages, long keyQueueCount, long heldMessages, long busiestKeyMessages) {
+    return new WorkSum(
+        looks + 1,
+        atWork + runningMessages,
+        lines + keyQueueCount,
+        held + heldMessages,
+        ofOneKey + busiestKeyMessages);
   }
 
   WorkSum minus(WorkSum earlier) {

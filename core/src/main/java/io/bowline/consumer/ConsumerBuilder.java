@@ -65,7 +65,7 @@ public final class ConsumerBuilder {
   /** The default {@link #stuckAfter}: 5 min. */
   public static final Duration DEFAULT_STUCK_AFTER = Duration.ofMinutes(5);
 
-  /** The default {@link #lagCheckInterval}: 30 s. */
+  /** The default {@link #lagEvery}: 30 s. */
   public static final Duration DEFAULT_LAG_EVERY = Duration.ofSeconds(30);
 
   /** The default of {@link #parkKey(int)}: 10,000 keys. */
@@ -97,8 +97,8 @@ public final class ConsumerBuilder {
   private @Nullable GroupStart groupStart;
   private int concurrency = DEFAULT_CONCURRENCY;
   private @Nullable Boolean virtualThreads;
-  private int maxMessages = DEFAULT_MAX_MESSAGES;
-  private OptionalLong maxBytes = OptionalLong.empty();
+  private int maxMessagesInMemory = DEFAULT_MAX_MESSAGES;
+  private OptionalLong maxBytesInMemory = OptionalLong.empty();
   private int maxSpan = SubscriptionSpec.DEFAULT_MAX_SPAN;
   private Duration commitInterval = SubscriptionSpec.DEFAULT_COMMIT_INTERVAL;
   private Duration leaveWithin = DEFAULT_LEAVE_WITHIN;
@@ -110,10 +110,10 @@ public final class ConsumerBuilder {
   private @Nullable Duration storeRetriesAfter;
   private int maxStoredKeys = DEFAULT_MAX_STORED_KEYS;
   private int maxStoredMessages = DEFAULT_MAX_STORED_MESSAGES;
-  private boolean maxStoredSet;
+  private boolean isMaxStoredConfigured;
   private @Nullable AttemptStore attemptStore;
   private @Nullable DedupeStore dedupeStore;
-  private MessageIdentity identity = MessageIdentity.OWN_ID;
+  private MessageIdentity identity = MessageIdentity.BY_MESSAGE_ID;
   private Duration redeliveredFor = DEFAULT_REDELIVERED_FOR;
   private Duration replayedFor = DEFAULT_REPLAYED_FOR;
   private @Nullable GapListener gapListener;
@@ -121,7 +121,7 @@ public final class ConsumerBuilder {
   private @Nullable SentLog sentLog;
   private double maxCallsPerSecond = Double.POSITIVE_INFINITY;
   private @Nullable CircuitBreaker breaker;
-  private @Nullable Duration giveUpAfter;
+  private @Nullable Duration breakerGiveUpAfter;
   private @Nullable SharedConcurrency sharedConcurrency;
   private Bulkheads.@Nullable Rule bulkheads;
   private Duration stuckAfter = DEFAULT_STUCK_AFTER;
@@ -271,11 +271,11 @@ public final class ConsumerBuilder {
    *
    * @throws IllegalStateException if true and this JVM has no virtual threads: they need JDK 21
    */
-  public ConsumerBuilder virtualThreads(boolean on) {
-    if (on) {
+  public ConsumerBuilder virtualThreads(boolean enabled) {
+    if (enabled) {
       VirtualThreads.requireAvailable();
     }
-    this.virtualThreads = on;
+    this.virtualThreads = enabled;
     return this;
   }
 
@@ -290,8 +290,8 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder maxInMemory(int messages, long bytes) {
     int most = Bounds.requirePositive("bound of messages", messages);
-    this.maxBytes = OptionalLong.of(Bounds.requirePositive("bound of bytes", bytes));
-    this.maxMessages = most;
+    this.maxBytesInMemory = OptionalLong.of(Bounds.requirePositive("bound of bytes", bytes));
+    this.maxMessagesInMemory = most;
     return this;
   }
 
@@ -302,7 +302,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if it is less than 1
    */
   public ConsumerBuilder maxInMemory(int messages) {
-    this.maxMessages = Bounds.requirePositive("bound of messages", messages);
+    this.maxMessagesInMemory = Bounds.requirePositive("bound of messages", messages);
     return this;
   }
 
@@ -395,7 +395,7 @@ public final class ConsumerBuilder {
    * After a message was dead-lettered, later messages of its key follow it to the dead letters, in
    * order and without a call of the handler, until {@link ReliableConsumer#unpark}. Each copy is
    * confirmed before its original is acknowledged. The default is off, and 10,000 keys with {@link
-   * #parkKey()}. It needs {@link #deadLetterTopic}. Parked keys are kept in the memory of this
+   * #parkKey()}. It needs {@link #deadLetters(String)}. Parked keys are kept in the memory of this
    * member: a restart, or another member that takes over the lane, does not know them. At the
    * limit, a message that would park one more key is kept and retried instead.
    *
@@ -404,10 +404,10 @@ public final class ConsumerBuilder {
    * io.bowline.retrystore.StoredKeys} retries, skips or edits it. The limit is then that of the
    * group.
    *
-   * @param most how many keys can be parked at the same time, 10,000 by default
+   * @param maxKeys how many keys can be parked at the same time, 10,000 by default
    */
-  public ConsumerBuilder parkKey(int most) {
-    this.maxParkedKeys = Bounds.requirePositive("bound of parked keys", most);
+  public ConsumerBuilder parkKey(int maxKeys) {
+    this.maxParkedKeys = Bounds.requirePositive("bound of parked keys", maxKeys);
     return this;
   }
 
@@ -422,12 +422,13 @@ public final class ConsumerBuilder {
    * the store take up to a quarter of the bytes of {@link #maxInMemory(int, long)} in addition. A
    * retry store cannot be combined with a version guard.
    *
-   * @param after a longer back-off is spent in the store, also that of a {@link Postponed} message
+   * @param backoffThreshold a longer back-off is spent in the store, also that of a {@link
+   *     Postponed} message
    * @throws IllegalArgumentException if that is negative
    */
-  public ConsumerBuilder retryStore(RetryStore store, Duration after) {
+  public ConsumerBuilder retryStore(RetryStore store, Duration backoffThreshold) {
     this.storeRetriesAfter =
-        Bounds.requireNotNegative("The time after which retries are stored", after);
+        Bounds.requireNotNegative("The time after which retries are stored", backoffThreshold);
     this.retryStore = Objects.requireNonNull(store, "store");
     return this;
   }
@@ -455,14 +456,14 @@ public final class ConsumerBuilder {
     int most = Bounds.requirePositive("bound of stored keys", keys);
     this.maxStoredMessages = Bounds.requirePositive("bound of stored messages", messages);
     this.maxStoredKeys = most;
-    this.maxStoredSet = true;
+    this.isMaxStoredConfigured = true;
     return this;
   }
 
   /**
    * Counts each attempt in this store before the handler is called, so that the limit of {@link
    * #retry} holds across crashes. The default is a count in memory. While the store fails, no
-   * handler is called. Needs {@link #deadLetterTopic}.
+   * handler is called. Needs {@link #deadLetters(String)}.
    */
   public ConsumerBuilder attempts(AttemptStore store) {
     this.attemptStore = Objects.requireNonNull(store);
@@ -499,14 +500,14 @@ public final class ConsumerBuilder {
   /**
    * Declares how long after its processing a message may be delivered again, for example because
    * its acknowledgement was lost. Set it to the retention time of the topic. The consumer refuses
-   * to start with an inbox or a {@link #dedupeStore} store that {@linkplain Remembers remembers}
-   * messages for a shorter time, since a late duplicate would take effect twice. If an audit found
-   * a longer retention, that counts instead. The default is 7 days.
+   * to start with an inbox or a {@link #dedupe(DedupeStore)} store that {@linkplain Remembers
+   * remembers} messages for a shorter time, since a late duplicate would take effect twice. If an
+   * audit found a longer retention, that counts instead. The default is 7 days.
    *
    * @throws IllegalArgumentException unless it is above 0
    */
-  public ConsumerBuilder redeliveredFor(Duration longest) {
-    this.redeliveredFor = Bounds.requirePositive("redeliveredFor", longest);
+  public ConsumerBuilder redeliveredFor(Duration window) {
+    this.redeliveredFor = Bounds.requirePositive("redeliveredFor", window);
     return this;
   }
 
@@ -518,8 +519,8 @@ public final class ConsumerBuilder {
    *
    * @throws IllegalArgumentException if it is negative
    */
-  public ConsumerBuilder replayedFor(Duration longest) {
-    this.replayedFor = Bounds.requireNotNegative("replayedFor", longest);
+  public ConsumerBuilder replayedFor(Duration window) {
+    this.replayedFor = Bounds.requireNotNegative("replayedFor", window);
     return this;
   }
 
@@ -561,8 +562,8 @@ public final class ConsumerBuilder {
    * next owner. Where the broker counts returned messages against a limit, as RabbitMQ does, up to
    * half of this time is used to handle those that have arrived.
    */
-  public ConsumerBuilder leaveWithin(Duration longest) {
-    this.leaveWithin = Objects.requireNonNull(longest);
+  public ConsumerBuilder leaveWithin(Duration timeout) {
+    this.leaveWithin = Objects.requireNonNull(timeout);
     return this;
   }
 
@@ -574,8 +575,8 @@ public final class ConsumerBuilder {
    *
    * @throws IllegalArgumentException unless it is above 0
    */
-  public ConsumerBuilder stuckAfter(Duration longest) {
-    this.stuckAfter = Bounds.requirePositive("stuckAfter", longest);
+  public ConsumerBuilder stuckAfter(Duration threshold) {
+    this.stuckAfter = Bounds.requirePositive("stuckAfter", threshold);
     return this;
   }
 
@@ -604,7 +605,7 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder circuitBreaker(CircuitBreaker rule) {
     this.breaker = Objects.requireNonNull(rule);
-    this.giveUpAfter = null;
+    this.breakerGiveUpAfter = null;
     return this;
   }
 
@@ -619,7 +620,7 @@ public final class ConsumerBuilder {
     Duration limit =
         Bounds.requirePositive("The time after which a circuit breaker gives up", giveUpAfter);
     circuitBreaker(rule);
-    this.giveUpAfter = limit;
+    this.breakerGiveUpAfter = limit;
     return this;
   }
 
@@ -651,14 +652,15 @@ public final class ConsumerBuilder {
    * for one that was diverted. With a version guard, which would wait for it, a message with a
    * number of its key is never diverted.
    *
-   * @param choice whether a message can wait; called by handler threads. If it throws, the message
+   * @param canWait whether a message can wait; called by handler threads. If it throws, the message
    *     is handled, with a WARN
-   * @param to the parking topic, which must exist
+   * @param parkingTopic the parking topic, which must exist
    * @throws IllegalArgumentException if that is blank or the consumed topic
    */
-  public ConsumerBuilder shed(BacklogPolicy policy, Predicate<Received> choice, String to) {
-    String parking = Bounds.requireOtherTopic("parking topic", topic, to);
-    this.shedding = new ConsumerSettings.Shedding(policy, choice, parking);
+  public ConsumerBuilder shed(
+      BacklogPolicy policy, Predicate<Received> canWait, String parkingTopic) {
+    String parking = Bounds.requireOtherTopic("parking topic", topic, parkingTopic);
+    this.shedding = new ConsumerSettings.Shedding(policy, canWait, parking);
     return this;
   }
 
@@ -711,11 +713,11 @@ public final class ConsumerBuilder {
    * or messages without a key of one lane. A batch has what is available, at most this many
    * messages; it does not wait to be full.
    *
-   * @throws IllegalArgumentException unless {@code most} is at least 1
+   * @throws IllegalArgumentException unless {@code maxBatchSize} is at least 1
    * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
-  public ReliableConsumer startBatches(int most, BatchHandler handler) {
-    int size = Bounds.requirePositive("size of batches", most);
+  public ReliableConsumer startBatches(int maxBatchSize, BatchHandler handler) {
+    int size = Bounds.requirePositive("size of batches", maxBatchSize);
     Objects.requireNonNull(handler);
     return startConsumer(
         handler,
@@ -734,12 +736,13 @@ public final class ConsumerBuilder {
    * alone is retried, stored or dead-lettered, while later messages of its key wait and other keys
    * continue. So the work of a call must be atomic or repeatable.
    *
-   * @throws IllegalArgumentException unless {@code most} is at least 1
-   * @throws IllegalStateException as {@link #start} does, and with a {@link #dedupeStore} store
+   * @throws IllegalArgumentException unless {@code maxBatchSize} is at least 1
+   * @throws IllegalStateException as {@link #start} does, and with a {@link #dedupe(DedupeStore)}
+   *     store
    * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
-  public ReliableConsumer startBatchesAcrossKeys(int most, BatchHandler handler) {
-    int size = Bounds.requirePositive("size of batches", most);
+  public ReliableConsumer startBatchesAcrossKeys(int maxBatchSize, BatchHandler handler) {
+    int size = Bounds.requirePositive("size of batches", maxBatchSize);
     Objects.requireNonNull(handler);
     return startConsumer(
         handler,
@@ -759,7 +762,7 @@ public final class ConsumerBuilder {
    */
   @Internal
   public ReliableConsumer startSharingTransactions(
-      int most, BatchHandler inbox, Function<String, IllegalStateException> refusal) {
+      int maxBatchSize, BatchHandler inbox, Function<String, IllegalStateException> refusal) {
     if (!Double.isInfinite(maxCallsPerSecond)) {
       throw refusal.apply(
           "its rate limit would count transactions instead of messages. Remove the rate limit");
@@ -775,7 +778,8 @@ public final class ConsumerBuilder {
       }
     }
     return startConsumer(
-        inbox, chain -> SharedTransactionCall.of(most, chain, messageFilter.predicate(), inbox));
+        inbox,
+        chain -> SharedTransactionCall.of(maxBatchSize, chain, messageFilter.predicate(), inbox));
   }
 
   /**
@@ -800,24 +804,24 @@ public final class ConsumerBuilder {
   }
 
   private ReliableConsumer startConsumer(
-      Object handler, Function<InterceptorChain, HandlerCall> call) {
+      Object handler, Function<InterceptorChain, HandlerCall> callFactory) {
     ConsumerSettings settings = buildSettings();
     HandlerChecks checks = new HandlerChecks(broker, settings, handler);
     ReceiveEngine consumer;
     try {
-      consumer = new ConsumerAssembly(broker, settings).createEngine(call, checks);
+      consumer = new ConsumerAssembly(broker, settings).createEngine(callFactory, checks);
       consumer.start(checks::close);
     } catch (RuntimeException | Error failure) {
       checks.close();
       throw failure;
     }
-    StartLine.log(settings, handler);
+    StartLine.logConsumerStarted(settings, handler);
     broker.opened().accept(consumer);
     return consumer;
   }
 
   private @Nullable StoreSettings buildRetryStoreSettings() {
-    if (retryStore == null && maxStoredSet) {
+    if (retryStore == null && isMaxStoredConfigured) {
       throw new IllegalStateException(
           "Consumer %s of %s is not started: maxStored limits a retry store, but it has none"
               .formatted(group, topic));
@@ -838,14 +842,14 @@ public final class ConsumerBuilder {
     boolean needsAll = gapListener != null || gapStore != null || sentLog != null;
     TagFilter filter = needsAll ? tags.inConsumer() : tags;
     return new ConsumerSettings(
-        new SubscriptionSpec(topic, group, maxMessages, maxSpan, commitInterval, filter),
+        new SubscriptionSpec(topic, group, maxMessagesInMemory, maxSpan, commitInterval, filter),
         messageFilter.predicate() != null,
         groupStart,
         concurrency,
         sharedConcurrency,
         bulkheads,
         virtualThreads,
-        maxBytes,
+        maxBytesInMemory,
         leaveWithin,
         retry,
         failureClasses,
@@ -860,7 +864,7 @@ public final class ConsumerBuilder {
         sentLog,
         maxCallsPerSecond,
         breaker,
-        giveUpAfter,
+        breakerGiveUpAfter,
         stuckAfter,
         lagCheckInterval,
         backlogAlarm,

@@ -12,10 +12,13 @@ public final class KeyParked extends RuntimeException {
   /**
    * Creates the reason for a message that follows an earlier one of its key to the dead letters.
    *
-   * @param first the id of the message that the key was parked for
+   * @param deadLetteredMessageId the id of the message that the key was parked for
    */
-  public KeyParked(String first) {
+  public KeyParked(String deadLetteredMessageId) {
     super(
-        "It follows message " + first + " of its key, which was dead-lettered", null, false, false);
+        "It follows message " + deadLetteredMessageId + " of its key, which was dead-lettered",
+        null,
+        false,
+        false);
   }
 }

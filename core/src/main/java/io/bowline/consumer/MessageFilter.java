@@ -27,7 +27,7 @@ record MessageFilter(@Nullable Predicate<Received> predicate) {
       if (test.test(message)) {
         handler.handle(message);
       } else {
-        CurrentCall.markSkipped();
+        CurrentCall.recordHandlerSkipped();
       }
     };
   }
@@ -41,7 +41,7 @@ record MessageFilter(@Nullable Predicate<Received> predicate) {
       if (test.test(message)) {
         return handler.handle(message);
       }
-      CurrentCall.markSkipped();
+      CurrentCall.recordHandlerSkipped();
       return CompletableFuture.completedFuture(null);
     };
   }
@@ -56,7 +56,7 @@ record MessageFilter(@Nullable Predicate<Received> predicate) {
       if (!passed.isEmpty()) {
         handler.handle(passed);
       } else {
-        CurrentCall.markSkipped();
+        CurrentCall.recordHandlerSkipped();
       }
     };
   }

@@ -11,9 +11,9 @@ public final class MessageShed extends RuntimeException {
   /**
    * Creates the reason for a message that was diverted to the parking topic.
    *
-   * @param why the size of the backlog, in words
+   * @param backlogDescription the size of the backlog, in words
    */
-  public MessageShed(String why) {
-    super("shed: " + why, null, false, false);
+  public MessageShed(String backlogDescription) {
+    super("shed: " + backlogDescription, null, false, false);
   }
 }

@@ -57,9 +57,9 @@ public interface ReliableConsumer extends AutoCloseable {
    * this member holds in memory. Does not wait, so a health probe can call it. The first call
    * starts the checks, unless a metrics registry, {@link ConsumerBuilder#onBacklog} or {@link
    * ConsumerBuilder#shed} started them with the consumer; then there is one every {@link
-   * ConsumerBuilder#lagCheckInterval}. Until the first answer, while the broker does not answer,
-   * and after the consumer is closed, the view is unknown and has the reason. For a current answer
-   * call {@code bowline.admin().backlog(topic, group)}.
+   * ConsumerBuilder#lagEvery}. Until the first answer, while the broker does not answer, and after
+   * the consumer is closed, the view is unknown and has the reason. For a current answer call
+   * {@code bowline.admin().backlog(topic, group)}.
    */
   BacklogView backlog();
 

@@ -14,7 +14,7 @@ final class StartLine {
 
   private StartLine() {}
 
-  static void log(ConsumerSettings settings, Object handler) {
+  static void logConsumerStarted(ConsumerSettings settings, Object handler) {
     TagFilter tags = settings.subscription().tags();
     log.info(
         "Consumer {} of {} started{}: at-least-once delivery{}, order {}, concurrency {}, {}",

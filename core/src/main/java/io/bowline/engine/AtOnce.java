@@ -21,22 +21,22 @@ public final class AtOnce {
   private AtOnce() {}
 
   /** Makes a request for each item, at most eight at a time. */
-  public static <T> void runForEach(List<T> all, Consumer<T> request) {
-    runForEach("bowline-request", MAX_REQUEST_THREADS, all, request);
+  public static <T> void runConcurrently(List<T> items, Consumer<T> request) {
+    runConcurrently("bowline-request", MAX_REQUEST_THREADS, items, request);
   }
 
   /**
    * Closes the items concurrently, since each may wait for handlers. A failure is logged, and does
    * not stop the others.
    */
-  public static <T> void close(List<T> all, Consumer<T> closing) {
-    runForEach(
+  public static <T> void closeConcurrently(List<T> items, Consumer<T> closeItem) {
+    runConcurrently(
         "bowline-closing",
         MAX_CLOSING_THREADS,
-        all,
+        items,
         one -> {
           try {
-            closing.accept(one);
+            closeItem.accept(one);
           } catch (RuntimeException | Error failure) {
             log.warn("Closing {} failed; the others are closed all the same", one, failure);
           }
@@ -47,13 +47,13 @@ public final class AtOnce {
    * Returns when no step runs any more. After a failure no further step begins, and the first
    * failure is thrown. An interrupt is passed on to the steps.
    */
-  private static <T> void runForEach(
-      String threadName, int maxThreads, List<T> all, Consumer<T> step) {
-    if (all.size() <= 1) {
-      all.forEach(step);
+  private static <T> void runConcurrently(
+      String threadName, int maxThreads, List<T> items, Consumer<T> step) {
+    if (items.size() <= 1) {
+      items.forEach(step);
       return;
     }
-    Queue<T> left = new ConcurrentLinkedQueue<>(all);
+    Queue<T> left = new ConcurrentLinkedQueue<>(items);
     AtomicReference<Throwable> failure = new AtomicReference<>();
     Runnable work =
         () -> {
@@ -68,7 +68,7 @@ public final class AtOnce {
         };
     joinAll(
         Stream.generate(() -> Threads.start(threadName, work))
-            .limit(Math.min(maxThreads, all.size()))
+            .limit(Math.min(maxThreads, items.size()))
             .toList());
     if (failure.get() instanceof RuntimeException thrown) {
       throw thrown;

@@ -13,7 +13,7 @@ public interface AtRisk {
   List<String> risks();
 
   /** The risks of a store or a transport; none if it does not report any. */
-  static List<String> of(@Nullable Object part) {
-    return part instanceof AtRisk known ? known.risks() : List.of();
+  static List<String> of(@Nullable Object storeOrTransport) {
+    return storeOrTransport instanceof AtRisk known ? known.risks() : List.of();
   }
 }

@@ -11,50 +11,50 @@ import java.util.random.RandomGenerator;
  * breaker. Times are nanoseconds of one steady clock. Pure; not thread-safe.
  */
 public final class Backoff {
-  private final Retry delays;
+  private final Retry retryPolicy;
   private final RandomGenerator random;
-  private int failures;
+  private int failureCount;
   private long waitEndNanos;
 
-  public Backoff(Retry delays, RandomGenerator random) {
-    this.delays = delays;
+  public Backoff(Retry retryPolicy, RandomGenerator random) {
+    this.retryPolicy = retryPolicy;
     this.random = random;
   }
 
   /** A backoff whose delay doubles after each failure, without jitter. */
-  public static Backoff doubling(Duration first, Duration longest) {
-    return new Backoff(Retry.forever().backoff(first, longest).jitter(0), () -> 0);
+  public static Backoff doubling(Duration firstDelay, Duration maxDelay) {
+    return new Backoff(Retry.forever().backoff(firstDelay, maxDelay).jitter(0), () -> 0);
   }
 
-  /** Begins the next, longer wait, and returns its length. */
-  public long recordFailure(long now) {
-    failures = Math.min(failures, Integer.MAX_VALUE - 1) + 1;
-    long wait = SteadyClock.nanos(delays.delayAfter(failures, random));
-    waitEndNanos = now + wait;
+  /** Counts a failure, begins the next, longer back-off, and returns its length in nanoseconds. */
+  public long recordFailure(long nowNanos) {
+    failureCount = Math.min(failureCount, Integer.MAX_VALUE - 1) + 1;
+    long wait = SteadyClock.nanos(retryPolicy.delayAfter(failureCount, random));
+    waitEndNanos = nowNanos + wait;
     return wait;
   }
 
   /** Ends the wait; the next one is the shortest again. */
   public void reset() {
-    failures = 0;
+    failureCount = 0;
   }
 
   /** Moves the end of the current wait. */
-  public void endWaitAt(long time) {
-    waitEndNanos = time;
+  public void endWaitAt(long endNanos) {
+    waitEndNanos = endNanos;
   }
 
   /** The failures since the last reset. */
-  public int failures() {
-    return failures;
+  public int failureCount() {
+    return failureCount;
   }
 
   /** The rest of the wait; 0 if there is none. */
-  public long remainingNanos(long now) {
-    return failures == 0 ? 0 : Math.max(0, waitEndNanos - now);
+  public long remainingNanos(long nowNanos) {
+    return failureCount == 0 ? 0 : Math.max(0, waitEndNanos - nowNanos);
   }
 
-  public boolean isOver(long now) {
-    return remainingNanos(now) == 0;
+  public boolean isWaitOver(long nowNanos) {
+    return remainingNanos(nowNanos) == 0;
   }
 }

@@ -23,7 +23,7 @@ public final class Causes {
   }
 
   /** Whether the failure or one of its causes has one of these types. */
-  public static boolean include(Throwable failure, Class<?>... types) {
+  public static boolean includeAnyOf(Throwable failure, Class<?>... types) {
     return Stream.of(types).anyMatch(type -> find(failure, type).isPresent());
   }
 

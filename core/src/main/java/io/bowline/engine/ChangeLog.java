@@ -19,15 +19,15 @@ public final class ChangeLog {
   }
 
   /**
-   * Writes one line, whatever the texts contain.
+   * Logs an operator's action as one line, escaping any control characters.
    *
-   * @param what the action, without a body or a secret
+   * @param action the action, without a body or a secret
    */
-  public static void record(String who, Instant when, String what) {
+  public static void logOperatorAction(String user, Instant when, String action) {
     log.info(
         "{} at {}: {}",
-        UserText.truncateAndEscape(who, MAX_USER_LENGTH),
+        UserText.truncateAndEscape(user, MAX_USER_LENGTH),
         when,
-        UserText.truncateAndEscape(what, MAX_ACTION_LENGTH));
+        UserText.truncateAndEscape(action, MAX_ACTION_LENGTH));
   }
 }

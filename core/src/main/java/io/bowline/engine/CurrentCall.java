@@ -9,60 +9,65 @@ import org.jspecify.annotations.Nullable;
  * whatever code of the user lies between them. Outside a handler its methods do nothing.
  */
 public final class CurrentCall {
-  private static final ThreadLocal<@Nullable Checks> CURRENT = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Checks> CURRENT_CONSUMER = new ThreadLocal<>();
 
   /**
    * What a consumer implements to answer the static methods of {@code CurrentCall} that have the
    * same names.
    */
   public interface Checks {
-    void announceHandler(DeduplicatingHandler handler, Object owner);
+    void registerDeduplicatingHandler(DeduplicatingHandler handler, Object inboxOrGuard);
 
-    void markSkipped();
+    void recordHandlerSkipped();
 
     @Nullable Class<?> fatalClassOf(Throwable failure);
 
-    @Nullable String idHeader();
+    @Nullable String dedupeIdHeader();
 
-    boolean wouldSkip(String topic, String id, Map<String, String> headers, @Nullable String tag);
+    boolean wouldSkipAsDuplicate(
+        String topic, String id, Map<String, String> headers, @Nullable String tag);
 
-    boolean readsFrom(String address);
+    boolean readsFromBroker(String address);
   }
 
   private CurrentCall() {}
 
   /** Marks the start of a handler call on this thread, or its end if the argument is null. */
   public static void set(@Nullable Checks checks) {
-    CURRENT.set(checks);
+    CURRENT_CONSUMER.set(checks);
   }
 
   /**
    * A handler that skips processed messages is about to run.
    *
-   * @param owner its inbox or version guard, which is checked once for each consumer
+   * @param inboxOrGuard its inbox or version guard, which is checked once for each consumer
    * @throws RuntimeException if it must not run for this consumer
    */
-  public static void announceHandler(DeduplicatingHandler handler, Object owner) {
-    Checks checks = CURRENT.get();
+  public static void registerDeduplicatingHandler(
+      DeduplicatingHandler handler, Object inboxOrGuard) {
+    Checks checks = CURRENT_CONSUMER.get();
     if (checks != null) {
-      checks.announceHandler(handler, owner);
+      checks.registerDeduplicatingHandler(handler, inboxOrGuard);
     }
   }
 
-  /** No message has reached the user's handler, so a success says nothing about an outage. */
-  public static void markSkipped() {
-    Checks checks = CURRENT.get();
+  /**
+   * Records that all messages of this call were skipped before the user's handler, so that its
+   * success does not count as the end of an outage.
+   */
+  public static void recordHandlerSkipped() {
+    Checks checks = CURRENT_CONSUMER.get();
     if (checks != null) {
-      checks.markSkipped();
+      checks.recordHandlerSkipped();
     }
   }
 
   /**
    * The header by which the consumer recognises duplicates; null for none, and outside a handler.
    */
-  public static @Nullable String idHeader() {
-    Checks checks = CURRENT.get();
-    return checks == null ? null : checks.idHeader();
+  public static @Nullable String dedupeIdHeader() {
+    Checks checks = CURRENT_CONSUMER.get();
+    return checks == null ? null : checks.dedupeIdHeader();
   }
 
   /**
@@ -70,21 +75,21 @@ public final class CurrentCall {
    *
    * @param id empty if the message gets a new one
    */
-  public static boolean wouldSkip(
+  public static boolean wouldSkipAsDuplicate(
       String topic, String id, Map<String, String> headers, @Nullable String tag) {
-    Checks checks = CURRENT.get();
-    return checks != null && checks.wouldSkip(topic, id, headers, tag);
+    Checks checks = CURRENT_CONSUMER.get();
+    return checks != null && checks.wouldSkipAsDuplicate(topic, id, headers, tag);
   }
 
   /** Whether the consumer is connected to the broker at this address. */
-  public static boolean readsFrom(String address) {
-    Checks checks = CURRENT.get();
-    return checks != null && checks.readsFrom(address);
+  public static boolean readsFromBroker(String address) {
+    Checks checks = CURRENT_CONSUMER.get();
+    return checks != null && checks.readsFromBroker(address);
   }
 
   /** The class by which the consumer's settings make a failure fatal; null if none does. */
   public static @Nullable Class<?> fatalClassOf(Throwable failure) {
-    Checks checks = CURRENT.get();
+    Checks checks = CURRENT_CONSUMER.get();
     return checks == null ? null : checks.fatalClassOf(failure);
   }
 }

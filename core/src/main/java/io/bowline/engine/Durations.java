@@ -60,9 +60,10 @@ public final class Durations {
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
-  public static Duration requireAtLeastOneMilli(String what, Duration value) {
+  public static Duration requireAtLeastOneMilli(String settingName, Duration value) {
     if (value.toMillis() < 1) {
-      throw new IllegalArgumentException("A " + what + " is at least 1 ms, but it was " + value);
+      throw new IllegalArgumentException(
+          "A " + settingName + " is at least 1 ms, but it was " + value);
     }
     return value;
   }

@@ -24,15 +24,15 @@ public final class EpochNumbers {
   private static final Pattern NUMBER = Pattern.compile("[+-]?\\d+(?:\\.\\d*)?(?:[eE][+-]?\\d+)?");
 
   /** The year 5138 in seconds, or 1973 in milliseconds. */
-  private static final double TOO_MANY_SECONDS = 1e11;
+  private static final double IMPLAUSIBLE_EPOCH_SECONDS = 1e11;
 
   /** A number of days since 1970 that lies after the year 9999. */
-  private static final double TOO_MANY_DAYS = 3e6;
+  private static final double IMPLAUSIBLE_EPOCH_DAYS = 3e6;
 
   /** The years 2001 and 2100 in seconds. */
-  private static final double PRESENT_FROM_SECONDS = 1e9;
+  private static final double YEAR_2001_EPOCH_SECONDS = 1e9;
 
-  private static final double PRESENT_TO_SECONDS = 4.1e9;
+  private static final double YEAR_2100_EPOCH_SECONDS = 4.1e9;
 
   /**
    * Midnight in any zone is a multiple of a quarter of an hour, so a date of birth in early 1970 is
@@ -43,7 +43,7 @@ public final class EpochNumbers {
   private EpochNumbers() {}
 
   /** Whether Jackson may read this type from a number since 1970. */
-  public static boolean isTime(Class<?> type) {
+  public static boolean isTimeType(Class<?> type) {
     return Stream.of(
             Instant.class,
             OffsetDateTime.class,
@@ -54,42 +54,45 @@ public final class EpochNumbers {
         .anyMatch(time -> time.isAssignableFrom(type));
   }
 
-  /** What is wrong with a time that was read from this text, without the text; empty if nothing. */
+  /**
+   * Describes the wrong unit of a time that was parsed from this text, without quoting the text;
+   * empty if the unit is plausible.
+   */
   public static Optional<String> findUnitError(String text, @Nullable Object time) {
     if (!NUMBER.matcher(text.strip()).matches()) {
       return Optional.empty();
     }
     double number = Double.parseDouble(text.strip());
     if (time instanceof LocalDate date) {
-      return Math.abs(number) > TOO_MANY_DAYS
+      return Math.abs(number) > IMPLAUSIBLE_EPOCH_DAYS
               && isWithinTenPercent(number, (double) date.toEpochDay())
           ? Optional.of("a date as too large a number, where ISO 8601 or days are expected,")
           : Optional.empty();
     }
     double seconds = toEpochSeconds(time);
-    if (Math.abs(number) >= TOO_MANY_SECONDS && isWithinTenPercent(number, seconds)) {
+    if (Math.abs(number) >= IMPLAUSIBLE_EPOCH_SECONDS && isWithinTenPercent(number, seconds)) {
       return Optional.of(
           "a time as a number of milliseconds, where ISO 8601 or seconds are expected,");
     }
-    if (isPresentButNotInMillis(number) && isWithinTenPercent(number, seconds * 1e3)) {
+    if (isThisCenturyInNonMillis(number) && isWithinTenPercent(number, seconds * 1e3)) {
       return Optional.of(
           "a time as a number of another unit, where ISO 8601 or milliseconds are expected,");
     }
     return Optional.empty();
   }
 
-  private static boolean isPresentButNotInMillis(double number) {
+  private static boolean isThisCenturyInNonMillis(double number) {
     return (isInPresentCentury(number) && number % QUARTER_HOUR_MILLIS != 0)
         || isInPresentCentury(number / 1e6)
         || isInPresentCentury(number / 1e9);
   }
 
   private static boolean isInPresentCentury(double seconds) {
-    return seconds >= PRESENT_FROM_SECONDS && seconds < PRESENT_TO_SECONDS;
+    return seconds >= YEAR_2001_EPOCH_SECONDS && seconds < YEAR_2100_EPOCH_SECONDS;
   }
 
-  private static boolean isWithinTenPercent(double number, double read) {
-    return Math.abs(number / read - 1) < 0.1;
+  private static boolean isWithinTenPercent(double number, double reference) {
+    return Math.abs(number / reference - 1) < 0.1;
   }
 
   @SuppressWarnings("JavaUtilDate") // the type is the user's choice

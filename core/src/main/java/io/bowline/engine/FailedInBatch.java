@@ -11,19 +11,23 @@ import java.util.Objects;
 public final class FailedInBatch extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  private final String id;
-  private final String position;
+  private final String failedMessageId;
+  private final String failedMessagePosition;
 
   /** Reports that the batch failed at the message with this id and position in its lane. */
-  public FailedInBatch(String id, String position, Throwable cause) {
-    super("The batch failed at message " + UserText.escape(id) + ": " + cause, cause, true, false);
-    this.id = id;
-    this.position = position;
+  public FailedInBatch(String failedMessageId, String failedMessagePosition, Throwable cause) {
+    super(
+        "The batch failed at message " + UserText.escape(failedMessageId) + ": " + cause,
+        cause,
+        true,
+        false);
+    this.failedMessageId = failedMessageId;
+    this.failedMessagePosition = failedMessagePosition;
   }
 
   /** Whether this is the message that failed. */
   public boolean isFailedMessage(String id, String position) {
-    return this.id.equals(id) && this.position.equals(position);
+    return this.failedMessageId.equals(id) && this.failedMessagePosition.equals(position);
   }
 
   /** The exception of the message at which the batch failed. */

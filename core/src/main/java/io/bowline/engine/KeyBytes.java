@@ -13,11 +13,11 @@ public final class KeyBytes {
   /**
    * The header that distinguishes a binary key in hexadecimal from a text key that looks the same.
    */
-  public static final String HEADER = "bowline-key-format";
+  public static final String KEY_FORMAT_HEADER = "bowline-key-format";
 
-  public static final String HEX = "hex";
+  public static final String HEX_FORMAT = "hex";
 
-  private static final String PREFIX = "0x";
+  private static final String HEX_PREFIX = "0x";
   private static final int REPLACEMENT_CHARACTER = 0xfffd;
 
   private KeyBytes() {}
@@ -27,16 +27,16 @@ public final class KeyBytes {
     String text = new String(key, UTF_8);
     boolean exact =
         text.indexOf(REPLACEMENT_CHARACTER) < 0 || Arrays.equals(text.getBytes(UTF_8), key);
-    return exact ? text : PREFIX + HexFormat.of().formatHex(key);
+    return exact ? text : HEX_PREFIX + HexFormat.of().formatHex(key);
   }
 
   /** The bytes that the key of a message with these headers stands for; empty if it is text. */
-  public static Optional<byte[]> of(String key, Map<String, String> headers) {
-    if (!key.startsWith(PREFIX) || !HEX.equals(headers.get(HEADER))) {
+  public static Optional<byte[]> parseBinaryKey(String key, Map<String, String> headers) {
+    if (!key.startsWith(HEX_PREFIX) || !HEX_FORMAT.equals(headers.get(KEY_FORMAT_HEADER))) {
       return Optional.empty();
     }
     try {
-      return Optional.of(HexFormat.of().parseHex(key, PREFIX.length(), key.length()))
+      return Optional.of(HexFormat.of().parseHex(key, HEX_PREFIX.length(), key.length()))
           .filter(bytes -> toText(bytes).equals(key));
     } catch (IllegalArgumentException noHex) { // another program kept the header with a new key
       return Optional.empty();
@@ -45,6 +45,6 @@ public final class KeyBytes {
 
   /** Whether this text may stand for a binary key, whose bytes choose its lane. */
   public static boolean mayBeBinary(String key) {
-    return key.startsWith(PREFIX);
+    return key.startsWith(HEX_PREFIX);
   }
 }

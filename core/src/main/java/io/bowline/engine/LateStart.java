@@ -31,12 +31,12 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
   private static final long CLOSE_TIMEOUT_MILLIS = TimeUnit.MINUTES.toMillis(1);
 
   private final String description;
-  private final Supplier<? extends T> start;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final Supplier<? extends T> startAction;
+  private final OncePerMinute warningLimiter = new OncePerMinute();
   private final Semaphore retrySignal = new Semaphore(0);
   private final CountDownLatch attemptsEnded = new CountDownLatch(1);
-  private volatile @Nullable T started;
-  private volatile @Nullable Throwable failure;
+  private volatile @Nullable T startedResource;
+  private volatile @Nullable Throwable lastFailure;
   private volatile boolean closing;
 
   /** The start waits for something that has been logged already, so it is retried silently. */
@@ -48,22 +48,22 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
     }
   }
 
-  private LateStart(String description, Supplier<? extends T> start) {
+  private LateStart(String description, Supplier<? extends T> startAction) {
     this.description = description;
-    this.start = start;
+    this.startAction = startAction;
   }
 
   /**
    * Begins to start something, and returns at once. The tries do not keep the JVM alive, nor does a
    * consumer that they start: for one, use {@link #startKeepingJvmAlive}.
    *
-   * @param what its name in the log: {@code "relay of outbox trades"}
+   * @param description its name in the log: {@code "relay of outbox trades"}
    * @param start starts it; called again after it threw, always by the same thread, which is not
    *     the caller's
    */
   public static <T extends AutoCloseable> LateStart<T> of(
-      String what, Supplier<? extends T> start) {
-    return startInBackground(what, start, true);
+      String description, Supplier<? extends T> start) {
+    return startInBackground(description, start, true);
   }
 
   /**
@@ -71,14 +71,15 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
    * it does for a consumer that starts at once.
    */
   public static <T extends AutoCloseable> LateStart<T> startKeepingJvmAlive(
-      String what, Supplier<? extends T> start) {
-    return startInBackground(what, start, false);
+      String description, Supplier<? extends T> start) {
+    return startInBackground(description, start, false);
   }
 
   private static <T extends AutoCloseable> LateStart<T> startInBackground(
-      String what, Supplier<? extends T> start, boolean daemon) {
-    LateStart<T> late = new LateStart<>(what, start);
-    Thread thread = new Thread(late::retryUntilStarted, "bowline-start-" + what.replace(' ', '-'));
+      String description, Supplier<? extends T> start, boolean daemon) {
+    LateStart<T> late = new LateStart<>(description, start);
+    Thread thread =
+        new Thread(late::retryUntilStarted, "bowline-start-" + description.replace(' ', '-'));
     thread.setDaemon(daemon); // the polling thread of a consumer inherits it
     thread.start();
     return late;
@@ -90,21 +91,21 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
    * @throws RuntimeException if it does not start; it is not tried again
    */
   public static <T extends AutoCloseable> LateStart<T> startNow(
-      String what, Supplier<? extends T> start) {
-    LateStart<T> late = new LateStart<>(what, start);
-    late.started = start.get();
+      String description, Supplier<? extends T> start) {
+    LateStart<T> late = new LateStart<>(description, start);
+    late.startedResource = start.get();
     late.attemptsEnded.countDown();
     return late;
   }
 
   private void retryUntilStarted() {
-    for (int attempt = 1; !closing && started == null; attempt++) {
+    for (int attempt = 1; !closing && startedResource == null; attempt++) {
       try {
-        started = start.get();
-        failure = null;
+        startedResource = startAction.get();
+        lastFailure = null;
       } catch (RuntimeException | Error thrown) {
-        failure = thrown;
-        if (!closing && !(thrown instanceof NotYet) && warnings.allows("start")) {
+        lastFailure = thrown;
+        if (!closing && !(thrown instanceof NotYet) && warningLimiter.allows("start")) {
           log.warn(
               "The {} does not start, and is tried again. Logged once a minute",
               description,
@@ -127,16 +128,16 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
   }
 
   /** The started resource; empty until the start has succeeded. */
-  public Optional<T> started() {
-    return Optional.ofNullable(started);
+  public Optional<T> startedResource() {
+    return Optional.ofNullable(startedResource);
   }
 
   /** Why the last try failed; empty if none did, and once it has started. */
-  public Optional<Throwable> failure() {
-    return Optional.ofNullable(failure);
+  public Optional<Throwable> lastFailure() {
+    return Optional.ofNullable(lastFailure);
   }
 
-  /** Ends the pause between two tries. */
+  /** Makes the next attempt to start begin now, without waiting for its back-off. */
   public void retryNow() {
     if (retrySignal.availablePermits() == 0) {
       retrySignal.release();
@@ -154,7 +155,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
-    T running = started;
+    T running = startedResource;
     if (running != null) {
       closeLoggingFailure(running);
     }
@@ -166,9 +167,9 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
     return description;
   }
 
-  private void closeLoggingFailure(T running) {
+  private void closeLoggingFailure(T resource) {
     try {
-      running.close();
+      resource.close();
     } catch (Exception failed) {
       if (failed instanceof InterruptedException) {
         Thread.currentThread().interrupt();

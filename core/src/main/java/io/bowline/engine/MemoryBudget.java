@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
  * Each member may use half of what the others leave free, up to its own maximum. Only what the
  * others hold counts, so idle members and the order of their starts do not lower that.
  *
- * <p>What stalled members hold cannot be taken back, so each member also has a floor. It is an
- * equal part of a quarter of the heap, or of an eighth among caches, and at least a 256th.
+ * <p>What stalled members hold cannot be taken back, so each member also has a guaranteed minimum.
+ * It is an equal part of a quarter of the heap, or of an eighth among caches, and at least a 256th.
  * Thread-safe.
  */
 public final class MemoryBudget {
@@ -26,15 +26,18 @@ public final class MemoryBudget {
 
   private static final int BUDGET_HEAP_DIVISOR = 3;
 
-  private static final int FLOORS_HEAP_DIVISOR = 4;
-  private static final int CACHE_FLOORS_HEAP_DIVISOR = 8;
-  private static final int MIN_FLOOR_HEAP_DIVISOR = 256;
+  private static final int MESSAGE_GUARANTEES_HEAP_DIVISOR = 4;
+  private static final int CACHE_GUARANTEES_HEAP_DIVISOR = 8;
+  private static final int MIN_GUARANTEE_HEAP_DIVISOR = 256;
 
-  /** Floors that leave the application less than this part of the heap cause a warning. */
+  /**
+   * A warning is logged if the guaranteed minimums leave the application less than the heap divided
+   * by this number.
+   */
   private static final int APPLICATION_HEAP_DIVISOR = 4;
 
   private final long heapBytes;
-  private final Set<Share> members = new CopyOnWriteArraySet<>();
+  private final Set<Share> trackedShares = new CopyOnWriteArraySet<>();
   private boolean warnedOfSmallHeap;
 
   private enum Kind {
@@ -55,15 +58,17 @@ public final class MemoryBudget {
 
   /** The memory that one consumer, producer or relay may hold. */
   public final class Share implements AutoCloseable {
-    private volatile long floorBytes;
+    private volatile long guaranteedBytes;
     private final long maxBytes;
     private final Kind kind;
     private long busyOverheadBytes;
     private volatile LongSupplier usedBytes = () -> 0;
 
     private Share(long maxBytes, Kind kind) {
-      this.floorBytes =
-          kind == Kind.FIXED ? maxBytes : Math.min(maxBytes, heapBytes / MIN_FLOOR_HEAP_DIVISOR);
+      this.guaranteedBytes =
+          kind == Kind.FIXED
+              ? maxBytes
+              : Math.min(maxBytes, heapBytes / MIN_GUARANTEE_HEAP_DIVISOR);
       this.maxBytes = maxBytes;
       this.kind = kind;
     }
@@ -73,19 +78,19 @@ public final class MemoryBudget {
      * each message.
      */
     public long currentLimitBytes() {
-      if (floorBytes == maxBytes) {
+      if (guaranteedBytes == maxBytes) {
         return maxBytes;
       }
       long free = heapBytes / BUDGET_HEAP_DIVISOR;
-      for (Share other : members) {
+      for (Share other : trackedShares) {
         free -= other == this ? 0 : other.usedBytes.getAsLong();
       }
-      return Math.max(floorBytes, Math.min(maxBytes, free / 2));
+      return Math.max(guaranteedBytes, Math.min(maxBytes, free / 2));
     }
 
     /** The limit of this share when the other members have used up the budget. */
-    public long floorBytes() {
-      return floorBytes;
+    public long guaranteedBytes() {
+      return guaranteedBytes;
     }
 
     /** The limit of this share while the other members are idle. */
@@ -102,21 +107,24 @@ public final class MemoryBudget {
       trackUsage(heldBytes, 0);
     }
 
-    /** Counts a member that needs so many bytes beyond its floor while it is busy. */
+    /**
+     * Counts this share's memory against the budget. While busy, its owner needs {@code
+     * overheadBytes} beyond its guaranteed minimum.
+     */
     public void trackUsage(LongSupplier heldBytes, long overheadBytes) {
       if (kind != Kind.FIXED) {
         usedBytes = heldBytes;
         busyOverheadBytes = overheadBytes;
-        members.add(this);
-        divideFloors();
+        trackedShares.add(this);
+        distributeGuaranteedBytes();
         warnIfHeapIsTooSmall();
       }
     }
 
     @Override
     public void close() {
-      members.remove(this);
-      divideFloors();
+      trackedShares.remove(this);
+      distributeGuaranteedBytes();
     }
   }
 
@@ -125,40 +133,52 @@ public final class MemoryBudget {
     return new Share(bytes, Kind.FIXED);
   }
 
-  /** A share of at most this many bytes, and of at most the heap divided by {@code partOfHeap}. */
-  public Share share(long bytes, int partOfHeap) {
-    return new Share(Math.min(bytes, heapBytes / partOfHeap), Kind.MESSAGES);
+  /**
+   * Creates a memory limit for messages of at most {@code maxBytes}, and at most the heap divided
+   * by {@code heapDivisor}.
+   */
+  public Share newMessageShare(long maxBytes, int heapDivisor) {
+    return new Share(Math.min(maxBytes, heapBytes / heapDivisor), Kind.MESSAGES);
   }
 
-  /** A {@link #share} with the lower floor, for what a member can work without. */
-  public Share cacheShare(long bytes, int partOfHeap) {
-    return new Share(Math.min(bytes, heapBytes / partOfHeap), Kind.CACHE);
+  /**
+   * Like {@link #newMessageShare}, but with a lower guaranteed minimum, since its owner can work
+   * without a cache.
+   */
+  public Share newCacheShare(long maxBytes, int heapDivisor) {
+    return new Share(Math.min(maxBytes, heapBytes / heapDivisor), Kind.CACHE);
   }
 
-  private synchronized void divideFloors() {
-    divideFloors(Kind.MESSAGES, heapBytes / FLOORS_HEAP_DIVISOR);
-    divideFloors(Kind.CACHE, heapBytes / CACHE_FLOORS_HEAP_DIVISOR);
+  private synchronized void distributeGuaranteedBytes() {
+    distributeGuaranteedBytes(Kind.MESSAGES, heapBytes / MESSAGE_GUARANTEES_HEAP_DIVISOR);
+    distributeGuaranteedBytes(Kind.CACHE, heapBytes / CACHE_GUARANTEES_HEAP_DIVISOR);
   }
 
-  /** Members with a small maximum leave the rest of their equal parts to the others. */
-  private void divideFloors(Kind kind, long bytes) {
+  /**
+   * Divides the guaranteed memory equally among the shares of a kind. What exceeds a share's
+   * maximum goes to the others.
+   */
+  private void distributeGuaranteedBytes(Kind kind, long bytes) {
     List<Share> smallestFirst =
-        members.stream()
+        trackedShares.stream()
             .filter(member -> member.kind == kind)
             .sorted(Comparator.comparingLong(Share::maxBytes))
             .toList();
     long left = bytes;
     int sharers = smallestFirst.size();
     for (Share member : smallestFirst) {
-      member.floorBytes =
-          Math.min(member.maxBytes, Math.max(heapBytes / MIN_FLOOR_HEAP_DIVISOR, left / sharers--));
-      left -= member.floorBytes;
+      member.guaranteedBytes =
+          Math.min(
+              member.maxBytes, Math.max(heapBytes / MIN_GUARANTEE_HEAP_DIVISOR, left / sharers--));
+      left -= member.guaranteedBytes;
     }
   }
 
   private synchronized void warnIfHeapIsTooSmall() {
     long needed =
-        members.stream().mapToLong(member -> member.floorBytes + member.busyOverheadBytes).sum();
+        trackedShares.stream()
+            .mapToLong(member -> member.guaranteedBytes + member.busyOverheadBytes)
+            .sum();
     if (needed > heapBytes - heapBytes / APPLICATION_HEAP_DIVISOR && !warnedOfSmallHeap) {
       warnedOfSmallHeap = true;
       log.warn(

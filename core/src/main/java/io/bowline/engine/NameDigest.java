@@ -14,7 +14,7 @@ import java.util.Arrays;
  */
 public final class NameDigest {
   /** The length of a key in bytes. */
-  public static final int LENGTH = 16;
+  public static final int LENGTH_BYTES = 16;
 
   private NameDigest() {}
 
@@ -27,7 +27,7 @@ public final class NameDigest {
         digest.update(ByteBuffer.allocate(Integer.BYTES).putInt(bytes.length).flip());
         digest.update(bytes);
       }
-      return Arrays.copyOf(digest.digest(), LENGTH);
+      return Arrays.copyOf(digest.digest(), LENGTH_BYTES);
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("Every Java has SHA-256", e);
     }

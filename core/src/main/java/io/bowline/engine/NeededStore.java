@@ -26,14 +26,14 @@ public interface NeededStore {
    * Whether an outage of this store explains why the consumer finishes nothing. Running handlers
    * speak against that: they may be slow, and hold all connections. For the polling thread.
    */
-  boolean canExplain(Standstill standstill);
+  boolean couldOutageExplain(Standstill standstill);
 
   /**
    * The state of a consumer that finishes nothing.
    *
    * @param handlerRunning whether a handler is running
    * @param awaitingGapSave whether a lane takes no more messages until the gap store has saved it
-   * @param fullLanes which lanes can take no more messages
+   * @param isLaneFull which lanes can take no more messages
    */
-  record Standstill(boolean handlerRunning, boolean awaitingGapSave, IntPredicate fullLanes) {}
+  record Standstill(boolean handlerRunning, boolean awaitingGapSave, IntPredicate isLaneFull) {}
 }

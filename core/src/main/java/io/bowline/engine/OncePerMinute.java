@@ -26,26 +26,26 @@ public final class OncePerMinute {
   }
 
   /** Whether to log this cause at a moment of {@link System#nanoTime}. */
-  boolean allows(String cause, long now) {
-    return count(cause, now) > 0;
+  boolean allows(String cause, long nowNanos) {
+    return countOccurrencesToLog(cause, nowNanos) > 0;
   }
 
   /**
    * Counts an occurrence of a cause. Returns 0 if it is not to be logged now, and otherwise how
    * often it has occurred since it was last logged, including this time.
    */
-  public long count(String cause) {
-    return count(cause, System.nanoTime());
+  public long countOccurrencesToLog(String cause) {
+    return countOccurrencesToLog(cause, System.nanoTime());
   }
 
-  synchronized long count(String cause, long now) {
+  synchronized long countOccurrencesToLog(String cause, long nowNanos) {
     Logged last = lastLoggedByCause.get(cause);
-    if (last != null && now - last.loggedAtNanos < INTERVAL_NANOS) {
+    if (last != null && nowNanos - last.loggedAtNanos < INTERVAL_NANOS) {
       lastLoggedByCause.put(cause, new Logged(last.loggedAtNanos, last.suppressedCount + 1));
       return 0;
     }
     lastLoggedByCause.remove(cause);
-    lastLoggedByCause.put(cause, new Logged(now, 0));
+    lastLoggedByCause.put(cause, new Logged(nowNanos, 0));
     return last == null ? 1 : last.suppressedCount + 1;
   }
 }

@@ -10,7 +10,7 @@ public final class Plural {
     return of(count, noun, noun + "s");
   }
 
-  public static String of(long count, String one, String many) {
-    return count + " " + (count == 1 ? one : many);
+  public static String of(long count, String singular, String plural) {
+    return count + " " + (count == 1 ? singular : plural);
   }
 }

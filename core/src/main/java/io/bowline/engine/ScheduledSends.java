@@ -8,7 +8,7 @@ import java.util.Objects;
 /** The checks of a scheduled send that all outboxes share. */
 public final class ScheduledSends {
   /** The most bytes of the body and characters of the headers, together: 4 MiB. */
-  public static final int MAX_BYTES = 4 << 20;
+  public static final int MAX_MESSAGE_BYTES = 4 << 20;
 
   /** A time from here on is a mistake, such as milliseconds that were taken for seconds. */
   private static final Instant DUE_TIME_LIMIT = Instant.parse("3000-01-01T00:00:00Z");
@@ -21,7 +21,7 @@ public final class ScheduledSends {
    *
    * @throws IllegalArgumentException if it is in the year 3000 or later
    */
-  public static long dueMillis(Instant due) {
+  public static long toDueEpochMillis(Instant due) {
     Objects.requireNonNull(due, "The due time is null: append a message that is to be sent now");
     if (!due.isBefore(DUE_TIME_LIMIT)) {
       throw new IllegalArgumentException(
@@ -34,18 +34,18 @@ public final class ScheduledSends {
   /**
    * Checks the size of a message.
    *
-   * @throws IllegalArgumentException if it is above {@link #MAX_BYTES}
+   * @throws IllegalArgumentException if it is above {@link #MAX_MESSAGE_BYTES}
    */
   public static void checkSize(String topic, Map<String, String> headers, byte[] body) {
     long size = body.length;
     for (Map.Entry<String, String> header : headers.entrySet()) {
       size += (long) header.getKey().length() + header.getValue().length();
     }
-    if (size > MAX_BYTES) {
+    if (size > MAX_MESSAGE_BYTES) {
       throw new IllegalArgumentException(
           ("A message of %d bytes to topic %s cannot be scheduled, since body and headers may have"
                   + " %d: store the content elsewhere, and send a reference to it")
-              .formatted(size, topic, MAX_BYTES));
+              .formatted(size, topic, MAX_MESSAGE_BYTES));
     }
   }
 

@@ -14,7 +14,7 @@ public final class ServedGroups {
   private static final Logger log = LoggerFactory.getLogger(ServedGroups.class);
 
   private final String storeDescription;
-  private final String ownGroup;
+  private final String configuredGroup;
   private final List<Served> runningConsumers = new ArrayList<>();
 
   /** Compared by identity, so that a consumer removes only itself. */
@@ -30,11 +30,11 @@ public final class ServedGroups {
 
   /**
    * @param storeDescription the inbox or guard, as the subject of a sentence
-   * @param ownGroup the group that it was opened for
+   * @param configuredGroup the group that it was opened for
    */
-  public ServedGroups(String storeDescription, String ownGroup) {
+  public ServedGroups(String storeDescription, String configuredGroup) {
     this.storeDescription = storeDescription;
-    this.ownGroup = ownGroup;
+    this.configuredGroup = configuredGroup;
   }
 
   /** See {@link DeduplicatingHandler#registerConsumer}. */
@@ -45,15 +45,15 @@ public final class ServedGroups {
             ("Consumer %s of %s is not started. %s, opened for group %s, already serves group %s of"
                  + " that topic, and each group would skip the messages of the other. Open one for"
                  + " each group, under the group's name")
-                .formatted(group, topic, storeDescription, ownGroup, other.group));
+                .formatted(group, topic, storeDescription, configuredGroup, other.group));
       }
     }
-    if (!group.equals(ownGroup)) {
+    if (!group.equals(configuredGroup)) {
       log.warn(
           "{} was opened for group {}, but serves group {} of {}. If another group of that topic"
               + " uses the same name, each skips the messages of the other",
           storeDescription,
-          ownGroup,
+          configuredGroup,
           group,
           topic);
     }
@@ -62,7 +62,7 @@ public final class ServedGroups {
     return () -> unregisterConsumer(served);
   }
 
-  private synchronized void unregisterConsumer(Served served) {
-    runningConsumers.remove(served);
+  private synchronized void unregisterConsumer(Served consumer) {
+    runningConsumers.remove(consumer);
   }
 }

@@ -14,25 +14,26 @@ import java.util.function.LongSupplier;
  * gets no permit is woken when one is offered to it, and consumers take turns. Thread-safe.
  *
  * <p>A consumer may not use its offer, for example because it was paused meanwhile. So an offer
- * expires after {@link #OFFER_TIMEOUT}, and consumers that wait must ask again at that interval.
+ * expires after {@link #PERMIT_OFFER_TIMEOUT}, and consumers that wait must ask again at that
+ * interval.
  */
 public final class SharedConcurrency {
   /** How long a permit is kept for the consumer whose turn it is. */
-  public static final Duration OFFER_TIMEOUT = Duration.ofMillis(100);
+  public static final Duration PERMIT_OFFER_TIMEOUT = Duration.ofMillis(100);
 
   private final LongSupplier nanoClock;
-  private final Set<Share> waitingShares = new LinkedHashSet<>();
+  private final Set<Share> waitingConsumers = new LinkedHashSet<>();
 
   /** The permits that are reserved for woken consumers, the oldest offer first. */
-  private final Deque<Offer> offers = new ArrayDeque<>();
+  private final Deque<Offer> permitOffers = new ArrayDeque<>();
 
   /** Permits that are neither held nor offered. */
   private int freePermits;
 
   private record Offer(Share recipient, long deadlineNanos) {}
 
-  public SharedConcurrency(int calls, LongSupplier nanoClock) {
-    this.freePermits = calls;
+  public SharedConcurrency(int maxConcurrentCalls, LongSupplier nanoClock) {
+    this.freePermits = maxConcurrentCalls;
     this.nanoClock = nanoClock;
   }
 
@@ -45,23 +46,23 @@ public final class SharedConcurrency {
     return new Share(wake);
   }
 
-  private void offerPermitToNextWaiter(long now) {
-    Iterator<Share> first = waitingShares.iterator();
+  private void offerPermitToNextWaiter(long nowNanos) {
+    Iterator<Share> first = waitingConsumers.iterator();
     if (!first.hasNext()) {
       freePermits++;
       return;
     }
     Share next = first.next();
     first.remove();
-    offers.add(new Offer(next, now + OFFER_TIMEOUT.toNanos()));
+    permitOffers.add(new Offer(next, nowNanos + PERMIT_OFFER_TIMEOUT.toNanos()));
     next.offeredPermits++;
     next.wakeConsumer.run();
   }
 
-  private void expireOffers(long now) {
-    while (!offers.isEmpty() && now - offers.element().deadlineNanos >= 0) {
-      offers.remove().recipient.offeredPermits--;
-      offerPermitToNextWaiter(now);
+  private void expireOffers(long nowNanos) {
+    while (!permitOffers.isEmpty() && nowNanos - permitOffers.element().deadlineNanos >= 0) {
+      permitOffers.remove().recipient.offeredPermits--;
+      offerPermitToNextWaiter(nowNanos);
     }
   }
 
@@ -84,16 +85,17 @@ public final class SharedConcurrency {
     }
 
     /**
-     * Takes a permit; if there is none, returns false and {@linkplain #requestPermit awaits} one.
+     * Takes a permit; if there is none, returns false and {@linkplain #wakeWhenPermitAvailable
+     * awaits} one.
      */
     public boolean tryAcquire() {
       synchronized (SharedConcurrency.this) {
         if (offeredPermits == 0 && availablePermits() == 0) {
-          waitingShares.add(this);
+          waitingConsumers.add(this);
           return false;
         }
         if (offeredPermits > 0) {
-          takeOffer();
+          takeOfferedPermit();
         } else {
           freePermits--;
         }
@@ -102,24 +104,24 @@ public final class SharedConcurrency {
       }
     }
 
-    private void takeOffer() {
-      offers.remove(
-          offers.stream().filter(offer -> offer.recipient == this).findFirst().orElseThrow());
+    private void takeOfferedPermit() {
+      permitOffers.remove(
+          permitOffers.stream().filter(offer -> offer.recipient == this).findFirst().orElseThrow());
       offeredPermits--;
     }
 
     /**
      * Asks that the consumer be woken when a further permit is available.
      *
-     * @param counted how many of the {@link #availablePermits} permits the consumer is about to
-     *     take
+     * @param permitsAboutToBeTaken how many of the {@link #availablePermits} permits the consumer
+     *     is about to take
      */
-    public void requestPermit(int counted) {
+    public void wakeWhenPermitAvailable(int permitsAboutToBeTaken) {
       synchronized (SharedConcurrency.this) {
-        if (offeredPermits + freePermits > counted) {
+        if (offeredPermits + freePermits > permitsAboutToBeTaken) {
           wakeConsumer.run();
         } else {
-          waitingShares.add(this);
+          waitingConsumers.add(this);
         }
       }
     }
@@ -137,7 +139,7 @@ public final class SharedConcurrency {
     /** The consumer has stopped: returns the permits of the calls that it has abandoned. */
     public void releaseAllAndLeave() {
       synchronized (SharedConcurrency.this) {
-        waitingShares.remove(this);
+        waitingConsumers.remove(this);
         while (heldPermits > 0) {
           release();
         }

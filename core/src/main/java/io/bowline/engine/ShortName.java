@@ -13,13 +13,13 @@ public final class ShortName {
    *
    * @throws IllegalArgumentException if it is invalid
    */
-  public static String requireValid(String what, String name) {
+  public static String requireValid(String namedThing, String name) {
     if (name.isEmpty()
         || name.length() > MAX_LENGTH
         || !name.chars().allMatch(letter -> letter > ' ' && letter < 127)) {
       throw new IllegalArgumentException(
           "The name of "
-              + what
+              + namedThing
               + " has from 1 to "
               + MAX_LENGTH
               + " printable ASCII characters without spaces, but it was '"

@@ -11,7 +11,7 @@ public final class SilentLog {
 
   private SilentLog() {}
 
-  public static void warnOnce(ILoggerFactory factory) {
+  public static void warnOnceIfNoProvider(ILoggerFactory factory) {
     if (factory instanceof NOPLoggerFactory && !WARNED.getAndSet(true)) {
       System.getLogger("io.bowline")
           .log(

@@ -19,7 +19,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Creates daemon threads, which do not keep the process alive, and waits. */
+/**
+ * Creates daemon threads, which do not keep the process alive, and has helpers for sleeping and
+ * joining.
+ */
 public final class Threads {
   private static final Logger log = LoggerFactory.getLogger(Threads.class);
   private static final OncePerMinute FAILURE_LOG_LIMITER = new OncePerMinute();
@@ -39,18 +42,19 @@ public final class Threads {
   }
 
   /** A pool of at most this many daemon threads, each of which ends after this idle time. */
-  public static ExecutorService newPool(String name, int threads, Duration idle) {
+  public static ExecutorService newPool(String name, int maxThreads, Duration idleTimeout) {
     ThreadPoolExecutor pool =
-        Machine.REAL.pool(threads, daemonFactory(name), new ThreadPoolExecutor.AbortPolicy());
-    pool.setKeepAliveTime(idle.toNanos(), TimeUnit.NANOSECONDS);
+        Machine.REAL.pool(maxThreads, daemonFactory(name), new ThreadPoolExecutor.AbortPolicy());
+    pool.setKeepAliveTime(idleTimeout.toNanos(), TimeUnit.NANOSECONDS);
     return pool;
   }
 
   /** A timer with at most this many daemon threads, each of which ends after this idle time. */
-  public static ScheduledExecutorService newTimer(String name, int threads, Duration idle) {
+  public static ScheduledExecutorService newTimer(
+      String name, int maxThreads, Duration idleTimeout) {
     var timer = (ScheduledThreadPoolExecutor) Machine.REAL.timer(daemonFactory(name), false);
-    timer.setCorePoolSize(threads);
-    timer.setKeepAliveTime(idle.toNanos(), TimeUnit.NANOSECONDS);
+    timer.setCorePoolSize(maxThreads);
+    timer.setKeepAliveTime(idleTimeout.toNanos(), TimeUnit.NANOSECONDS);
     return timer;
   }
 
@@ -64,7 +68,7 @@ public final class Threads {
 
   /** Runs a task after a delay, and again after each pause, whatever it throws. */
   public static Future<?> repeat(
-      ScheduledExecutorService timer, Duration first, Duration pause, Runnable task) {
+      ScheduledExecutorService timer, Duration initialDelay, Duration pause, Runnable task) {
     Runnable guarded =
         () -> {
           try {
@@ -74,7 +78,7 @@ public final class Threads {
           }
         };
     return timer.scheduleWithFixedDelay(
-        guarded, SteadyClock.nanos(first), SteadyClock.nanos(pause), TimeUnit.NANOSECONDS);
+        guarded, SteadyClock.nanos(initialDelay), SteadyClock.nanos(pause), TimeUnit.NANOSECONDS);
   }
 
   private static void logFailure(Throwable failure) {
@@ -109,18 +113,18 @@ public final class Threads {
    *
    * @return its result; empty if it has none within this time, or has thrown, which is logged
    */
-  public static <T> Optional<T> checkWithin(
-      String name, Duration timeout, Callable<Optional<T>> check) {
+  public static <T> Optional<T> runCheckWithTimeout(
+      String threadName, Duration timeout, Callable<Optional<T>> check) {
     CompletableFuture<Optional<T>> result = new CompletableFuture<>();
     Runnable task =
         () -> {
           try {
             result.complete(check.call());
           } catch (Exception failure) {
-            log.debug("{} has no result", name, failure);
+            log.debug("{} has no result", threadName, failure);
           }
         };
-    join(start(name, task), timeout);
+    join(start(threadName, task), timeout);
     return result.getNow(Optional.empty());
   }
 

@@ -8,37 +8,42 @@ import java.util.Map;
 /**
  * The topics that fill an outbox, and the room that is left for scheduled messages of the others.
  *
- * @param topics the topics whose scheduled messages are not released
+ * @param excludedTopics the topics whose scheduled messages are not released
  * @param releasableCount how many messages of other topics may be released
  */
-public record TopicBacklogs(List<String> topics, int releasableCount) {
+public record TopicBacklogs(List<String> excludedTopics, int releasableCount) {
   /** The maximum number of topics that are excluded from a release, since the query names each. */
-  private static final int MAX_TOPICS = 500;
+  private static final int MAX_EXCLUDED_TOPICS = 500;
 
-  /** Releases of other topics fill an outbox up to three quarters of its limit. */
-  public static long releaseCeiling(long maxPending) {
+  /**
+   * Scheduled messages of topics without a backlog are released until the outbox has three quarters
+   * of its limit.
+   */
+  public static long pendingLimitForReleases(long maxPending) {
     return maxPending * 3 / 4;
   }
 
   /**
    * Leaves out the topics with the most messages, until the others have less than half their share.
    *
-   * @param waiting the number of messages by topic, except those of parked keys
-   * @param share how many messages of the other topics may wait
-   * @param free how many more messages fit below the {@link #releaseCeiling}
+   * @param pendingByTopic the number of messages by topic, except those of parked keys
+   * @param maxOtherPending how many messages of the other topics may wait
+   * @param freeCapacity how many more messages fit below the {@link #pendingLimitForReleases}
    */
-  public static TopicBacklogs of(Map<String, Long> waiting, long share, long free) {
-    List<Map.Entry<String, Long>> largestFirst = new ArrayList<>(waiting.entrySet());
+  public static TopicBacklogs of(
+      Map<String, Long> pendingByTopic, long maxOtherPending, long freeCapacity) {
+    List<Map.Entry<String, Long>> largestFirst = new ArrayList<>(pendingByTopic.entrySet());
     largestFirst.sort(Map.Entry.<String, Long>comparingByValue().reversed());
-    long others = waiting.values().stream().mapToLong(Long::longValue).sum();
+    long others = pendingByTopic.values().stream().mapToLong(Long::longValue).sum();
     List<String> topics = new ArrayList<>();
     for (Map.Entry<String, Long> topic : largestFirst) {
-      if (others * 2 < share || topics.size() == MAX_TOPICS) {
+      if (others * 2 < maxOtherPending || topics.size() == MAX_EXCLUDED_TOPICS) {
         break;
       }
       topics.add(topic.getKey());
       others -= topic.getValue();
     }
-    return new TopicBacklogs(topics, (int) Math.max(0, Math.min(share - others, free)));
+    return new TopicBacklogs(
+        topics, (int) Math.max(0, Math.min(maxOtherPending - others, freeCapacity)));
   }
 }

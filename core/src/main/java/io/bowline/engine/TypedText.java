@@ -16,8 +16,8 @@ public final class TypedText {
   private TypedText() {}
 
   /** A value without surrounding blanks, byte order marks and one pair of quotes. */
-  public static String cleanValue(String typed) {
-    String text = stripInvisible(typed);
+  public static String cleanValue(String input) {
+    String text = stripInvisible(input);
     int quote = text.length() < 2 ? -1 : OPENING_QUOTES.indexOf(text.charAt(0));
     return quote >= 0 && text.charAt(text.length() - 1) == CLOSING_QUOTES.charAt(quote)
         ? stripInvisible(text.substring(1, text.length() - 1))
@@ -36,8 +36,8 @@ public final class TypedText {
   /**
    * The {@link #cleanValue} of an address of a broker or a store, with its scheme in lower case.
    */
-  public static String cleanAddress(String typed) {
-    String text = cleanValue(typed);
+  public static String cleanAddress(String input) {
+    String text = cleanValue(input);
     Matcher scheme = SCHEME.matcher(text);
     return scheme.lookingAt()
         ? scheme.group().toLowerCase(Locale.ROOT) + text.substring(scheme.end())

@@ -25,7 +25,7 @@ public final class ChainStateCodec {
    */
   static final int VERSION = 1;
 
-  private static final int NAME_PART = 1;
+  private static final int SOURCE_AND_EPOCH_PART = 1;
   private static final int EXTENT_PART = 2;
   private static final int WINDOW_PART = 3;
   private static final int HOLES_PART = 4;
@@ -34,9 +34,9 @@ public final class ChainStateCodec {
   private static final int SET_ASIDE_PART = 7;
   private static final int DUPLICATES_PART = 8;
 
-  private static final int FIRM_FLAG = 1;
+  private static final int BASE_IS_CERTAIN_FLAG = 1;
 
-  private static final int PROMISED_FLAG = 1;
+  private static final int KNOWN_STORED_FLAG = 1;
   private static final int REPORTED_FLAG = 2;
 
   private ChainStateCodec() {}
@@ -45,7 +45,7 @@ public final class ChainStateCodec {
   public static byte[] write(ChainState state) {
     ByteWriter out = new ByteWriter();
     out.writeByte(VERSION);
-    out.writePart(NAME_PART, part -> writeName(part, state));
+    out.writePart(SOURCE_AND_EPOCH_PART, part -> writeSourceAndEpoch(part, state));
     out.writePart(EXTENT_PART, part -> writeExtent(part, state.extent()));
     out.writePart(WINDOW_PART, part -> state.window().forEach(part::writeVarLong));
     out.writePart(HOLES_PART, part -> part.writeRanges(state.holes()));
@@ -59,7 +59,7 @@ public final class ChainStateCodec {
     return out.toByteArray();
   }
 
-  private static void writeName(ByteWriter out, ChainState state) {
+  private static void writeSourceAndEpoch(ByteWriter out, ChainState state) {
     out.writeText(state.source());
     out.writeVarLong(state.epoch());
   }
@@ -67,14 +67,15 @@ public final class ChainStateCodec {
   private static void writeExtent(ByteWriter out, Extent extent) {
     out.writeVarLong(extent.base());
     out.writeVarLong(extent.watermark());
-    out.writeVarLong(extent.firm() ? FIRM_FLAG : 0);
+    out.writeVarLong(extent.firm() ? BASE_IS_CERTAIN_FLAG : 0);
   }
 
   private static void writeAbsent(ByteWriter out, Absent absent) {
     out.writeVarLong(absent.from());
     out.writeVarLong(absent.to() - absent.from());
     out.writeVarLong(absent.since());
-    out.writeVarLong((absent.promised() ? PROMISED_FLAG : 0) | (absent.told() ? REPORTED_FLAG : 0));
+    out.writeVarLong(
+        (absent.promised() ? KNOWN_STORED_FLAG : 0) | (absent.told() ? REPORTED_FLAG : 0));
     out.writeVarLong(absent.keys().size());
     for (KeyNumbers key : absent.keys()) {
       out.writeText(key.key());
@@ -107,12 +108,12 @@ public final class ChainStateCodec {
     private String source = "";
     private long epoch;
     private Extent extent = new Extent(0, 0, false);
-    private final List<Long> window = new ArrayList<>();
-    private List<Range> holes = List.of();
-    private List<Range> explained = List.of();
+    private final List<Long> completedBitWords = new ArrayList<>();
+    private List<Range> uncompletedRanges = List.of();
+    private List<Range> voidedOrDismissedRanges = List.of();
     private final List<Absent> missing = new ArrayList<>();
-    private List<Range> setAside = List.of();
-    private long duplicates;
+    private List<Range> deadLetteredOrShedRanges = List.of();
+    private long duplicateCount;
 
     Fields(ByteReader in) {
       int version = in.readByte();
@@ -121,41 +122,45 @@ public final class ChainStateCodec {
             "version " + version + ", but this Bowline knows " + VERSION + " only");
       }
       while (!in.atEnd()) {
-        readPart(in.readVarLong(), in.readPart());
+        readPart(in.readVarLong(), in.readLengthPrefixedPart());
       }
       if (source.isEmpty()) {
         throw new IllegalArgumentException("it has no source");
       }
-      long above = BitSet.valueOf(window.stream().mapToLong(word -> word).toArray()).length();
+      long above =
+          BitSet.valueOf(completedBitWords.stream().mapToLong(word -> word).toArray()).length();
       if (extent.watermark() < 0 || extent.watermark() > Long.MAX_VALUE - above) {
         throw new IllegalArgumentException(
             "its watermark is " + extent.watermark() + ", with " + above + " numbers above it");
       }
     }
 
-    private void readPart(long name, ByteReader part) {
-      switch ((int) Math.min(name, Integer.MAX_VALUE)) {
-        case NAME_PART -> {
+    private void readPart(long partTag, ByteReader part) {
+      switch ((int) Math.min(partTag, Integer.MAX_VALUE)) {
+        case SOURCE_AND_EPOCH_PART -> {
           source = part.readText();
           epoch = part.readVarLong();
         }
         case EXTENT_PART ->
             extent =
-                new Extent(part.readVarLong(), part.readVarLong(), part.readVarLong() == FIRM_FLAG);
+                new Extent(
+                    part.readVarLong(),
+                    part.readVarLong(),
+                    part.readVarLong() == BASE_IS_CERTAIN_FLAG);
         case WINDOW_PART -> {
           while (!part.atEnd()) {
-            window.add(part.readVarLong());
+            completedBitWords.add(part.readVarLong());
           }
         }
-        case HOLES_PART -> holes = part.readRanges();
-        case EXPLAINED_PART -> explained = part.readRanges();
+        case HOLES_PART -> uncompletedRanges = part.readRanges();
+        case EXPLAINED_PART -> voidedOrDismissedRanges = part.readRanges();
         case MISSING_PART -> {
           while (!part.atEnd()) {
             missing.add(readAbsent(part));
           }
         }
-        case SET_ASIDE_PART -> setAside = part.readRanges();
-        case DUPLICATES_PART -> duplicates = part.readVarLong();
+        case SET_ASIDE_PART -> deadLetteredOrShedRanges = part.readRanges();
+        case DUPLICATES_PART -> duplicateCount = part.readVarLong();
         default -> {} // skips a part that a later version has added
       }
     }
@@ -175,12 +180,20 @@ public final class ChainStateCodec {
         keys.add(new KeyNumbers(key, first, first + in.readVarLong()));
       }
       return new Absent(
-          from, to, since, (marks & PROMISED_FLAG) != 0, (marks & REPORTED_FLAG) != 0, keys);
+          from, to, since, (marks & KNOWN_STORED_FLAG) != 0, (marks & REPORTED_FLAG) != 0, keys);
     }
 
     ChainState toChainState() {
-      Counts counts = new Counts(setAside, duplicates);
-      return new ChainState(source, epoch, extent, window, holes, explained, missing, counts);
+      Counts counts = new Counts(deadLetteredOrShedRanges, duplicateCount);
+      return new ChainState(
+          source,
+          epoch,
+          extent,
+          completedBitWords,
+          uncompletedRanges,
+          voidedOrDismissedRanges,
+          missing,
+          counts);
     }
   }
 }

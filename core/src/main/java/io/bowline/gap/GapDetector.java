@@ -27,12 +27,12 @@ public final class GapDetector {
     engine = new io.bowline.gap.engine.GapDetector(topic, group, grace);
   }
 
-  public void marked(int lane, Watermark mark, boolean again, long now) {
-    engine.onWatermarkArrived(lane, mark, again, now);
+  public void marked(int lane, Watermark watermark, boolean redelivered, long now) {
+    engine.onWatermarkArrived(lane, watermark, redelivered, now);
   }
 
   public void arrivedEarlier(int lane, Received message, long now) {
-    engine.addEarlierArrival(lane, message, now);
+    engine.addArrivalFromBeforeRestore(lane, message, now);
   }
 
   public void expectNothing(long now) {
@@ -59,8 +59,8 @@ public final class GapDetector {
     return engine.changeCount();
   }
 
-  public boolean explain(Gap gap, Gap.State why) {
-    return engine.closeGap(gap, why);
+  public boolean explain(Gap gap, Gap.State closedState) {
+    return engine.closeGap(gap, closedState);
   }
 
   public void forget(Set<Integer> lanes) {
@@ -87,7 +87,7 @@ public final class GapDetector {
     return engine.isCompleted(lane, message);
   }
 
-  public Sight arrived(int lane, Received message, boolean again, long now) {
-    return Sight.valueOf(engine.onMessageArrived(lane, message, again, now).name());
+  public Sight arrived(int lane, Received message, boolean redelivered, long now) {
+    return Sight.valueOf(engine.onMessageArrived(lane, message, redelivered, now).name());
   }
 }

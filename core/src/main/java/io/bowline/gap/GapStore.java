@@ -143,16 +143,17 @@ public interface GapStore {
    * it. Implementations need not override this.
    *
    * @param gap one of {@link #gaps}
-   * @param who the operator, for the log
+   * @param operator the operator, for the log
    * @return false, and nothing is saved, if it is not open, or only suspected
    * @throws RuntimeException if that is not possible now
    */
-  default boolean dismiss(Gap gap, String who, String reason) {
-    Names.requireNonBlank("name", who);
+  default boolean dismiss(Gap gap, String operator, String reason) {
+    Names.requireNonBlank("name", operator);
     Names.requireNonBlank("reason", reason);
     boolean dismissed = StoredGaps.dismiss(this, gap);
     if (dismissed) {
-      ChangeLog.record(who, Clock.systemUTC().instant(), "dismissed " + gap + ": " + reason);
+      ChangeLog.logOperatorAction(
+          operator, Clock.systemUTC().instant(), "dismissed " + gap + ": " + reason);
     }
     return dismissed;
   }

@@ -69,8 +69,8 @@ public final class BlockIds implements MessageIds {
     private volatile boolean failedPermanently;
     private volatile long failedAtNanos;
 
-    void recordFailure(Throwable failure, boolean lasting) {
-      failedPermanently = lasting;
+    void recordFailure(Throwable failure, boolean isPermanent) {
+      failedPermanently = isPermanent;
       failedAtNanos = System.nanoTime();
       completeExceptionally(failure);
     }
@@ -105,18 +105,18 @@ public final class BlockIds implements MessageIds {
   }
 
   @Override
-  public String next(Duration longest) {
+  public String next(Duration timeout) {
     Block block = current;
     long number = block.nextNumber.getAndIncrement();
     if (number >= block.endExclusive) {
-      number = awaitNextNumber(longest.compareTo(maxWait) < 0 ? longest : maxWait);
+      number = awaitNextNumber(timeout.compareTo(maxWait) < 0 ? timeout : maxWait);
     } else if (number >= block.prefetchAtNumber) {
       getOrStartNextFetch(block).isDone();
     }
     return prefix + number;
   }
 
-  private long awaitNextNumber(Duration longest) {
+  private long awaitNextNumber(Duration timeout) {
     long began = System.nanoTime();
     while (true) {
       Block used = current;
@@ -124,7 +124,7 @@ public final class BlockIds implements MessageIds {
       if (number < used.endExclusive) {
         return number;
       }
-      Duration left = longest.minusNanos(System.nanoTime() - began);
+      Duration left = timeout.minusNanos(System.nanoTime() - began);
       CURRENT_BLOCK_UPDATER.compareAndSet(this, used, awaitNextBlock(used, left));
     }
   }
@@ -148,11 +148,11 @@ public final class BlockIds implements MessageIds {
     return begun;
   }
 
-  private void reserveBlock(Block after, Fetch fetch) {
+  private void reserveBlock(Block previousBlock, Fetch fetch) {
     try {
       IdBlock reserved = store.reserve(blockSize);
-      if (reserved.first() < after.endExclusive) {
-        fetch.recordFailure(counterWentBackError(reserved, after), true);
+      if (reserved.first() < previousBlock.endExclusive) {
+        fetch.recordFailure(counterWentBackError(reserved, previousBlock), true);
         return;
       }
       storeIsFailing = false;
@@ -166,22 +166,22 @@ public final class BlockIds implements MessageIds {
     }
   }
 
-  private static IllegalStateException counterWentBackError(IdBlock reserved, Block after) {
+  private static IllegalStateException counterWentBackError(IdBlock reserved, Block previousBlock) {
     IllegalStateException back =
         new IllegalStateException(
             "the counter went back: it returned "
                 + reserved.first()
                 + " after "
-                + (after.endExclusive - 1)
+                + (previousBlock.endExclusive - 1)
                 + ", so other processes may get duplicates too. Stop all processes that use it, set"
                 + " it above all used numbers, and restart them");
     log.error("No more ids are generated: {}", back.getMessage());
     return back;
   }
 
-  private Block awaitNextBlock(Block block, Duration longest) {
+  private Block awaitNextBlock(Block block, Duration timeout) {
     try {
-      return getOrStartNextFetch(block).get(SteadyClock.nanos(longest), TimeUnit.NANOSECONDS);
+      return getOrStartNextFetch(block).get(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw idsUnavailableError("the thread was interrupted while it waited", interrupted);

@@ -74,12 +74,12 @@ public final class BlockIdsBuilder {
    *
    * @throws IllegalArgumentException if it is negative or longer than a day
    */
-  public BlockIdsBuilder maxWait(Duration longest) {
-    if (longest.isNegative() || longest.compareTo(LONGEST_ALLOWED_WAIT) > 0) {
+  public BlockIdsBuilder maxWait(Duration timeout) {
+    if (timeout.isNegative() || timeout.compareTo(LONGEST_ALLOWED_WAIT) > 0) {
       throw new IllegalArgumentException(
-          "The longest wait for an id is from 0 to a day, but it was " + longest);
+          "The longest wait for an id is from 0 to a day, but it was " + timeout);
     }
-    this.maxWait = longest;
+    this.maxWait = timeout;
     return this;
   }
 

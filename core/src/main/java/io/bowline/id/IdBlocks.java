@@ -15,9 +15,9 @@ public interface IdBlocks {
    * Reserves consecutive numbers that were never reserved before and are higher than all that this
    * object reserved.
    *
-   * @param most from 1 to 1,000,000; the result may have fewer, but at least one
+   * @param maxCount from 1 to 1,000,000; the result may have fewer, but at least one
    * @throws RuntimeException if that failed; the numbers may be reserved all the same, and are then
    *     lost
    */
-  IdBlock reserve(int most);
+  IdBlock reserve(int maxCount);
 }

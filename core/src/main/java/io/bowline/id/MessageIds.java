@@ -22,7 +22,7 @@ public interface MessageIds {
    * As {@link #next()}, with a limit for the wait: producers call this with the time that {@code
    * send} may still block. Implementations that wait should override it.
    */
-  default String next(Duration longest) {
+  default String next(Duration timeout) {
     return next();
   }
 }

@@ -50,8 +50,8 @@ public final class SnowflakeBuilder {
    *
    * @throws IllegalArgumentException if it is negative or longer than a day
    */
-  public SnowflakeBuilder maxWait(Duration longest) {
-    this.maxWait = requireInRange("The longest wait for an id", Duration.ZERO, longest);
+  public SnowflakeBuilder maxWait(Duration timeout) {
+    this.maxWait = requireInRange("The longest wait for an id", Duration.ZERO, timeout);
     return this;
   }
 
@@ -64,7 +64,7 @@ public final class SnowflakeBuilder {
    *     leased
    */
   public SnowflakeBuilder lease(Duration length) {
-    checkLeased("lease");
+    requireLeaseStore("lease");
     this.lease = requireInRange("A lease of a worker id", MIN_LEASE, length);
     return this;
   }
@@ -78,7 +78,7 @@ public final class SnowflakeBuilder {
    *     not leased
    */
   public SnowflakeBuilder coolDown(Duration length) {
-    checkLeased("cool-down");
+    requireLeaseStore("cool-down");
     this.coolDown = requireInRange("A cool-down of a worker id", Duration.ZERO, length);
     return this;
   }
@@ -90,22 +90,28 @@ public final class SnowflakeBuilder {
    *     leased
    */
   public SnowflakeBuilder workers(int first, int last) {
-    checkLeased("range");
+    requireLeaseStore("range");
     this.workers = new WorkerRange(first, last);
     return this;
   }
 
-  private void checkLeased(String what) {
+  private void requireLeaseStore(String settingName) {
     if (store == null) {
       throw new IllegalArgumentException(
-          "A fixed worker id has no " + what + ": use SnowflakeIds.leased(store)");
+          "A fixed worker id has no " + settingName + ": use SnowflakeIds.leased(store)");
     }
   }
 
-  private static Duration requireInRange(String what, Duration least, Duration length) {
-    if (length.compareTo(least) < 0 || length.compareTo(MAX_DURATION) > 0) {
+  private static Duration requireInRange(String settingName, Duration minimum, Duration length) {
+    if (length.compareTo(minimum) < 0 || length.compareTo(MAX_DURATION) > 0) {
       throw new IllegalArgumentException(
-          what + " lasts from " + least + " to " + MAX_DURATION + ", but it was " + length);
+          settingName
+              + " lasts from "
+              + minimum
+              + " to "
+              + MAX_DURATION
+              + ", but it was "
+              + length);
     }
     return length;
   }

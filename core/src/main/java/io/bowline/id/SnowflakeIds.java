@@ -45,9 +45,9 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
    * The pause between two checks of the clock: 1 ms, or 50 µs if only the next millisecond is
    * needed.
    */
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long CLOCK_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  private static final long SHORT_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
+  private static final long NEXT_MILLISECOND_POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
   private final Worker worker;
   private final IdClocks clocks;
@@ -109,9 +109,9 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   }
 
   @Override
-  public String next(Duration longest) {
+  public String next(Duration timeout) {
     long id = tryGenerateId();
-    return Long.toString(id == NO_ID_AVAILABLE ? awaitNextId(longest) : id);
+    return Long.toString(id == NO_ID_AVAILABLE ? awaitNextId(timeout) : id);
   }
 
   /**
@@ -122,7 +122,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
       WorkerHold hold = worker.hold();
       long last = lastTick.get();
       long now = clocks.millisSinceIdEpoch();
-      long next = SnowflakeBits.nextTick(Math.max(last, hold.floorTick()), now);
+      long next = SnowflakeBits.nextTick(Math.max(last, hold.lastTickBeforeLease()), now);
       if (next == SnowflakeBits.WAIT_FOR_CLOCK || now > hold.lastUsableMillis()) {
         return NO_ID_AVAILABLE;
       }
@@ -136,13 +136,15 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
     }
   }
 
-  private long awaitNextId(Duration longest) {
-    Duration most = longest.compareTo(maxWait) < 0 ? longest : maxWait;
+  private long awaitNextId(Duration timeout) {
+    Duration most = timeout.compareTo(maxWait) < 0 ? timeout : maxWait;
     long began = clocks.nanoClock().getAsLong();
     while (true) {
       long left = most.toNanos() - (clocks.nanoClock().getAsLong() - began);
       long behind = requireIdPossibleWithin(left, most);
-      clocks.sleepNanos().accept(Math.min(left, behind == 1 ? SHORT_PAUSE_NANOS : PAUSE_NANOS));
+      clocks
+          .sleepNanos()
+          .accept(Math.min(left, behind == 1 ? NEXT_MILLISECOND_POLL_NANOS : CLOCK_POLL_NANOS));
       long id = tryGenerateId();
       if (id != NO_ID_AVAILABLE) {
         return id;
@@ -155,7 +157,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
    *
    * @return the number of milliseconds by which the clock must advance first
    */
-  private long requireIdPossibleWithin(long leftNanos, Duration most) {
+  private long requireIdPossibleWithin(long leftNanos, Duration timeout) {
     long last = lastTick.get();
     if (last == CLOSED_TICK) {
       throw new IdsUnavailable(
@@ -169,13 +171,14 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
     }
     WorkerHold hold = worker.hold();
     long now = clocks.millisSinceIdEpoch();
-    long behind = SnowflakeBits.millisUntilNextTick(Math.max(last, hold.floorTick()), now);
-    if (now < 0 || now >= SnowflakeBits.END_MILLIS) {
+    long behind =
+        SnowflakeBits.millisUntilNextTick(Math.max(last, hold.lastTickBeforeLease()), now);
+    if (now < 0 || now >= SnowflakeBits.TIMESTAMP_LIMIT_MILLIS) {
       throw clockOutOfRangeError();
     }
     if (behind > 0) {
       if (behind > TimeUnit.NANOSECONDS.toMillis(leftNanos)) {
-        throw clockBehindError(hold, behind, most);
+        throw clockBehindError(hold, behind, timeout);
       }
     } else {
       worker.requestRenewal();
@@ -196,13 +199,13 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
         null);
   }
 
-  private IdsUnavailable clockBehindError(WorkerHold hold, long behind, Duration most) {
-    if (behind == 1) {
+  private IdsUnavailable clockBehindError(WorkerHold hold, long behindMillis, Duration timeout) {
+    if (behindMillis == 1) {
       return new IdsUnavailable(
           "Generating a Snowflake id of worker "
               + hold.workerId()
               + ": all ids of this millisecond are used, and the next one did not begin within "
-              + most,
+              + timeout,
           null);
     }
     return new IdsUnavailable(
@@ -211,16 +214,16 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
             + ": the clock is at "
             + clocks.clock().instant()
             + ", "
-            + behind
+            + behindMillis
             + " ms before the next id, so it was set back, and does not catch up within "
-            + most
+            + timeout
             + ". An id generated now could be a duplicate. Correct the clock, or wait that long",
         null);
   }
 
-  private IdsUnavailable leaseNotHeldError(WorkerHold hold, long now) {
+  private IdsUnavailable leaseNotHeldError(WorkerHold hold, long nowMillis) {
     String seen =
-        now > hold.lastUsableMillis()
+        nowMillis > hold.lastUsableMillis()
             ? "the clock jumped ahead to "
                 + clocks.clock().instant()
                 + ", beyond the time in its lease, and the lease was not renewed yet"

@@ -19,7 +19,7 @@ public final class UuidV7Ids implements MessageIds {
   private static final int IDS_PER_MILLISECOND = 1 << 12;
   private static final long VERSION_7 = 0x7000L;
   private static final long VARIANT = 0x8000000000000000L;
-  private static final long RANDOM_BITS = 0x3fffffffffffffffL;
+  private static final long RANDOM_BITS_MASK = 0x3fffffffffffffffL;
 
   private final Clock clock;
   private final RandomGenerator random;
@@ -54,7 +54,8 @@ public final class UuidV7Ids implements MessageIds {
     } finally {
       lock.unlock();
     }
-    return new UUID((time << 16) | VERSION_7 | number, VARIANT | (low & RANDOM_BITS)).toString();
+    return new UUID((time << 16) | VERSION_7 | number, VARIANT | (low & RANDOM_BITS_MASK))
+        .toString();
   }
 
   /**
@@ -72,9 +73,9 @@ public final class UuidV7Ids implements MessageIds {
     }
   }
 
-  private void advanceTimeAndCount(long now) {
-    if (now > lastMillis) {
-      lastMillis = now;
+  private void advanceTimeAndCount(long nowMillis) {
+    if (nowMillis > lastMillis) {
+      lastMillis = nowMillis;
       countInMillisecond = 0;
     } else if (++countInMillisecond == IDS_PER_MILLISECOND) {
       lastMillis++;

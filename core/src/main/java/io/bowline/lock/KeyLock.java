@@ -24,14 +24,14 @@ public interface KeyLock extends AutoCloseable {
    * Takes a lock, and waits at most this long while another process holds it.
    *
    * @param name the name of the lock, not empty; of any length
-   * @param longest the longest wait; zero or less tries once
+   * @param maxWait the longest wait; zero or less tries once
    * @return empty if others held it all the time
    * @throws InterruptedException if the thread is interrupted while it waits; it then holds nothing
    * @throws IllegalStateException if this is closed
    * @throws RuntimeException if the store failed; the name may be locked all the same, for one
    *     lease
    */
-  Optional<HeldLock> take(String name, Duration longest) throws InterruptedException;
+  Optional<HeldLock> take(String name, Duration maxWait) throws InterruptedException;
 
   /** Releases all locks, and takes no more. Does not throw. */
   @Override

@@ -68,8 +68,8 @@ final class Lease implements HeldLock {
   }
 
   /** Sets the new end of the lease. */
-  void extendUntil(long end) {
-    endNanos = end;
+  void extendUntil(long newEndNanos) {
+    endNanos = newEndNanos;
   }
 
   /** The time until the lease ends. */

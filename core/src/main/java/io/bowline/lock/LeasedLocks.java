@@ -47,7 +47,7 @@ public final class LeasedLocks implements KeyLock {
   private final Set<Lease> heldLeases = ConcurrentHashMap.newKeySet();
   private final CountDownLatch closed = new CountDownLatch(1);
   private final long renewAtRemainingNanos;
-  private final Runnable stopListening;
+  private final Runnable removeLeaseEndListener;
   private final ScheduledExecutorService renewalTimer =
       Machine.REAL.timer(Threads.daemonFactory("bowline-locks"), true);
 
@@ -64,7 +64,7 @@ public final class LeasedLocks implements KeyLock {
     this.nanoClock = nanoClock;
     renewAtRemainingNanos =
         LeaseMargin.usableNanos(leaseDuration) - LeaseMargin.renewAfter(leaseDuration).toNanos();
-    stopListening = store.tellWhatIsOver(this::onLeaseEndedByStore);
+    removeLeaseEndListener = store.tellWhatIsOver(this::onLeaseEndedByStore);
   }
 
   /** Creates locks in this store, with leases of 30 s. */
@@ -93,8 +93,9 @@ public final class LeasedLocks implements KeyLock {
   /**
    * Creates locks without the renewing thread, for tests that call {@link #renewOrExpireLeases}.
    */
-  static LeasedLocks withoutRenewalThread(LockLeases store, Duration lease, LongSupplier nanos) {
-    return new LeasedLocks(store, lease, nanos);
+  static LeasedLocks withoutRenewalThread(
+      LockLeases store, Duration lease, LongSupplier nanoClock) {
+    return new LeasedLocks(store, lease, nanoClock);
   }
 
   long nowNanos() {
@@ -102,14 +103,14 @@ public final class LeasedLocks implements KeyLock {
   }
 
   @Override
-  public Optional<HeldLock> take(String name, Duration longest) throws InterruptedException {
+  public Optional<HeldLock> take(String name, Duration maxWait) throws InterruptedException {
     String checked = Names.requireNonBlank("name of a lock", name);
     String owner = UUID.randomUUID().toString();
-    long until = nowNanos() + SteadyClock.nanos(longest);
+    long until = nowNanos() + SteadyClock.nanos(maxWait);
     Backoff waits = Backoff.doubling(FIRST_RETRY_DELAY, MAX_RETRY_DELAY);
     while (true) {
       requireOpen(checked);
-      long end = endIfGrantedNow();
+      long end = leaseEndNanosIfGrantedNow();
       Optional<LockLease> got = requestLease(checked, owner);
       if (got.isPresent()) {
         return Optional.of(registerLease(got.get(), end));
@@ -149,12 +150,12 @@ public final class LeasedLocks implements KeyLock {
     }
   }
 
-  private long endIfGrantedNow() {
+  private long leaseEndNanosIfGrantedNow() {
     return nowNanos() + LeaseMargin.usableNanos(leaseDuration);
   }
 
-  private Lease registerLease(LockLease granted, long end) {
-    Lease lease = new Lease(this, granted, end);
+  private Lease registerLease(LockLease granted, long endNanos) {
+    Lease lease = new Lease(this, granted, endNanos);
     heldLeases.add(lease);
     if (closed.getCount() == 0) { // close() may have missed this lease
       lease.close();
@@ -176,7 +177,7 @@ public final class LeasedLocks implements KeyLock {
 
   private void renewLease(Lease lease) {
     try {
-      long end = endIfGrantedNow();
+      long end = leaseEndNanosIfGrantedNow();
       if (store.renew(lease.storeLease(), leaseDuration)) {
         lease.extendUntil(end);
         renewalFailureLogged = false;
@@ -234,7 +235,7 @@ public final class LeasedLocks implements KeyLock {
   @Override
   public void close() {
     closed.countDown();
-    stopListening.run();
+    removeLeaseEndListener.run();
     renewalTimer
         .shutdown(); // no interrupt: H2 closes its file when a writing thread is interrupted
     heldLeases.forEach(Lease::close);

@@ -46,11 +46,11 @@ public interface LockLeases {
    * Registers a listener for leases that the store itself knows to have ended, for example because
    * its session expired. Most stores do not: by default this does nothing.
    *
-   * @param over called with such a lease, on a thread of the store, perhaps more than once; it
-   *     releases the lease, without waiting
+   * @param onLeaseEnded called with such a lease, on a thread of the store, perhaps more than once;
+   *     it releases the lease, without waiting
    * @return removes the listener
    */
-  default Runnable tellWhatIsOver(Consumer<LockLease> over) {
+  default Runnable tellWhatIsOver(Consumer<LockLease> onLeaseEnded) {
     return () -> {};
   }
 }

@@ -13,7 +13,7 @@ import java.util.concurrent.TransferQueue;
  */
 final class IdleFirstPool extends ThreadPoolExecutor {
   private final TransferQueue<Runnable> tasks;
-  private final ThreadStarts threadStarts = new ThreadStarts(this);
+  private final ThreadStarts threadStarter = new ThreadStarts(this);
 
   IdleFirstPool(
       int threads,
@@ -23,7 +23,7 @@ final class IdleFirstPool extends ThreadPoolExecutor {
       RejectedExecutionHandler rejectionHandler) {
     super(threads, threads, idleSeconds, TimeUnit.SECONDS, tasks, factory, rejectionHandler);
     this.tasks = tasks;
-    setThreadFactory(threadStarts.withStartRetry(factory));
+    setThreadFactory(threadStarter.withStartRetry(factory));
     allowCoreThreadTimeOut(true);
   }
 
@@ -36,7 +36,7 @@ final class IdleFirstPool extends ThreadPoolExecutor {
       if (isShutdown() && remove(task)) {
         getRejectedExecutionHandler().rejectedExecution(task, this);
       } else {
-        threadStarts.startThread();
+        threadStarter.startThread();
       }
     }
   }

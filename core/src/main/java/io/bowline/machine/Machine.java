@@ -44,26 +44,27 @@ public interface Machine {
    * It starts a thread only if none is idle, and runs no task in the trace of its submitter. If no
    * thread can be started, the task waits, and the start is retried.
    *
-   * @param late handles tasks that arrive after the shutdown
+   * @param afterShutdown handles tasks that arrive after the shutdown
    */
-  ThreadPoolExecutor pool(int threads, ThreadFactory factory, RejectedExecutionHandler late);
+  ThreadPoolExecutor pool(
+      int maxThreads, ThreadFactory factory, RejectedExecutionHandler afterShutdown);
 
   /**
    * A timer with one thread, whose start is retried if it fails; nothing starts after its shutdown.
    *
-   * @param lasting whether the thread stays while no task is scheduled; otherwise it ends after 30
-   *     s
+   * @param keepsIdleThread whether the thread stays while no task is scheduled; otherwise it ends
+   *     after 30 s
    */
-  ScheduledExecutorService timer(ThreadFactory factory, boolean lasting);
+  ScheduledExecutorService timer(ThreadFactory factory, boolean keepsIdleThread);
 
   /** Waits at most this long for an item; null if none came. */
-  <T> @Nullable T poll(BlockingQueue<T> queue, Duration longest) throws InterruptedException;
+  <T> @Nullable T poll(BlockingQueue<T> queue, Duration timeout) throws InterruptedException;
 
   /** Waits at most this long for a latch to open, and returns whether it did. */
-  boolean await(CountDownLatch latch, Duration longest) throws InterruptedException;
+  boolean await(CountDownLatch latch, Duration timeout) throws InterruptedException;
 
   /** Waits at most this long for a value. */
-  <T> T get(CompletableFuture<T> future, Duration longest)
+  <T> T get(CompletableFuture<T> future, Duration timeout)
       throws InterruptedException, ExecutionException, TimeoutException;
 
   /**

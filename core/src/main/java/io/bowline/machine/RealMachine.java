@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** The system's real clock, threads and random numbers, as used in production. */
 final class RealMachine implements Machine {
   /** Threads end when idle, so a producer that is never closed holds none for ever. */
-  private static final int IDLE_SECONDS = 30;
+  private static final int THREAD_IDLE_TIMEOUT_SECONDS = 30;
 
   private final SecureRandom random = new SecureRandom();
 
@@ -44,15 +44,20 @@ final class RealMachine implements Machine {
 
   @Override
   public ThreadPoolExecutor pool(
-      int threads, ThreadFactory factory, RejectedExecutionHandler late) {
-    return new IdleFirstPool(threads, IDLE_SECONDS, new LinkedTransferQueue<>(), factory, late);
+      int maxThreads, ThreadFactory factory, RejectedExecutionHandler afterShutdown) {
+    return new IdleFirstPool(
+        maxThreads,
+        THREAD_IDLE_TIMEOUT_SECONDS,
+        new LinkedTransferQueue<>(),
+        factory,
+        afterShutdown);
   }
 
   @Override
-  public ScheduledExecutorService timer(ThreadFactory factory, boolean lasting) {
+  public ScheduledExecutorService timer(ThreadFactory factory, boolean keepsIdleThread) {
     ScheduledThreadPoolExecutor timer = new SteadyTimer(factory);
-    timer.setKeepAliveTime(IDLE_SECONDS, TimeUnit.SECONDS);
-    timer.allowCoreThreadTimeOut(!lasting);
+    timer.setKeepAliveTime(THREAD_IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    timer.allowCoreThreadTimeOut(!keepsIdleThread);
     timer.setRemoveOnCancelPolicy(true);
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     timer.setRejectedExecutionHandler(new ThreadPoolExecutor.DiscardPolicy());
@@ -60,20 +65,20 @@ final class RealMachine implements Machine {
   }
 
   @Override
-  public <T> @Nullable T poll(BlockingQueue<T> queue, Duration longest)
+  public <T> @Nullable T poll(BlockingQueue<T> queue, Duration timeout)
       throws InterruptedException {
-    return queue.poll(SteadyClock.nanos(longest), TimeUnit.NANOSECONDS);
+    return queue.poll(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
   }
 
   @Override
-  public boolean await(CountDownLatch latch, Duration longest) throws InterruptedException {
-    return latch.await(SteadyClock.nanos(longest), TimeUnit.NANOSECONDS);
+  public boolean await(CountDownLatch latch, Duration timeout) throws InterruptedException {
+    return latch.await(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
   }
 
   @Override
-  public <T> T get(CompletableFuture<T> future, Duration longest)
+  public <T> T get(CompletableFuture<T> future, Duration timeout)
       throws InterruptedException, ExecutionException, TimeoutException {
-    return future.get(SteadyClock.nanos(longest), TimeUnit.NANOSECONDS);
+    return future.get(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
   }
 
   @Override

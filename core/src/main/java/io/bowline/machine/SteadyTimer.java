@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * the thread that scheduled it.
  */
 final class SteadyTimer extends ScheduledThreadPoolExecutor {
-  private final ThreadStarts threadStarts = new ThreadStarts(this);
+  private final ThreadStarts threadStarter = new ThreadStarts(this);
 
   /** The task that is being scheduled. The superclass queues it before it starts a thread. */
   private @Nullable ScheduledFuture<?> taskBeingScheduled;
@@ -22,7 +22,7 @@ final class SteadyTimer extends ScheduledThreadPoolExecutor {
   SteadyTimer(ThreadFactory factory) {
     super(1);
     setThreadFactory(
-        threadStarts.withStartRetry(worker -> factory.newThread(TracingAgent.suppressed(worker))));
+        threadStarter.withStartRetry(worker -> factory.newThread(TracingAgent.suppressed(worker))));
   }
 
   @Override
@@ -33,8 +33,9 @@ final class SteadyTimer extends ScheduledThreadPoolExecutor {
 
   @Override
   public ScheduledFuture<?> scheduleWithFixedDelay(
-      Runnable task, long first, long delay, TimeUnit unit) {
-    return scheduleEvenWithoutThread(() -> super.scheduleWithFixedDelay(task, first, delay, unit));
+      Runnable task, long initialDelay, long delay, TimeUnit unit) {
+    return scheduleEvenWithoutThread(
+        () -> super.scheduleWithFixedDelay(task, initialDelay, delay, unit));
   }
 
   private synchronized ScheduledFuture<?> scheduleEvenWithoutThread(
@@ -47,7 +48,7 @@ final class SteadyTimer extends ScheduledThreadPoolExecutor {
       if (task == null) {
         throw noThread;
       }
-      threadStarts.onStartFailed(noThread);
+      threadStarter.onStartFailed(noThread);
       return task;
     } finally {
       taskBeingScheduled = null;

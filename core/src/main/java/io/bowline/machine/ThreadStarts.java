@@ -24,7 +24,7 @@ final class ThreadStarts {
 
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  private static volatile boolean timerStarted;
+  private static volatile boolean jdkTimerStarted;
   private static volatile long nextWarningNanos = System.nanoTime();
 
   private final ThreadPoolExecutor pool;
@@ -32,21 +32,25 @@ final class ThreadStarts {
 
   ThreadStarts(ThreadPoolExecutor pool) {
     this.pool = pool;
-    startTimer();
+    prestartJdkTimer();
   }
 
   /**
    * Starts the JDK's timer thread early. The JDK would start it at its first use, when the process
    * may be out of threads.
    */
-  private static void startTimer() {
-    if (!timerStarted) {
+  private static void prestartJdkTimer() {
+    if (!jdkTimerStarted) {
       runWithClassLoader(
-          null, () -> timerStarted = trySchedule(() -> {})); // the thread outlives the application
+          null,
+          () -> jdkTimerStarted = trySchedule(() -> {})); // the thread outlives the application
     }
   }
 
-  /** The pool replaces a thread that a task has ended by an exception, which can fail too. */
+  /**
+   * Wraps a factory so that a thread start is also retried when the pool fails to replace a thread
+   * that died of an exception.
+   */
   ThreadFactory withStartRetry(ThreadFactory factory) {
     return worker ->
         factory.newThread(

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 @Internal
 public final class TracingAgent {
   private static final Scope NO_OP_SCOPE = () -> {};
-  private static final @Nullable Contexts CONTEXTS = findAgentContexts();
+  private static final @Nullable Contexts AGENT_CONTEXTS = findAgentContexts();
 
   /** A change of the thread's context. */
   @FunctionalInterface
@@ -35,27 +35,27 @@ public final class TracingAgent {
 
   /** Whether the agent runs, and OpenTelemetry's API leads to it. */
   public static boolean isActive() {
-    return CONTEXTS != null;
+    return AGENT_CONTEXTS != null;
   }
 
   /** Leaves the current trace. Until the scope is closed, the agent makes no spans or headers. */
   public static Scope suppress() {
-    return CONTEXTS == null ? NO_OP_SCOPE : CONTEXTS.suppress();
+    return AGENT_CONTEXTS == null ? NO_OP_SCOPE : AGENT_CONTEXTS.suppressTracing();
   }
 
   /** Leaves the current trace, and ends any suppression, until the scope is closed. */
   public static Scope detach() {
-    return CONTEXTS == null ? NO_OP_SCOPE : CONTEXTS.detach();
+    return AGENT_CONTEXTS == null ? NO_OP_SCOPE : AGENT_CONTEXTS.leaveCurrentTrace();
   }
 
   /** Wraps a task of Bowline's own so that it runs within {@link #suppress}. */
   public static Runnable suppressed(Runnable task) {
-    return CONTEXTS == null ? task : () -> runInScope(suppress(), task);
+    return AGENT_CONTEXTS == null ? task : () -> runInScope(suppress(), task);
   }
 
   /** Wraps a task with user code so that it runs within {@link #detach}. */
   public static Runnable detached(Runnable task) {
-    return CONTEXTS == null ? task : () -> runInScope(detach(), task);
+    return AGENT_CONTEXTS == null ? task : () -> runInScope(detach(), task);
   }
 
   private static void runInScope(Scope scope, Runnable task) {
@@ -97,7 +97,7 @@ public final class TracingAgent {
       AtomicReference<Context> seen = new AtomicReference<>();
       Method suppress =
           loadInstrumentationUtil().getMethod("suppressInstrumentation", Runnable.class);
-      Scope scope = detach();
+      Scope scope = leaveCurrentTrace();
       try {
         suppress.invoke(null, (Runnable) () -> seen.set(Context.current()));
       } finally {
@@ -115,11 +115,11 @@ public final class TracingAgent {
       }
     }
 
-    Scope suppress() {
+    Scope suppressTracing() {
       return makeCurrent(suppressingContext);
     }
 
-    Scope detach() {
+    Scope leaveCurrentTrace() {
       return makeCurrent(Context.root());
     }
 

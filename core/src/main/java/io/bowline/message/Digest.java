@@ -12,13 +12,13 @@ import io.bowline.engine.Internal;
 @Internal
 @Deprecated
 public final class Digest {
-  private final io.bowline.message.engine.Digest engine;
+  private final io.bowline.message.engine.Digest delegate;
 
   public Digest(String topic) {
-    engine = new io.bowline.message.engine.Digest(topic);
+    delegate = new io.bowline.message.engine.Digest(topic);
   }
 
   public long of(byte[] body) {
-    return engine.of(body);
+    return delegate.of(body);
   }
 }

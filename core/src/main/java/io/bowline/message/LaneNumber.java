@@ -24,7 +24,7 @@ import java.util.List;
 public record LaneNumber(
     int lane, long sequence, long open, List<Range> voided, long opens, long previousEpoch) {
 
-  /** The most ranges that one message names. */
+  /** The maximum number of voided ranges in the stamp of one message. */
   public static final int MAX_VOIDED = 4;
 
   /** The previous epoch is unknown. */
@@ -94,7 +94,10 @@ public record LaneNumber(
     return new LaneNumber(lane, sequence, 0, List.of(), 0, NOT_KNOWN);
   }
 
-  /** A copy without information about other numbers. */
+  /**
+   * Returns a copy that declares no earlier number settled or void, so that a consumer infers no
+   * gap from it.
+   */
   public LaneNumber promisingNothing() {
     return new LaneNumber(lane, sequence, sequence - 1, List.of(), 0, NOT_KNOWN);
   }

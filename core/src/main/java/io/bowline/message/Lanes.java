@@ -7,8 +7,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
  * Assigns keys to lanes by Kafka's own rule, so that other Kafka clients use the same partitions.
  */
 public final class Lanes {
-  private static final int MULTIPLIER = 0x5bd1e995;
-  private static final int SEED = 0x9747b28c;
+  private static final int MURMUR_MULTIPLIER = 0x5bd1e995;
+  private static final int MURMUR_SEED = 0x9747b28c;
 
   private Lanes() {}
 
@@ -30,7 +30,7 @@ public final class Lanes {
   /** MurmurHash 2 with the seed of Kafka's default partitioner. */
   static int murmur2(byte[] data) {
     int length = data.length;
-    int hash = SEED ^ length;
+    int hash = MURMUR_SEED ^ length;
     int whole = length & ~3;
     for (int i = 0; i < whole; i += 4) {
       int word =
@@ -50,7 +50,7 @@ public final class Lanes {
   /** The hash of ASCII text, without an array for each message. */
   private static int murmur2(String ascii) {
     int length = ascii.length();
-    int hash = SEED ^ length;
+    int hash = MURMUR_SEED ^ length;
     int whole = length & ~3;
     for (int i = 0; i < whole; i += 4) {
       int word =
@@ -68,14 +68,14 @@ public final class Lanes {
   }
 
   private static int mixWord(int hash, int word) {
-    int mixed = word * MULTIPLIER;
+    int mixed = word * MURMUR_MULTIPLIER;
     mixed ^= mixed >>> 24;
-    return (hash * MULTIPLIER) ^ (mixed * MULTIPLIER);
+    return (hash * MURMUR_MULTIPLIER) ^ (mixed * MURMUR_MULTIPLIER);
   }
 
-  private static int finalizeHash(int hash, int rest, int length) {
-    int ended = (length & 3) == 0 ? hash : (hash ^ rest) * MULTIPLIER;
-    ended = (ended ^ (ended >>> 13)) * MULTIPLIER;
+  private static int finalizeHash(int hash, int tailBytes, int length) {
+    int ended = (length & 3) == 0 ? hash : (hash ^ tailBytes) * MURMUR_MULTIPLIER;
+    ended = (ended ^ (ended >>> 13)) * MURMUR_MULTIPLIER;
     return ended ^ (ended >>> 15);
   }
 }

@@ -39,7 +39,7 @@ public final class Message {
       Set.of(DeadLetterHeaders.REPLAY_FOR, DeadLetterHeaders.REPLAY_NOT_FOR);
   private static final byte[] NO_BODY = {};
 
-  private final Address address;
+  private final Address topicIdAndKey;
   private final Map<String, String> headers;
   private final byte[] body;
 
@@ -52,8 +52,8 @@ public final class Message {
   private record Address(String topic, @Nullable String id, @Nullable String key) {}
 
   private Message(
-      Address address, Map<String, String> headers, byte[] body, @Nullable RawMessage raw) {
-    this.address = address;
+      Address topicIdAndKey, Map<String, String> headers, byte[] body, @Nullable RawMessage raw) {
+    this.topicIdAndKey = topicIdAndKey;
     this.headers = headers;
     this.body = body;
     this.raw = raw;
@@ -86,9 +86,9 @@ public final class Message {
     Address address =
         new Address(
             Names.requireNonBlank("topic", topic), received.id(), received.key().orElse(null));
-    Map<String, String> headers = CarriedHeaders.of(received.headers());
+    Map<String, String> headers = CarriedHeaders.withSendableNames(received.headers());
     RawMessage raw = received.raw().withoutHeaders(StampCodec.HEADER::equals);
-    if (address.key != null && headers.containsKey(KeyBytes.HEADER)) {
+    if (address.key != null && headers.containsKey(KeyBytes.KEY_FORMAT_HEADER)) {
       raw = raw.withKey(received.binaryKey().orElseThrow()); // the bytes choose the lane
     }
     // An outbox stores the tag only as a header.
@@ -103,14 +103,14 @@ public final class Message {
   public Message key(String key) {
     Address keyed =
         new Address(
-            address.topic,
-            address.id,
+            topicIdAndKey.topic,
+            topicIdAndKey.id,
             Objects.requireNonNull(
                 key, "The key is null: leave out key() for a message without one"));
     Message text =
         new Message(keyed, headers, body, raw == null ? null : raw.withKey(key.getBytes(UTF_8)));
-    return headers.containsKey(KeyBytes.HEADER)
-        ? text.withoutHeaders(KeyBytes.HEADER::equals)
+    return headers.containsKey(KeyBytes.KEY_FORMAT_HEADER)
+        ? text.withoutHeaders(KeyBytes.KEY_FORMAT_HEADER::equals)
         : text;
   }
 
@@ -126,9 +126,9 @@ public final class Message {
     if (HeaderBytes.isText(key)) {
       return shown;
     }
-    Message marked = shown.header(KeyBytes.HEADER, KeyBytes.HEX);
+    Message marked = shown.header(KeyBytes.KEY_FORMAT_HEADER, KeyBytes.HEX_FORMAT);
     return new Message(
-        marked.address, marked.headers, body, marked.rawOrNew().withKey(key.clone()));
+        marked.topicIdAndKey, marked.headers, body, marked.existingOrNewRaw().withKey(key.clone()));
   }
 
   /**
@@ -139,7 +139,8 @@ public final class Message {
    */
   public Message id(String id) {
     Address named =
-        new Address(address.topic, Names.requireNonBlank("message id", id), address.key);
+        new Address(
+            topicIdAndKey.topic, Names.requireNonBlank("message id", id), topicIdAndKey.key);
     return new Message(named, headers, body, raw);
   }
 
@@ -166,7 +167,8 @@ public final class Message {
       return header(name, new String(value, UTF_8));
     }
     Message shown = header(name, HeaderBytes.escape(value));
-    return new Message(address, shown.headers, body, shown.rawOrNew().withHeader(name, value));
+    return new Message(
+        topicIdAndKey, shown.headers, body, shown.existingOrNewRaw().withHeader(name, value));
   }
 
   /**
@@ -181,16 +183,16 @@ public final class Message {
       return binaryHeader(name, value);
     }
     Message shown = binaryHeader(name, value == null ? new byte[0] : value);
-    RawMessage earlier = rawOrNew();
+    RawMessage earlier = existingOrNewRaw();
     String text = earlier.rest(headers).get(name);
     if (text != null) {
       earlier = earlier.withHeader(name, text.getBytes(UTF_8));
     }
-    return new Message(address, shown.headers, body, earlier.withHeader(name, value));
+    return new Message(topicIdAndKey, shown.headers, body, earlier.withHeader(name, value));
   }
 
-  private RawMessage rawOrNew() {
-    return raw == null ? RawMessage.ofText(address.key, Map.of()) : raw;
+  private RawMessage existingOrNewRaw() {
+    return raw == null ? RawMessage.ofText(topicIdAndKey.key, Map.of()) : raw;
   }
 
   /**
@@ -221,7 +223,7 @@ public final class Message {
     added.forEach(
         (name, value) -> more.put(requireValidHeaderName(name), Objects.requireNonNull(value)));
     return new Message(
-        address,
+        topicIdAndKey,
         Collections.unmodifiableMap(more),
         body,
         raw == null ? null : raw.withoutHeaders(added::containsKey));
@@ -252,24 +254,25 @@ public final class Message {
   }
 
   /** Leaves out the headers whose names match. */
-  public Message withoutHeaders(Predicate<String> names) {
+  public Message withoutHeaders(Predicate<String> isRemovedName) {
     Map<String, String> fewer = new LinkedHashMap<>(headers);
-    fewer.keySet().removeIf(names);
-    return new Message(address, fewer, body, raw == null ? null : raw.withoutHeaders(names));
+    fewer.keySet().removeIf(isRemovedName);
+    return new Message(
+        topicIdAndKey, fewer, body, raw == null ? null : raw.withoutHeaders(isRemovedName));
   }
 
   /** Sets the body; the array is not copied. */
   public Message body(byte[] body) {
     return new Message(
-        address,
+        topicIdAndKey,
         headers,
         Objects.requireNonNull(body, "The body is null: use new byte[0] for a message without one"),
-        raw == null ? null : raw.withBody(true));
+        raw == null ? null : raw.withHasBody(true));
   }
 
   /** Removes the body: a tombstone on Kafka, an empty body on brokers that have no tombstones. */
   public Message withoutBody() {
-    return new Message(address, headers, NO_BODY, rawOrNew().withBody(false));
+    return new Message(topicIdAndKey, headers, NO_BODY, existingOrNewRaw().withHasBody(false));
   }
 
   /** Sets the body to this text in UTF-8. */
@@ -308,17 +311,17 @@ public final class Message {
 
   /** The topic. */
   public String topic() {
-    return address.topic;
+    return topicIdAndKey.topic;
   }
 
   /** The id, if the caller set one. */
   public Optional<String> id() {
-    return Optional.ofNullable(address.id);
+    return Optional.ofNullable(topicIdAndKey.id);
   }
 
   /** The key, if there is one. */
   public Optional<String> key() {
-    return Optional.ofNullable(address.key);
+    return Optional.ofNullable(topicIdAndKey.key);
   }
 
   /** The tag, if there is one. */
@@ -349,9 +352,9 @@ public final class Message {
   @Override
   public String toString() {
     return "Message[topic="
-        + address.topic
+        + topicIdAndKey.topic
         + ", key="
-        + UserText.escape(address.key)
+        + UserText.escape(topicIdAndKey.key)
         + ", headers="
         + headers.keySet()
         + ", body="

@@ -14,7 +14,7 @@ import io.bowline.engine.Internal;
 public final class Names {
   private Names() {}
 
-  public static String required(String what, String name) {
-    return io.bowline.engine.Names.requireNonBlank(what, name);
+  public static String required(String kindOfName, String name) {
+    return io.bowline.engine.Names.requireNonBlank(kindOfName, name);
   }
 }

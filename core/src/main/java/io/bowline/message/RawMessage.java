@@ -37,9 +37,9 @@ public record RawMessage(
    */
   public static final String ROUTED_FROM = "routed-from";
 
-  private static final String TAG = "tag";
-  private static final String ROUTING_KEY = "routing-key";
-  private static final String EARLIER_TAGS = "earlier-tags";
+  private static final String TAG_PROPERTY = "tag";
+  private static final String ROUTING_KEY_PROPERTY = "routing-key";
+  private static final String EARLIER_TAGS_PROPERTY = "earlier-tags";
 
   /**
    * A header.
@@ -85,7 +85,7 @@ public record RawMessage(
 
   /** The tag that the broker stores in addition to the headers. */
   Optional<String> tag() {
-    String tag = properties.getOrDefault(TAG, properties.get(ROUTING_KEY));
+    String tag = properties.getOrDefault(TAG_PROPERTY, properties.get(ROUTING_KEY_PROPERTY));
     return tag == null || tag.isBlank() ? Optional.empty() : Optional.of(tag);
   }
 
@@ -93,18 +93,20 @@ public record RawMessage(
    * A copy without the headers that match, by their names in a {@link Message}. The tag counts as
    * such a header.
    */
-  RawMessage withoutHeaders(Predicate<String> names) {
+  RawMessage withoutHeaders(Predicate<String> isRemovedName) {
     List<Header> fewer =
         headers.stream()
-            .filter(header -> !names.test(CarriedHeaders.toSendableName(header.name)))
+            .filter(header -> !isRemovedName.test(CarriedHeaders.toSendableName(header.name)))
             .toList();
     boolean tagged =
-        tag().isPresent() || properties.containsKey(TAG) || properties.containsKey(EARLIER_TAGS);
-    if (!tagged || !names.test(Message.TAG)) {
+        tag().isPresent()
+            || properties.containsKey(TAG_PROPERTY)
+            || properties.containsKey(EARLIER_TAGS_PROPERTY);
+    if (!tagged || !isRemovedName.test(Message.TAG)) {
       return new RawMessage(key, fewer, hasBody, properties);
     }
     Map<String, String> untagged = new LinkedHashMap<>(properties);
-    untagged.keySet().removeAll(List.of(TAG, ROUTING_KEY, EARLIER_TAGS));
+    untagged.keySet().removeAll(List.of(TAG_PROPERTY, ROUTING_KEY_PROPERTY, EARLIER_TAGS_PROPERTY));
     return new RawMessage(key, fewer, hasBody, untagged);
   }
 
@@ -118,7 +120,7 @@ public record RawMessage(
     return new RawMessage(key, more, hasBody, properties);
   }
 
-  RawMessage withBody(boolean present) {
+  RawMessage withHasBody(boolean present) {
     return new RawMessage(key, headers, present, properties);
   }
 
@@ -126,10 +128,10 @@ public record RawMessage(
    * The headers that remain to be written as text, for a transport that writes {@link #headers}
    * unchanged.
    *
-   * @param all the headers of a {@link Message} that has this raw message, and others
+   * @param allHeaders the headers of a {@link Message} that has this raw message, and others
    */
-  public Map<String, String> rest(Map<String, String> all) {
-    Map<String, String> rest = new LinkedHashMap<>(all);
+  public Map<String, String> rest(Map<String, String> allHeaders) {
+    Map<String, String> rest = new LinkedHashMap<>(allHeaders);
     headers.forEach(header -> rest.remove(CarriedHeaders.toSendableName(header.name)));
     return rest;
   }

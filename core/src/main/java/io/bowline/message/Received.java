@@ -27,7 +27,7 @@ public final class Received {
       List.of(
           Message.TYPE, "__TypeId__", "ce_type", "ce-type", "cloudEvents_type", "cloudEvents:type");
 
-  private final Source source;
+  private final Source brokerDetails;
   private final @Nullable String key;
   private final Map<String, String> headers;
   private final byte[] body;
@@ -87,22 +87,23 @@ public final class Received {
     }
   }
 
-  private Received(Source source, @Nullable String key, Map<String, String> all, byte[] body) {
-    this.source = source;
+  private Received(
+      Source brokerDetails, @Nullable String key, Map<String, String> allHeaders, byte[] body) {
+    this.brokerDetails = brokerDetails;
     this.key = key;
     this.body = body;
     this.attempt = 1;
-    String text = all.get(StampCodec.HEADER);
+    String text = allHeaders.get(StampCodec.HEADER);
     this.stamp = text == null ? Optional.empty() : StampCodec.read(text);
     this.stampGarbled = text != null && stamp.isEmpty();
-    this.headers = text == null ? all : withoutStamp(all);
+    this.headers = text == null ? allHeaders : withoutStamp(allHeaders);
   }
 
-  private static Map<String, String> withoutStamp(Map<String, String> all) {
-    if (all.size() == 1) {
+  private static Map<String, String> withoutStamp(Map<String, String> allHeaders) {
+    if (allHeaders.size() == 1) {
       return Map.of();
     }
-    Map<String, String> users = new LinkedHashMap<>(all);
+    Map<String, String> users = new LinkedHashMap<>(allHeaders);
     users.remove(StampCodec.HEADER);
     return Collections.unmodifiableMap(users);
   }
@@ -120,15 +121,18 @@ public final class Received {
   /**
    * A received message whose position is only created if it is needed.
    *
-   * @param place always returns the same value, on any thread
+   * @param originSupplier always returns the same value, on any thread
    */
   public static Received of(
-      Supplier<Origin> place, @Nullable String key, Map<String, String> headers, byte[] body) {
+      Supplier<Origin> originSupplier,
+      @Nullable String key,
+      Map<String, String> headers,
+      byte[] body) {
     return new Received(
         new Source() {
           @Override
           public Origin origin() {
-            return place.get();
+            return originSupplier.get();
           }
 
           @Override
@@ -151,16 +155,16 @@ public final class Received {
     return new Received(source, key, headers, body);
   }
 
-  private Received(Received earlier, int attempt, byte[] body) {
-    this.source = earlier.source;
-    this.origin = earlier.origin;
-    this.id = earlier.id;
-    this.digestMatch = earlier.digestMatch;
-    this.key = earlier.key;
-    this.headers = earlier.headers;
+  private Received(Received original, int attempt, byte[] body) {
+    this.brokerDetails = original.brokerDetails;
+    this.origin = original.origin;
+    this.id = original.id;
+    this.digestMatch = original.digestMatch;
+    this.key = original.key;
+    this.headers = original.headers;
     this.body = body;
-    this.stamp = earlier.stamp;
-    this.stampGarbled = earlier.stampGarbled;
+    this.stamp = original.stamp;
+    this.stampGarbled = original.stampGarbled;
     this.attempt = attempt;
   }
 
@@ -205,7 +209,7 @@ public final class Received {
 
   private String idWithoutMatchingStamp() {
     Origin at = origin();
-    OptionalLong logged = source.logTimestamp();
+    OptionalLong logged = brokerDetails.logTimestamp();
     if (stamp.isEmpty() && logged.isEmpty()) {
       return at.nativeId;
     }
@@ -220,7 +224,7 @@ public final class Received {
   public Origin origin() {
     Origin known = origin;
     if (known == null) {
-      known = source.origin();
+      known = brokerDetails.origin();
       origin = known;
     }
     return known;
@@ -228,7 +232,7 @@ public final class Received {
 
   /** The topic. */
   public String topic() {
-    return source.topic();
+    return brokerDetails.topic();
   }
 
   /** The topic to which the message was first sent: for a dead letter that of its original. */
@@ -246,7 +250,7 @@ public final class Received {
    * binary key} as they were sent. Do not change the array.
    */
   public Optional<byte[]> binaryKey() {
-    return key().flatMap(text -> KeyBytes.of(text, headers)).or(() -> raw().key());
+    return key().flatMap(text -> KeyBytes.parseBinaryKey(text, headers)).or(() -> raw().key());
   }
 
   /**
@@ -255,7 +259,7 @@ public final class Received {
    * Otherwise it is empty. On Kafka, a dead letter or a replay has the time of that copy.
    */
   public Optional<Instant> timestamp() {
-    long logged = source.logTimestamp().orElse(0);
+    long logged = brokerDetails.logTimestamp().orElse(0);
     return logged > 0
         ? Optional.of(Instant.ofEpochMilli(logged))
         : Optional.ofNullable(raw().properties().get("timestamp"))
@@ -316,7 +320,7 @@ public final class Received {
    * only this broker has.
    */
   public RawMessage raw() {
-    return source.raw();
+    return brokerDetails.raw();
   }
 
   /**

@@ -48,15 +48,16 @@ public final class StampCodec {
         .write(stamp.id(), stamp.number(), stamp.lane(), stamp.digest());
   }
 
-  static String formatWatermark(Watermark mark) {
+  static String formatWatermark(Watermark watermark) {
     return VERSION
-        + new Writer(new Stamp("any", mark.source(), mark.epoch(), null)).producerFields
-        + Writer.formatLaneFields(mark.lane())
+        + new Writer(new Stamp("any", watermark.source(), watermark.epoch(), null))
+            .sourceAndEpochFields
+        + Writer.formatLaneFields(watermark.lane())
         + ";a="
-        + mark.at()
+        + watermark.at()
         + ";t="
-        + mark.withinMillis()
-        + (mark.last() ? ";c" : "");
+        + watermark.withinMillis()
+        + (watermark.last() ? ";c" : "");
   }
 
   /**
@@ -73,10 +74,11 @@ public final class StampCodec {
    */
   @Internal
   public static final class Writer {
-    private final String producerFields;
+    private final String sourceAndEpochFields;
 
-    private Writer(Stamp any) {
-      producerFields = ";s=" + percentEncode(any.source()) + ";e=" + Long.toHexString(any.epoch());
+    private Writer(Stamp template) {
+      sourceAndEpochFields =
+          ";s=" + percentEncode(template.source()) + ";e=" + Long.toHexString(template.epoch());
     }
 
     /**
@@ -94,30 +96,30 @@ public final class StampCodec {
     /**
      * Writes a stamp as ASCII bytes.
      *
-     * @param text where it is put together; for one thread at a time
+     * @param buffer where it is put together; for one thread at a time
      */
     public byte[] write(
-        StampText text,
+        StampText buffer,
         String id,
         @Nullable KeyNumber number,
         @Nullable LaneNumber lane,
         long digest) {
-      text.reset().add(STAMP_PREFIX).add(percentEncode(id)).add(producerFields);
+      buffer.reset().add(STAMP_PREFIX).add(percentEncode(id)).add(sourceAndEpochFields);
       if (number != null) {
-        text.add(";k=").add(number.sequence()).add(formatOptionalFields(number));
+        buffer.add(";k=").add(number.sequence()).add(formatOptionalFields(number));
       }
       if (lane != null) {
-        text.add(";l=").add(lane.lane()).add(";n=").add(lane.sequence());
+        buffer.add(";l=").add(lane.lane()).add(";n=").add(lane.sequence());
         if (lane.opens() != 0 || !lane.voided().isEmpty()) {
-          text.add(formatOptionalFields(lane));
+          buffer.add(formatOptionalFields(lane));
         } else if (lane.open() != 0) {
-          text.add(";u=").add(lane.open());
+          buffer.add(";u=").add(lane.open());
         }
       }
       if (digest != Stamp.NO_DIGEST) {
-        text.add(";d=").add(digest);
+        buffer.add(";d=").add(digest);
       }
-      return text.toByteArray();
+      return buffer.toByteArray();
     }
 
     private static String formatLaneFields(@Nullable LaneNumber lane) {

@@ -13,7 +13,7 @@ import java.util.Arrays;
 public final class StampText {
   private static final int MAX_NUMBER_LENGTH = 20;
 
-  private byte[] ascii = new byte[256];
+  private byte[] asciiBuffer = new byte[256];
   private int length;
 
   /** Creates an empty buffer. */
@@ -30,7 +30,7 @@ public final class StampText {
   StampText add(String text) {
     int size = text.length();
     ensureCapacity(length + size);
-    text.getBytes(0, size, ascii, length);
+    text.getBytes(0, size, asciiBuffer, length);
     length += size;
     return this;
   }
@@ -46,24 +46,24 @@ public final class StampText {
     int at = length;
     long left = number;
     while (left > Integer.MAX_VALUE) {
-      ascii[--at] = (byte) ('0' + left % 10);
+      asciiBuffer[--at] = (byte) ('0' + left % 10);
       left /= 10;
     }
     int rest = (int) left; // dividing an int is cheaper than a long
     while (at > length - digits) {
-      ascii[--at] = (byte) ('0' + rest % 10);
+      asciiBuffer[--at] = (byte) ('0' + rest % 10);
       rest /= 10;
     }
     return this;
   }
 
-  private void ensureCapacity(int end) {
-    if (end > ascii.length) {
-      ascii = Arrays.copyOf(ascii, 2 * end);
+  private void ensureCapacity(int minCapacity) {
+    if (minCapacity > asciiBuffer.length) {
+      asciiBuffer = Arrays.copyOf(asciiBuffer, 2 * minCapacity);
     }
   }
 
   byte[] toByteArray() {
-    return Arrays.copyOf(ascii, length);
+    return Arrays.copyOf(asciiBuffer, length);
   }
 }

@@ -46,7 +46,10 @@ public record LaneSeek(LaneRead read, long from, Set<SequenceKey> except, Sum su
     return read.known().keySet().stream().filter(id -> id < from).sorted().toList();
   }
 
-  /** The read without the rows of {@link #knownBefore}, which it cannot meet. */
+  /**
+   * The request without the known rows below {@link #from}, which a read from that id never
+   * reaches.
+   */
   public LaneRead remainder() {
     if (from == 0) {
       return read;

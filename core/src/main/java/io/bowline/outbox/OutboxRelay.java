@@ -82,7 +82,7 @@ public final class OutboxRelay implements AutoCloseable {
 
   /** How many lanes this relay has now. */
   public int lanes() {
-    return engine.countLanes();
+    return engine.countLeasedLanes();
   }
 
   /**

@@ -37,9 +37,9 @@ public final class OutboxRelayBuilder {
   private static final int MAX_THREADS = 64;
 
   private final OutboxStore store;
-  private Duration lease = DEFAULT_LEASE;
-  private int threads = DEFAULT_THREADS;
-  private Duration warnAfter = DEFAULT_WARN_AFTER;
+  private Duration leaseDuration = DEFAULT_LEASE;
+  private int laneThreadCount = DEFAULT_THREADS;
+  private Duration degradedAfterAge = DEFAULT_WARN_AFTER;
   private Retry retry = Retry.forever().backoff(DEFAULT_FIRST_BACKOFF, DEFAULT_LONGEST_BACKOFF);
   private Duration minPollPause = Duration.ofMillis(2);
   private @Nullable MeterRegistry registry;
@@ -65,7 +65,7 @@ public final class OutboxRelayBuilder {
       throw new IllegalArgumentException(
           "A lease of " + length + ": it is from " + SHORTEST_LEASE + " to " + LONGEST_LEASE);
     }
-    this.lease = length;
+    this.leaseDuration = length;
     return this;
   }
 
@@ -81,7 +81,7 @@ public final class OutboxRelayBuilder {
       throw new IllegalArgumentException(
           "A relay has from 1 to " + MAX_THREADS + " threads, but it was " + count);
     }
-    this.threads = count;
+    this.laneThreadCount = count;
     return this;
   }
 
@@ -102,7 +102,7 @@ public final class OutboxRelayBuilder {
    * or a scheduled message is this late. The default is 1 min.
    */
   public OutboxRelayBuilder warnAfter(Duration age) {
-    this.warnAfter = Objects.requireNonNull(age);
+    this.degradedAfterAge = Objects.requireNonNull(age);
     return this;
   }
 
@@ -145,6 +145,13 @@ public final class OutboxRelayBuilder {
     return new OutboxRelay(
         RelayEngine.start(
             new RelaySettings(
-                store, producer, lease, threads, warnAfter, retry, minPollPause, registry)));
+                store,
+                producer,
+                leaseDuration,
+                laneThreadCount,
+                degradedAfterAge,
+                retry,
+                minPollPause,
+                registry)));
   }
 }

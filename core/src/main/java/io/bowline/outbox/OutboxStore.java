@@ -49,12 +49,12 @@ public interface OutboxStore {
    *
    * @return false in doubt, which is the default; the relay then renews its leases
    */
-  default boolean isUnchanged(String relay, Standing known) {
+  default boolean isUnchanged(String relay, Standing lastStanding) {
     return false;
   }
 
   /** Leases free and expired lanes, at most this many, each with a higher fencing token. */
-  List<LaneLease> take(String relay, int most, Duration lease);
+  List<LaneLease> take(String relay, int maxLanes, Duration lease);
 
   /**
    * A sentence for the relay's health that names the free lanes which cannot be taken because of a
@@ -117,17 +117,17 @@ public interface OutboxStore {
   boolean park(LaneLease lease, OutboxRow row, String reason);
 
   /** The parked keys, at most this many, the oldest first. */
-  List<Parked> parked(int most);
+  List<Parked> parked(int maxKeys);
 
   /**
    * The parked keys whose reason begins with this text, the oldest first, except those that were
    * parked by hand. Relays find the keys that may resume this way. By default they are searched
    * among all.
    *
-   * @param ofEachReason of keys with the same reason, only this many count: the newest
-   * @param most the most keys in total
+   * @param maxKeysPerReason of keys with the same reason, only this many count: the newest
+   * @param maxKeys the most keys in total
    */
-  default List<Parked> parkedFor(String reasonPrefix, int ofEachReason, int most) {
+  default List<Parked> parkedFor(String reasonPrefix, int maxKeysPerReason, int maxKeys) {
     List<Parked> all = parked(Integer.MAX_VALUE);
     Map<String, Integer> counts = new HashMap<>();
     List<Parked> found = new ArrayList<>();
@@ -135,12 +135,12 @@ public interface OutboxStore {
       Parked key = all.get(i);
       if (!key.held()
           && key.reason().startsWith(reasonPrefix)
-          && counts.merge(key.reason(), 1, Integer::sum) <= ofEachReason) {
+          && counts.merge(key.reason(), 1, Integer::sum) <= maxKeysPerReason) {
         found.add(key);
       }
     }
     Collections.reverse(found);
-    return found.stream().limit(most).toList();
+    return found.stream().limit(maxKeys).toList();
   }
 
   /**
@@ -162,12 +162,12 @@ public interface OutboxStore {
   /**
    * The first waiting messages of a parked key, in their order. Changes nothing.
    *
-   * @param bytes no further row is read once the bodies have this many bytes
+   * @param maxBytes no further row is read once the bodies have this many bytes
    * @return empty if nothing is parked under the token
    * @throws IllegalStateException if a row cannot be decoded
    * @throws UnsupportedOperationException by default
    */
-  default List<OutboxRow> parkedRows(String token, int most, long bytes) {
+  default List<OutboxRow> parkedRows(String token, int maxRows, long maxBytes) {
     throw new UnsupportedOperationException("Outbox " + name() + " cannot show parked messages");
   }
 
@@ -176,12 +176,12 @@ public interface OutboxStore {
    * messages keep their order and their numbers. The logger {@code io.bowline.changes} records it.
    *
    * @param corrected with the topic, key and id of the refused message
-   * @param who the operator, for the log
+   * @param operator the operator, for the log
    * @return false, and nothing is changed, unless the key is parked for that message
    * @throws IllegalArgumentException if the message has no id
    * @throws UnsupportedOperationException by default
    */
-  default boolean correct(String token, Message corrected, String who) {
+  default boolean correct(String token, Message corrected, String operator) {
     throw new UnsupportedOperationException("Outbox " + name() + " cannot correct messages");
   }
 
@@ -192,12 +192,12 @@ public interface OutboxStore {
    * relay may be sending them.
    *
    * @param messageId {@link Parked#messageId}, so that a repeated call deletes no other message
-   * @param who the operator, for the log
+   * @param operator the operator, for the log
    * @return false, and nothing is changed, unless the key is parked for that message
    * @throws IllegalStateException if the message has a number that this object cannot take back
    * @throws UnsupportedOperationException by default
    */
-  default boolean drop(String token, String messageId, String who) {
+  default boolean drop(String token, String messageId, String operator) {
     throw new UnsupportedOperationException("Outbox " + name() + " cannot drop messages");
   }
 
@@ -208,7 +208,7 @@ public interface OutboxStore {
    * As {@link #pending()}, but may stop counting messages, and parked keys, at this number. Relays
    * call this between the counts of a long backlog. By default everything is counted.
    */
-  default Pending pending(int most) {
+  default Pending pending(int countLimit) {
     return pending();
   }
 
@@ -234,7 +234,7 @@ public interface OutboxStore {
   }
 
   /** How many messages are scheduled and not released, counted up to this limit; 0 by default. */
-  default long countScheduled(long most) {
+  default long countScheduled(long countLimit) {
     return 0;
   }
 
@@ -245,23 +245,23 @@ public interface OutboxStore {
   boolean numbered();
 
   /**
-   * Calls this when this process has committed messages, or is about to, until the handle is
+   * Runs the callback when this process has committed messages, or is about to, until the handle is
    * closed. The callback returns at once.
    */
-  Listening listen(Runnable woken);
+  Listening listen(Runnable onAppend);
 
   /**
    * Reads the waiting messages of a lane in the order of their ids. Messages of parked keys are
    * left out, and set aside. No row is returned that was read after another relay had taken the
    * lane: while a topic grows, it could overtake what that one has sent.
    *
-   * @param most the most rows; fewer may be returned although more wait
-   * @param bytes the most bytes of bodies, but at least one row is returned
+   * @param maxRows the most rows; fewer may be returned although more wait
+   * @param maxBytes the most bytes of bodies, but at least one row is returned
    * @deprecated superseded by {@link SeekableOutboxStore#readFrom}
    */
   @Deprecated
-  default List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-    throw ReadFallbacks.missingRead(this);
+  default List<OutboxRow> read(LaneLease lease, int maxRows, long maxBytes) {
+    throw ReadFallbacks.readNotImplementedError(this);
   }
 
   /**
@@ -269,15 +269,16 @@ public interface OutboxStore {
    * query should answer it, unless {@link #readUnknown} is overridden; by default each {@link
    * #ready} lane is read.
    *
-   * @param most the most rows of each lane
-   * @param bytes the most bytes of bodies in total, but at least one row: a lane that is returned
-   *     without rows must be read by itself
+   * @param maxRowsPerLane the most rows of each lane
+   * @param maxBytes the most bytes of bodies in total, but at least one row: a lane that is
+   *     returned without rows must be read by itself
    * @return the lanes with waiting messages, and perhaps others
    * @deprecated superseded by {@link SeekableOutboxStore#readFrom}
    */
   @Deprecated
-  default Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
-    return ReadFallbacks.readFirst(this, leases, most, bytes);
+  default Map<LaneLease, List<OutboxRow>> readFirst(
+      List<LaneLease> leases, int maxRowsPerLane, long maxBytes) {
+    return ReadFallbacks.readFirst(this, leases, maxRowsPerLane, maxBytes);
   }
 
   /**
@@ -288,8 +289,8 @@ public interface OutboxStore {
    * @deprecated superseded by {@link SeekableOutboxStore#readFrom}
    */
   @Deprecated
-  default Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long bytes) {
-    return ReadFallbacks.readUnknown(this, lanes, bytes);
+  default Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long maxBytes) {
+    return ReadFallbacks.readRowsNotInMemory(this, lanes, maxBytes);
   }
 
   /**

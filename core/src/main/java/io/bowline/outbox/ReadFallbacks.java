@@ -15,7 +15,10 @@ import java.util.Set;
  */
 @SuppressWarnings("deprecation") // calling those methods is its job
 final class ReadFallbacks {
-  /** The rows and bytes of a read that looks for known rows. */
+  /**
+   * The row limit of a read that checks which of the relay's rows in memory still exist in the
+   * store.
+   */
   private static final int MAX_LOOKUP_ROWS = 256;
 
   private static final long MAX_LOOKUP_BYTES = 1 << 20;
@@ -26,12 +29,12 @@ final class ReadFallbacks {
     this.store = store;
   }
 
-  LanePages readFrom(List<LaneSeek> lanes, long bytes) {
+  LanePages readFrom(List<LaneSeek> lanes, long maxBytes) {
     List<LaneRead> plain =
         lanes.stream().filter(ReadFallbacks::readsWholeLane).map(LaneSeek::read).toList();
     Map<LaneLease, List<OutboxRow>> rows =
-        new HashMap<>(plain.isEmpty() ? Map.of() : store.readUnknown(plain, bytes));
-    long left = bytes - rows.values().stream().mapToLong(ReadFallbacks::bodyBytes).sum();
+        new HashMap<>(plain.isEmpty() ? Map.of() : store.readUnknown(plain, maxBytes));
+    long left = maxBytes - rows.values().stream().mapToLong(ReadFallbacks::bodyBytes).sum();
     for (LaneSeek lane :
         findLanesWithRows(lanes.stream().filter(one -> !readsWholeLane(one)).toList())) {
       List<OutboxRow> page = left > 0 ? readPage(lane, left) : List.of();
@@ -43,7 +46,7 @@ final class ReadFallbacks {
     Map<LaneLease, Long> sums = new HashMap<>();
     for (LaneSeek lane : lanes) {
       if (lane.needsSum(rows)) {
-        sums.put(lane.lease(), sumUnknownIds(lane));
+        sums.put(lane.lease(), sumIdsOfRowsNotInMemory(lane));
       }
     }
     return new LanePages(rows, sums);
@@ -57,7 +60,11 @@ final class ReadFallbacks {
     return rows.stream().mapToLong(row -> row.message().body().length).sum();
   }
 
-  /** One call spares most lanes a read. A known first row is compared only once others follow. */
+  /**
+   * Finds with one query the lanes that have rows after their read position, so that the others
+   * need no read. A first row that the relay already has is checked only once further rows follow
+   * it.
+   */
   private List<LaneSeek> findLanesWithRows(List<LaneSeek> lanes) {
     Map<LaneLease, Long> positions = new HashMap<>();
     for (LaneSeek lane : lanes) {
@@ -73,10 +80,10 @@ final class ReadFallbacks {
     return Math.max(0, lane.from() - 1);
   }
 
-  private List<OutboxRow> readPage(LaneSeek lane, long bytes) {
+  private List<OutboxRow> readPage(LaneSeek lane, long maxBytes) {
     LaneRead read = lane.remainder();
     int most = read.known().size() + read.most();
-    List<OutboxRow> page = fetchRows(lane, most, Math.max(bytes, bytes + read.knownBytes()));
+    List<OutboxRow> page = fetchRows(lane, most, Math.max(maxBytes, maxBytes + read.knownBytes()));
     int asked = 0;
     while (page.size() >= Math.max(1, asked) && page.stream().allMatch(read::knows)) {
       asked = page.size() + 1; // known rows may have used up the bytes
@@ -85,22 +92,25 @@ final class ReadFallbacks {
     return page.stream().filter(row -> !read.knows(row)).limit(read.most()).toList();
   }
 
-  private List<OutboxRow> fetchRows(LaneSeek lane, int most, long bytes) {
+  private List<OutboxRow> fetchRows(LaneSeek lane, int maxRows, long maxBytes) {
     return lane.except().isEmpty()
-        ? readAfter(lane.lease(), idBeforeStart(lane), most, bytes)
-        : store.readExcept(lane.lease(), lane.except(), idBeforeStart(lane), most, bytes);
+        ? readAfter(lane.lease(), idBeforeStart(lane), maxRows, maxBytes)
+        : store.readExcept(lane.lease(), lane.except(), idBeforeStart(lane), maxRows, maxBytes);
   }
 
-  private List<OutboxRow> readAfter(LaneLease lease, long id, int most, long bytes) {
-    return store.readAfter(Map.of(lease, id), most, bytes).getOrDefault(lease, List.of());
+  private List<OutboxRow> readAfter(LaneLease lease, long rowId, int maxRows, long maxBytes) {
+    return store.readAfter(Map.of(lease, rowId), maxRows, maxBytes).getOrDefault(lease, List.of());
   }
 
-  /** Known rows only vanish, so those that exist before and after a sum were part of it. */
-  private long sumUnknownIds(LaneSeek lane) {
-    List<Long> existing = findExisting(lane.lease(), lane.knownBefore());
+  /**
+   * Adds up the row ids up to the read position, without the rows that the relay has in memory.
+   * Those can only be deleted, so one that exists before and after the store's sum was part of it.
+   */
+  private long sumIdsOfRowsNotInMemory(LaneSeek lane) {
+    List<Long> existing = findExistingRowIds(lane.lease(), lane.knownBefore());
     while (true) {
       long sum = store.sumOfIds(lane.lease(), lane.from());
-      List<Long> remaining = findExisting(lane.lease(), existing);
+      List<Long> remaining = findExistingRowIds(lane.lease(), existing);
       if (remaining.size() == existing.size()) {
         return sum - existing.stream().mapToLong(Long::longValue).sum();
       }
@@ -108,12 +118,12 @@ final class ReadFallbacks {
     }
   }
 
-  private List<Long> findExisting(LaneLease lease, List<Long> ascending) {
+  private List<Long> findExistingRowIds(LaneLease lease, List<Long> ascendingIds) {
     List<Long> existing = new ArrayList<>();
     List<Long> listed = List.of();
-    for (long id : ascending) {
+    for (long id : ascendingIds) {
       if (listed.isEmpty() || id > listed.get(listed.size() - 1)) {
-        int most = Math.min(MAX_LOOKUP_ROWS, ascending.size());
+        int most = Math.min(MAX_LOOKUP_ROWS, ascendingIds.size());
         listed =
             readAfter(lease, id - 1, most, MAX_LOOKUP_BYTES).stream().map(OutboxRow::id).toList();
       }
@@ -124,19 +134,19 @@ final class ReadFallbacks {
     return existing;
   }
 
-  static Map<LaneLease, List<OutboxRow>> readUnknown(
-      OutboxStore store, List<LaneRead> lanes, long bytes) {
+  static Map<LaneLease, List<OutboxRow>> readRowsNotInMemory(
+      OutboxStore store, List<LaneRead> lanes, long maxBytes) {
     Map<LaneLease, List<OutboxRow>> first =
         store.readFirst(
             lanes.stream().map(LaneRead::lease).toList(),
             lanes.stream().mapToInt(lane -> lane.known().size() + lane.most()).max().orElse(1),
-            Math.max(bytes, bytes + lanes.stream().mapToLong(LaneRead::knownBytes).sum()));
+            Math.max(maxBytes, maxBytes + lanes.stream().mapToLong(LaneRead::knownBytes).sum()));
     Set<Integer> ready =
         first.containsValue(List.<OutboxRow>of())
             ? Set.copyOf(store.ready(lanes.get(0).lease().relay()))
             : Set.of();
     Map<LaneLease, List<OutboxRow>> unknown = new LinkedHashMap<>();
-    long left = bytes;
+    long left = maxBytes;
     for (LaneRead lane : lanes) {
       List<OutboxRow> rows = first.get(lane.lease());
       if (rows == null || (rows.isEmpty() && !ready.contains(lane.lease().lane()))) {
@@ -157,14 +167,14 @@ final class ReadFallbacks {
   }
 
   static Map<LaneLease, List<OutboxRow>> readFirst(
-      OutboxStore store, List<LaneLease> leases, int most, long bytes) {
+      OutboxStore store, List<LaneLease> leases, int maxRowsPerLane, long maxBytes) {
     Map<LaneLease, List<OutboxRow>> first = new LinkedHashMap<>();
     Set<Integer> ready =
         leases.isEmpty() ? Set.of() : Set.copyOf(store.ready(leases.get(0).relay()));
-    long left = bytes;
+    long left = maxBytes;
     for (LaneLease lease : leases) {
       if (ready.contains(lease.lane())) {
-        List<OutboxRow> rows = left > 0 ? store.read(lease, most, left) : List.of();
+        List<OutboxRow> rows = left > 0 ? store.read(lease, maxRowsPerLane, left) : List.of();
         left -= bodyBytes(rows);
         first.put(lease, rows);
       }
@@ -172,7 +182,7 @@ final class ReadFallbacks {
     return first;
   }
 
-  static UnsupportedOperationException missingRead(OutboxStore store) {
+  static UnsupportedOperationException readNotImplementedError(OutboxStore store) {
     return new UnsupportedOperationException(
         "Outbox %s cannot be read this way: implement SeekableOutboxStore.readFrom in %s, and call only that"
             .formatted(store.name(), store.getClass().getName()));

@@ -34,11 +34,11 @@ public interface SeekableOutboxStore extends OutboxStore {
    * methods, with several calls for each lane.
    *
    * @param lanes lanes of one relay, each at most once
-   * @param bytes the most bytes of bodies for all lanes together, which use them up in the given
+   * @param maxBytes the most bytes of bodies for all lanes together, which use them up in the given
    *     order. The first row is returned even if it is larger
    */
-  default LanePages readFrom(List<LaneSeek> lanes, long bytes) {
-    return new ReadFallbacks(this).readFrom(lanes, bytes);
+  default LanePages readFrom(List<LaneSeek> lanes, long maxBytes) {
+    return new ReadFallbacks(this).readFrom(lanes, maxBytes);
   }
 
   /**
@@ -50,8 +50,8 @@ public interface SeekableOutboxStore extends OutboxStore {
    */
   @Deprecated
   default Map<LaneLease, List<OutboxRow>> readAfter(
-      Map<LaneLease, Long> positions, int most, long bytes) {
-    throw ReadFallbacks.missingRead(this);
+      Map<LaneLease, Long> positions, int maxRowsPerLane, long maxBytes) {
+    throw ReadFallbacks.readNotImplementedError(this);
   }
 
   /**
@@ -62,21 +62,21 @@ public interface SeekableOutboxStore extends OutboxStore {
    * @deprecated superseded by {@link #readFrom}
    */
   @Deprecated
-  default long sumOfIds(LaneLease lease, long last) {
-    throw ReadFallbacks.missingRead(this);
+  default long sumOfIds(LaneLease lease, long lastRowId) {
+    throw ReadFallbacks.readNotImplementedError(this);
   }
 
   /**
    * As {@link #read}, but without the rows of some keys. With it a relay finds the messages behind
    * the backlog of a busy key. The default finds none, so that they wait for that backlog.
    *
-   * @param keys at least one key, and fewer than 1,000
-   * @param after only rows with higher ids are read; 0 for the start of the lane
+   * @param excludedKeys at least one key, and fewer than 1,000
+   * @param afterRowId only rows with higher ids are read; 0 for the start of the lane
    * @deprecated superseded by {@link #readFrom}
    */
   @Deprecated
   default List<OutboxRow> readExcept(
-      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
+      LaneLease lease, Set<SequenceKey> excludedKeys, long afterRowId, int maxRows, long maxBytes) {
     return List.of();
   }
 }

@@ -38,8 +38,8 @@ public final class ProducerBuilder {
    */
   public static final long DEFAULT_WINDOW_BYTES = 16L << 20;
 
-  private static final Duration SHORTEST_INTERVAL = Duration.ofMillis(10);
-  private static final Duration LONGEST_INTERVAL = Duration.ofHours(1);
+  private static final Duration MIN_PROGRESS_REPORT_INTERVAL = Duration.ofMillis(10);
+  private static final Duration MAX_PROGRESS_REPORT_INTERVAL = Duration.ofHours(1);
 
   /** A deadline that is so long that it stands for none. */
   private static final Duration NO_DEADLINE = Duration.ofDays(3_650);
@@ -147,8 +147,8 @@ public final class ProducerBuilder {
    * room in the {@link #window(int, long)}, or for a store to number the message. The default is 10
    * s.
    */
-  public ProducerBuilder maxBlock(Duration longest) {
-    this.maxBlock = Objects.requireNonNull(longest);
+  public ProducerBuilder maxBlock(Duration timeout) {
+    this.maxBlock = Objects.requireNonNull(timeout);
     return this;
   }
 
@@ -210,12 +210,12 @@ public final class ProducerBuilder {
    * that have the header {@value io.bowline.message.Watermark#HEADER}. Compacted topics of Kafka
    * reject them.
    *
-   * @param every the interval for lanes with new messages, usually 10 s; other lanes are marked at
-   *     every third
+   * @param interval the interval for lanes with new messages, usually 10 s; other lanes are marked
+   *     at every third
    * @throws IllegalArgumentException unless it is from 10 ms to 1 h
    */
-  public ProducerBuilder watermarks(Duration every) {
-    this.watermarkInterval = requireValidInterval("Watermarks are", every);
+  public ProducerBuilder watermarks(Duration interval) {
+    this.watermarkInterval = requireValidInterval("Watermarks are", interval);
     return this;
   }
 
@@ -224,12 +224,12 @@ public final class ProducerBuilder {
    * reports} of lost messages. A failure of the log does not affect messages, and the next record
    * makes up for it. The default is none.
    *
-   * @param every the interval, where something was sent; usually 10 s
+   * @param interval the interval, where something was sent; usually 10 s
    * @throws IllegalArgumentException unless it is from 10 ms to 1 h
    */
-  public ProducerBuilder sentLog(SentLog log, Duration every) {
+  public ProducerBuilder sentLog(SentLog log, Duration interval) {
     this.sentLogSettings =
-        new SentTo(Objects.requireNonNull(log), requireValidInterval("What was sent is", every));
+        new SentTo(Objects.requireNonNull(log), requireValidInterval("What was sent is", interval));
     return this;
   }
 
@@ -275,18 +275,19 @@ public final class ProducerBuilder {
     return orderPerLane;
   }
 
-  private static Duration requireValidInterval(String what, Duration every) {
-    if (every.compareTo(SHORTEST_INTERVAL) < 0 || every.compareTo(LONGEST_INTERVAL) > 0) {
+  private static Duration requireValidInterval(String errorPrefix, Duration interval) {
+    if (interval.compareTo(MIN_PROGRESS_REPORT_INTERVAL) < 0
+        || interval.compareTo(MAX_PROGRESS_REPORT_INTERVAL) > 0) {
       throw new IllegalArgumentException(
-          what
+          errorPrefix
               + " written every "
-              + SHORTEST_INTERVAL
+              + MIN_PROGRESS_REPORT_INTERVAL
               + " to "
-              + LONGEST_INTERVAL
+              + MAX_PROGRESS_REPORT_INTERVAL
               + ", but it was "
-              + every);
+              + interval);
     }
-    return every;
+    return interval;
   }
 
   /**
@@ -303,7 +304,7 @@ public final class ProducerBuilder {
   /**
    * Opens the producer, with a new epoch.
    *
-   * @throws RuntimeException if the {@link #epochStore} cannot be stored
+   * @throws RuntimeException if the {@link #epochs} cannot be stored
    * @throws IllegalArgumentException if the {@link #deadline} was set shorter than the confirm
    *     timeout
    */
@@ -347,12 +348,12 @@ public final class ProducerBuilder {
    * Opens a producer that keeps the order of each key and never gives a message up. This builder
    * does not change, and its {@code Bowline} leaves the closing to the relay.
    *
-   * @param numbered whether the outbox has numbered the messages of each key
+   * @param outboxAssignsKeyNumbers whether the outbox has numbered the messages of each key
    * @hidden for the outbox relay
    */
   @Internal
   @SuppressWarnings("exports")
-  public RelayProducer openForRelay(Retry retries, boolean numbered) {
+  public RelayProducer openForRelay(Retry retries, boolean outboxAssignsKeyNumbers) {
     return openEngine(
         new ProducerSettings(
             source,
@@ -368,8 +369,8 @@ public final class ProducerBuilder {
             false,
             watermarkInterval,
             sentLogSettings,
-            numbered ? null : sequences,
-            numbered));
+            outboxAssignsKeyNumbers ? null : sequences,
+            outboxAssignsKeyNumbers));
   }
 
   private SendEngine openEngine(ProducerSettings settings) {

@@ -32,7 +32,7 @@ public final class ReplayBuilder {
   /** The default {@link #maxReplays}: 3. */
   public static final int DEFAULT_MAX_REPLAYS = 3;
 
-  /** The default {@link #quietTime}: 10 s. */
+  /** The default {@link #quiet}: 10 s. */
   public static final Duration DEFAULT_QUIET = Duration.ofSeconds(10);
 
   /**
@@ -156,8 +156,8 @@ public final class ReplayBuilder {
    * {@link DeadLetterHeaders}, on the calling thread; if it throws, the run ends. The other
    * selections are applied first, and only they save a run from writing back the rest.
    */
-  public ReplayBuilder where(Predicate<Received> choice) {
-    criteria.selectWhere(Objects.requireNonNull(choice));
+  public ReplayBuilder where(Predicate<Received> condition) {
+    criteria.selectWhere(Objects.requireNonNull(condition));
     return this;
   }
 
@@ -186,8 +186,8 @@ public final class ReplayBuilder {
    *
    * @throws IllegalArgumentException if it is blank
    */
-  public ReplayBuilder by(String who) {
-    this.operatorName = Names.requireNonBlank("name of the operator", who);
+  public ReplayBuilder by(String operator) {
+    this.operatorName = Names.requireNonBlank("name of the operator", operator);
     return this;
   }
 
@@ -239,7 +239,7 @@ public final class ReplayBuilder {
   /**
    * Sends and acknowledges nothing, and reports what a replay or discard would do. The default is
    * off. Where it would have to create the {@linkplain #reader reading group}, it is refused unless
-   * you {@link #mayJoinUnknownGroup}.
+   * you {@link #join}.
    *
    * <p>On RabbitMQ it must join the reading group. It sees no more than the broker delivers without
    * acknowledgements, and ends with {@link ReplayReport.End#TROUBLE} if there are more. It counts
@@ -255,8 +255,8 @@ public final class ReplayBuilder {
    * Where the broker cannot count the dead letters, a run ends when none has arrived for this time.
    * The default is 10 s.
    */
-  public ReplayBuilder quiet(Duration longest) {
-    this.quietTime = Objects.requireNonNull(longest);
+  public ReplayBuilder quiet(Duration idleTime) {
+    this.quietTime = Objects.requireNonNull(idleTime);
     return this;
   }
 
@@ -282,7 +282,7 @@ public final class ReplayBuilder {
    * @return the summary of what the reader received; check that it is {@linkplain
    *     DeadLetterSummary#complete complete}
    * @throws TransportException if the dead-letter topic does not exist or cannot be read, if a dry
-   *     run is refused, or if the group is not known, unless you {@link #mayJoinUnknownGroup}
+   *     run is refused, or if the group is not known, unless you {@link #join}
    */
   public DeadLetterSummary read(Duration timeout, Consumer<Received> reader) {
     return createGroupLetters(new Change(false, false, null), timeout, !mayJoinUnknownGroup)
@@ -305,7 +305,7 @@ public final class ReplayBuilder {
    * A {@linkplain #discard(Duration) discard} that reports the id of each removed letter on the
    * calling thread, also of those that its report does not name. If the listener throws, it ends.
    */
-  public DiscardReport discard(Duration timeout, Consumer<String> ids) {
+  public DiscardReport discard(Duration timeout, Consumer<String> onDiscardedId) {
     requireSelection("discard");
     if (correctedBody != null || onlyToGroup || resultListener != null) {
       throw new IllegalStateException(
@@ -313,7 +313,7 @@ public final class ReplayBuilder {
               + " run(…)");
     }
     return createGroupLetters(new Change(true, false, null), timeout, !mayJoinUnknownGroup)
-        .discard(operatorName, ids);
+        .discard(operatorName, onDiscardedId);
   }
 
   /**
@@ -326,8 +326,7 @@ public final class ReplayBuilder {
    * with {@link ReplayReport.End#TROUBLE}, at a second interrupt, or after 30 s or the quiet time
    * without progress, whichever is longer.
    *
-   * @throws IllegalStateException if nothing was selected, or a {@link #correctedBody} is not for
-   *     one id
+   * @throws IllegalStateException if nothing was selected, or a {@link #body} is not for one id
    * @throws TransportException if the dead-letter topic does not exist or cannot be read, or if a
    *     {@linkplain #dryRun dry run} is refused
    */
@@ -367,9 +366,10 @@ public final class ReplayBuilder {
     return new GroupLetters(broker, selection, limits, progressListener);
   }
 
-  private static int requirePositive(String what, int value) {
+  private static int requirePositive(String settingName, int value) {
     if (value < 1) {
-      throw new IllegalArgumentException("A " + what + " is at least 1, but it was " + value);
+      throw new IllegalArgumentException(
+          "A " + settingName + " is at least 1, but it was " + value);
     }
     return value;
   }

@@ -70,9 +70,9 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
     long numberBeforePeriod;
     long lastNumber;
 
-    void add(SentMark mark, Instant from) {
+    void add(SentMark mark, Instant periodStart) {
       lastNumber = Math.max(lastNumber, mark.number());
-      if (mark.at().isBefore(from)) {
+      if (mark.at().isBefore(periodStart)) {
         numberBeforePeriod = Math.max(numberBeforePeriod, mark.number());
       }
     }
@@ -82,16 +82,16 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
    * Creates the report. A chain is checked from the last mark before the time on, or from its first
    * number if there is none.
    *
-   * @param sent the log of the sources
-   * @param completed the gap store of the group
+   * @param sentLog the log of the sources
+   * @param gapStore the gap store of the group
    * @throws RuntimeException if one of them cannot be read
    */
-  public static GapReport make(Scope scope, SentLog sent, GapStore completed) {
+  public static GapReport make(Scope scope, SentLog sentLog, GapStore gapStore) {
     Map<SentChain, Stretch> stretches = new LinkedHashMap<>();
-    for (SentMark mark : sent.read(scope.topic, scope.from, scope.to)) {
+    for (SentMark mark : sentLog.read(scope.topic, scope.from, scope.to)) {
       stretches.computeIfAbsent(mark.chain(), first -> new Stretch()).add(mark, scope.from);
     }
-    Map<Integer, List<ChainState>> states = completed.read(scope.topic, scope.group);
+    Map<Integer, List<ChainState>> states = gapStore.read(scope.topic, scope.group);
     Map<String, SourceReport> bySource = new TreeMap<>();
     Set<Integer> unaccounted = new HashSet<>();
     stretches.forEach(
@@ -102,11 +102,11 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
             bySource.merge(
                 chain.source(), toSourceReport(chain, numbers, account), GapReport::mergeReports);
           }
-          if (account.open().cardinality() + account.unverified().cardinality() > 0) {
+          if (account.unfinished().cardinality() + account.unverified().cardinality() > 0) {
             unaccounted.add(chain.lane());
           }
         });
-    for (Gap loss : completed.losses(scope.topic, scope.group)) {
+    for (Gap loss : gapStore.losses(scope.topic, scope.group)) {
       // Messages are sent before their loss is noticed, by any length of time.
       boolean noticedLater = loss.since().isAfter(scope.to);
       if (noticedLater ? unaccounted.contains(loss.lane()) : !loss.since().isBefore(scope.from)) {
@@ -129,7 +129,11 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
     List<Missing> missing = new ArrayList<>();
     if (account.missing().cardinality() > 0) {
       missing.add(
-          new Missing(chain.lane(), chain.epoch(), account.missing().ranges(), account.keys()));
+          new Missing(
+              chain.lane(),
+              chain.epoch(),
+              account.missing().ranges(),
+              account.keysWithMissingNumbers()));
     }
     long sent = numbers.cardinality() - account.voided().cardinality();
     return new SourceReport(chain.source(), sent, Counts.of(account), missing);

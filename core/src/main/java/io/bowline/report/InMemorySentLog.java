@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Keeps marks in the memory of this process. Thread-safe. */
+/**
+ * Keeps the records of how much each producer had sent at which time in the memory of this process.
+ * Thread-safe.
+ */
 public final class InMemorySentLog implements SentLog {
   /** How many marks of a chain are kept. The earliest ones are dropped. */
   public static final int MAX_MARKS_OF_CHAIN = 10_000;
@@ -19,7 +22,8 @@ public final class InMemorySentLog implements SentLog {
   /** How many chains are kept; the oldest one is dropped first. */
   public static final int MAX_CHAINS = 10_000;
 
-  private final Map<SentChain, NavigableMap<Instant, Long>> marksByChain = new LinkedHashMap<>();
+  private final Map<SentChain, NavigableMap<Instant, Long>> sentNumberHistoryByChain =
+      new LinkedHashMap<>();
 
   /** An empty log. */
   public InMemorySentLog() {}
@@ -28,14 +32,14 @@ public final class InMemorySentLog implements SentLog {
   public synchronized void add(List<SentMark> marks) {
     for (SentMark mark : marks) {
       NavigableMap<Instant, Long> numbers =
-          marksByChain.computeIfAbsent(mark.chain(), fresh -> new TreeMap<>());
+          sentNumberHistoryByChain.computeIfAbsent(mark.chain(), fresh -> new TreeMap<>());
       numbers.merge(mark.at(), mark.number(), Math::max);
       if (numbers.size() > MAX_MARKS_OF_CHAIN) {
         numbers.pollFirstEntry();
       }
     }
-    Iterator<SentChain> oldestFirst = marksByChain.keySet().iterator();
-    while (marksByChain.size() > MAX_CHAINS) {
+    Iterator<SentChain> oldestFirst = sentNumberHistoryByChain.keySet().iterator();
+    while (sentNumberHistoryByChain.size() > MAX_CHAINS) {
       oldestFirst.next();
       oldestFirst.remove();
     }
@@ -44,7 +48,7 @@ public final class InMemorySentLog implements SentLog {
   @Override
   public synchronized List<SentMark> read(String topic, Instant from, Instant to) {
     List<SentMark> read = new ArrayList<>();
-    marksByChain.forEach(
+    sentNumberHistoryByChain.forEach(
         (chain, numbers) -> {
           if (chain.topic().equals(topic)) {
             Instant before = numbers.lowerKey(from);

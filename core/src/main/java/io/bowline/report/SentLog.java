@@ -12,7 +12,7 @@ import java.util.List;
 public interface SentLog {
 
   /**
-   * Adds marks.
+   * Stores marks, each of which says how much a producer had sent to a lane at a time.
    *
    * @throws RuntimeException if that fails; it can be ignored, since later marks contain the same
    *     information

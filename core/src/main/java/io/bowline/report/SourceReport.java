@@ -44,9 +44,9 @@ public record SourceReport(String source, long sent, Counts counts, List<Missing
     static Counts of(ChainAccount account) {
       return new Counts(
           account.processed().cardinality(),
-          account.setAside().cardinality(),
+          account.deadLetteredOrShed().cardinality(),
           account.missing().cardinality(),
-          account.open().cardinality(),
+          account.unfinished().cardinality(),
           account.unverified().cardinality(),
           account.duplicates());
     }

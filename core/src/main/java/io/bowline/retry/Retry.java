@@ -27,7 +27,7 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
   /** The default jitter: a fifth. */
   public static final double DEFAULT_JITTER = 0.2;
 
-  private static final Duration MAX_COUNTED_DELAY = Duration.ofDays(3_650);
+  private static final Duration MAX_DELAY_IN_TOTAL_WAIT = Duration.ofDays(3_650);
 
   /**
    * Validates the limit, the delays and the jitter.
@@ -73,8 +73,8 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
    * Returns a copy that shortens each wait at random by up to this share, from 0 to 1, so that
    * messages which failed together are not all retried together. The default is 0.2.
    */
-  public Retry jitter(double share) {
-    return new Retry(limit, first, longest, share);
+  public Retry jitter(double fraction) {
+    return new Retry(limit, first, longest, fraction);
   }
 
   /** Whether another attempt is allowed after this many, all failed. */
@@ -101,7 +101,8 @@ public record Retry(int limit, Duration first, Duration longest, double jitter) 
    */
   public Duration longestWait(int attempts) {
     Duration all = Duration.ZERO;
-    Duration most = longest.compareTo(MAX_COUNTED_DELAY) < 0 ? longest : MAX_COUNTED_DELAY;
+    Duration most =
+        longest.compareTo(MAX_DELAY_IN_TOTAL_WAIT) < 0 ? longest : MAX_DELAY_IN_TOTAL_WAIT;
     for (int failed = 1; failed < attempts; failed++) {
       Duration next = Duration.ofNanos((long) delayNanosWithoutJitter(failed));
       if (next.compareTo(most) >= 0) {

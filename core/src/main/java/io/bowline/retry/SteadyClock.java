@@ -24,8 +24,8 @@ public final class SteadyClock extends Clock {
   private final long startNanos;
 
   /** Starts at this clock's time. */
-  public SteadyClock(Clock wall) {
-    this(wall.instant(), System::nanoTime);
+  public SteadyClock(Clock wallClock) {
+    this(wallClock.instant(), System::nanoTime);
   }
 
   /** Starts at this instant and continues by this counter of nanoseconds. */

@@ -39,7 +39,7 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
     final long createdAtVersion;
     final TreeMap<Long, StoredMessage> messages = new TreeMap<>();
     Optional<Instant> dueAt = Optional.empty();
-    String reason = "";
+    String lastFailureReason = "";
     OptionalLong leaseToken = OptionalLong.empty();
 
     Queue(String id, int lane, @Nullable String key, long createdAtVersion) {
@@ -55,11 +55,11 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
 
     void releaseLease(Wait wait, Instant now) {
       dueAt = wait.delay().map(now::plus);
-      reason = wait.reason();
+      lastFailureReason = wait.reason();
       leaseToken = OptionalLong.empty();
     }
 
-    boolean isRunning(Instant now) {
+    boolean hasActiveLease(Instant now) {
       return leaseToken.isPresent() && dueAt.orElseThrow().isAfter(now);
     }
 
@@ -102,7 +102,7 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
     this.clock = clock;
   }
 
-  synchronized boolean wasClaimed() {
+  synchronized boolean wasAnyLaneClaimed() {
     return !lanes.isEmpty();
   }
 
@@ -113,10 +113,10 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
     return keysOf(lane, claimed, NO_VERSION);
   }
 
-  private LaneKeys keysOf(int lane, Lane state, long after) {
+  private LaneKeys keysOf(int lane, Lane state, long afterVersion) {
     Set<String> keys = new HashSet<>();
     for (Queue queue : queues.values()) {
-      if (queue.lane == lane && queue.key != null && queue.createdAtVersion > after) {
+      if (queue.lane == lane && queue.key != null && queue.createdAtVersion > afterVersion) {
         keys.add(queue.key);
       }
     }
@@ -168,13 +168,13 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
   }
 
   @Override
-  public synchronized List<Leased> lease(long token, Duration term, Limits limits) {
+  public synchronized List<Leased> lease(long token, Duration leaseDuration, Limits limits) {
     Instant now = clock.instant();
     List<Leased> leased = new ArrayList<>();
     long left = limits.bytes();
     for (Queue queue : unparkedQueuesByDueTime().limit(limits.queues()).toList()) {
       List<StoredMessage> messages = new ArrayList<>();
-      int most = queue.reason.isEmpty() ? limits.messagesOfQueue() : 1;
+      int most = queue.lastFailureReason.isEmpty() ? limits.messagesOfQueue() : 1;
       for (StoredMessage message : queue.messages.values()) {
         boolean first = leased.isEmpty() && messages.isEmpty();
         if (messages.size() == most || (message.size() > left && !first)) {
@@ -187,8 +187,8 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
         break;
       }
       queue.leaseToken = OptionalLong.of(token);
-      queue.dueAt = Optional.of(now.plus(term));
-      leased.add(new Leased(queue.id, queue.reason, messages));
+      queue.dueAt = Optional.of(now.plus(leaseDuration));
+      leased.add(new Leased(queue.id, queue.lastFailureReason, messages));
     }
     return leased;
   }
@@ -200,27 +200,27 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
   }
 
   @Override
-  public Set<String> update(Duration term, List<Progress> progress) {
-    return update(term, progress, Map.of());
+  public Set<String> update(Duration leaseDuration, List<Progress> progress) {
+    return update(leaseDuration, progress, Map.of());
   }
 
   @Override
   public synchronized Set<String> update(
-      Duration term, List<Progress> progress, Map<String, Long> toFront) {
+      Duration leaseDuration, List<Progress> progress, Map<String, Long> newFirstRowByQueue) {
     Set<String> lost = new HashSet<>();
     for (Progress one : progress) {
       Queue queue = queues.get(one.id());
       if (queue == null || !queue.leaseToken.equals(OptionalLong.of(one.token()))) {
         lost.add(one.id());
       } else {
-        applyProgress(queue, one, toFront.get(one.id()), term);
+        applyProgress(queue, one, newFirstRowByQueue.get(one.id()), leaseDuration);
       }
     }
     return lost;
   }
 
   private void applyProgress(
-      Queue queue, Progress progress, @Nullable Long toFront, Duration term) {
+      Queue queue, Progress progress, @Nullable Long newFirstRow, Duration leaseDuration) {
     progress.done().forEach(queue.messages::remove);
     progress
         .tried()
@@ -229,21 +229,22 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
     if (deadLettered != null) {
       queue.changeMessagesWithId(deadLettered, InMemoryQueues::asSkipped);
     }
-    if (toFront != null) {
-      queue.moveToFront(toFront);
+    if (newFirstRow != null) {
+      queue.moveToFront(newFirstRow);
     }
     Wait release = progress.release();
     if (queue.messages.isEmpty()) {
       queues.remove(queue.id);
     } else if (release == null) {
-      queue.dueAt = Optional.of(clock.instant().plus(term));
+      queue.dueAt = Optional.of(clock.instant().plus(leaseDuration));
     } else {
       queue.releaseLease(release, clock.instant());
     }
   }
 
-  private static StoredMessage asSkipped(StoredMessage was) {
-    return new StoredMessage(was.row(), was.content(), was.storedAt(), true, was.editedBody());
+  private static StoredMessage asSkipped(StoredMessage message) {
+    return new StoredMessage(
+        message.row(), message.content(), message.storedAt(), true, message.editedBody());
   }
 
   @Override
@@ -268,25 +269,25 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
   }
 
   @Override
-  public synchronized List<StoredKey> parked(int most) {
+  public synchronized List<StoredKey> parked(int limit) {
     return queues.values().stream()
         .filter(queue -> queue.dueAt.isEmpty())
         .sorted(comparing(queue -> queue.firstMessage().row()))
-        .limit(requirePositive(most))
+        .limit(requirePositive(limit))
         .map(this::toStoredKey)
         .toList();
   }
 
   @Override
-  public synchronized List<StoredKey> waiting(int most) {
-    return unparkedQueuesByDueTime().limit(requirePositive(most)).map(this::toStoredKey).toList();
+  public synchronized List<StoredKey> waiting(int limit) {
+    return unparkedQueuesByDueTime().limit(requirePositive(limit)).map(this::toStoredKey).toList();
   }
 
-  private static int requirePositive(int most) {
-    if (most < 1) {
-      throw new IllegalArgumentException("A limit is at least 1, but it was " + most);
+  private static int requirePositive(int limit) {
+    if (limit < 1) {
+      throw new IllegalArgumentException("A limit is at least 1, but it was " + limit);
     }
-    return most;
+    return limit;
   }
 
   private StoredKey toStoredKey(Queue queue) {
@@ -299,8 +300,8 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
         first.content().attempts(),
         first.storedAt(),
         queue.dueAt,
-        queue.isRunning(clock.instant()),
-        queue.reason);
+        queue.hasActiveLease(clock.instant()),
+        queue.lastFailureReason);
   }
 
   private Stream<Queue> queuesOfKey(String key) {
@@ -315,26 +316,28 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
   }
 
   @Override
-  public synchronized List<StoredMessage> messages(String key, int most) {
+  public synchronized List<StoredMessage> messages(String key, int limit) {
     return queuesOfKey(key)
         .flatMap(queue -> queue.messages.values().stream())
-        .limit(requirePositive(most))
+        .limit(requirePositive(limit))
         .toList();
   }
 
   @Override
   public synchronized boolean retry(String key) {
-    List<Queue> idle = queuesOfKey(key).filter(queue -> !queue.isRunning(clock.instant())).toList();
-    idle.forEach(this::makeDue);
+    List<Queue> idle =
+        queuesOfKey(key).filter(queue -> !queue.hasActiveLease(clock.instant())).toList();
+    idle.forEach(this::resetAttemptsAndMakeDue);
     return !idle.isEmpty();
   }
 
-  private void makeDue(Queue queue) {
+  private void resetAttemptsAndMakeDue(Queue queue) {
     // A skipped message keeps its count for its dead letter.
     if (!queue.firstMessage().skipped()) {
       queue.setAttemptCounts(queue.firstMessage().row(), 0, 0);
     }
-    queue.releaseLease(new Wait(Optional.of(Duration.ZERO), queue.reason), clock.instant());
+    queue.releaseLease(
+        new Wait(Optional.of(Duration.ZERO), queue.lastFailureReason), clock.instant());
   }
 
   @Override
@@ -361,7 +364,7 @@ final class InMemoryQueues implements RetryQueues, StoredKeys {
             .toList();
     for (Queue queue : parked) {
       queue.changeMessagesWithId(messageId, change);
-      makeDue(queue);
+      resetAttemptsAndMakeDue(queue);
     }
     return !parked.isEmpty();
   }

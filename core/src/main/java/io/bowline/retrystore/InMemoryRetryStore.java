@@ -44,7 +44,8 @@ public final class InMemoryRetryStore implements RetryStore {
   @Override
   public Set<String> groups(String topic) {
     return queuesByTopicAndGroup.entrySet().stream()
-        .filter(group -> group.getKey().get(0).equals(topic) && group.getValue().wasClaimed())
+        .filter(
+            group -> group.getKey().get(0).equals(topic) && group.getValue().wasAnyLaneClaimed())
         .map(group -> group.getKey().get(1))
         .collect(Collectors.toUnmodifiableSet());
   }

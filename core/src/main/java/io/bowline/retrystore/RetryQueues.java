@@ -113,10 +113,10 @@ public interface RetryQueues {
 
   /**
    * Leases queues that are due, those due for longest first: each gets this token, and is due again
-   * after the term. Concurrent calls get different queues. A queue that another call is changing at
-   * this moment may be left out.
+   * after the lease duration. Concurrent calls get different queues. A queue that another call is
+   * changing at this moment may be left out.
    */
-  List<Leased> lease(long token, Duration term, Limits limits);
+  List<Leased> lease(long token, Duration leaseDuration, Limits limits);
 
   /**
    * The counts of a message that stays.
@@ -150,17 +150,18 @@ public interface RetryQueues {
    * @param progress at most one for each queue
    * @return the ids of the queues that do not have that token any more: they were left unchanged
    */
-  Set<String> update(Duration term, List<Progress> progress);
+  Set<String> update(Duration leaseDuration, List<Progress> progress);
 
   /**
    * Saves progress as {@link #update(Duration, List)} does, and reorders queues in the same step.
    * Consumers call this one. By default the order stays, so that a message which is out of turn may
    * wait for ever for one far behind it.
    *
-   * @param toFront by the id of a queue that is released, the row of the message that becomes its
-   *     first. Rows may get other numbers by that
+   * @param newFirstRowByQueue by the id of a queue that is released, the row of the message that
+   *     becomes its first. Rows may get other numbers by that
    */
-  default Set<String> update(Duration term, List<Progress> progress, Map<String, Long> toFront) {
-    return update(term, progress);
+  default Set<String> update(
+      Duration leaseDuration, List<Progress> progress, Map<String, Long> newFirstRowByQueue) {
+    return update(leaseDuration, progress);
   }
 }

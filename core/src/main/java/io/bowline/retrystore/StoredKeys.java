@@ -32,16 +32,16 @@ public interface StoredKeys {
   /**
    * The parked keys, the one with the oldest message first.
    *
-   * @throws IllegalArgumentException unless {@code most} is at least 1
+   * @throws IllegalArgumentException unless {@code limit} is at least 1
    */
-  List<StoredKey> parked(int most);
+  List<StoredKey> parked(int limit);
 
   /**
    * The keys that are not parked, the one that is due next first.
    *
-   * @throws IllegalArgumentException unless {@code most} is at least 1
+   * @throws IllegalArgumentException unless {@code limit} is at least 1
    */
-  List<StoredKey> waiting(int most);
+  List<StoredKey> waiting(int limit);
 
   /** The state of a key; empty if it has no stored message. */
   Optional<StoredKey> find(String key);
@@ -49,9 +49,9 @@ public interface StoredKeys {
   /**
    * The first messages of a key, in the order in which they will be handled.
    *
-   * @throws IllegalArgumentException unless {@code most} is at least 1
+   * @throws IllegalArgumentException unless {@code limit} is at least 1
    */
-  List<StoredMessage> messages(String key, int most);
+  List<StoredMessage> messages(String key, int limit);
 
   /**
    * Makes a parked or waiting key due now. Its first message gets all its attempts again.

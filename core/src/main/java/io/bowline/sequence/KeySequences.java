@@ -24,13 +24,13 @@ public interface KeySequences {
    * @param source the stable name of the producers
    * @param keys at most {@link #MOST_AT_ONCE}; a key that occurs several times gets as many
    *     numbers, in the order of the list
-   * @param longest the approximate limit of the wait; an implementation may round it up to a
+   * @param timeout the approximate limit of the wait; an implementation may round it up to a
    *     second, and has a limit of its own
    * @return the numbers in the order of the keys, each at least 1
    * @throws RuntimeException if that failed; numbers may be assigned all the same, and are then
    *     never used
    */
-  List<Long> next(String source, List<SequenceKey> keys, Duration longest);
+  List<Long> next(String source, List<SequenceKey> keys, Duration timeout);
 
   /**
    * Whether the last call on this thread returned numbers of messages that were sent before and are

@@ -16,26 +16,26 @@ import java.util.function.Function;
 @Internal
 @Deprecated
 public final class MeterSet implements AutoCloseable {
-  private final io.bowline.telemetry.engine.MeterSet engine;
+  private final io.bowline.telemetry.engine.MeterSet delegate;
 
   public MeterSet(MeterRegistry registry) {
-    engine = new io.bowline.telemetry.engine.MeterSet(registry);
+    delegate = new io.bowline.telemetry.engine.MeterSet(registry);
   }
 
   public <M extends Meter> M add(Function<MeterRegistry, M> register) {
-    return engine.add(register);
+    return delegate.add(register);
   }
 
-  public void addGauge(Meter.Id gauge, DoubleSupplier part) {
-    engine.addGauge(gauge, part);
+  public void addGauge(Meter.Id gauge, DoubleSupplier value) {
+    delegate.addSumGauge(gauge, value);
   }
 
-  public void addLargest(Meter.Id gauge, DoubleSupplier part) {
-    engine.addMaxGauge(gauge, part);
+  public void addLargest(Meter.Id gauge, DoubleSupplier value) {
+    delegate.addMaxGauge(gauge, value);
   }
 
   @Override
   public void close() {
-    engine.close();
+    delegate.close();
   }
 }

@@ -15,27 +15,27 @@ import org.jspecify.annotations.Nullable;
 @Internal
 @Deprecated
 public final class Watched {
-  private final io.bowline.telemetry.engine.Watched engine;
+  private final io.bowline.telemetry.engine.Watched delegate;
 
-  private Watched(io.bowline.telemetry.engine.Watched engine) {
-    this.engine = engine;
+  private Watched(io.bowline.telemetry.engine.Watched delegate) {
+    this.delegate = delegate;
   }
 
-  public static @Nullable Watched start(Supplier<Observation> made) {
-    var started = io.bowline.telemetry.engine.Watched.start(made);
+  public static @Nullable Watched start(Supplier<Observation> observationFactory) {
+    var started = io.bowline.telemetry.engine.Watched.start(observationFactory);
     return started == null ? null : new Watched(started);
   }
 
   public Scope open() {
-    return engine.openScope()::close;
+    return delegate.openScope()::close;
   }
 
   public void event(Observation.Event event) {
-    engine.recordEvent(event);
+    delegate.recordEvent(event);
   }
 
   public void stop(@Nullable Throwable failure) {
-    engine.stop(failure);
+    delegate.stop(failure);
   }
 
   /**

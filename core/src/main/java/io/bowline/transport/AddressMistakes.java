@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
 
 /** Names the usual typing errors in an address, and never quotes it. Pure. */
 final class AddressMistakes {
-  private static final Mistake PLACEHOLDER =
+  private static final Mistake UNRESOLVED_PLACEHOLDER =
       new Mistake(
           "^[$<]|\\$\\{|\\{\\{|^%\\w+%(?::|$)", "a variable or placeholder is not replaced");
   private static final Mistake FULL_WIDTH_PUNCTUATION =
@@ -16,7 +16,7 @@ final class AddressMistakes {
   private static final List<Mistake> SCHEME_MISTAKES =
       List.of(
           new Mistake("\\x00", "it has zero bytes: is its file saved as UTF-16? Use UTF-8"),
-          PLACEHOLDER,
+          UNRESOLVED_PLACEHOLDER,
           new Mistake("^[\"'`“‘]", "it begins with a quote that is not closed at its end"),
           new Mistake("^jdbc:", "it is the address of a database"),
           new Mistake("^[\\w. -]+=", "it begins with the name of a setting: give only the value"),
@@ -24,7 +24,7 @@ final class AddressMistakes {
 
   private static final List<Mistake> HOST_MISTAKES =
       List.of(
-          PLACEHOLDER,
+          UNRESOLVED_PLACEHOLDER,
           new Mistake("[\"'`“”‘’]", "it has a quote in a host or port"),
           new Mistake("#", "it has a # after a host: put a comment on a line of its own"),
           FULL_WIDTH_PUNCTUATION,
@@ -32,20 +32,21 @@ final class AddressMistakes {
           new Mistake(";", "it has a ; where a comma separates hosts, or a ? begins the settings"));
 
   private record Mistake(Pattern pattern, String cause) {
-    Mistake(String sign, String cause) {
-      this(Pattern.compile(sign), cause);
+    Mistake(String regex, String cause) {
+      this(Pattern.compile(regex), cause);
     }
   }
 
-  private static final Pattern FURTHER_SETTING = Pattern.compile("\\?[\\w./-]+=");
-  private static final Pattern FREE_TEXT_SETTING =
+  private static final Pattern SETTING_AFTER_QUESTION_MARK = Pattern.compile("\\?[\\w./-]+=");
+  private static final Pattern FREE_TEXT_SETTING_NAME =
       Pattern.compile("url|password|secret|jaas|token");
 
   private AddressMistakes() {}
 
   /** Whether a second {@code ?} seems to have made another setting a part of this one's value. */
-  static boolean hidesSetting(String name, String value) {
-    return FURTHER_SETTING.matcher(value).find() && !FREE_TEXT_SETTING.matcher(name).find();
+  static boolean valueContainsAnotherSetting(String name, String value) {
+    return SETTING_AFTER_QUESTION_MARK.matcher(value).find()
+        && !FREE_TEXT_SETTING_NAME.matcher(name).find();
   }
 
   /** Why a text does not begin with a scheme, as a clause. */

@@ -45,11 +45,11 @@ public interface BacklogCursor extends AutoCloseable {
    * The next messages, in the order of their lanes, and few enough to fit into a small heap. They
    * have the lane and position that a member of the group would see, and cannot be settled.
    *
-   * @param wait the longest wait for messages; a request to the broker may take longer
+   * @param maxWait the longest wait for messages; a request to the broker may take longer
    * @return empty if none arrived in time, which does not mean the {@linkplain #isAtEnd end}
    * @throws TransportException if the rest cannot be read
    */
-  List<Delivery> next(Duration wait);
+  List<Delivery> next(Duration maxWait);
 
   /** Whether all messages were returned, by the broker's own positions and never by silence. */
   boolean isAtEnd();

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BrokerAddress {
   /** A name or an address, IPv6 in brackets, and perhaps a port. */
-  private static final Pattern HOST =
+  private static final Pattern HOST_AND_PORT =
       Pattern.compile("(?:\\[[^\\]]+\\]|[^:\\[\\]&;=%]+)(?::([0-9]{1,9}))?");
 
   private static final Pattern COMMA = Pattern.compile("[\\s\\h]*,[\\s\\h]*");
@@ -32,9 +32,9 @@ public final class BrokerAddress {
   // error has moved a login or a setting into one of them.
   private static final Pattern SCHEME = Pattern.compile("[\\w+.-]+");
   private static final Pattern SETTING_IN_PATH = Pattern.compile("[&;][\\w.-]+=");
-  private static final Pattern VALUE_IN_NAME = Pattern.compile("[:=]");
+  private static final Pattern SEPARATOR_IN_SETTING_NAME = Pattern.compile("[:=]");
 
-  private static final String ENCODING_HINT =
+  private static final String PERCENT_ENCODING_HINT =
       "one of / ? # @ : % , in user or password is not percent-encoded";
 
   private final String scheme;
@@ -57,12 +57,12 @@ public final class BrokerAddress {
   }
 
   /** A copy whose login comes from a supplier. */
-  BrokerAddress(BrokerAddress place, SuppliedCredentials suppliedCredentials) {
-    this.scheme = place.scheme;
-    this.hosts = place.hosts;
+  BrokerAddress(BrokerAddress original, SuppliedCredentials suppliedCredentials) {
+    this.scheme = original.scheme;
+    this.hosts = original.hosts;
     this.user = null;
     this.password = null;
-    this.pathAndQuery = place.pathAndQuery;
+    this.pathAndQuery = original.pathAndQuery;
     this.suppliedCredentials = suppliedCredentials;
   }
 
@@ -96,7 +96,7 @@ public final class BrokerAddress {
     String authority = textBefore(place, slash);
     String path = slash < 0 ? "" : place.substring(slash + 1);
     if (path.indexOf('@') >= 0) {
-      throw malformedAddressError(ENCODING_HINT);
+      throw malformedAddressError(PERCENT_ENCODING_HINT);
     }
     if (authority.endsWith(":") && path.startsWith("/")) {
       throw malformedAddressError(
@@ -112,9 +112,9 @@ public final class BrokerAddress {
         scheme, credentials, hosts, new Rest(percentDecode(path), parseQuery(query)));
   }
 
-  private static List<String> parseHosts(String scheme, String list) {
+  private static List<String> parseHosts(String scheme, String commaSeparatedHosts) {
     List<String> hosts = new ArrayList<>();
-    for (String host : COMMA.split(list.trim(), -1)) {
+    for (String host : COMMA.split(commaSeparatedHosts.trim(), -1)) {
       // A broker in memory has a name instead of a host.
       Optional<String> mistake =
           scheme.equals("memory") ? Optional.empty() : AddressMistakes.findHostMistake(host);
@@ -127,7 +127,7 @@ public final class BrokerAddress {
   }
 
   private static String requireValidHost(String host) {
-    Matcher parts = HOST.matcher(host);
+    Matcher parts = HOST_AND_PORT.matcher(host);
     if (host.isEmpty() || host.matches(":[^:]*")) {
       throw malformedAddressError("a host is missing");
     }
@@ -136,7 +136,7 @@ public final class BrokerAddress {
           host.matches("[\\w.-]+:[^:&=]*")
               ? "a port is not a number"
               : "the host and port are invalid (an IPv6 address needs brackets)";
-      throw malformedAddressError(cause + "; or " + ENCODING_HINT);
+      throw malformedAddressError(cause + "; or " + PERCENT_ENCODING_HINT);
     }
     String port = parts.group(1);
     if (port != null && (Integer.parseInt(port) < 1 || Integer.parseInt(port) > 65_535)) {
@@ -156,10 +156,10 @@ public final class BrokerAddress {
       }
       int equals = pair.indexOf('=');
       if (textBefore(pair, equals).indexOf('@') >= 0) {
-        throw malformedAddressError(ENCODING_HINT);
+        throw malformedAddressError(PERCENT_ENCODING_HINT);
       }
       String name = percentDecode(textBefore(pair, equals).strip());
-      if (VALUE_IN_NAME.matcher(name).find()) {
+      if (SEPARATOR_IN_SETTING_NAME.matcher(name).find()) {
         throw malformedAddressError("a setting is not written as name=value");
       }
       found.put(name, equals < 0 ? "" : percentDecode(pair.substring(equals + 1)));

@@ -44,7 +44,7 @@ public interface BrokerAdmin {
     Provisioning made = provide(topic, storage, Mode.MAKE);
     int lanes = made.lanes();
     if (lanes > topic.lanes() && growable().isPresent()) {
-      made = provideGrownTopic(topic, made, Mode.MAKE);
+      made = provisionWithExistingLaneCount(topic, made, Mode.MAKE);
     } else if (lanes != topic.lanes()) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -54,7 +54,7 @@ public interface BrokerAdmin {
                   ? "For more lanes see bowline grow, or admin().grow"
                   : "It cannot change, because keys would move between lanes"));
     }
-    return withDeadLetters(topic, storage, made, Mode.MAKE);
+    return provisionDeadLetterTopic(topic, storage, made, Mode.MAKE);
   }
 
   /**
@@ -76,35 +76,40 @@ public interface BrokerAdmin {
     storage.requireConsistentWith(topic);
     Provisioning found = provide(topic, storage, Mode.LOOK);
     boolean grown = found.lanes() > topic.lanes() && growable().isPresent();
-    return withDeadLetters(
-        topic, storage, grown ? provideGrownTopic(topic, found, Mode.LOOK) : found, Mode.LOOK);
+    return provisionDeadLetterTopic(
+        topic,
+        storage,
+        grown ? provisionWithExistingLaneCount(topic, found, Mode.LOOK) : found,
+        Mode.LOOK);
   }
 
   /**
    * For a topic with more lanes than requested: keeps that difference, and creates or compares the
    * other parts for the lanes that it has.
    */
-  private Provisioning provideGrownTopic(TopicSpec topic, Provisioning different, Mode mode) {
-    List<Provisioning.Part> parts = new ArrayList<>(different.parts());
+  private Provisioning provisionWithExistingLaneCount(
+      TopicSpec topic, Provisioning firstResult, Mode mode) {
+    List<Provisioning.Part> parts = new ArrayList<>(firstResult.parts());
     List<String> known = parts.stream().map(Provisioning.Part::what).toList();
-    provide(topic.lanes(different.lanes()), mode).parts().stream()
+    provide(topic.lanes(firstResult.lanes()), mode).parts().stream()
         .filter(part -> !known.contains(part.what()))
         .forEach(parts::add);
-    return new Provisioning(topic.topic(), different.lanes(), parts);
+    return new Provisioning(topic.topic(), firstResult.lanes(), parts);
   }
 
-  private Provisioning withDeadLetters(
-      TopicSpec topic, TopicStorage storage, Provisioning own, Mode mode) {
+  private Provisioning provisionDeadLetterTopic(
+      TopicSpec topic, TopicStorage storage, Provisioning mainTopicResult, Mode mode) {
     return topic
         .deadLetterSpec()
         .map(
             dead ->
-                own.withPartsOf(provideWithAnyLaneCount(dead, storage.deadLetterStorage(), mode)))
-        .orElse(own);
+                mainTopicResult.withPartsOf(
+                    provisionWithAnyLaneCount(dead, storage.deadLetterStorage(), mode)))
+        .orElse(mainTopicResult);
   }
 
   /** The dead-letter topic may exist with another number of lanes. */
-  private Provisioning provideWithAnyLaneCount(TopicSpec topic, TopicStorage storage, Mode mode) {
+  private Provisioning provisionWithAnyLaneCount(TopicSpec topic, TopicStorage storage, Mode mode) {
     Provisioning found = provide(topic, storage, mode);
     return found.lanes() == topic.lanes()
         ? found
@@ -126,7 +131,7 @@ public interface BrokerAdmin {
    * result. By default they are returned as differences.
    */
   default Provisioning provide(TopicSpec topic, TopicStorage storage, Mode mode) {
-    return storage.withUnappliedSettings(provide(topic, mode));
+    return storage.reportSettingsAsUnsupported(provide(topic, mode));
   }
 
   /**
@@ -151,19 +156,20 @@ public interface BrokerAdmin {
   /**
    * Grows a topic as {@link #grow(String, int)} does, and reports the progress.
    *
-   * @param settle how long producers get to move. One that takes longer keeps its own order, but
-   *     its successor may overtake it
+   * @param settleTime how long producers get to move. One that takes longer keeps its own order,
+   *     but its successor may overtake it
    * @param progress is called by this thread at each step and about once a second, with what is
    *     left of the settle time. If it throws, the growth stops, and can be repeated
    * @throws IllegalArgumentException if the settle time is negative
    */
   default Growth grow(
-      String topic, int lanes, Duration settle, BiConsumer<Growth, Duration> progress) {
-    if (settle.isNegative()) {
-      throw new IllegalArgumentException("The settle time is negative: " + settle);
+      String topic, int lanes, Duration settleTime, BiConsumer<Growth, Duration> progress) {
+    if (settleTime.isNegative()) {
+      throw new IllegalArgumentException("The settle time is negative: " + settleTime);
     }
     Growth planned = planGrowth(topic, lanes);
-    return new GrowthRun(growable().orElseThrow(), topic).finish(planned, settle, progress);
+    return new GrowthRun(growable().orElseThrow(), topic)
+        .runRemainingSteps(planned, settleTime, progress);
   }
 
   /**
@@ -341,13 +347,13 @@ public interface BrokerAdmin {
    * @return unknown if the broker does not report the age of messages
    * @throws TransportException as {@link #backlog}
    */
-  default Fact<Boolean> unreadFor(String topic, String group, Duration time) {
+  default Fact<Boolean> unreadFor(String topic, String group, Duration minAge) {
     Backlog left = backlog(topic, group);
     if (left.messages() == 0) {
       return Fact.of(false);
     }
     return left.age()
-        .map(age -> Fact.of(age.compareTo(time) > 0))
+        .map(age -> Fact.of(age.compareTo(minAge) > 0))
         .orElseGet(
             () ->
                 Fact.unknown(

@@ -13,37 +13,38 @@ import io.micrometer.core.instrument.MeterRegistry;
 @Internal
 @Deprecated
 public final class BrokerMeters implements BrokerEvents, AutoCloseable {
-  public static final int MAX_NAMES = io.bowline.transport.engine.BrokerMeters.MAX_NAMES;
+  public static final int MAX_NAMES =
+      io.bowline.transport.engine.BrokerMeters.MAX_DISTINCT_TAG_VALUES;
   public static final String OTHER = io.bowline.transport.engine.BrokerMeters.OVERFLOW_TAG;
 
-  private final io.bowline.transport.engine.BrokerMeters engine;
+  private final io.bowline.transport.engine.BrokerMeters delegate;
 
   public BrokerMeters(MeterRegistry registry, String broker) {
-    engine = new io.bowline.transport.engine.BrokerMeters(registry, broker);
+    delegate = new io.bowline.transport.engine.BrokerMeters(registry, broker);
   }
 
   @Override
   public void lost(String connection, String why) {
-    engine.lost(connection, why);
+    delegate.lost(connection, why);
   }
 
   @Override
   public void restored(String connection) {
-    engine.restored(connection);
+    delegate.restored(connection);
   }
 
   @Override
   public void blocked(String cause, String why) {
-    engine.blocked(cause, why);
+    delegate.blocked(cause, why);
   }
 
   @Override
   public void unblocked(String cause) {
-    engine.unblocked(cause);
+    delegate.unblocked(cause);
   }
 
   @Override
   public void close() {
-    engine.close();
+    delegate.close();
   }
 }

@@ -30,16 +30,16 @@ public final class BrokerState implements BrokerEvents {
   /** The most causes of a blocked broker that are kept at the same time. */
   public static final int MAX_CAUSES = 64;
 
-  private final MemoryBudget memory = new MemoryBudget();
+  private final MemoryBudget memoryBudget = new MemoryBudget();
   private final Clock clock;
-  private final BrokerEvents downstream;
+  private final BrokerEvents downstreamListener;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition unblockedCondition = lock.newCondition();
   private final Map<String, Blocked> blockingCauses = new LinkedHashMap<>();
   private final Map<String, Lost> lostConnections = new LinkedHashMap<>();
   private volatile boolean blocked;
-  private final LongAdder lostCount = new LongAdder();
-  private final LongAdder restoredCount = new LongAdder();
+  private final LongAdder connectionLossCount = new LongAdder();
+  private final LongAdder reconnectCount = new LongAdder();
   private volatile boolean acceptsBrokerChange;
 
   /**
@@ -77,7 +77,7 @@ public final class BrokerState implements BrokerEvents {
    */
   public BrokerState(Clock clock, BrokerEvents next) {
     this.clock = clock;
-    this.downstream = next;
+    this.downstreamListener = next;
   }
 
   /** Whether the broker accepts no messages now. One volatile read. */
@@ -111,11 +111,11 @@ public final class BrokerState implements BrokerEvents {
    *
    * @return whether the broker accepted messages again within that time
    */
-  public boolean awaitUnblocked(Duration longest) throws InterruptedException {
+  public boolean awaitUnblocked(Duration timeout) throws InterruptedException {
     if (!blocked) {
       return true;
     }
-    long left = TimeUnit.NANOSECONDS.convert(longest); // saturates instead of overflowing
+    long left = TimeUnit.NANOSECONDS.convert(timeout); // saturates instead of overflowing
     lock.lockInterruptibly();
     try {
       while (blocked && left > 0) {
@@ -139,23 +139,23 @@ public final class BrokerState implements BrokerEvents {
 
   /** How often a connection was lost, of all connections together. */
   public long lost() {
-    return lostCount.sum();
+    return connectionLossCount.sum();
   }
 
   /** How often a lost connection came back, of all connections together. */
   public long restored() {
-    return restoredCount.sum();
+    return reconnectCount.sum();
   }
 
   @Override
   public void lost(String connection, String why) {
     lock.lock();
     try {
-      lostCount.increment();
+      connectionLossCount.increment();
       if (lostConnections.size() < MAX_CAUSES) {
         lostConnections.putIfAbsent(connection, new Lost(connection, why, clock.instant()));
       }
-      downstream.lost(connection, why);
+      downstreamListener.lost(connection, why);
     } finally {
       lock.unlock();
     }
@@ -165,9 +165,9 @@ public final class BrokerState implements BrokerEvents {
   public void restored(String connection) {
     lock.lock();
     try {
-      restoredCount.increment();
+      reconnectCount.increment();
       lostConnections.remove(connection);
-      downstream.restored(connection);
+      downstreamListener.restored(connection);
     } finally {
       lock.unlock();
     }
@@ -183,7 +183,7 @@ public final class BrokerState implements BrokerEvents {
       } else if (blockingCauses.size() < MAX_CAUSES) {
         blockingCauses.put(cause, new Blocked(cause, why, clock.instant()));
         blocked = true;
-        downstream.blocked(cause, why);
+        downstreamListener.blocked(cause, why);
       }
     } finally {
       lock.unlock();
@@ -195,7 +195,7 @@ public final class BrokerState implements BrokerEvents {
     lock.lock();
     try {
       if (blockingCauses.remove(cause) != null) {
-        downstream.unblocked(cause);
+        downstreamListener.unblocked(cause);
         if (blockingCauses.isEmpty()) {
           blocked = false;
           unblockedCondition.signalAll();
@@ -241,6 +241,6 @@ public final class BrokerState implements BrokerEvents {
   @Internal
   @SuppressWarnings("exports")
   public MemoryBudget memory() {
-    return memory;
+    return memoryBudget;
   }
 }

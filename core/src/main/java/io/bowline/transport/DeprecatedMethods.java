@@ -63,7 +63,7 @@ final class DeprecatedMethods {
         METHODS_BY_CAPABILITY.getOrDefault(capability, Set.of()));
   }
 
-  static <C> Optional<C> capability(Transport transport, Class<C> type) {
+  static <C> Optional<C> findOrAdaptCapability(Transport transport, Class<C> type) {
     if (!overridesDeprecatedMethod(transport, type)) {
       return castIfInstance(type, transport);
     }
@@ -72,7 +72,7 @@ final class DeprecatedMethods {
         : castIfInstance(type, new OfTransport(transport));
   }
 
-  static <C> Optional<C> capability(Subscription subscription, Class<C> type) {
+  static <C> Optional<C> findOrAdaptCapability(Subscription subscription, Class<C> type) {
     if (!overridesDeprecatedMethod(subscription, type)) {
       return castIfInstance(type, subscription);
     }
@@ -86,34 +86,36 @@ final class DeprecatedMethods {
   }
 
   /** The capability behind a deprecated method; empty if it would call that method again. */
-  static <C> Optional<C> replacingCapability(Transport transport, Class<C> type) {
+  static <C> Optional<C> capabilityUnlessOverridden(Transport transport, Class<C> type) {
     return overridesDeprecatedMethod(transport, type)
         ? Optional.empty()
         : transport.capability(type);
   }
 
-  static <C> Optional<C> replacingCapability(Subscription subscription, Class<C> type) {
+  static <C> Optional<C> capabilityUnlessOverridden(Subscription subscription, Class<C> type) {
     return overridesDeprecatedMethod(subscription, type)
         ? Optional.empty()
         : subscription.capability(type);
   }
 
   static LanePausing lanePausing(Subscription subscription) {
-    return replacingCapability(subscription, LanePausing.class).orElse(Capabilities.NO_PAUSING);
+    return capabilityUnlessOverridden(subscription, LanePausing.class)
+        .orElse(Capabilities.NO_PAUSING);
   }
 
   static LossFacts lossFacts(Subscription subscription) {
-    return replacingCapability(subscription, LossFacts.class)
+    return capabilityUnlessOverridden(subscription, LossFacts.class)
         .orElse(Capabilities.DEFAULT_LOSS_FACTS);
   }
 
   static GroupStarting groupStarting(Transport transport) {
-    return replacingCapability(transport, GroupStarting.class)
+    return capabilityUnlessOverridden(transport, GroupStarting.class)
         .orElse(Capabilities.NO_GROUP_STARTING);
   }
 
   static HeaderCodec headerCodec(Transport transport) {
-    return replacingCapability(transport, HeaderCodec.class).orElse(Capabilities.TEXT_HEADER_CODEC);
+    return capabilityUnlessOverridden(transport, HeaderCodec.class)
+        .orElse(Capabilities.TEXT_HEADER_CODEC);
   }
 
   private record OfTransport(Transport legacy) implements GroupStarting, HeaderCodec {
@@ -176,8 +178,8 @@ final class DeprecatedMethods {
     }
 
     @Override
-    public void reportDemand(boolean idle, Set<Integer> starved) {
-      legacy.demand(idle, starved);
+    public void reportDemand(boolean hasIdleHandlers, Set<Integer> starvedLanes) {
+      legacy.demand(hasIdleHandlers, starvedLanes);
     }
 
     @Override

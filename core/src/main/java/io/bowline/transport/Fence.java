@@ -21,12 +21,12 @@ public record Fence(int parent, long position) {
   /**
    * Reads the fence in a record without key and body; empty if the record is no fence.
    *
-   * @param watermark the value of its header {@value io.bowline.message.Watermark#HEADER}
+   * @param watermarkHeader the value of its header {@value io.bowline.message.Watermark#HEADER}
    * @param lane the lane of the record. One that names no lower lane was copied there, and is no
    *     fence
    */
-  public static Optional<Fence> read(String watermark, int lane) {
-    Matcher fields = HEADER_PATTERN.matcher(watermark);
+  public static Optional<Fence> read(String watermarkHeader, int lane) {
+    Matcher fields = HEADER_PATTERN.matcher(watermarkHeader);
     return fields.matches() && Integer.parseInt(fields.group(1)) < lane
         ? Optional.of(new Fence(Integer.parseInt(fields.group(1)), Long.parseLong(fields.group(2))))
         : Optional.empty();

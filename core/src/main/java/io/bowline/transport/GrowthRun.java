@@ -33,17 +33,17 @@ final class GrowthRun {
   }
 
   /** The growth that would be begun or continued; DONE if the topic has these lanes. */
-  Growth plan(int lanes) {
+  Growth plan(int targetLanes) {
     int now = broker.lanes(topic);
     // A growth cannot be finished if lanes were added by hand beyond its target.
     Optional<Growth> last = broker.growth(topic).filter(growth -> growth.to() >= now);
     Growth planned;
-    if (last.isPresent() && last.get().to() == lanes) {
+    if (last.isPresent() && last.get().to() == targetLanes) {
       planned = last.get();
     } else if (last.isPresent() && last.get().state() != State.DONE) {
-      throw growthUnderWayError(last.get(), lanes);
+      throw growthUnderWayError(last.get(), targetLanes);
     } else {
-      planned = planNewGrowth(last.map(Growth::to).orElse(now), lanes);
+      planned = planNewGrowth(last.map(Growth::to).orElse(now), targetLanes);
     }
     if (planned.state() != State.DONE) {
       broker.check(topic, planned);
@@ -51,29 +51,29 @@ final class GrowthRun {
     return planned;
   }
 
-  private Growth planNewGrowth(int from, int lanes) {
-    if (lanes == from) {
-      return new Growth(from, from, State.DONE);
+  private Growth planNewGrowth(int currentLanes, int targetLanes) {
+    if (targetLanes == currentLanes) {
+      return new Growth(currentLanes, currentLanes, State.DONE);
     }
     String why;
-    if (lanes < from) {
-      why = "it has " + from + ", and lanes cannot be removed";
-    } else if (lanes > TopicSpec.MAX_LANES) {
+    if (targetLanes < currentLanes) {
+      why = "it has " + currentLanes + ", and lanes cannot be removed";
+    } else if (targetLanes > TopicSpec.MAX_LANES) {
       why = "a topic has at most " + TopicSpec.MAX_LANES;
-    } else if (lanes % from != 0) {
-      why = "that is no multiple of its " + from + ", so keys would move between old lanes";
+    } else if (targetLanes % currentLanes != 0) {
+      why = "that is no multiple of its " + currentLanes + ", so keys would move between old lanes";
     } else {
-      return new Growth(from, lanes, State.PLANNED);
+      return new Growth(currentLanes, targetLanes, State.PLANNED);
     }
-    throw refusedGrowthError(lanes, why + ". " + suggestLaneCount(from, lanes));
+    throw refusedGrowthError(targetLanes, why + ". " + suggestLaneCount(currentLanes, targetLanes));
   }
 
-  private static String suggestLaneCount(int from, int lanes) {
-    long most = TopicSpec.MAX_LANES / from;
-    long factor = Math.min(most, Math.max(2, Math.round((double) lanes / from)));
+  private static String suggestLaneCount(int currentLanes, int requestedLanes) {
+    long most = TopicSpec.MAX_LANES / currentLanes;
+    long factor = Math.min(most, Math.max(2, Math.round((double) requestedLanes / currentLanes)));
     return most < 2
         ? "No number works for this topic: use another one"
-        : "The nearest number that works is " + factor * from;
+        : "The nearest number that works is " + factor * currentLanes;
   }
 
   private TransportException growthUnderWayError(Growth other, int lanes) {
@@ -88,18 +88,21 @@ final class GrowthRun {
         Verdict.REFUSED, "Topic %s cannot grow to %d lanes: %s".formatted(topic, lanes, why));
   }
 
-  /** Runs the steps that are left. */
-  Growth finish(Growth planned, Duration settle, BiConsumer<Growth, Duration> progress) {
+  /**
+   * Runs the remaining steps of a topic's growth to more lanes, and waits for producers to move.
+   */
+  Growth runRemainingSteps(
+      Growth planned, Duration settleTime, BiConsumer<Growth, Duration> progress) {
     Growth growth = planned;
     if (growth.state() == State.PLANNED) {
-      progress.accept(growth, settle);
-      growth = advanceState(growth);
-      growth = advanceState(growth.withState(State.MOVING));
+      progress.accept(growth, settleTime);
+      growth = storeNextState(growth);
+      growth = storeNextState(growth.withState(State.MOVING));
     }
     if (growth.state() == State.MOVING) {
-      awaitSettleTime(growth, settle, progress);
-      new Seals(broker, Machine.REAL).writeFinal(topic, growth, SEAL_TIMEOUT);
-      growth = advanceState(growth.withState(State.DONE));
+      waitForProducersToMove(growth, settleTime, progress);
+      new Seals(broker, Machine.REAL).writeFinalSealsAndFences(topic, growth, SEAL_TIMEOUT);
+      growth = storeNextState(growth.withState(State.DONE));
     }
     progress.accept(growth, Duration.ZERO);
     return growth;
@@ -109,7 +112,7 @@ final class GrowthRun {
    * Stores the next state, but never an earlier one than another run has stored, as a run that was
    * suspended for long would.
    */
-  private Growth advanceState(Growth next) {
+  private Growth storeNextState(Growth next) {
     Growth stored = broker.growth(topic).filter(last -> last.to() > next.from()).orElse(next);
     if (stored.to() != next.to()) {
       throw growthUnderWayError(stored, next.to());
@@ -122,16 +125,16 @@ final class GrowthRun {
     return next;
   }
 
-  private void awaitSettleTime(
-      Growth growth, Duration time, BiConsumer<Growth, Duration> progress) {
+  private void waitForProducersToMove(
+      Growth growth, Duration settleTime, BiConsumer<Growth, Duration> progress) {
     Clock clock = Machine.REAL.clock();
     Instant start = clock.instant();
     try {
-      Duration left = time;
+      Duration left = settleTime;
       do {
         progress.accept(growth, left);
         Threads.pause(Machine.REAL, Durations.min(left, PROGRESS_INTERVAL));
-        left = time.minus(Duration.between(start, clock.instant()));
+        left = settleTime.minus(Duration.between(start, clock.instant()));
       } while (!left.isNegative());
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

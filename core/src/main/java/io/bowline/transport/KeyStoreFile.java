@@ -69,11 +69,15 @@ public record KeyStoreFile(String property, String file, String type, String pas
     }
   }
 
-  private static TransportException readFailure(String what, Exception cause) {
+  private static TransportException readFailure(String storeDescription, Exception cause) {
     String why = cause instanceof InvalidPathException ? "not a path" : cause.toString();
     return new TransportException(
         Verdict.REFUSED,
-        "Cannot read " + what + ": " + why + "; check the path, the type and the password",
+        "Cannot read "
+            + storeDescription
+            + ": "
+            + why
+            + "; check the path, the type and the password",
         cause);
   }
 

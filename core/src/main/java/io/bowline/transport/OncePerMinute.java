@@ -12,13 +12,13 @@ import io.bowline.engine.Internal;
 @Internal
 @Deprecated
 public final class OncePerMinute {
-  private final io.bowline.engine.OncePerMinute engine;
+  private final io.bowline.engine.OncePerMinute delegate;
 
   public OncePerMinute() {
-    engine = new io.bowline.engine.OncePerMinute();
+    delegate = new io.bowline.engine.OncePerMinute();
   }
 
   public boolean allows(String cause) {
-    return engine.allows(cause);
+    return delegate.allows(cause);
   }
 }

@@ -14,11 +14,11 @@ public interface Prefetching {
    * Reports what the handlers need, so that the prefetch can follow them. It is called before a
    * poll, several times a second.
    *
-   * @param idle whether some handlers have no work; holds until the next call
-   * @param starved the lanes that should deliver more although nothing of them is settled, for
+   * @param hasIdleHandlers whether some handlers have no work; holds until the next call
+   * @param starvedLanes the lanes that should deliver more although nothing of them is settled, for
    *     example because their messages wait for a retry; holds for the next poll only
    */
-  void reportDemand(boolean idle, Set<Integer> starved);
+  void reportDemand(boolean hasIdleHandlers, Set<Integer> starvedLanes);
 
   /**
    * Returns deliveries that the broker has sent ahead, and asks for no more: settlements may wait

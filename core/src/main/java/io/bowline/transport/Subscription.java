@@ -52,10 +52,11 @@ public interface Subscription extends AutoCloseable {
    * settlements may be collected for {@link SubscriptionSpec#commitInterval} or a few milliseconds,
    * and be sent by a later call.
    *
-   * @param room the most deliveries of a lane to return in this call, at least 0. It is quick, may
-   *     be asked often and for any lane, and its answers change only while the listener is called
+   * @param maxByLane the most deliveries of a lane to return in this call, at least 0. It is quick,
+   *     may be asked often and for any lane, and its answers change only while the listener is
+   *     called
    */
-  default List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
+  default List<Delivery> poll(int max, IntUnaryOperator maxByLane, Duration timeout) {
     return poll(max, timeout);
   }
 
@@ -98,7 +99,7 @@ public interface Subscription extends AutoCloseable {
    *     the deprecated methods that the type replaces; otherwise empty
    */
   default <C> Optional<C> capability(Class<C> type) {
-    return DeprecatedMethods.capability(this, type);
+    return DeprecatedMethods.findOrAdaptCapability(this, type);
   }
 
   /**
@@ -210,7 +211,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default void onlyLooks() {
-    DeprecatedMethods.replacingCapability(this, DryRunning.class)
+    DeprecatedMethods.capabilityUnlessOverridden(this, DryRunning.class)
         .ifPresent(DryRunning::beginDryRun);
   }
 
@@ -221,7 +222,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default boolean prefetches() {
-    return DeprecatedMethods.replacingCapability(this, Prefetching.class).isPresent();
+    return DeprecatedMethods.capabilityUnlessOverridden(this, Prefetching.class).isPresent();
   }
 
   /**
@@ -230,9 +231,9 @@ public interface Subscription extends AutoCloseable {
    * @deprecated use {@link Prefetching#reportDemand}
    */
   @Deprecated
-  default void demand(boolean idle, Set<Integer> starved) {
-    DeprecatedMethods.replacingCapability(this, Prefetching.class)
-        .ifPresent(ahead -> ahead.reportDemand(idle, starved));
+  default void demand(boolean hasIdleHandlers, Set<Integer> starvedLanes) {
+    DeprecatedMethods.capabilityUnlessOverridden(this, Prefetching.class)
+        .ifPresent(ahead -> ahead.reportDemand(hasIdleHandlers, starvedLanes));
   }
 
   /**
@@ -242,7 +243,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default List<Delivery> pollPrefetched(int max) {
-    return DeprecatedMethods.replacingCapability(this, Prefetching.class)
+    return DeprecatedMethods.capabilityUnlessOverridden(this, Prefetching.class)
         .map(ahead -> ahead.takePrefetched(max))
         .orElse(List.of());
   }

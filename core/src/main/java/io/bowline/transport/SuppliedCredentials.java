@@ -24,24 +24,24 @@ final class SuppliedCredentials {
   private static final Logger log = LoggerFactory.getLogger(SuppliedCredentials.class);
 
   /** How long a call is awaited if there are earlier credentials to use instead. */
-  private static final Duration RENEWAL_WAIT = Duration.ofSeconds(2);
+  private static final Duration MAX_WAIT_BEFORE_FALLBACK = Duration.ofSeconds(2);
 
   private final Supplier<Credentials> supplier;
-  private final String broker;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final String brokerDescription;
+  private final OncePerMinute warningLimiter = new OncePerMinute();
   private volatile @Nullable Credentials lastCredentials;
-  private @Nullable Call latestCall;
+  private @Nullable Call latestSupplierCall;
 
   private record Call(Future<Credentials> result, long startedNanos) {}
 
-  SuppliedCredentials(Supplier<Credentials> supplier, String broker) {
+  SuppliedCredentials(Supplier<Credentials> supplier, String brokerDescription) {
     this.supplier = Objects.requireNonNull(supplier, "The supplier of credentials is null");
-    this.broker = broker;
+    this.brokerDescription = brokerDescription;
   }
 
   /** The supplier's answer or, if it gives none, its last one. */
-  Credentials get(Duration connectTimeout) {
-    Duration longest = lastCredentials == null ? connectTimeout : RENEWAL_WAIT;
+  Credentials fetchOrReuseLast(Duration connectTimeout) {
+    Duration longest = lastCredentials == null ? connectTimeout : MAX_WAIT_BEFORE_FALLBACK;
     Call running = joinOrStartCall();
     // The wait counts from the start of the call, so that a supplier that hangs delays only the
     // first callers.
@@ -59,12 +59,12 @@ final class SuppliedCredentials {
   }
 
   private synchronized Call joinOrStartCall() {
-    if (latestCall == null || latestCall.result.isDone()) {
+    if (latestSupplierCall == null || latestSupplierCall.result.isDone()) {
       FutureTask<Credentials> task = new FutureTask<>(this::askSupplier);
       Threads.start("bowline-credentials", task);
-      latestCall = new Call(task, System.nanoTime());
+      latestSupplierCall = new Call(task, System.nanoTime());
     }
-    return latestCall;
+    return latestSupplierCall;
   }
 
   private Credentials askSupplier() {
@@ -73,8 +73,8 @@ final class SuppliedCredentials {
     return answer;
   }
 
-  private Credentials fallBackToLastCredentials(String what, @Nullable Throwable cause) {
-    String problem = "The supplier of credentials for " + broker + " " + what;
+  private Credentials fallBackToLastCredentials(String supplierProblem, @Nullable Throwable cause) {
+    String problem = "The supplier of credentials for " + brokerDescription + " " + supplierProblem;
     Credentials earlier = lastCredentials;
     if (earlier == null) {
       throw new TransportException(
@@ -82,7 +82,7 @@ final class SuppliedCredentials {
           problem + ", so there is no login. Check where it reads them from",
           cause);
     }
-    if (warnings.allows(what)) {
+    if (warningLimiter.allows(supplierProblem)) {
       log.warn("{}. Its last answer is used instead: {}", problem, earlier, cause);
     }
     return earlier;

@@ -93,14 +93,17 @@ public final class TopicStorage {
     return new TopicStorage(deadLetterRetention, Optional.empty(), replicas);
   }
 
-  /** Adds a difference for each requested setting. */
-  Provisioning withUnappliedSettings(Provisioning found) {
-    String of = " of topic " + found.topic();
+  /**
+   * Adds the requested retention and replicas to the result as differences, for a transport that
+   * cannot apply them.
+   */
+  Provisioning reportSettingsAsUnsupported(Provisioning result) {
+    String of = " of topic " + result.topic();
     String why = "that this transport cannot set it for a topic: configure the broker";
-    List<Part> parts = new ArrayList<>(found.parts());
+    List<Part> parts = new ArrayList<>(result.parts());
     retention.ifPresent(time -> parts.add(Part.compared("retention" + of, time.toString(), why)));
     replicas.ifPresent(
         count -> parts.add(Part.compared("replication factor" + of, "" + count, why)));
-    return new Provisioning(found.topic(), found.lanes(), parts);
+    return new Provisioning(result.topic(), result.lanes(), parts);
   }
 }

@@ -138,7 +138,7 @@ public interface Transport extends AutoCloseable {
    *
    * @throws TransportException REFUSED if the topic does not exist or the group may not read it
    */
-  Subscription subscribe(SubscriptionSpec spec, LaneListener lanes);
+  Subscription subscribe(SubscriptionSpec spec, LaneListener laneListener);
 
   /** Administration of the broker. */
   BrokerAdmin admin();
@@ -152,7 +152,7 @@ public interface Transport extends AutoCloseable {
    *     deprecated methods that the type replaces; otherwise empty
    */
   default <C> Optional<C> capability(Class<C> type) {
-    return DeprecatedMethods.capability(this, type);
+    return DeprecatedMethods.findOrAdaptCapability(this, type);
   }
 
   /**
@@ -199,6 +199,6 @@ public interface Transport extends AutoCloseable {
    */
   @Deprecated
   default Optional<Growable> growable() {
-    return DeprecatedMethods.replacingCapability(this, Growable.class);
+    return DeprecatedMethods.capabilityUnlessOverridden(this, Growable.class);
   }
 }

@@ -53,7 +53,7 @@ public record TransportConfig(
         .query()
         .forEach(
             (name, value) -> {
-              if (AddressMistakes.hidesSetting(name, value)) {
+              if (AddressMistakes.valueContainsAnotherSetting(name, value)) {
                 log.warn(
                     "In {}, what follows the second ? is a part of the value of {}. If it is a"
                         + " setting, write & instead",
@@ -106,7 +106,9 @@ public record TransportConfig(
    * a {@link TransportException} with NOT_STORED.
    */
   public Optional<Supplier<Credentials>> credentials() {
-    return address.suppliedCredentials().map(supplied -> () -> supplied.get(connectTimeout));
+    return address
+        .suppliedCredentials()
+        .map(supplied -> () -> supplied.fetchOrReuseLast(connectTimeout));
   }
 
   /** A copy with this listener. */
@@ -128,19 +130,21 @@ public record TransportConfig(
         + "]";
   }
 
-  private static void requirePositive(String what, Duration timeout) {
+  private static void requirePositive(String settingName, Duration timeout) {
     if (timeout.isNegative() || timeout.isZero()) {
-      throw new IllegalArgumentException("A " + what + " must be positive, but was " + timeout);
+      throw new IllegalArgumentException(
+          "A " + settingName + " must be positive, but was " + timeout);
     }
   }
 
   /**
-   * {@link java.util.Properties#load} leaves the mark of a file in its first name, as one character
-   * or as three. That setting would be unknown, even if it is the one that asks for TLS.
+   * {@link java.util.Properties#load} leaves the byte order mark of a file in its first name, as
+   * one character or as three. That setting would be unknown, even if it is the one that asks for
+   * TLS.
    */
-  private static Map<String, String> withoutByteOrderMark(Map<String, String> given) {
-    Map<String, String> clean = new HashMap<>(given);
-    given.forEach(
+  private static Map<String, String> withoutByteOrderMark(Map<String, String> settings) {
+    Map<String, String> clean = new HashMap<>(settings);
+    settings.forEach(
         (name, value) -> {
           String plain = name.replaceFirst("^(\ufeff|\u00ef\u00bb\u00bf)", "");
           if (!plain.equals(name)) {

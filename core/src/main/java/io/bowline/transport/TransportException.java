@@ -45,8 +45,8 @@ public final class TransportException extends RuntimeException {
   }
 
   /**
-   * As {@link #causedByMessage}, for a message whose tag the broker routes to no queue. That can
-   * change at the broker, so an outbox tries such a message again from time to time.
+   * As {@link #ofMessage}, for a message whose tag the broker routes to no queue. That can change
+   * at the broker, so an outbox tries such a message again from time to time.
    */
   public static TransportException unroutable(String message) {
     return new TransportException(Verdict.REFUSED, message, null, true, true);

@@ -22,10 +22,10 @@ public final class Transports {
           "rabbitmq", "io.bowline:bowline-transport-rabbitmq",
           "rocketmq", "io.bowline:bowline-transport-rocketmq");
 
-  private static final Set<String> KAFKA_PROTOCOLS =
+  private static final Set<String> KAFKA_SECURITY_PROTOCOLS =
       Set.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
-  private static final SlowStart SLOW_START = new SlowStart();
+  private static final SlowStart SLOW_JVM_START_RETRIER = new SlowStart();
 
   static {
     // A build tool leaves a transport on the class path if no module requires it.
@@ -69,14 +69,15 @@ public final class Transports {
               + ":// cannot use a supplier of credentials. Put the login into the address instead");
     }
     try {
-      return SLOW_START.connect(scheme, config.connectTimeout(), () -> provider.open(config));
+      return SLOW_JVM_START_RETRIER.connectRetryingWhileJvmStarts(
+          scheme, config.connectTimeout(), () -> provider.open(config));
     } catch (TransportException failure) {
-      throw withOtherBrokerHint(failure, config.address());
+      throw probeAndAddWrongBrokerHint(failure, config.address());
     }
   }
 
   /** Adds a hint if another kind of broker answers at the address. */
-  private static TransportException withOtherBrokerHint(
+  private static TransportException probeAndAddWrongBrokerHint(
       TransportException failure, BrokerAddress address) {
     return failure.verdict() != Verdict.UNKNOWN
         ? failure
@@ -91,9 +92,9 @@ public final class Transports {
   }
 
   private static String describeMissingTransport(
-      String scheme, Map<String, TransportProvider> found) {
+      String scheme, Map<String, TransportProvider> providersByScheme) {
     String protocol = scheme.toUpperCase(Locale.ROOT);
-    if (KAFKA_PROTOCOLS.contains(protocol)) {
+    if (KAFKA_SECURITY_PROTOCOLS.contains(protocol)) {
       return "%s is a security protocol of Kafka, not a scheme: write kafka://host:port?security.protocol=%s"
           .formatted(protocol, protocol);
     }
@@ -109,7 +110,7 @@ public final class Transports {
         + ":// addresses is on the class path: "
         + advice
         + " (found there: "
-        + found.keySet()
+        + providersByScheme.keySet()
         + ")";
   }
 }

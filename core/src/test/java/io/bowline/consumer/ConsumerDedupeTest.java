@@ -260,7 +260,7 @@ class ConsumerDedupeTest {
     Handler asking =
         message -> {
           for (String id : List.of(message.id(), "another")) {
-            skipped.add(CurrentCall.wouldSkip("orders", id, Map.of(), null));
+            skipped.add(CurrentCall.wouldSkipAsDuplicate("orders", id, Map.of(), null));
           }
         };
     ReliableConsumer consumer = fixture.builder.dedupe(store).start(asking);

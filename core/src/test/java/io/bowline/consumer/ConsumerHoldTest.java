@@ -53,7 +53,7 @@ class ConsumerHoldTest {
     }
 
     @Override
-    public boolean replace(@Nullable Placement expected, Placement next) {
+    public boolean compareAndSet(@Nullable Placement expected, Placement next) {
       here = List.of(next);
       return true;
     }

@@ -32,7 +32,7 @@ class ConsumerLostStoreTest {
   private final class Inbox implements Handler, DeduplicatingHandler, NeededStore {
     @Override
     public void handle(Received message) {
-      CurrentCall.announceHandler(this, this);
+      CurrentCall.registerDeduplicatingHandler(this, this);
       probe();
     }
 
@@ -57,7 +57,7 @@ class ConsumerLostStoreTest {
     }
 
     @Override
-    public boolean canExplain(Standstill standstill) {
+    public boolean couldOutageExplain(Standstill standstill) {
       return !standstill.handlerRunning();
     }
   }

@@ -104,7 +104,7 @@ final class TurnsModel {
     /** As the polling thread does it. */
     void saves() {
       claims.addUnsavedStates(detector.takeChangedStates());
-      if (!claims.save()) {
+      if (!claims.trySaveAllLanes()) {
         turns.onSavesRefused(completed, now);
         return;
       }

@@ -21,7 +21,7 @@ class MemoryBudgetTest {
   private final MemoryBudget budget = new MemoryBudget(768 * MIB);
 
   private Share consumerHolding(long bytes) {
-    Share share = budget.share(64 * MIB, 16);
+    Share share = budget.newMessageShare(64 * MIB, 16);
     share.trackUsage(() -> bytes);
     return share;
   }
@@ -52,11 +52,11 @@ class MemoryBudgetTest {
   @Test
   void howeverManyMembersStallAHealthyOneKeepsAnEqualPartOfAQuarterOfTheHeap() {
     for (int i = 0; i < 31; i++) {
-      budget.cacheShare(32 * MIB, 16).trackUsage(() -> 0);
-      consumerHolding(budget.share(64 * MIB, 16).currentLimitBytes());
+      budget.newCacheShare(32 * MIB, 16).trackUsage(() -> 0);
+      consumerHolding(budget.newMessageShare(64 * MIB, 16).currentLimitBytes());
     }
 
-    Share readAhead = budget.cacheShare(32 * MIB, 16);
+    Share readAhead = budget.newCacheShare(32 * MIB, 16);
     readAhead.trackUsage(() -> 0);
     assertEquals(6 * MIB, consumerHolding(0).currentLimitBytes());
     assertEquals(3 * MIB, readAhead.currentLimitBytes());
@@ -89,7 +89,7 @@ class MemoryBudgetTest {
     logger.addAppender(warnings);
     try {
       for (int members = 1; members <= 7; members++) {
-        budget.cacheShare(32 * MIB, 16).trackUsage(() -> 0, 100 * MIB);
+        budget.newCacheShare(32 * MIB, 16).trackUsage(() -> 0, 100 * MIB);
         assertEquals(members <= 4 ? 0 : 1, warnings.list.size());
       }
     } finally {

@@ -23,11 +23,11 @@ final class OncePerMinuteTest {
 
   @Test
   void aReportCountsTheOccurrencesSinceTheLastOne() {
-    assertEquals(1, warnings.count("cut", 0));
-    assertEquals(0, warnings.count("cut", 1));
-    assertEquals(0, warnings.count("cut", 2));
-    assertEquals(3, warnings.count("cut", MINUTE));
-    assertEquals(1, warnings.count("cut", 2 * MINUTE));
+    assertEquals(1, warnings.countOccurrencesToLog("cut", 0));
+    assertEquals(0, warnings.countOccurrencesToLog("cut", 1));
+    assertEquals(0, warnings.countOccurrencesToLog("cut", 2));
+    assertEquals(3, warnings.countOccurrencesToLog("cut", MINUTE));
+    assertEquals(1, warnings.countOccurrencesToLog("cut", 2 * MINUTE));
   }
 
   @Test

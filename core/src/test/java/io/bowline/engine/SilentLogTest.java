@@ -36,10 +36,10 @@ class SilentLogTest {
     Kept kept = new Kept();
     log.addHandler(kept);
     try {
-      SilentLog.warnOnce(LoggerFactory.getILoggerFactory());
+      SilentLog.warnOnceIfNoProvider(LoggerFactory.getILoggerFactory());
       assertEquals(List.of(), kept.messages, "there is a provider");
-      SilentLog.warnOnce(new NOPLoggerFactory());
-      SilentLog.warnOnce(new NOPLoggerFactory());
+      SilentLog.warnOnceIfNoProvider(new NOPLoggerFactory());
+      SilentLog.warnOnceIfNoProvider(new NOPLoggerFactory());
       assertEquals(1, kept.messages.size());
       assertTrue(kept.messages.get(0).startsWith("No SLF4J provider"));
     } finally {

@@ -126,7 +126,7 @@ class WorkerHistoriesTest {
     private void use(Member one, String id) {
       int worker = SnowflakeIds.workerOf(id).orElseThrow();
       long millis = SnowflakeIds.millis(id).orElseThrow();
-      Use use = new Use(worker, one, one.worker.hold().floorTick());
+      Use use = new Use(worker, one, one.worker.hold().lastTickBeforeLease());
       uses.merge(use, new long[] {millis, millis}, (a, b) -> new long[] {a[0], b[1]});
     }
 

@@ -364,7 +364,7 @@ class ProducerAnswersTest {
     unused = send.apply(1);
     CompletableFuture<Receipt> inFlight = send.apply(2);
     expect("a1", "a2").forEach(sent -> sent.fail(Verdict.NOT_STORED));
-    run.get(0).cancelRestOfRun();
+    run.get(0).cancelLaterSendsOfRun();
     CompletableFuture<Receipt> last = send.apply(3);
 
     assertEquals(Outcome.REJECTED, outcomeOf(last));
@@ -380,7 +380,7 @@ class ProducerAnswersTest {
     Message message = Message.to("one").key("a");
     var unused = relay.send(new Numbered(message.id("1").text("a1"), 0, false, run.get(0)));
     var waiting = relay.send(new Numbered(message.id("2").text("a2"), 0, false, run.get(1)));
-    run.get(0).cancelRestOfRun();
+    run.get(0).cancelLaterSendsOfRun();
     next("a1").fail(Verdict.REFUSED);
 
     assertEquals(Outcome.REJECTED, outcomeOf(waiting.result()));

@@ -23,7 +23,7 @@ final class BeanDemo {
 
   private static final int LANES = 8;
 
-  private final String broker;
+  private final String brokerKind;
   private final DemoOptions options;
   private final PrintStream out = System.out;
   private final Ledger ledger = new Ledger();
@@ -32,8 +32,8 @@ final class BeanDemo {
   private final String topic = "beans.deduct." + Long.toString(System.nanoTime(), 36);
   private final long startNanos = System.nanoTime();
 
-  private BeanDemo(String broker, DemoOptions options, BeanDatabase database) {
-    this.broker = broker;
+  private BeanDemo(String brokerKind, DemoOptions options, BeanDatabase database) {
+    this.brokerKind = brokerKind;
     this.options = options;
     this.database = database;
   }
@@ -61,13 +61,13 @@ final class BeanDemo {
 
   private boolean runScenario() throws InterruptedException, SQLException {
     try (ShopData beans = ShopData.connect(database.url(), topic)) {
-      beans.prepareBeans(TradeService.USERS);
+      beans.createBeanSchemaAndUsers(TradeService.USERS);
     }
     try (BeanDatabase tradeDatabase = BeanDatabase.openOrStart(options.database());
         ShopData tradeData = ShopData.connect(tradeDatabase.url(), topic);
         Bowline bowline =
             Bowline.at(options.address()).connectTimeout(BeanService.CONNECT_TIMEOUT).connect()) {
-      tradeData.prepareTrades();
+      tradeData.createTradeSchema();
       TopicSpec orders = TopicSpec.of(topic).lanes(LANES).groups(BeanService.GROUP);
       bowline.admin().ensure(orders.deadLetters(topic + ".dead"));
       printWithTime("%,d orders of %d users to %s", options.orders(), TradeService.USERS, topic);
@@ -88,11 +88,11 @@ final class BeanDemo {
     Thread trade = new Thread(trades, "trade-service");
     trade.start();
     try {
-      watchUntil(() -> ledger.countDeducted() >= options.orders() / 3, beans);
+      printProgressUntil(() -> ledger.countDeducted() >= options.orders() / 3, beans);
       beans.kill();
       printWithTime("bean service %d was killed without warning", beans.pid());
       beans = startBeanService("started in its place");
-      watchUntil(() -> !trade.isAlive() && ledger.summarize().lost() == 0, beans);
+      printProgressUntil(() -> !trade.isAlive() && ledger.summarize().lost() == 0, beans);
       return beans;
     } finally {
       trades.stop();
@@ -108,10 +108,10 @@ final class BeanDemo {
     }
   }
 
-  private BeanServiceProcess startBeanService(String how) {
+  private BeanServiceProcess startBeanService(String announcement) {
     BeanServiceProcess beans =
         BeanServiceProcess.start(options.address(), topic, database.url(), ledger);
-    printWithTime("bean service %d %s", beans.pid(), how);
+    printWithTime("bean service %d %s", beans.pid(), announcement);
     return beans;
   }
 
@@ -120,11 +120,11 @@ final class BeanDemo {
    *
    * @throws IllegalStateException if the bean service ends; its waiting orders are not lost
    */
-  private void watchUntil(BooleanSupplier reached, BeanServiceProcess beans)
+  private void printProgressUntil(BooleanSupplier condition, BeanServiceProcess beans)
       throws InterruptedException {
     int processed = -1;
     long movedAt = System.nanoTime();
-    for (int tick = 1; !reached.getAsBoolean(); tick++) {
+    for (int tick = 1; !condition.getAsBoolean(); tick++) {
       Account now = ledger.summarize();
       if (now.processed() != processed) {
         processed = now.processed();
@@ -143,10 +143,10 @@ final class BeanDemo {
     printProgress(ledger.summarize());
   }
 
-  private void printProgress(Account now) {
+  private void printProgress(Account counts) {
     printWithTime(
         "%,7d committed %,7d processed %,5d twice",
-        now.committed(), now.processed(), now.redelivered());
+        counts.committed(), counts.processed(), counts.redelivered());
   }
 
   private boolean printResult(int wrongBalances) {
@@ -169,7 +169,7 @@ final class BeanDemo {
         Locale.ROOT,
         "RESULT broker=%s orders=%d committed=%d lost=%d redelivered=%d out-of-order=%d"
             + " applied-twice=%d seconds=%.1f%n",
-        broker,
+        brokerKind,
         options.orders(),
         end.committed(),
         end.lost(),

@@ -38,18 +38,18 @@ public final class BeanIncident {
   private static final String TOPIC = "beans.deduct";
   private static final String DEAD_LETTER_TOPIC = "beans.dead";
   private static final String SOURCE = "trade-service";
-  private static final String MAILER = "mailer";
-  private static final String ANALYTICS = "analytics";
+  private static final String MAILER_GROUP = "mailer";
+  private static final String ANALYTICS_GROUP = "analytics";
   private static final int LANES = 4;
   private static final int USERS = 40;
-  private static final int ROUNDS = 6;
+  private static final int INITIAL_ORDERS_PER_USER = 6;
   private static final int LOST_ORDERS = 3;
   private static final int TOO_LARGE_BYTES = 1_200_000;
   private static final String USER_WITH_PARTNER_DOWN = TradeService.userName(12);
   private static final List<String> USERS_WITHOUT_ADDRESS =
       List.of(TradeService.userName(21), TradeService.userName(34));
 
-  private final String address;
+  private final String brokerAddress;
   private final Bowline bowline;
   private final DataSource database;
   private final JdbcOutbox outbox;
@@ -57,8 +57,8 @@ public final class BeanIncident {
   private final AtomicInteger deductedCount = new AtomicInteger();
   private volatile boolean mailServerIsDown = true;
 
-  private BeanIncident(String address, Bowline bowline, DataSource database) {
-    this.address = address;
+  private BeanIncident(String brokerAddress, Bowline bowline, DataSource database) {
+    this.brokerAddress = brokerAddress;
     this.bowline = bowline;
     this.database = database;
     this.outbox =
@@ -80,7 +80,7 @@ public final class BeanIncident {
       JdbcSchema.of(database).create();
       BeanIncident incident = new BeanIncident(address, bowline, database);
       incident.causeIncident();
-      status = incident.tradeWhileRunning(startConsole(args[0], address, place.url()));
+      status = incident.placeOrdersUntilConsoleExits(startConsole(args[0], address, place.url()));
     }
     System.exit(status);
   }
@@ -101,16 +101,16 @@ public final class BeanIncident {
         TopicSpec.of(TOPIC).lanes(LANES).groups(BeanService.GROUP).deadLetters(DEAD_LETTER_TOPIC);
     bowline.admin().ensure(spec);
     OutboxRelay.of(outbox, bowline.producer(SOURCE)).start();
-    loseOrders();
+    deleteUnreadOrdersAtBroker();
 
-    bowline.admin().ensure(spec.groups(BeanService.GROUP, MAILER, ANALYTICS));
-    placeOrderRounds(ROUNDS);
+    bowline.admin().ensure(spec.groups(BeanService.GROUP, MAILER_GROUP, ANALYTICS_GROUP));
+    placeOrderRounds(INITIAL_ORDERS_PER_USER);
     appendToOutbox(
         List.of(newMessage(3, "a hundred beans"), newMessage(18, "x".repeat(TOO_LARGE_BYTES))));
     ReliableConsumer beans = startBeanService();
-    bowline.consumer(TOPIC, ANALYTICS).rateLimit(2).start(order -> {});
+    bowline.consumer(TOPIC, ANALYTICS_GROUP).rateLimit(2).start(order -> {});
     bowline
-        .consumer(TOPIC, MAILER)
+        .consumer(TOPIC, MAILER_GROUP)
         .retry(Retry.attempts(1))
         .deadLetters(DEAD_LETTER_TOPIC)
         .start(this::sendMail);
@@ -119,7 +119,7 @@ public final class BeanIncident {
     Patience.until("a key is parked", () -> !keys.parked(1).isEmpty(), beans::health);
     Patience.until("a gap is found", () -> !beans.gaps().isEmpty(), beans::health);
     Patience.until("a message is refused", () -> !outbox.parked(1).isEmpty());
-    Patience.until("the mailer is done", () -> hasNoBacklog(MAILER));
+    Patience.until("the mailer is done", () -> hasNoBacklog(MAILER_GROUP));
     mailServerIsDown = false;
     System.out.println(
         """
@@ -132,7 +132,7 @@ public final class BeanIncident {
   }
 
   /** Deletes orders while the bean service is stopped, as a short retention would. */
-  private void loseOrders() throws Exception {
+  private void deleteUnreadOrdersAtBroker() throws Exception {
     placeOrderRounds(1);
     try (ReliableConsumer beans = startBeanService()) {
       Patience.until("the first are deducted", () -> deductedCount.get() >= USERS, beans::health);
@@ -146,7 +146,7 @@ public final class BeanIncident {
 
   private void deleteAllRecords() throws InterruptedException, ExecutionException {
     for (int lane = 0; lane < LANES; lane++) {
-      GapAlarm.deleteBefore(address, TOPIC, lane, -1); // offset -1 is the end of the lane
+      GapAlarm.deleteBefore(brokerAddress, TOPIC, lane, -1); // offset -1 is the end of the lane
     }
   }
 
@@ -155,7 +155,7 @@ public final class BeanIncident {
   }
 
   /** Places ten orders per second, of which analytics processes two, until the console ends. */
-  private int tradeWhileRunning(Process console) throws Exception {
+  private int placeOrdersUntilConsoleExits(Process console) throws Exception {
     for (int user = 0; !console.waitFor(100, TimeUnit.MILLISECONDS); user = (user + 1) % USERS) {
       appendToOutbox(List.of(nextOrder(user)));
     }
@@ -210,10 +210,10 @@ public final class BeanIncident {
 
   private void sendMail(Received message) throws SocketTimeoutException {
     Order order = BeanService.parseOrder(message);
-    if (USERS_WITHOUT_ADDRESS.contains(order.user()) && order.number() <= ROUNDS) {
+    if (USERS_WITHOUT_ADDRESS.contains(order.user()) && order.number() <= INITIAL_ORDERS_PER_USER) {
       throw new Unprocessable("No mail address for " + order.user());
     }
-    if (mailServerIsDown && order.number() > ROUNDS / 2) {
+    if (mailServerIsDown && order.number() > INITIAL_ORDERS_PER_USER / 2) {
       throw new SocketTimeoutException("The mail server did not answer within 5000 ms");
     }
   }

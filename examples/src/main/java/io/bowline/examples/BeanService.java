@@ -20,7 +20,7 @@ public final class BeanService {
   static final Duration CONNECT_TIMEOUT = Duration.ofMinutes(1);
 
   static final String GROUP = "bean-service";
-  static final String DEDUCTED_PREFIX = "deducted ";
+  static final String DEDUCTED_OUTPUT_PREFIX = "deducted ";
 
   private final ShopData data;
   private final PrintStream out;
@@ -54,10 +54,10 @@ public final class BeanService {
 
   /** Deducts each order once, and reports every delivery after the commit. */
   Handler handler() {
-    Handler once = data.deductOnce();
+    Handler once = data.newDeductOnceHandler();
     return message -> {
       once.handle(message);
-      printAndFlush(DEDUCTED_PREFIX + message.text());
+      printAndFlush(DEDUCTED_OUTPUT_PREFIX + message.text());
     };
   }
 

@@ -49,8 +49,9 @@ final class BeanServiceProcess {
   }
 
   private static void recordOutputLine(String line, Ledger ledger) {
-    if (line.startsWith(BeanService.DEDUCTED_PREFIX)) {
-      ledger.recordDeduction(Order.parse(line.substring(BeanService.DEDUCTED_PREFIX.length())));
+    if (line.startsWith(BeanService.DEDUCTED_OUTPUT_PREFIX)) {
+      ledger.recordDeduction(
+          Order.parse(line.substring(BeanService.DEDUCTED_OUTPUT_PREFIX.length())));
     }
   }
 
@@ -81,13 +82,13 @@ final class BeanServiceProcess {
   }
 
   /** Stops the service, and kills it if that takes longer than this. */
-  void stop(long seconds) throws InterruptedException {
+  void stop(long timeoutSeconds) throws InterruptedException {
     try {
       process.getOutputStream().close();
     } catch (IOException gone) {
       log.debug("The bean service was gone already", gone);
     }
-    if (process.waitFor(seconds, TimeUnit.SECONDS)) {
+    if (process.waitFor(timeoutSeconds, TimeUnit.SECONDS)) {
       outputReader.join();
     } else {
       kill();

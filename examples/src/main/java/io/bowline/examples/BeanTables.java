@@ -45,17 +45,17 @@ final class BeanTables {
   }
 
   /** Creates the tables, also those of the inbox, and gives each user beans. */
-  void prepare(DataSource database, int users) throws SQLException {
+  void createTablesAndUsers(DataSource database, int users) throws SQLException {
     JdbcSchema.of(database).create();
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(CREATE_BEANS_TABLE);
       statement.execute(CREATE_DEDUCTED_TABLE);
-      giveBeans(connection, users);
+      insertInitialBalances(connection, users);
     }
   }
 
-  private void giveBeans(Connection connection, int users) throws SQLException {
+  private void insertInitialBalances(Connection connection, int users) throws SQLException {
     try (PreparedStatement user =
         connection.prepareStatement("insert into beans values (?, ?, ?)")) {
       for (int i = 0; i < users; i++) {

@@ -52,8 +52,8 @@ import org.jspecify.annotations.Nullable;
 public final class BrokerMove {
   private static final Map<String, Supplier<BrokerServer>> BROKERS =
       Map.of("kafka", Servers::kafka, "rabbitmq", Servers::rabbitmq, "rocketmq", Servers::rocketmq);
-  private static final String BILLING = "billing";
-  private static final String SHIPPING = "shipping";
+  private static final String BILLING_GROUP = "billing";
+  private static final String SHIPPING_GROUP = "shipping";
   private static final int CUSTOMERS = 100;
   private static final int ORDERS_PER_TRANSACTION = 10;
   private static final int TRANSACTION_INTERVAL_MILLIS = 50;
@@ -65,13 +65,13 @@ public final class BrokerMove {
   private final String topic = "orders-" + Long.toString(System.nanoTime(), 36);
   private final String deadLetterTopic = topic + "-dead";
   private final TopicSpec spec =
-      TopicSpec.of(topic).groups(BILLING, SHIPPING).deadLetters(deadLetterTopic);
+      TopicSpec.of(topic).groups(BILLING_GROUP, SHIPPING_GROUP).deadLetters(deadLetterTopic);
   private final DataSource database;
   private final JdbcOutbox outbox;
   private final AtomicInteger orderCount = new AtomicInteger();
   private final AtomicInteger failedTransactions = new AtomicInteger();
   private final AtomicInteger gapCount = new AtomicInteger();
-  private volatile boolean repaired;
+  private volatile boolean failingOrdersRepaired;
 
   private BrokerMove(DataSource database) throws SQLException {
     this.database = database;
@@ -112,34 +112,35 @@ public final class BrokerMove {
     System.exit(fine ? 0 : 1);
   }
 
-  private boolean runScenario(String program, String from, String to, String store)
+  private boolean runScenario(String program, String oldAddress, String newAddress, String store)
       throws Exception {
     List<String> command =
         List.of(
             program,
             "move",
-            from,
-            to,
+            oldAddress,
+            newAddress,
             topic,
             "--store",
             store,
             "--group",
-            BILLING,
+            BILLING_GROUP,
             "--group",
-            SHIPPING,
+            SHIPPING_GROUP,
             "--lanes=12",
             "--timeout=" + Patience.connect().toSeconds() + "s",
             "--wait=" + Patience.limit().toSeconds() + "s");
     ScheduledExecutorService shop = Executors.newSingleThreadScheduledExecutor();
-    try (Bowline fresh = Patience.connect(to)) {
-      try (Bowline old = Patience.connect(from)) {
+    try (Bowline fresh = Patience.connect(newAddress)) {
+      try (Bowline old = Patience.connect(oldAddress)) {
         old.admin().ensure(spec);
         ReliableConsumer shipping = startServices(old);
         var unused =
             shop.scheduleAtFixedRate(
                 this::placeOrderBatch, 0, TRANSACTION_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
         Patience.until(
-            "orders are shipped", () -> countApplied("where service = 'shipping'") > 2 * CUSTOMERS);
+            "orders are shipped",
+            () -> countAppliedOrders("where service = 'shipping'") > 2 * CUSTOMERS);
         shipping.pause("to build up a backlog");
         System.out.println("The shop takes 200 orders a second, and shipping falls behind.");
         awaitMoreOrders();
@@ -149,7 +150,7 @@ public final class BrokerMove {
         Health early = startServices(fresh).health();
         System.out.println("  " + early.status() + ": " + early.reason());
 
-        runMoveCommand(command, "Waiting for group " + SHIPPING);
+        runMoveCommand(command, "Waiting for group " + SHIPPING_GROUP);
         System.out.println("\nThe command is killed, and started again. Shipping catches up.");
         shipping.resume();
         if (runMoveCommand(command, null) != 0) {
@@ -172,11 +173,11 @@ public final class BrokerMove {
    */
   private ReliableConsumer startServices(Bowline broker) {
     OutboxRelay.of(outbox, broker.producer("shop").watermarks(Duration.ofSeconds(2))).start();
-    configureConsumer(broker, BILLING)
+    configureConsumer(broker, BILLING_GROUP)
         .retryStore(JdbcRetryStore.in(database), Duration.ofSeconds(5))
         .parkKey()
-        .start(newInboxHandler(BILLING));
-    return configureConsumer(broker, SHIPPING).start(newInboxHandler(SHIPPING));
+        .start(newInboxHandler(BILLING_GROUP));
+    return configureConsumer(broker, SHIPPING_GROUP).start(newInboxHandler(SHIPPING_GROUP));
   }
 
   private ConsumerBuilder configureConsumer(Bowline broker, String group) {
@@ -193,7 +194,7 @@ public final class BrokerMove {
         .handler(
             (order, connection) -> {
               int number = Integer.parseInt(order.text());
-              if (number < FAILING_ORDERS && !repaired) {
+              if (number < FAILING_ORDERS && !failingOrdersRepaired) {
                 throw new Unprocessable("The customer has no account");
               }
               try (PreparedStatement insert =
@@ -225,7 +226,7 @@ public final class BrokerMove {
   }
 
   /** Runs the command, and kills it at the first line that begins with this text. */
-  private static int runMoveCommand(List<String> command, @Nullable String killAt)
+  private static int runMoveCommand(List<String> command, @Nullable String killAtLinePrefix)
       throws Exception {
     System.out.println(
         "\n$ bowline move OLD NEW TOPIC --store STORE --group billing --group shipping --lanes 12");
@@ -233,36 +234,41 @@ public final class BrokerMove {
     try (BufferedReader lines = process.inputReader(UTF_8)) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         System.out.println("  " + line);
-        if (killAt != null && line.startsWith(killAt)) {
+        if (killAtLinePrefix != null && line.startsWith(killAtLinePrefix)) {
           return process.destroyForcibly().waitFor();
         }
       }
     }
-    if (killAt != null) {
+    if (killAtLinePrefix != null) {
       throw new IllegalStateException("bowline move has ended although shipping has a backlog");
     }
     return process.waitFor();
   }
 
   private void retryFailedOrders(Bowline broker) {
-    StoredKeys parked = JdbcRetryStore.in(database).keys(topic, BILLING);
+    StoredKeys parked = JdbcRetryStore.in(database).keys(topic, BILLING_GROUP);
     long all = 2L * orderCount.get();
-    awaitApplied(() -> all - FAILING_ORDERS - parked.summary().messages());
-    repaired = true;
+    awaitAppliedOrders(() -> all - FAILING_ORDERS - parked.summary().messages());
+    failingOrdersRepaired = true;
     IntStream.range(0, FAILING_ORDERS).forEach(customer -> parked.retry("customer-" + customer));
-    broker.replay(deadLetterTopic, SHIPPING).all().onlyToGroup().run(Patience.limit());
-    awaitApplied(() -> all);
+    broker.replay(deadLetterTopic, SHIPPING_GROUP).all().onlyToGroup().run(Patience.limit());
+    awaitAppliedOrders(() -> all);
   }
 
-  /** Gives up only without progress: the slower the machine, the more the outbox has collected. */
-  private void awaitApplied(LongSupplier goal) {
-    for (long applied = countApplied(""); applied < goal.getAsLong(); applied = countApplied("")) {
+  /**
+   * Waits until this many orders are applied. It gives up only if there is no progress, since on a
+   * slow machine the outbox has collected more orders.
+   */
+  private void awaitAppliedOrders(LongSupplier goal) {
+    for (long applied = countAppliedOrders("");
+        applied < goal.getAsLong();
+        applied = countAppliedOrders("")) {
       System.out.printf("  %d of %d are applied%n", applied, 2 * orderCount.get());
       long next = applied + 5 * BACKLOG_ORDERS;
       boolean reached =
           Patience.holdsWithin(
-              Patience.limit(), () -> countApplied("") >= Math.min(next, goal.getAsLong()));
-      if (!reached && countApplied("") == applied) {
+              Patience.limit(), () -> countAppliedOrders("") >= Math.min(next, goal.getAsLong()));
+      if (!reached && countAppliedOrders("") == applied) {
         return; // the result counts the rest as lost
       }
     }
@@ -272,7 +278,7 @@ public final class BrokerMove {
   private boolean checkAndPrintResult() {
     long once = queryNumber("select count(*) from (select distinct service, n from applied)");
     long lost = 2L * orderCount.get() - once;
-    long twice = countApplied("") - once;
+    long twice = countAppliedOrders("") - once;
     long outOfOrder =
         queryNumber(
             ("select count(*) from (select n, lag(n) over (partition by service, mod(n, %s) order"
@@ -291,8 +297,8 @@ public final class BrokerMove {
         .allMatch(wrong -> wrong == 0);
   }
 
-  private long countApplied(String where) {
-    return queryNumber("select count(*) from applied " + where);
+  private long countAppliedOrders(String whereClause) {
+    return queryNumber("select count(*) from applied " + whereClause);
   }
 
   private long queryNumber(String query) {

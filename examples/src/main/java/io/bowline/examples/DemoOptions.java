@@ -57,9 +57,9 @@ record DemoOptions(String address, int orders, @Nullable String database) {
     throw usageError("--database takes an address that begins with jdbc: or mongodb://");
   }
 
-  private static IllegalArgumentException usageError(String wrong) {
+  private static IllegalArgumentException usageError(String problem) {
     return new IllegalArgumentException(
-        wrong
+        problem
             + ". Usage: demo [kafka|rabbitmq|rocketmq] [address] [--orders N]"
             + " [--database jdbc:postgresql://…|mongodb://…]");
   }

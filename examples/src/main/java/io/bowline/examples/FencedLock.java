@@ -53,8 +53,8 @@ public final class FencedLock {
     }
   }
 
-  private static void recreateTable(Connection open) throws SQLException {
-    try (Statement statement = open.createStatement()) {
+  private static void recreateTable(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement()) {
       statement.execute("drop table if exists settled");
       statement.execute(
           "create table settled (who varchar(64) primary key, settler varchar(64), times integer)");
@@ -62,33 +62,35 @@ public final class FencedLock {
     }
   }
 
-  private static String readLastWriter(Connection open) throws SQLException {
-    try (Statement statement = open.createStatement();
+  private static String readLastWriter(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery("select settler, times from settled")) {
       return row.next() ? row.getString(1) + " " + row.getInt(2) : "none";
     }
   }
 
-  private boolean runHoldersAndCheckRefusal(Connection open) throws Exception {
+  private boolean runHoldersAndCheckRefusal(Connection connection) throws Exception {
     try (Holder first = new Holder("first")) {
-      long token = first.expectToken(LockHolder.HOLDS_PREFIX);
+      long token = first.readFencingToken(LockHolder.LOCK_HELD_OUTPUT_PREFIX);
       out.printf("first holds the lock with token %d, and is stopped%n", token);
       first.sendSignal("STOP");
-      while (isRenewing(open)) {
+      while (isHolderPausedInRenewal(connection)) {
         first.sendSignal("CONT");
         first.sendSignal("STOP");
       }
       try (Holder second = new Holder("second")) {
-        long later = second.expectToken(LockHolder.HOLDS_PREFIX);
+        long later = second.readFencingToken(LockHolder.LOCK_HELD_OUTPUT_PREFIX);
         out.printf("second holds the lock with token %d, since the lease ran out%n", later);
         second.allowWrite();
-        out.printf("second wrote with token %d%n", second.expectToken(LockHolder.WROTE_PREFIX));
+        out.printf(
+            "second wrote with token %d%n",
+            second.readFencingToken(LockHolder.WROTE_OUTPUT_PREFIX));
       }
       first.sendSignal("CONT");
       first.allowWrite();
       String said = first.readStatusLine();
       out.println("first goes on, believes to hold the lock, and writes: " + said);
-      return said.startsWith(LockHolder.REFUSED_PREFIX);
+      return said.startsWith(LockHolder.REFUSED_OUTPUT_PREFIX);
     }
   }
 
@@ -96,8 +98,8 @@ public final class FencedLock {
    * Whether the holder was paused while it renewed its lease: then H2 keeps the row locked until
    * the process is resumed. PostgreSQL ends such a transaction after 5 s.
    */
-  private static boolean isRenewing(Connection open) throws SQLException {
-    try (Statement statement = open.createStatement();
+  private static boolean isHolderPausedInRenewal(Connection connection) throws SQLException {
+    try (Statement statement = connection.createStatement();
         ResultSet free =
             statement.executeQuery(
                 "select token from bowline_lock where name = 'beans: user-7'"
@@ -126,12 +128,12 @@ public final class FencedLock {
       throw new IOException("The holder ended before its demo did");
     }
 
-    long expectToken(String word) throws IOException {
+    long readFencingToken(String expectedPrefix) throws IOException {
       String line = readStatusLine();
-      if (!line.startsWith(word)) {
-        throw new IOException("Instead of " + word + "the holder said " + line);
+      if (!line.startsWith(expectedPrefix)) {
+        throw new IOException("Instead of " + expectedPrefix + "the holder said " + line);
       }
-      return Long.parseLong(line.substring(word.length()));
+      return Long.parseLong(line.substring(expectedPrefix.length()));
     }
 
     void allowWrite() throws IOException {

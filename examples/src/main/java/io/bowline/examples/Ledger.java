@@ -18,8 +18,8 @@ final class Ledger {
   private int failedCount;
   private String firstFailure = "";
   private int redeliveredCount;
-  private int outOfOrder;
-  private int appliedTwice;
+  private int outOfOrderCount;
+  private int appliedTwiceCount;
 
   /**
    * The counts of orders, by what has become of them.
@@ -56,22 +56,27 @@ final class Ledger {
     }
     int last = lastNumberByUser.getOrDefault(order.user(), 0);
     if (order.number() < last) {
-      outOfOrder++;
+      outOfOrderCount++;
     }
     lastNumberByUser.put(order.user(), Math.max(last, order.number()));
   }
 
   /** Replaces the reported deductions by those in the tables. */
-  synchronized void replaceDeductions(List<Order> inTables) {
+  synchronized void replaceDeductions(List<Order> storedDeductions) {
     deductedOrders.clear();
-    deductedOrders.addAll(inTables);
-    appliedTwice = inTables.size() - deductedOrders.size();
+    deductedOrders.addAll(storedDeductions);
+    appliedTwiceCount = storedDeductions.size() - deductedOrders.size();
   }
 
   synchronized Account summarize() {
     int processed = (int) committedOrders.stream().filter(deductedOrders::contains).count();
     return new Account(
-        committedOrders.size(), failedCount, processed, redeliveredCount, outOfOrder, appliedTwice);
+        committedOrders.size(),
+        failedCount,
+        processed,
+        redeliveredCount,
+        outOfOrderCount,
+        appliedTwiceCount);
   }
 
   /** The number of different deducted orders, committed or not. */

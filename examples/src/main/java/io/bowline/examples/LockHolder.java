@@ -24,9 +24,9 @@ import java.time.Duration;
  * {@code HOLDS <token>}, then {@code WROTE <token>} or {@code REFUSED <why>}.
  */
 public final class LockHolder {
-  static final String HOLDS_PREFIX = "HOLDS ";
-  static final String WROTE_PREFIX = "WROTE ";
-  static final String REFUSED_PREFIX = "REFUSED ";
+  static final String LOCK_HELD_OUTPUT_PREFIX = "HOLDS ";
+  static final String WROTE_OUTPUT_PREFIX = "WROTE ";
+  static final String REFUSED_OUTPUT_PREFIX = "REFUSED ";
 
   /** The time after which the lock of a paused holder is free; short, to keep the example short. */
   static final Duration LEASE = Duration.ofSeconds(2);
@@ -34,7 +34,7 @@ public final class LockHolder {
   private static final String USER = "user-7";
   private static final String REALM = "beans";
   private static final Duration LOCK_TIMEOUT = Duration.ofSeconds(60);
-  private static final String SETTLE_SQL =
+  private static final String RECORD_WRITER_SQL =
       "update settled set settler = ?, times = times + 1 where who = '" + USER + "'";
 
   private LockHolder() {}
@@ -46,8 +46,8 @@ public final class LockHolder {
     try (HikariDataSource database = BeanDatabase.newPool(args[0], 2);
         LeasedLocks locks = LeasedLocks.in(JdbcLockLeases.in(database, REALM), LEASE);
         HeldLock lock = locks.take(USER, LOCK_TIMEOUT).orElseThrow()) {
-      out.println(HOLDS_PREFIX + lock.token());
-      waitForWork(in);
+      out.println(LOCK_HELD_OUTPUT_PREFIX + lock.token());
+      awaitPermissionToWrite(in);
       out.println(writeBehindFence(database, lock, args[1]));
     }
   }
@@ -55,28 +55,28 @@ public final class LockHolder {
   /**
    * Here a process may be paused for any time, for example by the garbage collector or by swapping.
    */
-  private static void waitForWork(BufferedReader in) throws IOException {
+  private static void awaitPermissionToWrite(BufferedReader in) throws IOException {
     if (in.readLine() == null) {
       throw new IOException("The parent process ended before it allowed the write");
     }
   }
 
-  private static String writeBehindFence(HikariDataSource database, HeldLock lock, String settler)
-      throws SQLException {
+  private static String writeBehindFence(
+      HikariDataSource database, HeldLock lock, String writerName) throws SQLException {
     try (Connection connection = database.getConnection()) {
       connection.setAutoCommit(false);
       try {
         JdbcFence.of(REALM).pass(connection, lock);
       } catch (FencedOff later) {
         connection.rollback();
-        return REFUSED_PREFIX + later.getMessage();
+        return REFUSED_OUTPUT_PREFIX + later.getMessage();
       }
-      try (PreparedStatement settle = connection.prepareStatement(SETTLE_SQL)) {
-        settle.setString(1, settler);
+      try (PreparedStatement settle = connection.prepareStatement(RECORD_WRITER_SQL)) {
+        settle.setString(1, writerName);
         settle.executeUpdate();
       }
       connection.commit();
-      return WROTE_PREFIX + lock.token();
+      return WROTE_OUTPUT_PREFIX + lock.token();
     }
   }
 }

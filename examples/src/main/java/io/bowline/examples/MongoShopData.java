@@ -53,7 +53,7 @@ final class MongoShopData implements ShopData {
   }
 
   @Override
-  public void prepareTrades() {
+  public void createTradeSchema() {
     MongoSchema.create(client, database);
   }
 
@@ -72,7 +72,7 @@ final class MongoShopData implements ShopData {
   }
 
   @Override
-  public void prepareBeans(int users) {
+  public void createBeanSchemaAndUsers(int users) {
     MongoSchema.create(client, database);
     collection("beans")
         .insertMany(
@@ -87,7 +87,7 @@ final class MongoShopData implements ShopData {
   }
 
   @Override
-  public Handler deductOnce() {
+  public Handler newDeductOnceHandler() {
     return MongoInbox.in(client, database, BeanService.GROUP)
         .handler((message, session) -> deductBeans(BeanService.parseOrder(message), session));
   }

@@ -39,7 +39,7 @@ import javax.sql.DataSource;
 public final class PartnerOutage {
   private static final int USERS = 5;
   private static final int ORDERS_PER_USER = 10;
-  private static final String WAITING_USER = TradeService.userName(0);
+  private static final String USER_WITH_PARTNER_DOWN = TradeService.userName(0);
   private static final Order MALFORMED_ORDER = new Order(TradeService.userName(1), 4, 100);
 
   private final PrintStream out = System.out;
@@ -79,7 +79,7 @@ public final class PartnerOutage {
    * Runs the example, and returns whether every order was deducted once, and each user's in order.
    */
   boolean run() throws SQLException {
-    tables.prepare(database, USERS);
+    tables.createTablesAndUsers(database, USERS);
     StoredKeys keys = JdbcRetryStore.in(database).keys(topic, BeanService.GROUP);
     try (Bowline bowline = Patience.connect(address);
         JdbcInbox inbox = JdbcInbox.in(database, BeanService.GROUP).open()) {
@@ -108,9 +108,9 @@ public final class PartnerOutage {
             // As `bowline retries edit` does.
             user, parked.messageId(), MALFORMED_ORDER.text().getBytes(UTF_8));
 
-        out.printf("The partner of %s is back%n", WAITING_USER);
+        out.printf("The partner of %s is back%n", USER_WITH_PARTNER_DOWN);
         partnerIsDown = false;
-        keys.retry(WAITING_USER); // ends the back-off, as `bowline retries retry` does
+        keys.retry(USER_WITH_PARTNER_DOWN); // ends the back-off, as `bowline retries retry` does
         Patience.until("the store is empty", () -> keys.summary().keys() == 0, restarted::health);
       }
     }
@@ -142,7 +142,7 @@ public final class PartnerOutage {
 
   private void deduct(Received message, Connection connection) throws SQLException {
     Order order = BeanService.parseOrder(message);
-    if (partnerIsDown && order.user().equals(WAITING_USER)) {
+    if (partnerIsDown && order.user().equals(USER_WITH_PARTNER_DOWN)) {
       throw new IllegalStateException("The partner of " + order.user() + " does not answer");
     }
     tables.deduct(order, connection);

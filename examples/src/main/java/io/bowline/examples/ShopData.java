@@ -12,16 +12,16 @@ interface ShopData extends AutoCloseable {
   /**
    * Connects to a SQL database or a MongoDB.
    *
-   * @param run the topic of the orders, which is also the name of the outbox
+   * @param runId the topic of the orders, which is also the name of the outbox
    */
-  static ShopData connect(String address, String run) {
+  static ShopData connect(String address, String runId) {
     return address.startsWith("jdbc:")
-        ? new SqlShopData(address, run)
-        : new MongoShopData(address, run);
+        ? new SqlShopData(address, runId)
+        : new MongoShopData(address, runId);
   }
 
   /** Creates what is missing for trades and the outbox. */
-  void prepareTrades() throws SQLException;
+  void createTradeSchema() throws SQLException;
 
   /** The outbox, for a relay whose producer is {@link TradeService#SOURCE}. */
   OutboxStore outbox();
@@ -30,10 +30,10 @@ interface ShopData extends AutoCloseable {
   void saveTrade(Order order, Message message) throws Exception;
 
   /** Creates what is missing for beans and the inbox, and gives each user beans. */
-  void prepareBeans(int users) throws SQLException;
+  void createBeanSchemaAndUsers(int users) throws SQLException;
 
   /** A handler that deducts each order once, in the transaction of an inbox. */
-  Handler deductOnce();
+  Handler newDeductOnceHandler();
 
   /** All deductions; an order that was deducted twice is contained twice. */
   List<Order> readDeductions() throws SQLException;

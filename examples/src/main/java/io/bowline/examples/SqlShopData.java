@@ -20,15 +20,15 @@ final class SqlShopData implements ShopData {
   private final JdbcOutbox outbox;
   private @Nullable JdbcInbox inbox;
 
-  SqlShopData(String address, String run) {
+  SqlShopData(String address, String runId) {
     database = BeanDatabase.newPool(address, ConsumerBuilder.DEFAULT_CONCURRENCY + 1);
-    trades = new TradeTable(run);
-    beans = new BeanTables(run);
-    outbox = JdbcOutbox.in(database, run).keySequences(TradeService.SOURCE);
+    trades = new TradeTable(runId);
+    beans = new BeanTables(runId);
+    outbox = JdbcOutbox.in(database, runId).keySequences(TradeService.SOURCE);
   }
 
   @Override
-  public void prepareTrades() throws SQLException {
+  public void createTradeSchema() throws SQLException {
     TradeTable.createTables(database);
   }
 
@@ -47,12 +47,12 @@ final class SqlShopData implements ShopData {
   }
 
   @Override
-  public void prepareBeans(int users) throws SQLException {
-    beans.prepare(database, users);
+  public void createBeanSchemaAndUsers(int users) throws SQLException {
+    beans.createTablesAndUsers(database, users);
   }
 
   @Override
-  public Handler deductOnce() {
+  public Handler newDeductOnceHandler() {
     inbox = JdbcInbox.in(database, BeanService.GROUP).open();
     return inbox.handler(
         (message, connection) -> beans.deduct(BeanService.parseOrder(message), connection));

@@ -65,7 +65,7 @@ final class TradeService implements Runnable {
       for (int i = 0; i < orderCount && !stopped; i++) {
         commitTrade(new Order(userName(i % USERS), i / USERS + 1, BEANS_PER_ORDER));
       }
-      awaitSent(outbox);
+      awaitEmptyOutbox(outbox);
       log.info("The trade service ends: {}", relay.health());
     }
   }
@@ -85,7 +85,7 @@ final class TradeService implements Runnable {
   }
 
   /** Messages that are left are sent by the next relay of this outbox. */
-  private void awaitSent(OutboxStore outbox) {
+  private void awaitEmptyOutbox(OutboxStore outbox) {
     long end = System.nanoTime() + DRAIN_TIMEOUT_NANOS;
     while (!stopped && outbox.pending().rows() > 0 && System.nanoTime() - end < 0) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);

@@ -25,7 +25,7 @@ class BeanServiceTest {
 
   @BeforeEach
   void prepare() throws SQLException {
-    data.prepareBeans(1);
+    data.createBeanSchemaAndUsers(1);
   }
 
   @AfterEach
@@ -40,7 +40,7 @@ class BeanServiceTest {
         new PrintStream(new ByteArrayOutputStream(), true, UTF_8) {
           @Override
           public void print(String line) {
-            assertEquals(BeanService.DEDUCTED_PREFIX + order.text() + "\n", line);
+            assertEquals(BeanService.DEDUCTED_OUTPUT_PREFIX + order.text() + "\n", line);
             inTablesWhenReported.add(deducted());
           }
         };

@@ -58,7 +58,7 @@ final class RetryingService implements AutoCloseable {
 
   /** Runs until it is killed, or its parent has ended. */
   public static void main(String[] arguments) throws IOException {
-    Parent parent = Parent.attach();
+    Parent parent = Parent.takeOverStandardStreams();
     DataInputStream in = parent.input();
     RetryingService service =
         new RetryingService(MemberSettings.readConfig(in, in.readUTF()), in.readUTF());

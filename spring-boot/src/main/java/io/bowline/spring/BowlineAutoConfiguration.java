@@ -65,7 +65,7 @@ public final class BowlineAutoConfiguration {
     return new ServiceTopics(
         settings,
         properties,
-        found.filter(one -> one.system().equals("memory")).isPresent(),
+        found.filter(one -> one.brokerKind().equals("memory")).isPresent(),
         found.filter(one -> !one.queueProperties().isEmpty()).isPresent());
   }
 
@@ -88,10 +88,10 @@ public final class BowlineAutoConfiguration {
         access.stream()
             .flatMap(one -> one.brokerAccess.stream())
             .findAny()
-            .map(BrokerAccess::system)
+            .map(BrokerAccess::brokerKind)
             .orElse("");
     Translation translation = Translation.of(environment, system);
-    Leftovers.check(translation, environment, beans);
+    Leftovers.checkUnusedSpringConfiguration(translation, environment, beans);
     return translation;
   }
 
@@ -100,7 +100,7 @@ public final class BowlineAutoConfiguration {
       ApplicationContext context, BowlineProperties settings, BrokerConnection connection) {
     return () -> {
       IgnoredProperties.warnOfUnknown(context);
-      IgnoredProperties.warnOfTopics(settings, connection);
+      IgnoredProperties.warnOfUnusedTopicsOrAudit(settings, connection);
     };
   }
 
@@ -139,11 +139,11 @@ public final class BowlineAutoConfiguration {
       ServiceTopics topics,
       ObjectProvider<Bowline> declared,
       ApplicationContext context) {
-    IgnoredProperties.warnOfConnection(context.getEnvironment());
+    IgnoredProperties.warnOfIgnoredConnectionProperties(context.getEnvironment());
     Runnable connect =
         () -> {
           if (!settings.topics().isEmpty()) {
-            topics.createListed(
+            topics.createAndAuditConfiguredTopics(
                 declared.getIfUnique(BowlineAutoConfiguration::throwAmbiguousBroker));
           }
         };
@@ -161,7 +161,7 @@ public final class BowlineAutoConfiguration {
   record Access(Optional<BrokerAccess> brokerAccess) implements AutoCloseable {
     @Override
     public void close() {
-      brokerAccess.ifPresent(access -> access.release().run());
+      brokerAccess.ifPresent(access -> access.cleanUpAfterClose().run());
     }
   }
 
@@ -197,7 +197,7 @@ public final class BowlineAutoConfiguration {
 
   private static BrokerConnection createConnection(
       BrokerAccess access, BowlineProperties settings, ApplicationContext beans) {
-    beans.getBean(ProducerProperties.class).requireTimeFor(settings.confirmTimeout());
+    beans.getBean(ProducerProperties.class).requireDeadlineCovers(settings.confirmTimeout());
     Bowline.Builder builder =
         Bowline.at(access.address())
             .connectTimeout(settings.connectTimeout())
@@ -214,14 +214,15 @@ public final class BowlineAutoConfiguration {
         .<Supplier<Credentials>>getBeanProvider(
             ResolvableType.forClassWithGenerics(Supplier.class, Credentials.class))
         .ifAvailable(builder::credentials);
-    Bowline broker = builder.connectLazily(beans.getBean(ServiceTopics.class)::createListed);
+    Bowline broker =
+        builder.connectLazily(beans.getBean(ServiceTopics.class)::createAndAuditConfiguredTopics);
     AmqpDeclarations declarations = beans.getBean(AmqpDeclarations.class);
     boolean declares =
-        access.system().equals("rabbitmq")
-            && (SpringProject.isPorted(beans.getEnvironment())
+        access.brokerKind().equals("rabbitmq")
+            && (SpringProject.isPortedFromSpringMessaging(beans.getEnvironment())
                 || !access.queueProperties().isEmpty());
     Runnable restoreLogging =
-        access.system().equals("kafka")
+        access.brokerKind().equals("kafka")
                 && ClassUtils.isPresent(
                     "ch.qos.logback.classic.LoggerContext",
                     BowlineAutoConfiguration.class.getClassLoader())
@@ -229,10 +230,10 @@ public final class BowlineAutoConfiguration {
             : () -> {};
     return new BrokerConnection(
         () -> broker,
-        access.system(),
+        access.brokerKind(),
         () -> {
           if (declares) {
-            declarations.declare();
+            declarations.declareOnceBeansExist();
           }
           broker.admin();
         },
@@ -244,8 +245,8 @@ public final class BowlineAutoConfiguration {
   }
 
   /**
-   * The properties are enabled in a class of their own, since the javadoc tool of JDK 17 fails on a
-   * record that it does not document.
+   * The property classes are enabled in a separate class, since the javadoc tool of JDK 17 fails on
+   * a record that it does not document.
    */
   @Configuration(proxyBeanMethods = false)
   @EnableConfigurationProperties({

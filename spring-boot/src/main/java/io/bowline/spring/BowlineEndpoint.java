@@ -14,10 +14,10 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 /** {@code /actuator/bowline}: the consumers and the outbox of this service. Thread-safe. */
 @Endpoint(id = "bowline")
 public final class BowlineEndpoint {
-  private final ServiceParts parts;
+  private final ServiceParts consumersAndRelays;
 
-  BowlineEndpoint(ServiceParts parts) {
-    this.parts = parts;
+  BowlineEndpoint(ServiceParts consumersAndRelays) {
+    this.consumersAndRelays = consumersAndRelays;
   }
 
   /**
@@ -29,8 +29,9 @@ public final class BowlineEndpoint {
   public Map<String, Object> read() {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put(
-        "consumers", parts.consumers().stream().map(BowlineEndpoint::describeConsumer).toList());
-    parts
+        "consumers",
+        consumersAndRelays.consumers().stream().map(BowlineEndpoint::describeConsumer).toList());
+    consumersAndRelays
         .relaysByName()
         .forEach(
             (name, relay) ->
@@ -49,7 +50,7 @@ public final class BowlineEndpoint {
     shown.put("backlogQuality", backlog.quality());
     shown.put("gaps", consumer.gaps().stream().map(Object::toString).toList());
     if (consumer instanceof StoringConsumer storing) {
-      shown.put("parkedKeys", storing.parkedInMemory());
+      shown.put("parkedKeys", storing.keysParkedInMemory());
       storing
           .lastStoreSummary()
           .ifPresent(count -> shown.put("retryStore", describeRetryStore(count)));
@@ -59,12 +60,12 @@ public final class BowlineEndpoint {
     return shown;
   }
 
-  private static Map<String, Object> describeRetryStore(StoredKeys.Summary count) {
+  private static Map<String, Object> describeRetryStore(StoredKeys.Summary summary) {
     Map<String, Object> shown = new LinkedHashMap<>();
-    shown.put("keys", count.keys());
-    shown.put("parked", count.parked());
-    shown.put("messages", count.messages());
-    shown.put("oldest", count.oldest().toString());
+    shown.put("keys", summary.keys());
+    shown.put("parked", summary.parked());
+    shown.put("messages", summary.messages());
+    shown.put("oldest", summary.oldest().toString());
     return shown;
   }
 

@@ -98,7 +98,7 @@ public final class BowlineJdbcAutoConfiguration {
     chosen.requireJdbc();
     BowlineTables tables = new BowlineTables(settings.createTables(), chosen.tables());
     if (several.isEmpty()) {
-      tables.createIn(database);
+      tables.createIfConfigured(database);
     }
     return tables;
   }
@@ -140,7 +140,8 @@ public final class BowlineJdbcAutoConfiguration {
       InboxProperties properties,
       Optional<ServedDatabases> several,
       BeanFactory beans) {
-    // The first of several pools stands for all.
+    // With several databases, the listeners' concurrency is derived from the size of the first
+    // one's connection pool.
     DataSource pool =
         several.stream()
             .flatMap(served -> served.all().stream())
@@ -173,7 +174,7 @@ public final class BowlineJdbcAutoConfiguration {
   @ConditionalOnMissingBean
   RetryStore bowlineRetryStore(
       DataSource database, BowlineTables tables, DatabaseProperties routing) {
-    routing.requireOne(
+    routing.requireSingleDatabase(
         database,
         "The retry store",
         "its own thread chooses no target. Declare a bean JdbcRetryStore.in(target) for one of"
@@ -190,7 +191,7 @@ public final class BowlineJdbcAutoConfiguration {
   @ConditionalOnMissingBean
   @ConditionalOnProperty("bowline.producer.sent-log")
   SentLog bowlineSentLog(DataSource database, BowlineTables tables, DatabaseProperties routing) {
-    routing.requireOne(
+    routing.requireSingleDatabase(
         database,
         "The sent log",
         "its own thread chooses no target. Declare a bean JdbcSentLog.in(target) for one of them");
@@ -239,7 +240,7 @@ public final class BowlineJdbcAutoConfiguration {
     /**
      * Creates the outboxes. Lazy, since the application may declare its own.
      *
-     * @param tables are created before
+     * @param tables makes Spring create the tables first
      */
     @Bean
     @Lazy
@@ -250,7 +251,8 @@ public final class BowlineJdbcAutoConfiguration {
         BowlineProperties settings,
         Environment environment,
         BeanFactory beans) {
-      String name = names.claimOutboxName(settings, () -> SpringConnections.readJdbcUrl(database));
+      String name =
+          names.reserveUniqueOutboxName(settings, () -> SpringConnections.readJdbcUrl(database));
       return new JdbcOutboxFactory(
           database, name, settings.source(environment), settings.outbox(), beans);
     }
@@ -281,7 +283,7 @@ public final class BowlineJdbcAutoConfiguration {
       return new TransactionalOutbox(
           new JdbcOutboxWriter(
               outbox, database, managers.getIfUnique(), properties.immediateAppends()),
-          values.getIfAvailable(TransactionalOutbox::withoutMapper));
+          values.getIfAvailable(TransactionalOutbox::textAndBytesConverter));
     }
 
     /**
@@ -293,7 +295,10 @@ public final class BowlineJdbcAutoConfiguration {
         DataSource database, ObjectProvider<PlatformTransactionManager> managers) {
       return () -> {
         if (managers.stream()
-            .allMatch(one -> PlatformTransactions.ofOutbox(one, database).excludesDatabase())) {
+            .allMatch(
+                one ->
+                    PlatformTransactions.ofOutbox(one, database)
+                        .probeIfManagerExcludesDatabase())) {
           log.warn(
               "TransactionalOutbox cannot append, since the transactions of no transaction manager"
                   + " include the DataSource. Declare a JdbcTransactionManager for it; with JTA,"
@@ -303,8 +308,8 @@ public final class BowlineJdbcAutoConfiguration {
     }
 
     private static void requireOneDatabase(
-        DatabaseProperties routing, DataSource database, JdbcOutbox outbox) {
-      routing.requireOne(
+        DatabaseProperties databaseProperties, DataSource database, JdbcOutbox outbox) {
+      databaseProperties.requireSingleDatabase(
           database,
           "Outbox " + outbox.name(),
           "its relay would read only one of the targets. Name the databases in a bean of type"

@@ -94,7 +94,7 @@ public final class BowlineListenerAutoConfiguration {
       Translation translation,
       ConfigurableListableBeanFactory beans,
       Environment environment) {
-    ListenerProperties.requireKnown(environment);
+    ListenerProperties.rejectUnknownProperties(environment);
     ListenerProperties properties =
         translation.bindWithDefaults("bowline", ListenerProperties.class, bound);
     ListenerRetryStore.requireValid(properties);
@@ -134,7 +134,8 @@ public final class BowlineListenerAutoConfiguration {
   EarlyListenerScan bowlineEarlyListenerScan(
       ServiceTopics topics, ObjectProvider<ListenerRegistry> listeners) {
     // A dependency on the registry would make Spring start the listeners in this early phase.
-    return new EarlyListenerScan(topics, () -> listeners.getObject().findListeners());
+    return new EarlyListenerScan(
+        topics, () -> listeners.getObject().findAndRegisterListenersOnce());
   }
 
   @Bean
@@ -161,19 +162,22 @@ public final class BowlineListenerAutoConfiguration {
       @Override
       public Object postProcessBeforeInitialization(Object bean, String name) {
         if (bean instanceof TransactionalOutbox outbox) {
-          outbox.useEvents(events.getObject());
-          outbox.givenOutbox().ifPresent(given -> watchIfSingleton(given, name));
+          outbox.useEventClasses(events.getObject());
+          outbox
+              .applicationSuppliedOutbox()
+              .ifPresent(given -> watchTablesIfSingleton(given, name));
         } else if (bean instanceof JdbcOutbox outbox) {
-          watchIfSingleton(outbox, name);
+          watchTablesIfSingleton(outbox, name);
         }
         return bean;
       }
 
       /**
-       * A watch lasts as long as the application, so it would keep each bean of a shorter scope.
+       * Only the tables of singleton outboxes are watched. A watch lasts as long as the
+       * application, so it would leak beans of a shorter scope.
        */
-      private void watchIfSingleton(JdbcOutbox outbox, String name) {
-        if (beans.containsBean(name) && beans.isSingleton(name)) {
+      private void watchTablesIfSingleton(JdbcOutbox outbox, String beanName) {
+        if (beans.containsBean(beanName) && beans.isSingleton(beanName)) {
           tables.getObject().watchOutbox(outbox);
         }
       }
@@ -335,7 +339,7 @@ public final class BowlineListenerAutoConfiguration {
     ValueCodecs bowlineValues(Environment environment, ResourceLoader classes) {
       return new Jackson3Codecs(
           () -> {
-            ApplicationMappers.requireNoSettings(environment);
+            ApplicationMappers.requireNoJacksonProperties(environment);
             return JsonMapper.builder().findAndAddModules().build();
           },
           classes.getClassLoader());

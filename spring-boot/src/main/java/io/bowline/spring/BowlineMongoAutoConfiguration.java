@@ -67,7 +67,7 @@ final class BowlineMongoAutoConfiguration {
     MongoSettings.requireNoSqlOnlyProperties(environment, settings.outbox().scheduling());
     SpringMongo database = new SpringMongo(transactions);
     if (settings.createTables() == BowlineProperties.CreateTables.ALWAYS) {
-      MongoSchema.create(database.client(), database.name());
+      MongoSchema.create(database.client(), database.databaseName());
     }
     return database;
   }
@@ -107,8 +107,8 @@ final class BowlineMongoAutoConfiguration {
       MongoOutbox outbox =
           MongoOutbox.in(
                   database.client(),
-                  database.name(),
-                  names.claimOutboxName(settings, database::name))
+                  database.databaseName(),
+                  names.reserveUniqueOutboxName(settings, database::databaseName))
               .observations(observations.getIfUnique(() -> ObservationRegistry.NOOP));
       for (MessageInterceptor interceptor : interceptors.orderedStream().toList()) {
         outbox = outbox.intercept(interceptor);
@@ -129,7 +129,7 @@ final class BowlineMongoAutoConfiguration {
         MongoOutbox outbox, SpringMongo database, ObjectProvider<ValueMessages> values) {
       return new TransactionalOutbox(
           new MongoOutboxWriter(outbox, database),
-          values.getIfAvailable(TransactionalOutbox::withoutMapper));
+          values.getIfAvailable(TransactionalOutbox::textAndBytesConverter));
     }
   }
 }

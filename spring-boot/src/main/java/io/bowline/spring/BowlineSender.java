@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  */
 public class BowlineSender {
   private final SharedProducer producer;
-  private final ValueMessages values;
+  private final ValueMessages messageConverter;
 
-  BowlineSender(SharedProducer producer, ValueMessages values) {
+  BowlineSender(SharedProducer producer, ValueMessages messageConverter) {
     this.producer = producer;
-    this.values = values;
+    this.messageConverter = messageConverter;
   }
 
   /**
@@ -52,7 +52,7 @@ public class BowlineSender {
    * @throws IllegalArgumentException as that method does
    */
   public Message message(Object event) {
-    return values.forImmediateSend(event);
+    return messageConverter.toEventMessageAwaitingTopic(event);
   }
 
   /**
@@ -77,7 +77,7 @@ public class BowlineSender {
    * @throws IllegalArgumentException if the key cannot be written
    */
   public Message message(String topic, @Nullable Object key) {
-    return values.newKeyedMessage(topic, key);
+    return messageConverter.newKeyedMessage(topic, key);
   }
 
   /**
@@ -88,7 +88,7 @@ public class BowlineSender {
    * @throws IllegalArgumentException if the value cannot be written, or is itself a message
    */
   public CompletableFuture<Receipt> send(Message message, Object value) {
-    return send(values.withSerializedBody(message, value));
+    return send(messageConverter.withSerializedBody(message, value));
   }
 
   /**

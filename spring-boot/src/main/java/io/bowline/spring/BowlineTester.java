@@ -34,13 +34,14 @@ public final class BowlineTester {
   private static final Duration DEFAULT_IDLE_TIMEOUT = Duration.ofMinutes(1);
 
   private final TesterRecording recording;
-  private final TesterWaits waits;
-  private final ValueMessages values;
+  private final TesterWaits idleWaiter;
+  private final ValueMessages messageConverter;
 
-  BowlineTester(TesterObservations observations, TesterWaits waits, ValueMessages values) {
+  BowlineTester(
+      TesterObservations observations, TesterWaits idleWaiter, ValueMessages messageConverter) {
     this.recording = observations.recording();
-    this.waits = waits;
-    this.values = values;
+    this.idleWaiter = idleWaiter;
+    this.messageConverter = messageConverter;
   }
 
   /** As {@link #awaitIdle(Duration)}, for at most 1 min. */
@@ -57,8 +58,8 @@ public final class BowlineTester {
    * @throws IllegalStateException if the calling thread has appended in a transaction that is still
    *     open, or sends are not observed
    */
-  public void awaitIdle(Duration longest) {
-    waits.awaitIdle(longest);
+  public void awaitIdle(Duration timeout) {
+    idleWaiter.awaitIdle(timeout);
   }
 
   /**
@@ -81,7 +82,7 @@ public final class BowlineTester {
    */
   public <T> List<T> sent(String topic, Class<T> type) {
     return sent(topic).stream()
-        .flatMap(message -> values.readValue(message, type).stream())
+        .flatMap(message -> messageConverter.readValue(message, type).stream())
         .toList();
   }
 

@@ -42,7 +42,7 @@ final class DatabasesConfiguration {
     }
     ServedDatabases databases =
         new ServedDatabases(declared.poolsByName, tables, outboxes, brokers.shutdownTime());
-    stores.ifPresent(factory -> databases.requireTables(factory.requiredTables()));
+    stores.ifPresent(factory -> databases.addRequiredTables(factory.requiredTables()));
     return databases;
   }
 
@@ -86,8 +86,8 @@ final class DatabasesConfiguration {
     return new TransactionalOutbox(
         new RoutedOutboxWriter(
             databases,
-            new SpringConnections(routing, () -> JtaSources.isActive(transactions)),
+            new SpringConnections(routing, () -> JtaSources.hasActiveJtaTransaction(transactions)),
             new JdbcOutboxWriter(unrouted, routing)),
-        values.getIfAvailable(TransactionalOutbox::withoutMapper));
+        values.getIfAvailable(TransactionalOutbox::textAndBytesConverter));
   }
 }

@@ -18,12 +18,12 @@ import org.springframework.transaction.PlatformTransactionManager;
  * Creates outboxes in SQL databases with the settings of the service.
  *
  * @param database the data source of the application's transactions, which may route
- * @param name the name of the outboxes
+ * @param outboxName the name of the outboxes
  * @param source the name of the service as a sender
  */
 record JdbcOutboxFactory(
     DataSource database,
-    String name,
+    String outboxName,
     String source,
     BowlineProperties.Outbox settings,
     BeanFactory beans) {
@@ -35,9 +35,9 @@ record JdbcOutboxFactory(
   }
 
   JdbcOutbox createOutbox(
-      DataSource pool, String numberedBy, PlatformTransactionManager transactions) {
+      DataSource pool, String keySequenceSource, PlatformTransactionManager transactions) {
     JdbcOutbox outbox =
-        JdbcOutbox.in(JtaSources.outsideTransactions(transactions, pool), name)
+        JdbcOutbox.in(JtaSources.outsideTransactions(transactions, pool), outboxName)
             .lockTimeout(settings.lockTimeout())
             .transactions(PlatformTransactions.ofOutbox(transactions, database))
             .observations(
@@ -52,6 +52,6 @@ record JdbcOutboxFactory(
         beans
             .getBean(OutboxProperties.class)
             .applyTo(settings.scheduling() ? outbox.scheduling() : outbox);
-    return beans.getBean(KeySequenceProperties.class).applyTo(outbox, numberedBy);
+    return beans.getBean(KeySequenceProperties.class).applyTo(outbox, keySequenceSource);
   }
 }

@@ -31,7 +31,7 @@ public class ListenerRegistry implements SmartLifecycle {
   private final Listener.Factory factory;
   private final ListenerConsumers consumers;
   private final EventClasses events;
-  private final List<ListenerRun> listenerRuns = new CopyOnWriteArrayList<>();
+  private final List<ListenerRun> listenerLifecycles = new CopyOnWriteArrayList<>();
   private volatile boolean scanned;
   private volatile boolean started;
 
@@ -49,7 +49,7 @@ public class ListenerRegistry implements SmartLifecycle {
   /** The ids of all listeners, sorted; empty before the application has started. */
   public Set<String> ids() {
     return Collections.unmodifiableSet(
-        new TreeSet<>(listenerRuns.stream().map(ListenerRun::id).toList()));
+        new TreeSet<>(listenerLifecycles.stream().map(ListenerRun::id).toList()));
   }
 
   /**
@@ -57,7 +57,7 @@ public class ListenerRegistry implements SmartLifecycle {
    * while it is stopped or waits for the broker. Do not close them: use {@link #stop(String)}.
    */
   public List<ReliableConsumer> consumers(String id) {
-    return requireRunsWithId(id).stream().flatMap(run -> run.consumers().stream()).toList();
+    return requireListenersWithId(id).stream().flatMap(run -> run.consumers().stream()).toList();
   }
 
   /**
@@ -67,12 +67,12 @@ public class ListenerRegistry implements SmartLifecycle {
    * @param reason shown in its health
    */
   public void pause(String id, String reason) {
-    requireRunsWithId(id).forEach(run -> run.pause(reason));
+    requireListenersWithId(id).forEach(run -> run.pause(reason));
   }
 
   /** Ends a pause; does nothing if there is none. */
   public void resume(String id) {
-    requireRunsWithId(id).forEach(ListenerRun::resume);
+    requireListenersWithId(id).forEach(ListenerRun::resume);
   }
 
   /**
@@ -80,7 +80,7 @@ public class ListenerRegistry implements SmartLifecycle {
    * the topics of its pattern again, in the background.
    */
   public void start(String id) {
-    requireRunsWithId(id).forEach(ListenerRun::start);
+    requireListenersWithId(id).forEach(ListenerRun::start);
   }
 
   /**
@@ -88,11 +88,12 @@ public class ListenerRegistry implements SmartLifecycle {
    * does, 15 s by default, so a listener should {@link #pause} itself instead.
    */
   public void stop(String id) {
-    AtOnce.close(requireRunsWithId(id), ListenerRun::stop);
+    AtOnce.closeConcurrently(requireListenersWithId(id), ListenerRun::stop);
   }
 
-  private List<ListenerRun> requireRunsWithId(String id) {
-    List<ListenerRun> found = listenerRuns.stream().filter(run -> run.id().equals(id)).toList();
+  private List<ListenerRun> requireListenersWithId(String id) {
+    List<ListenerRun> found =
+        listenerLifecycles.stream().filter(run -> run.id().equals(id)).toList();
     if (found.isEmpty()) {
       throw new IllegalArgumentException(
           "No listener has the id %s. %s"
@@ -108,11 +109,11 @@ public class ListenerRegistry implements SmartLifecycle {
   /** Starts all listeners, except those with {@code auto-startup=false}. Spring calls this. */
   @Override
   public void start() {
-    findListeners();
+    findAndRegisterListenersOnce();
     started = true;
     try {
       consumers.brokers().createTopics();
-      startAutoStartupListeners(listenerRuns);
+      startAutoStartupListeners(listenerLifecycles);
     } catch (RuntimeException | Error failure) {
       stop();
       throw failure;
@@ -120,11 +121,11 @@ public class ListenerRegistry implements SmartLifecycle {
   }
 
   /** Finds and checks the listeners, once. */
-  void findListeners() {
+  void findAndRegisterListenersOnce() {
     if (!scanned) {
       registerListeners(scan.findAllMethods(this::registerLateListeners));
       scanned = true;
-      factory.properties().requireUsed(ids());
+      factory.properties().rejectUnknownListenerIds(ids());
       consumers.brokers().topics().addEventTopicsAndValidate(events.topics());
     }
   }
@@ -134,14 +135,14 @@ public class ListenerRegistry implements SmartLifecycle {
     consumers.validateAndRegister(listeners);
     List<ListenerRun> fresh =
         listeners.stream().map(one -> new ListenerRun(one, () -> consumers.start(one))).toList();
-    listenerRuns.addAll(fresh);
+    listenerLifecycles.addAll(fresh);
     return fresh;
   }
 
   /** Adds the methods of a bean that was created after the start. */
   private synchronized void registerLateListeners(List<ListenerMethod> methods) {
     List<ListenerMethod> all = new ArrayList<>(methods);
-    listenerRuns.forEach(run -> all.addAll(run.listener.methods()));
+    listenerLifecycles.forEach(run -> all.addAll(run.listener.methods()));
     for (Listener listener : factory.createListeners(all)) {
       List<ListenerMethod> sharing = listener.methods();
       if (!methods.containsAll(sharing) && !Collections.disjoint(methods, sharing)) {
@@ -165,15 +166,17 @@ public class ListenerRegistry implements SmartLifecycle {
   }
 
   /** The consumers that run or wait for the broker. */
-  List<LateStart<RunningListener>> runningListeners() {
-    return listenerRuns.stream().flatMap(run -> run.currentStart().stream()).toList();
+  List<LateStart<RunningListener>> runningOrStartingListeners() {
+    return listenerLifecycles.stream()
+        .flatMap(run -> run.runningOrPendingStart().stream())
+        .toList();
   }
 
   /** Stops all listeners. Spring calls this. */
   @Override
   public void stop() {
     started = false;
-    consumers.stop(listenerRuns);
+    consumers.stop(listenerLifecycles);
   }
 
   @Override

@@ -37,7 +37,7 @@ final class RelayConfiguration {
       Translation translation,
       ObjectProvider<SentLog> logs,
       ObjectProvider<MeterRegistry> meters) {
-    relay.requireOrder(
+    relay.requireKeyOrderSuffices(
         translation
             .bindWithDefaults("bowline.producer", ProducerProperties.class, producer)
             .orderPerLane());

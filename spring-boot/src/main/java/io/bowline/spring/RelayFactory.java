@@ -20,15 +20,16 @@ import org.springframework.beans.factory.ObjectProvider;
 /**
  * Creates relays with the settings of the service.
  *
- * @param registriesByLabel lets a relay share its meters with a predecessor that is still closing
+ * @param meterRegistriesByOutbox lets a relay share its meters with a predecessor that is still
+ *     closing
  */
 record RelayFactory(
     Brokers brokers,
     OutboxProperties properties,
-    ProducerProperties producer,
+    ProducerProperties producerProperties,
     ObjectProvider<SentLog> sentLogs,
     ObjectProvider<MeterRegistry> meters,
-    Map<String, MeterRegistry> registriesByLabel) {
+    Map<String, MeterRegistry> meterRegistriesByOutbox) {
   /**
    * Creates a relay that has not started.
    *
@@ -43,13 +44,15 @@ record RelayFactory(
         broker -> {
           OutboxRelayBuilder builder =
               properties.applyTo(
-                  OutboxRelay.of(outbox, producer.applyToAny(broker.producer(source), sentLogs)));
+                  OutboxRelay.of(
+                      outbox,
+                      producerProperties.applyToSenderOrRelay(broker.producer(source), sentLogs)));
           meters.ifUnique(
               registry ->
                   builder.metrics(
                       label.equals(outbox.name())
                           ? registry
-                          : registriesByLabel.computeIfAbsent(
+                          : meterRegistriesByOutbox.computeIfAbsent(
                               label, any -> withOutboxTag(registry, label))));
           return builder;
         },

@@ -42,9 +42,11 @@ final class ServiceHealth {
     parts.pendingStarts().forEach(health::addNotStarted);
     parts.consumers().forEach(health::addConsumer);
     parts.startedListeners().stream()
-        .filter(one -> !one.failures().isEmpty())
+        .filter(one -> !one.topicSyncFailures().isEmpty())
         .forEach(
-            one -> health.addDetail(one.toString(), Level.DEGRADED, "DEGRADED", one.failures()));
+            one ->
+                health.addDetail(
+                    one.toString(), Level.DEGRADED, "DEGRADED", one.topicSyncFailures()));
     parts
         .relaysByName()
         .forEach((name, relay) -> health.addRelay(name, relay, parts.connection().hasAddress()));
@@ -60,14 +62,16 @@ final class ServiceHealth {
     return new Report(health.worstLevel, health.details);
   }
 
-  private void addDetail(String what, Level level, String status, List<String> reasons) {
-    details.put(what, reasons.isEmpty() ? status : status + ": " + String.join("; ", reasons));
+  private void addDetail(String componentName, Level level, String status, List<String> reasons) {
+    details.put(
+        componentName, reasons.isEmpty() ? status : status + ": " + String.join("; ", reasons));
     worstLevel = level.compareTo(worstLevel) > 0 ? level : worstLevel;
   }
 
-  private void addNotStarted(LateStart<?> late) {
-    String why = late.failure().map(Throwable::getMessage).orElse("it has not been tried yet");
-    addDetail(late.toString(), Level.DEGRADED, "NOT STARTED", List.of(why));
+  private void addNotStarted(LateStart<?> pendingStart) {
+    String why =
+        pendingStart.lastFailure().map(Throwable::getMessage).orElse("it has not been tried yet");
+    addDetail(pendingStart.toString(), Level.DEGRADED, "NOT STARTED", List.of(why));
   }
 
   private void addConsumer(ReliableConsumer consumer) {

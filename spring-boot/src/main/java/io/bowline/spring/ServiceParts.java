@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * The consumers and the relay of this service, as they are now. Thread-safe.
  *
- * @param outbox null unless there is an outbox in a single database
+ * @param singleDatabaseRelay null unless there is an outbox in a single database
  * @param applicationConsumers consumers that the application built itself
  */
 record ServiceParts(
     BrokerConnection connection,
     ListenerRegistry listeners,
-    @Nullable RelayLifecycle outbox,
+    @Nullable RelayLifecycle singleDatabaseRelay,
     Optional<ServedDatabases> severalDatabases,
     UnservedTablesCheck unservedTables,
     List<ReliableConsumer> applicationConsumers) {
@@ -40,7 +40,9 @@ record ServiceParts(
   }
 
   List<RunningListener> startedListeners() {
-    return listeners.runningListeners().stream().flatMap(one -> one.started().stream()).toList();
+    return listeners.runningOrStartingListeners().stream()
+        .flatMap(one -> one.startedResource().stream())
+        .toList();
   }
 
   /** The databases of {@link BowlineDatabases}; empty for a service with only one. */
@@ -51,8 +53,8 @@ record ServiceParts(
   /** The relays, by the names under which Actuator shows them. */
   Map<String, RelayLifecycle> relaysByName() {
     Map<String, RelayLifecycle> relays = new LinkedHashMap<>();
-    if (outbox != null) {
-      relays.put("outbox", outbox);
+    if (singleDatabaseRelay != null) {
+      relays.put("outbox", singleDatabaseRelay);
     }
     for (ServedDatabase database : databases()) {
       database.outbox().ifPresent(one -> relays.put("outbox of " + database.name(), one.relay()));
@@ -62,10 +64,10 @@ record ServiceParts(
 
   /** The listeners, the connection and the relay, as far as they have not started yet. */
   List<LateStart<?>> pendingStarts() {
-    List<LateStart<?>> all = new ArrayList<>(listeners.runningListeners());
+    List<LateStart<?>> all = new ArrayList<>(listeners.runningOrStartingListeners());
     connection.pendingStart().ifPresent(all::add);
     relaysByName().values().forEach(one -> one.relay().ifPresent(all::add));
-    all.removeIf(one -> one.started().isPresent());
+    all.removeIf(one -> one.startedResource().isPresent());
     return all;
   }
 }

@@ -22,10 +22,10 @@ import org.springframework.transaction.PlatformTransactionManager;
  * database is not part of them, and may happen more than once. Thread-safe.
  */
 public final class SpringTransactions implements ManagedTransactions {
-  private final PlatformTransactions transactions;
+  private final PlatformTransactions delegate;
 
-  private SpringTransactions(PlatformTransactions transactions) {
-    this.transactions = transactions;
+  private SpringTransactions(PlatformTransactions delegate) {
+    this.delegate = delegate;
   }
 
   /**
@@ -40,12 +40,12 @@ public final class SpringTransactions implements ManagedTransactions {
 
   /** Returns the engine behind {@code SpringTransactions}, and any other transactions unchanged. */
   static ManagedTransactions unwrap(ManagedTransactions given) {
-    return given instanceof SpringTransactions spring ? spring.transactions : given;
+    return given instanceof SpringTransactions spring ? spring.delegate : given;
   }
 
   @Override
-  public void run(Duration silence, Work work) throws Exception {
-    transactions.run(silence, work);
+  public void run(Duration networkTimeout, Work work) throws Exception {
+    delegate.run(networkTimeout, work);
   }
 
   @Override
@@ -60,7 +60,7 @@ public final class SpringTransactions implements ManagedTransactions {
    */
   @Override
   public void beforeCommit(Connection connection, Work check) throws Exception {
-    transactions.beforeCommit(connection, check);
+    delegate.beforeCommit(connection, check);
   }
 
   /**
@@ -68,12 +68,12 @@ public final class SpringTransactions implements ManagedTransactions {
    */
   @Override
   public void afterRollback(Runnable step) {
-    transactions.afterRollback(step);
+    delegate.afterRollback(step);
   }
 
   /** Runs the step before other callbacks, while the network timeout of an inbox still applies. */
   @Override
   public void afterCompletion(Runnable step) {
-    transactions.afterCompletion(step);
+    delegate.afterCompletion(step);
   }
 }

@@ -23,7 +23,7 @@ import java.util.TreeMap;
 /** What an application under test sends and handles, taken from its observations. Thread-safe. */
 final class TesterRecording implements ObservationHandler<Observation.Context> {
   /** The most messages that are kept, of those sent and of those handled. */
-  static final int MAX_MESSAGES = 100_000;
+  static final int MAX_RECORDED_MESSAGES = 100_000;
 
   private final List<Received> confirmedMessages = new ArrayList<>();
 
@@ -31,12 +31,12 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
   private final Map<String, Integer> inFlightByTopic = new TreeMap<>();
 
   /** Whether each message that a group has begun is finished: handled or dead-lettered. */
-  private final Map<Handling, Boolean> finishedByHandling = new HashMap<>();
+  private final Map<Handling, Boolean> isFinishedByDelivery = new HashMap<>();
 
   /** The last exception of a handler, by topic and group. */
-  private final Map<List<String>, String> lastFailures = new HashMap<>();
+  private final Map<List<String>, String> lastFailureByTopicAndGroup = new HashMap<>();
 
-  private long endedSends;
+  private long endedSendCount;
   private boolean overflowed;
 
   private record Handling(String topic, String group, String id) {
@@ -66,29 +66,30 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
   public synchronized void onStart(Observation.Context context) {
     if (context instanceof SendContext send) {
       inFlightByTopic.merge(send.message().topic(), 1, Integer::sum);
-    } else if (context instanceof HandleContext call && hasRoom(finishedByHandling.size())) {
-      finishedByHandling.put(Handling.of(call), false);
+    } else if (context instanceof HandleContext call
+        && hasRoomElseFlagOverflow(isFinishedByDelivery.size())) {
+      isFinishedByDelivery.put(Handling.of(call), false);
     }
   }
 
   @Override
   public synchronized void onStop(Observation.Context context) {
     if (context instanceof SendContext send) {
-      endedSends++;
+      endedSendCount++;
       inFlightByTopic.computeIfPresent(send.message().topic(), (topic, n) -> n == 1 ? null : n - 1);
       send.receipt().ifPresent(receipt -> recordConfirmed(send.message(), receipt));
     } else if (context instanceof HandleContext call) {
       Handling handling = Handling.of(call);
       Throwable failure = call.getError();
-      finishedByHandling.replace(handling, failure == null);
+      isFinishedByDelivery.replace(handling, failure == null);
       if (failure != null) {
-        lastFailures.put(List.of(handling.topic, handling.group), failure.toString());
+        lastFailureByTopicAndGroup.put(List.of(handling.topic, handling.group), failure.toString());
       }
     }
   }
 
   private void recordConfirmed(Message message, Receipt receipt) {
-    if (hasRoom(confirmedMessages.size())) {
+    if (hasRoomElseFlagOverflow(confirmedMessages.size())) {
       Origin at =
           new Origin(message.topic(), receipt.lane(), receipt.position(), receipt.messageId());
       String key = message.key().orElse(null);
@@ -97,8 +98,8 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
     }
   }
 
-  private boolean hasRoom(int size) {
-    overflowed |= size >= MAX_MESSAGES;
+  private boolean hasRoomElseFlagOverflow(int size) {
+    overflowed |= size >= MAX_RECORDED_MESSAGES;
     return !overflowed;
   }
 
@@ -106,14 +107,14 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
     if (overflowed) {
       throw new IllegalStateException(
           "More than %d messages were sent or handled, and the later ones were not recorded: call clear() in between"
-              .formatted(MAX_MESSAGES));
+              .formatted(MAX_RECORDED_MESSAGES));
     }
     return confirmedMessages.stream().filter(message -> message.topic().equals(topic)).toList();
   }
 
   /** How many sends have ended so far, with any outcome. */
-  synchronized long endedSends() {
-    return endedSends;
+  synchronized long endedSendCount() {
+    return endedSendCount;
   }
 
   /** The number of sends in flight, by topic. */
@@ -129,24 +130,24 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
     if (overflowed) {
       return 0;
     }
-    Set<Handling> known = new HashSet<>(finishedByHandling.keySet());
+    Set<Handling> known = new HashSet<>(isFinishedByDelivery.keySet());
     messagesSentTo(topic).stream()
         .filter(message -> filter.acceptsTag(message.tag().orElse(null)))
         .forEach(message -> known.add(new Handling(topic, group, message.id())));
     return known.stream()
         .filter(one -> one.topic.equals(topic) && one.group.equals(group))
-        .filter(one -> !finishedByHandling.getOrDefault(one, false))
+        .filter(one -> !isFinishedByDelivery.getOrDefault(one, false))
         .count();
   }
 
   synchronized Optional<String> lastFailure(String topic, String group) {
-    return Optional.ofNullable(lastFailures.get(List.of(topic, group)));
+    return Optional.ofNullable(lastFailureByTopicAndGroup.get(List.of(topic, group)));
   }
 
   synchronized void clear() {
     confirmedMessages.clear();
-    finishedByHandling.clear();
-    lastFailures.clear();
+    isFinishedByDelivery.clear();
+    lastFailureByTopicAndGroup.clear();
     overflowed = false;
   }
 }

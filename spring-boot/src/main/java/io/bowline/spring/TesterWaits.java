@@ -34,7 +34,7 @@ final class TesterWaits {
   /** The tester polls, since neither broker nor database announces that it is empty. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-  private static final boolean HAS_TRANSACTIONS =
+  private static final boolean SPRING_TX_ON_CLASS_PATH =
       ClassUtils.isPresent(
           "org.springframework.transaction.support.TransactionSynchronizationManager",
           TesterWaits.class.getClassLoader());
@@ -50,7 +50,7 @@ final class TesterWaits {
   }
 
   void awaitIdle(Duration timeout) {
-    requireCommitted();
+    requireNoUncommittedAppends();
     long start = System.nanoTime();
     for (List<String> waiting = describePendingWork();
         !waiting.isEmpty();
@@ -65,8 +65,8 @@ final class TesterWaits {
     }
   }
 
-  private static void requireCommitted() {
-    if (HAS_TRANSACTIONS
+  private static void requireNoUncommittedAppends() {
+    if (SPRING_TX_ON_CLASS_PATH
         && TransactionSynchronizationManager.isSynchronizationActive()
         && TransactionSynchronizationManager.getSynchronizations().stream()
             .anyMatch(OutboxWriter.Appended.class::isInstance)) {
@@ -87,26 +87,29 @@ final class TesterWaits {
     ServiceParts parts = beans.getBean(ServiceParts.class);
     for (LateStart<?> late : parts.pendingStarts()) {
       waiting.add(
-          "The " + late + " has not started" + late.failure().map(e -> ": " + e).orElse(""));
+          "The " + late + " has not started" + late.lastFailure().map(e -> ": " + e).orElse(""));
     }
     try {
-      requireObserved();
-      long ended = recording.endedSends();
+      requireSendsAreObserved();
+      long ended = recording.endedSendCount();
       for (RunningListener listener : parts.startedListeners()) {
         listener
             .consumers()
-            .forEach(consumer -> addBacklog(listener.brokerBeanName(), consumer, waiting));
+            .forEach(consumer -> describeBacklogInto(listener.brokerBeanName(), consumer, waiting));
       }
-      parts.applicationConsumers().forEach(consumer -> addBacklog("", consumer, waiting));
-      parts.consumers().forEach(consumer -> addRetryStoreKeys(consumer, waiting));
-      beans.getBeanProvider(OutboxStore.class).forEach(outbox -> addOutbox(outbox, waiting));
+      parts.applicationConsumers().forEach(consumer -> describeBacklogInto("", consumer, waiting));
+      parts.consumers().forEach(consumer -> describeWaitingKeysInto(consumer, waiting));
+      beans
+          .getBeanProvider(OutboxStore.class)
+          .forEach(outbox -> describeOutboxInto(outbox, waiting));
       parts
           .databases()
-          .forEach(one -> one.outbox().ifPresent(outbox -> addOutbox(outbox.store(), waiting)));
+          .forEach(
+              one -> one.outbox().ifPresent(outbox -> describeOutboxInto(outbox.store(), waiting)));
       recording
           .inFlightByTopic()
           .forEach((topic, n) -> waiting.add("Topic " + topic + ": " + n + " sends in flight"));
-      if (waiting.isEmpty() && recording.endedSends() != ended) {
+      if (waiting.isEmpty() && recording.endedSendCount() != ended) {
         waiting.add("Messages are still being sent");
       }
     } catch (TransportException | JdbcStoreException | BeanCreationException noAnswer) {
@@ -115,17 +118,20 @@ final class TesterWaits {
     return waiting;
   }
 
-  /** A closed producer sends nothing, but its rejection is observed like any outcome. */
-  private void requireObserved() {
+  /**
+   * Verifies that sends are observed, by sending through a closed producer. That sends nothing, but
+   * its rejection is observed like any outcome.
+   */
+  private void requireSendsAreObserved() {
     if (observationVerified) {
       return;
     }
     for (String name : beans.getBeanNamesForType(Bowline.class)) {
       ReliableProducer closed = beans.getBean(name, Bowline.class).producer("tester").open();
       closed.close();
-      long before = recording.endedSends();
+      long before = recording.endedSendCount();
       closed.send(Message.to("tester")).exceptionally(rejected -> null).join();
-      if (recording.endedSends() == before) {
+      if (recording.endedSendCount() == before) {
         throw new IllegalStateException(
             "BowlineTester cannot see what the bean '%s' sends. Do not disable Bowline's observations in tests; to a Bowline of your own, pass the bean ObservationRegistry with observations(…)"
                 .formatted(name));
@@ -134,10 +140,12 @@ final class TesterWaits {
     observationVerified = true;
   }
 
-  private void addBacklog(String broker, ReliableConsumer consumer, List<String> waiting) {
+  private void describeBacklogInto(
+      String broker, ReliableConsumer consumer, List<String> pendingWork) {
     String topic = consumer.topic();
     String group = consumer.group();
-    Backlog backlog = beans.getBean(Brokers.class).get(broker).admin().backlog(topic, group);
+    Backlog backlog =
+        beans.getBean(Brokers.class).connectAndCreateTopics(broker).admin().backlog(topic, group);
     // RabbitMQ leaves out what members hold, and RocketMQ counts a message some time after its
     // confirmation. Elsewhere the broker knows best, also of other members.
     boolean complete = backlog.quality() != Backlog.Quality.AT_LEAST && !backlog.lanes().isEmpty();
@@ -146,7 +154,7 @@ final class TesterWaits {
       List<String> facts = new ArrayList<>(List.of(left + " messages are not acknowledged"));
       facts.addAll(consumer.health().reasons());
       recording.lastFailure(topic, group).ifPresent(last -> facts.add("last failure: " + last));
-      waiting.add("Group " + group + " of topic " + topic + ": " + String.join("; ", facts));
+      pendingWork.add("Group " + group + " of topic " + topic + ": " + String.join("; ", facts));
     }
   }
 
@@ -158,9 +166,9 @@ final class TesterWaits {
   }
 
   /** Parked keys do not count as pending work, just as dead letters do not. */
-  private static void addRetryStoreKeys(ReliableConsumer consumer, List<String> waiting) {
+  private static void describeWaitingKeysInto(ReliableConsumer consumer, List<String> pendingWork) {
     for (StoredKey key : storedKeysOf(consumer).map(keys -> keys.waiting(3)).orElse(List.of())) {
-      waiting.add(
+      pendingWork.add(
           "Group %s of topic %s: %d messages of key %s wait in the retry store%s"
               .formatted(
                   consumer.group(),
@@ -175,18 +183,21 @@ final class TesterWaits {
     return consumer instanceof StoringConsumer storing ? storing.storedKeys() : Optional.empty();
   }
 
-  /** Each kind of store has an exception of its own, whose class may be absent. */
-  private static void addOutbox(OutboxStore outbox, List<String> waiting) {
+  /**
+   * Catches every runtime exception, since each kind of store has its own, whose class may not be
+   * on the class path.
+   */
+  private static void describeOutboxInto(OutboxStore outbox, List<String> pendingWork) {
     try {
-      addRows(outbox, waiting);
+      describeUnsentAndWakeRelay(outbox, pendingWork);
     } catch (RuntimeException noAnswer) {
-      waiting.add("Outbox " + outbox.name() + " cannot be counted: " + noAnswer.getMessage());
+      pendingWork.add("Outbox " + outbox.name() + " cannot be counted: " + noAnswer.getMessage());
     }
   }
 
-  private static void addRows(OutboxStore outbox, List<String> waiting) {
+  private static void describeUnsentAndWakeRelay(OutboxStore outbox, List<String> pendingWork) {
     if (!outbox.overdue().isZero()) {
-      waiting.add("Outbox " + outbox.name() + ": a scheduled message is due and not released");
+      pendingWork.add("Outbox " + outbox.name() + ": a scheduled message is due and not released");
     }
     Pending pending = outbox.pending();
     if (pending.rows() > 0) {
@@ -195,7 +206,7 @@ final class TesterWaits {
       }
       List<String> facts = new ArrayList<>(List.of(pending.rows() + " messages are not sent"));
       outbox.parked(3).forEach(parked -> facts.add("parked: " + parked.reason()));
-      waiting.add("Outbox " + outbox.name() + ": " + String.join("; ", facts));
+      pendingWork.add("Outbox " + outbox.name() + ": " + String.join("; ", facts));
     }
   }
 }

@@ -49,10 +49,10 @@ public class TransactionalOutbox {
   private static final Logger log = LoggerFactory.getLogger(TransactionalOutbox.class);
 
   private final OutboxWriter writer;
-  private volatile ValueMessages values;
+  private volatile ValueMessages messageConverter;
 
   /** The outbox that the application has passed to a constructor. */
-  private @Nullable JdbcOutbox givenOutbox;
+  private @Nullable JdbcOutbox applicationSuppliedOutbox;
 
   /**
    * Appends to this outbox. It has no mapper, so its values are String or byte[].
@@ -60,8 +60,8 @@ public class TransactionalOutbox {
    * @param database that of the outbox
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database) {
-    this(new JdbcOutboxWriter(outbox, database), withoutMapper());
-    givenOutbox = outbox;
+    this(new JdbcOutboxWriter(outbox, database), textAndBytesConverter());
+    applicationSuppliedOutbox = outbox;
   }
 
   /**
@@ -72,25 +72,25 @@ public class TransactionalOutbox {
    */
   public TransactionalOutbox(JdbcOutbox outbox, DataSource database, ValueCodecs codecs) {
     this(new JdbcOutboxWriter(outbox, database), valueMessagesFor(codecs));
-    givenOutbox = outbox;
+    applicationSuppliedOutbox = outbox;
   }
 
-  TransactionalOutbox(OutboxWriter writer, ValueMessages values) {
-    this.values = values;
+  TransactionalOutbox(OutboxWriter writer, ValueMessages messageConverter) {
+    this.messageConverter = messageConverter;
     this.writer = writer;
   }
 
   /** Gives a bean that the application has created the placeholders and topics of the starter. */
-  void useEvents(EventClasses events) {
-    values = values.withEventClasses(events);
+  void useEventClasses(EventClasses events) {
+    messageConverter = messageConverter.withEventClasses(events);
   }
 
-  Optional<JdbcOutbox> givenOutbox() {
-    return Optional.ofNullable(givenOutbox);
+  Optional<JdbcOutbox> applicationSuppliedOutbox() {
+    return Optional.ofNullable(applicationSuppliedOutbox);
   }
 
   /** Returns a converter that takes only String and byte[] values. */
-  static ValueMessages withoutMapper() {
+  static ValueMessages textAndBytesConverter() {
     return valueMessagesFor(
         type -> {
           throw new IllegalStateException(
@@ -129,7 +129,7 @@ public class TransactionalOutbox {
     try {
       return append(message(event));
     } catch (IllegalStateException refusal) {
-      logIfTooLate(event);
+      logIfTransactionHasEnded(event);
       RefusedEvents.preventCommit(refusal);
       throw refusal;
     }
@@ -142,7 +142,7 @@ public class TransactionalOutbox {
    * @throws IllegalArgumentException as that method does
    */
   public Message message(Object event) {
-    return buildOrFailCommit(() -> values.toEventMessage(event));
+    return buildOrFailCommit(() -> messageConverter.toEventMessage(event));
   }
 
   /**
@@ -158,22 +158,22 @@ public class TransactionalOutbox {
   }
 
   private Message withSerializedBody(Message message, Object value) {
-    return buildOrFailCommit(() -> values.withSerializedBody(message, value));
+    return buildOrFailCommit(() -> messageConverter.withSerializedBody(message, value));
   }
 
-  private Message buildOrFailCommit(Supplier<Message> writing) {
+  private Message buildOrFailCommit(Supplier<Message> buildMessage) {
     try {
-      return writing.get();
+      return buildMessage.get();
     } catch (RuntimeException unwritable) {
-      failCommit(unwritable);
+      preventCommitIfActive(unwritable);
       throw unwritable;
     }
   }
 
   /** A change must not be committed without its message because an exception was caught. */
-  private void failCommit(RuntimeException cause) {
+  private void preventCommitIfActive(RuntimeException cause) {
     if (TransactionSynchronizationManager.isActualTransactionActive()
-        && !TransactionEnds.hasEnded()) {
+        && !TransactionEnds.hasCurrentTransactionEnded()) {
       writer.preventCommit(cause);
     }
   }
@@ -200,7 +200,7 @@ public class TransactionalOutbox {
    * @throws IllegalArgumentException if the key cannot be written
    */
   public Message message(String topic, @Nullable Object key) {
-    return buildOrFailCommit(() -> values.newKeyedMessage(topic, key));
+    return buildOrFailCommit(() -> messageConverter.newKeyedMessage(topic, key));
   }
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
@@ -268,15 +268,15 @@ public class TransactionalOutbox {
           "there is no transaction. Publish it in a method with @Transactional that is called from"
               + " another class, or send it at once with BowlineSender");
     }
-    logIfTooLate(event);
-    requireWritableTransaction().appendPublished(message(event));
+    logIfTransactionHasEnded(event);
+    requireWritableTransaction().appendPublishedEvent(message(event));
   }
 
   /**
    * After the end of a transaction, Spring does not pass a refusal on to the caller of its commit.
    */
-  private static void logIfTooLate(Object event) {
-    if (TransactionEnds.hasEnded()) {
+  private static void logIfTransactionHasEnded(Object event) {
+    if (TransactionEnds.hasCurrentTransactionEnded()) {
       log.error(
           "An event of {} is not sent, since {}, or give the method @Transactional(propagation ="
               + " REQUIRES_NEW)",
@@ -286,7 +286,7 @@ public class TransactionalOutbox {
   }
 
   private OutboxWriter requireWritableTransaction() {
-    if (TransactionEnds.hasEnded()) {
+    if (TransactionEnds.hasCurrentTransactionEnded()) {
       throw notWrittenError(TransactionEnds.ALREADY_ENDED_MESSAGE);
     }
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {

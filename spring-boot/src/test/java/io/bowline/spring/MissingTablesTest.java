@@ -86,7 +86,7 @@ final class MissingTablesTest {
     ServiceParts parts = context.getBean(ServiceParts.class);
     Patience.until(
         "each part has been tried",
-        () -> parts.pendingStarts().stream().allMatch(one -> one.failure().isPresent()));
+        () -> parts.pendingStarts().stream().allMatch(one -> one.lastFailure().isPresent()));
     assertThat(ServiceHealth.of(parts).details().values())
         .hasSize(2)
         .allSatisfy(

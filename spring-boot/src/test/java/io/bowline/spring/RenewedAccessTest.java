@@ -61,7 +61,7 @@ final class RenewedAccessTest {
                       given.getOrDefault(store + ".password", "").toCharArray());
               Certificate presented = copy.getCertificate("key");
               assertThat(renewed.getCertificateAlias(presented)).isNotNull();
-              access.release().run();
+              access.cleanUpAfterClose().run();
             });
   }
 

@@ -36,7 +36,7 @@ final class SharingOnMariaDbIT {
   @Test
   void eachSharedTransactionIsRefused() throws SQLException {
     try (Connection connection = DriverManager.getConnection(address)) {
-      assertThatThrownBy(() -> CommitBlock.begin(connection))
+      assertThatThrownBy(() -> CommitBlock.blockCommits(connection))
           .hasMessageContainingAll("messages-per-transaction", "MariaDB");
     }
   }

@@ -95,7 +95,7 @@ final class SpringSessionsIT {
     pool.setAutoCommit(false);
     pool.setConnectionInitSql("set time zone 'Asia/Tokyo'");
 
-    new BowlineTables(CreateTables.EMBEDDED, List.of()).createIn(pool);
+    new BowlineTables(CreateTables.EMBEDDED, List.of()).createIfConfigured(pool);
 
     ask("show timezone");
     assertEquals(List.of("Asia/Tokyo"), seen);

@@ -75,7 +75,7 @@ final class UnservedTablesIT {
   }
 
   private static String checkedHealth(AppendingService service) {
-    service.context.getBean(JdbcOutbox.class).watchTables().checkTables();
+    service.context.getBean(JdbcOutbox.class).watchTables().checkAndLogMissingRelays();
     return ServiceHealth.of(service.context.getBean(ServiceParts.class)).toString();
   }
 

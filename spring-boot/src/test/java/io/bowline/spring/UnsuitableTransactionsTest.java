@@ -105,7 +105,8 @@ final class UnsuitableTransactionsTest {
         };
 
     assertFalse(
-        PlatformTransactions.ofInbox(new Jta().transactionManager(), down).excludesDatabase());
+        PlatformTransactions.ofInbox(new Jta().transactionManager(), down)
+            .probeIfManagerExcludesDatabase());
   }
 
   @Test
@@ -120,7 +121,7 @@ final class UnsuitableTransactionsTest {
         };
     DriverManagerDataSource database = new DriverManagerDataSource("jdbc:h2:mem:");
 
-    assertTrue(PlatformTransactions.ofInbox(failing, database).excludesDatabase());
+    assertTrue(PlatformTransactions.ofInbox(failing, database).probeIfManagerExcludesDatabase());
   }
 
   @Test

@@ -95,14 +95,14 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   private final TransportConfig config;
   private final SafeSettings settings;
-  private final ReadAheadMemory readAhead;
+  private final ReadAheadMemory readAheadMemory;
   private final SharedAdmin adminClient;
   private final KafkaAdmin admin;
   private final KafkaSenders senders;
   private final ConsumingConnection consumingConnection;
 
   /**
-   * The last result of {@link #laneCountsByTopic}, valid as long as sends find these partitions.
+   * The last result of {@link #lanes} for each topic, valid as long as sends find these partitions.
    */
   private final Map<String, Integer> laneCountsByTopic = new ConcurrentHashMap<>();
 
@@ -117,7 +117,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     this.config = config;
     BrokerEvents logged = new ConnectionLog(config.address(), config.events());
     this.settings = settings;
-    this.readAhead = new ReadAheadMemory(config.events());
+    this.readAheadMemory = new ReadAheadMemory(config.events());
     this.adminClient = adminClient;
     this.admin =
         new KafkaAdmin(
@@ -131,29 +131,30 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
                     this::updateLaneCount,
                     provision,
                     config.connectTimeout(),
-                    settings.checkInterval()),
+                    settings.laneCountCheckInterval()),
             () -> openClient(config, settings, () -> new KafkaConsumer<>(settings.forCursor())));
     ProducerOpener producers = new ProducerOpener(settings, "", this::openProducer);
     ProducerOpener ofRelays = new ProducerOpener(settings, "-outbox-0", this::openProducer);
     BatchLimits limits = new BatchLimits(settings, admin::fetchMaxMessageBytes);
     this.senders =
         new KafkaSenders(
-            events -> createPair(producers, limits, events),
-            events -> createPair(ofRelays, limits, events),
+            events -> createSenderPair(producers, limits, events),
+            events -> createSenderPair(ofRelays, limits, events),
             // Senders of runs report no events: their failures must not stop the connection's
             // other producers.
             new RunSenders(
                 (number, large) ->
                     createSender(
-                        producers.runProducerOpener(number, large),
+                        producers.relayRunProducerOpener(number, large),
                         config.events(BrokerEvents.NONE),
                         createCompressedCopies()),
-                limits::acceptsRunBatches),
+                limits::acceptsRelayRunBatches),
             logged);
     this.consumingConnection = new ConsumingConnection(logged);
   }
 
-  private SenderPair createPair(ProducerOpener producers, BatchLimits limits, BrokerEvents events) {
+  private SenderPair createSenderPair(
+      ProducerOpener producers, BatchLimits limits, BrokerEvents events) {
     return new SenderPair(
         createSender(
             producers::openWithDefaultBatches, config.events(events), createCompressedCopies()),
@@ -175,12 +176,12 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   }
 
   private KafkaSender createSender(
-      Supplier<Producer<byte[], byte[]>> producers,
-      TransportConfig reporting,
+      Supplier<Producer<byte[], byte[]>> producerFactory,
+      TransportConfig senderConfig,
       @Nullable CompressedCopies copies) {
     return new KafkaSender(
-        producers,
-        reporting,
+        producerFactory,
+        senderConfig,
         new LoginWatch(() -> adminClient.get().describeCluster(LOGIN_CHECK_OPTIONS).nodes()),
         laneCountsByTopic::remove,
         copies,
@@ -189,7 +190,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   /** Connects to a broker; if that fails, everything is closed again. */
   static KafkaTransport open(TransportConfig config) {
-    ClientVersion.check(config.address());
+    ClientVersion.requireSafeVersion(config.address());
     SafeSettings settings = SafeSettings.of(config);
     SharedAdmin client =
         new SharedAdmin(
@@ -236,24 +237,24 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
    * Waits for the broker's answer, and returns whether it arrived in time. Throws if the broker
    * refused.
    */
-  private static boolean awaitAnswer(KafkaFuture<?> answer, Duration atMost, String tried) {
+  private static boolean awaitAnswer(KafkaFuture<?> answer, Duration timeout, String operation) {
     try {
-      KafkaAnswers.await(answer, atMost, tried);
+      KafkaAnswers.await(answer, timeout, operation);
       return true;
     } catch (TransportException e) {
       if (e.verdict() == Verdict.REFUSED || Thread.currentThread().isInterrupted()) {
         throw e;
       }
-      LOG.debug("{} has no answer yet", tried, e);
+      LOG.debug("{} has no answer yet", operation, e);
       return false;
     }
   }
 
   /** Opens a Kafka client, which fails for invalid settings and for hosts without an address. */
   private static <T> T openClient(
-      TransportConfig config, SafeSettings settings, Supplier<T> maker) {
+      TransportConfig config, SafeSettings settings, Supplier<T> clientFactory) {
     try {
-      return ContextLoader.runWithLoaderOf(KafkaTransport.class, maker);
+      return ContextLoader.runWithLoaderOf(KafkaTransport.class, clientFactory);
     } catch (KafkaException e) {
       String unresolved = describeUnresolvedHosts(config);
       Verdict verdict = unresolved.isEmpty() ? Verdict.REFUSED : Verdict.UNKNOWN;
@@ -274,9 +275,9 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     return names.isEmpty() ? "" : " (no address is known for " + String.join(", ", names) + ")";
   }
 
-  private static boolean isResolvable(String name) {
+  private static boolean isResolvable(String hostName) {
     try {
-      return InetAddress.getAllByName(name).length > 0;
+      return InetAddress.getAllByName(hostName).length > 0;
     } catch (UnknownHostException e) {
       return false;
     }
@@ -359,7 +360,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   @Override
   public void prepareRuns(String topic, int lane) {
-    senders.prepareRuns(topic, lane);
+    senders.prepareRelayRuns(topic, lane);
   }
 
   /**
@@ -385,12 +386,12 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     Future<String> cluster = admin.clusterId();
     Future<?> access = requests.startInitialLookups();
     TopicDescription topic = admin.describeTopic(spec.topic());
-    requests.checkAccess(access);
+    requests.awaitGroupAccessCheck(access);
     String clusterId =
         KafkaAnswers.await(cluster, config.connectTimeout(), "Looking up the cluster's id");
     int count = topic.partitions().size();
-    MemoryBudget.Share memory = readAhead.newSubscriptionShare();
-    ReadAhead usual = ReadAhead.forGuaranteedBytes(memory.floorBytes(), count);
+    MemoryBudget.Share memory = readAheadMemory.newSubscriptionShare();
+    ReadAhead usual = ReadAhead.forGuaranteedBytes(memory.guaranteedBytes(), count);
     KafkaSubscription subscription =
         new KafkaSubscription(
             values ->
@@ -437,7 +438,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   }
 
   @Override
-  public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
+  public boolean start(SubscriptionSpec spec, Optional<Instant> startTime) {
     requireOpen("Starting group " + spec.group());
     int count = admin.fetchPartitionCount(spec.topic());
     Supplier<Consumer<byte[], byte[]>> members =
@@ -445,7 +446,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
             openClient(
                 config, settings, () -> new KafkaConsumer<>(settings.forConsumer(spec, count)));
     return new FirstCommits(adminClient, spec, config.connectTimeout(), members)
-        .commitStart(count, time);
+        .commitStartIfNewGroup(count, startTime);
   }
 
   @Override
@@ -474,10 +475,10 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     LOG.info("Closed {}", config.address());
   }
 
-  private void requireOpen(String tried) {
+  private void requireOpen(String operation) {
     if (closed) {
       throw new TransportException(
-          Verdict.REFUSED, tried + " failed: the transport is closed. Open another.");
+          Verdict.REFUSED, operation + " failed: the transport is closed. Open another.");
     }
   }
 }

@@ -48,7 +48,7 @@ final class KafkaClusterGrowthIT extends GrowthConformance {
     try (Environment env = new Environment(broker())) {
       GrowingTopic topic = new GrowingTopic(env);
       ReliableProducer producer = topic.producerBuilder(env.transport()).open();
-      topic.sendRound(producer);
+      topic.sendRoundAndGetSlowKeyLane(producer);
       topic.startMember();
       for (int lanes : List.of(4, 8)) {
         BiConsumer<Growth, Duration> meanwhile =
@@ -57,15 +57,15 @@ final class KafkaClusterGrowthIT extends GrowthConformance {
                 if (cluster.runs(1)) {
                   cluster.kill(1);
                 }
-                topic.sendUntilMoved(producer, lanes);
+                topic.sendUntilLaneCountIsUsed(producer, lanes);
               }
             };
         env.transport().admin().grow(topic.name(), lanes, Duration.ZERO, meanwhile);
       }
       topic.awaitWaitingLanes(3);
       restart();
-      topic.sendRound(producer);
-      topic.assertInOrder(topic.place.group());
+      topic.sendRoundAndGetSlowKeyLane(producer);
+      topic.releaseAndAssertKeyOrder(topic.place.group());
       assertEquals(0, topic.metricSum("bowline.producer.unprotected.moves"));
     }
   }

@@ -58,22 +58,22 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   private static final Logger log = LoggerFactory.getLogger(RabbitTransport.class);
 
   private final RabbitSettings settings;
-  private final ReadAheadMemory readAhead;
+  private final ReadAheadMemory readAheadMemory;
   private final RabbitConnections connections;
   private final RabbitTopics topics;
   private final GroupQueues groups;
-  private final RabbitLetters letters;
+  private final RabbitLetters deadLetterQueues;
   private final RabbitAudit audit;
   private final RabbitAdmin admin;
   private final RabbitPublisher publisher;
-  private final DeadLetterExchanges deadLetters;
+  private final DeadLetterExchanges deadLetterExchanges;
   private final SpillFiles spillFiles;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private RabbitTransport(RabbitSettings settings) {
     this.settings = settings;
     this.connections = new RabbitConnections(settings);
-    this.readAhead = new ReadAheadMemory(settings.events());
+    this.readAheadMemory = new ReadAheadMemory(settings.events());
     this.topics =
         new RabbitTopics(
             new RequestChannels(
@@ -82,14 +82,15 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
                 settings.connectTimeout()),
             settings);
     this.groups = new GroupQueues(topics, settings.queueExpiry(), settings.queueMapping());
-    this.letters = new RabbitLetters(topics, groups, settings.queueMapping());
+    this.deadLetterQueues = new RabbitLetters(topics, groups, settings.queueMapping());
     this.audit = new RabbitAudit(topics, settings);
-    this.deadLetters =
+    this.deadLetterExchanges =
         new DeadLetterExchanges(
             connections.deadLetters(), settings.confirmTimeout(), audit::deadLetterRoute);
-    this.spillFiles = new SpillFiles(settings.prefetchDiskBytes());
+    this.spillFiles = new SpillFiles(settings.maxSpillFileBytes());
     this.admin = new RabbitAdmin(topics, groups, audit, settings.queueMapping());
-    this.publisher = new RabbitPublisher(connections.publishing(), topics, letters, settings);
+    this.publisher =
+        new RabbitPublisher(connections.publishing(), topics, deadLetterQueues, settings);
   }
 
   static RabbitTransport open(RabbitSettings settings) {
@@ -153,15 +154,15 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   }
 
   @Override
-  public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
-    RabbitSubscription subscription = joinGroup(spec, lanes);
+  public Subscription subscribe(SubscriptionSpec spec, LaneListener listener) {
+    RabbitSubscription subscription = joinGroup(spec, listener);
     return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
   }
 
-  private RabbitSubscription joinGroup(SubscriptionSpec spec, LaneListener lanes) {
+  private RabbitSubscription joinGroup(SubscriptionSpec spec, LaneListener listener) {
     Optional<String> named = settings.queueMapping().queueOfGroup(spec.topic(), spec.group());
     if (named.isPresent()) {
-      return joinNamedQueue(spec, new NamedQueue(named.get()), lanes);
+      return joinNamedQueue(spec, new NamedQueue(named.get()), listener);
     }
     Topic topic = topics.reloadTopic(spec.topic());
     if (topic.queue() != null) {
@@ -171,7 +172,8 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
               .formatted(spec.group(), spec.topic()));
     }
     TagBindings bindings = new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags());
-    boolean byTags = groups.mayCreate(spec.topic(), spec.group()) && bindings.markIfNew();
+    boolean byTags =
+        groups.mayCreate(spec.topic(), spec.group()) && bindings.markQueueTagBoundIfMissing();
     List<QueueKind> queues =
         groups.ensureQueues(spec.topic(), spec.group(), topic, byTags ? Keys.NONE : Keys.ALL);
     groups.lateGroups().warnIfAddedLate(spec);
@@ -184,11 +186,11 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
             groups
                 .deletionRecord(spec.topic(), spec.group())
                 .filter(DeletionRecord::showsDeletion));
-    return openSubscription(membership, toConsumeTarget(spec, queues, named), filtered, lanes);
+    return openSubscription(membership, toConsumeTarget(spec, queues, named), filtered, listener);
   }
 
   private RabbitSubscription joinNamedQueue(
-      SubscriptionSpec spec, NamedQueue queue, LaneListener lanes) {
+      SubscriptionSpec spec, NamedQueue queue, LaneListener listener) {
     String what = "look for queue " + queue.name();
     QueueKind kind =
         topics.withChannel(
@@ -200,11 +202,14 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
             () -> audit.queues(spec.topic()),
             Optional.empty());
     return openSubscription(
-        membership, toConsumeTarget(spec, List.of(kind), Optional.of(queue.name())), false, lanes);
+        membership,
+        toConsumeTarget(spec, List.of(kind), Optional.of(queue.name())),
+        false,
+        listener);
   }
 
   private ConsumeTarget toConsumeTarget(
-      SubscriptionSpec spec, List<QueueKind> queues, Optional<String> named) {
+      SubscriptionSpec spec, List<QueueKind> queues, Optional<String> namedQueue) {
     int usual = Math.min(settings.usualPrefetch(), spec.maxUnsettled());
     int most = Math.min(settings.maxPrefetch(), spec.maxUnsettled());
     return new ConsumeTarget(
@@ -213,28 +218,31 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
         queues,
         usual,
         most,
-        named,
-        settings.queueMapping().keepsRoutedIds(spec.topic(), spec.group()),
-        deadLetters);
+        namedQueue,
+        settings.queueMapping().keepsOriginalMessageIds(spec.topic(), spec.group()),
+        deadLetterExchanges);
   }
 
   private RabbitSubscription openSubscription(
-      Membership membership, ConsumeTarget target, boolean filtered, LaneListener lanes) {
+      Membership membership,
+      ConsumeTarget target,
+      boolean isFilteredByTags,
+      LaneListener listener) {
     Reservation channels =
         connections.consuming().reserveChannels(target.lanes(), settings.connectTimeout());
     Supplier<RabbitSubscription> opening =
         () -> {
           Connection connection = channels.connection().awaitConnection(settings.connectTimeout());
-          connections.budget().requireRoom();
+          connections.budget().requireRoomForSubscriptions();
           RabbitSubscription subscription =
               new RabbitSubscription(
                   channels,
                   membership,
                   target,
-                  filtered,
+                  isFilteredByTags,
                   spillFiles,
-                  readAhead.newSubscriptionShare(),
-                  lanes);
+                  readAheadMemory.newSubscriptionShare(),
+                  listener);
           subscription.open(connection);
           return subscription;
         };
@@ -247,13 +255,13 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   }
 
   /** Creates the queues again, unless the topic has changed. */
-  private void recreateQueues(SubscriptionSpec spec, int lanes) {
+  private void recreateQueues(SubscriptionSpec spec, int expectedLaneCount) {
     Topic topic = topics.reloadTopic(spec.topic());
-    if (topic.lanes() != lanes) {
+    if (topic.lanes() != expectedLaneCount) {
       throw new TransportException(
           Verdict.REFUSED,
           "Topic '%s' had %d lanes when group '%s' subscribed and has %d now; subscribe again"
-              .formatted(spec.topic(), lanes, spec.group(), topic.lanes()));
+              .formatted(spec.topic(), expectedLaneCount, spec.group(), topic.lanes()));
     }
     // The queues are bound with all routing keys, since the filters of the other members are
     // unknown.
@@ -268,14 +276,14 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   }
 
   @Override
-  public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
-    if (time.isPresent()) {
+  public boolean start(SubscriptionSpec spec, Optional<Instant> startTime) {
+    if (startTime.isPresent()) {
       throw new TransportException(
           Verdict.REFUSED,
           "Group %s of topic %s cannot start at %s: RabbitMQ keeps no messages for a group before its queues exist. Use fromNewest(), or create the group earlier by ensure"
-              .formatted(spec.group(), spec.topic(), time.get()));
+              .formatted(spec.group(), spec.topic(), startTime.get()));
     }
-    groups.lateGroups().markStartsAtNewest(spec);
+    groups.lateGroups().suppressLateWarning(spec);
     // The subscription creates missing queues, which begin with the next message.
     int lanes = lanes(spec.topic());
     RabbitNames.requireValidNames(spec.topic(), spec.group());
@@ -286,7 +294,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   @Override
   public <C> Optional<C> capability(Class<C> type) {
     return type == LetterQueues.class
-        ? Optional.of(type.cast(letters))
+        ? Optional.of(type.cast(deadLetterQueues))
         : Transport.super.capability(type);
   }
 

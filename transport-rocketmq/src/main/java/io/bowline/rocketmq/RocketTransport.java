@@ -65,12 +65,12 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
   private static final Logger log = LoggerFactory.getLogger(RocketTransport.class);
 
   private final RocketSettings settings;
-  private final ReadAheadMemory readAhead;
+  private final ReadAheadMemory readAheadMemory;
   private final RocketClient client;
   private final TopicAdmin admin;
-  private final RocketMessages messages;
+  private final RocketMessages messageConverter;
   private final RocketSender sender;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private final ConsumingConnection connection;
   private final ConcurrentMap<String, Integer> laneCountsByTopic = new ConcurrentHashMap<>();
   private final TopicRoutes routes;
@@ -82,12 +82,12 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     this.settings = settings;
     this.client = client;
     this.admin = admin;
-    messages = new RocketMessages(client.provider());
-    readAhead = new ReadAheadMemory(settings.events());
+    messageConverter = new RocketMessages(client.provider());
+    readAheadMemory = new ReadAheadMemory(settings.events());
     connection = new ConsumingConnection(settings.events());
     routes = new TopicRoutes(client, admin);
     namespaceCheck = new NamespaceCheck(client);
-    sender = new RocketSender(settings, messages, new ProxyProducer(client, routes));
+    sender = new RocketSender(settings, messageConverter, new ProxyProducer(client, routes));
   }
 
   static RocketTransport open(RocketSettings settings) {
@@ -145,7 +145,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
 
   @Override
   public List<String> risks() {
-    return namespaceCheck.risks();
+    return namespaceCheck.ignoredNamespaceWarnings();
   }
 
   private TransportException missingTopicFailure(String topic) {
@@ -188,7 +188,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     String topic = RocketNames.toBrokerTopic(spec.topic());
     String group = RocketNames.toBrokerGroup(spec.group());
     SubscribedTopic subscribed = new SubscribedTopic(spec.topic(), lanes(spec.topic()));
-    Route route = routes.lookUp(topic).route();
+    Route route = routes.awaitFreshPlacement(topic).route();
     namespaceCheck.checkWithTopic(topic);
     Predicate<String> prepared = admin.prepareGroup(topic, group);
     ProxyConsumer consumer = new ProxyConsumer(client, topic, group, spec.tags());
@@ -199,17 +199,17 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
             spec.group(),
             RocketTags.isAppliedByBroker(spec.tags()),
             settings,
-            warnings,
+            warningThrottle,
             new Preparation(topic, group));
-    int receives = Math.min(settings.receivesPerMaster(), spec.maxUnsettled());
-    int batch = Math.min(RocketSettings.MAX_BATCH, spec.maxUnsettled() / receives);
+    int receives = Math.min(settings.maxOpenReceivesPerMaster(), spec.maxUnsettled());
+    int batch = Math.min(RocketSettings.MAX_MESSAGES_PER_RECEIVE, spec.maxUnsettled() / receives);
     Receivers.Plan plan = new Receivers.Plan(receives, batch, prepared);
     Receivers receivers =
         new Receivers(member, routes.routeOf(topic), plan, connection, client.workers());
-    GroupNews news = new GroupNews(receivers::wake);
+    GroupNews news = new GroupNews(receivers::wakePollingThread);
     try {
       consumer.join(route);
-      admin.startGroupWatch(member, messages, news);
+      admin.startGroupWatch(member, messageConverter, news);
     } catch (RuntimeException e) {
       consumer.close();
       throw e;
@@ -219,9 +219,9 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
             spec.maxUnsettled(),
             settings.invisibleTime(),
             receives,
-            readAhead.newSubscriptionShare());
+            readAheadMemory.newSubscriptionShare());
     RocketSubscription subscription =
-        new RocketSubscription(member, receivers, intake, news, messages, listener);
+        new RocketSubscription(member, receivers, intake, news, messageConverter, listener);
     subscription.start();
     return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
   }
@@ -232,7 +232,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     private final String group;
     private CompletableFuture<Predicate<String>> lastPreparation =
         CompletableFuture.completedFuture(master -> false);
-    private boolean queued;
+    private boolean preparationQueued;
 
     Preparation(String topic, String group) {
       this.topic = topic;
@@ -245,8 +245,8 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
      */
     @Override
     public synchronized CompletableFuture<Predicate<String>> get() {
-      if (!queued) {
-        queued = true;
+      if (!preparationQueued) {
+        preparationQueued = true;
         lastPreparation =
             lastPreparation
                 .handle((done, failure) -> true)
@@ -257,12 +257,12 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
 
     private Predicate<String> prepareGroup() {
       synchronized (this) {
-        queued = false;
+        preparationQueued = false;
       }
       try {
         return admin.prepareGroup(topic, group);
       } catch (TransportException e) {
-        if (warnings.allows("prepare " + group)) {
+        if (warningThrottle.allows("prepare " + group)) {
           log.warn("Whether group {} exists and keeps order cannot be verified", group, e);
         }
         throw e;
@@ -276,10 +276,12 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
   }
 
   @Override
-  public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
+  public boolean start(SubscriptionSpec spec, Optional<Instant> startTime) {
     lanes(spec.topic()); // refuses a missing topic
     return admin.storeGroupStart(
-        RocketNames.toBrokerTopic(spec.topic()), RocketNames.toBrokerGroup(spec.group()), time);
+        RocketNames.toBrokerTopic(spec.topic()),
+        RocketNames.toBrokerGroup(spec.group()),
+        startTime);
   }
 
   @Override
@@ -299,7 +301,8 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     public Provisioning provide(TopicSpec spec, Mode mode) {
       Provisioning found = admin.provide(spec, mode);
       if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
-        routes.lookUp(RocketNames.toBrokerTopic(spec.topic())); // records the topic's masters
+        routes.awaitFreshPlacement(
+            RocketNames.toBrokerTopic(spec.topic())); // records the topic's masters
         onTopicFound(spec.topic());
         laneCountsByTopic.put(spec.topic(), spec.lanes());
         ensuredGroups.add(spec);
@@ -340,7 +343,7 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
 
     @Override
     public Optional<BacklogCursor> browse(String topic, String group) {
-      return admin.openCursor(new SubscribedTopic(topic, lanes(topic)), group, messages);
+      return admin.openCursor(new SubscribedTopic(topic, lanes(topic)), group, messageConverter);
     }
 
     @Override

@@ -73,7 +73,7 @@ final class RocketBrokersIT {
       transport.subscribe(SPEC, Reading.ANY_LANE).close();
       SubscriptionGroupConfig found =
           operator.tools.examineSubscriptionGroupConfig(there, "billing");
-      assertTrue(GroupSetup.hasBowlineSettings(found), found::toString);
+      assertTrue(GroupSetup.isOrderedWithoutRetryLimit(found), found::toString);
       joined.kill();
     }
   }

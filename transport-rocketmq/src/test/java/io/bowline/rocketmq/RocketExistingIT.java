@@ -232,7 +232,7 @@ final class RocketExistingIT {
       producer.send(Message.to(topic).key("key").text("fifo")).join();
     }
     classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
-    new GroupPositions(operator.tools, operator.master).ensureStart(topic, group);
+    new GroupPositions(operator.tools, operator.master).ensureOldestStartPositions(topic, group);
     awaitBacklog(topic, group, 2);
   }
 
@@ -256,7 +256,7 @@ final class RocketExistingIT {
     return List.of(
         operator.tools.examineTopicConfig(operator.master, topic).toString(),
         operator.tools.examineSubscriptionGroupConfig(operator.master, group).toString(),
-        LaneRecord.read(operator.tools, topic).toString());
+        LaneRecord.readLaneCount(operator.tools, topic).toString());
   }
 
   private List<String> warningsOfType() {

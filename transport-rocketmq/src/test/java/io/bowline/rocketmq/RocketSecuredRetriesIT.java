@@ -145,7 +145,7 @@ final class RocketSecuredRetriesIT {
 
     GroupQueue retries = classic.queue(popTopic, group);
     for (int i = 0; i < 20; i++) {
-      assertEquals(1, retries.peek(topic, 0, 1).messages().size());
+      assertEquals(1, retries.peekPopRetries(topic, 0, 1).messages().size());
     }
   }
 

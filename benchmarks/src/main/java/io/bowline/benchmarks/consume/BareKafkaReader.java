@@ -12,39 +12,41 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 
 /** Kafka's own consumer with the same guarantees as Bowline's: it commits only handled polls. */
 final class BareKafkaReader implements Reader {
-  private static final Duration WAIT = Duration.ofMillis(100);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
   private final KafkaConsumer<String, byte[]> consumer;
   private final Task task;
   private final boolean autoCommit;
-  private final CompletableFuture<Void> done;
+  private final CompletableFuture<Void> pollLoopEnded;
   private volatile boolean closed;
 
   private BareKafkaReader(KafkaConsumer<String, byte[]> consumer, Task task, boolean autoCommit) {
     this.autoCommit = autoCommit;
     this.consumer = consumer;
     this.task = task;
-    this.done = CompletableFuture.runAsync(this::read, work -> new Thread(work, "bare").start());
+    this.pollLoopEnded =
+        CompletableFuture.runAsync(this::pollUntilClosed, work -> new Thread(work, "bare").start());
   }
 
   /**
-   * With Bowline's socket buffer, and a commit after each poll unless the client commits itself.
+   * Opens readers with the same socket buffer as Bowline's. They commit after each poll, unless the
+   * client commits automatically.
    */
   static Opener opener(String address, boolean autoCommit) {
     return task -> {
       Map<String, Object> settings =
-          new HashMap<>(Kafka.consumerSettings(address, task.source.group()));
+          new HashMap<>(Kafka.consumerSettings(address, task.topicAndGroup.group()));
       settings.put("receive.buffer.bytes", -1);
       settings.put("enable.auto.commit", autoCommit);
       return new BareKafkaReader(new KafkaConsumer<>(settings), task, autoCommit);
     };
   }
 
-  private void read() {
-    consumer.subscribe(List.of(task.source.topic()));
+  private void pollUntilClosed() {
+    consumer.subscribe(List.of(task.topicAndGroup.topic()));
     while (!closed) {
-      ConsumerRecords<String, byte[]> records = consumer.poll(WAIT);
-      records.forEach(record -> task.handle());
+      ConsumerRecords<String, byte[]> records = consumer.poll(POLL_TIMEOUT);
+      records.forEach(record -> task.handleOneMessage());
       if (!records.isEmpty() && !autoCommit) {
         consumer.commitSync();
       }
@@ -55,6 +57,6 @@ final class BareKafkaReader implements Reader {
   @Override
   public void close() {
     closed = true;
-    done.join();
+    pollLoopEnded.join();
   }
 }

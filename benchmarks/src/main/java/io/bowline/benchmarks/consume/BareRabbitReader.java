@@ -19,22 +19,24 @@ final class BareRabbitReader implements Reader {
   private final Connection connection;
   private final Channel channel;
   private final Task task;
-  private final int each;
-  private long last;
-  private int unacknowledged;
+  private final int messagesPerAck;
+  private long lastDeliveryTag;
+  private int unacknowledgedCount;
 
-  private BareRabbitReader(Connection connection, Task task, int each) throws IOException {
+  private BareRabbitReader(Connection connection, Task task, int messagesPerAck)
+      throws IOException {
     this.connection = connection;
     this.channel = connection.createChannel();
     this.task = task;
-    this.each = each;
+    this.messagesPerAck = messagesPerAck;
   }
 
-  /** Acknowledges after this many messages. */
-  static Opener opener(String address, List<String> queues, int each) {
+  /** Opens readers that send one acknowledgement for the given number of messages. */
+  static Opener opener(String address, List<String> queues, int messagesPerAck) {
     return task -> {
       BareRabbitReader reader =
-          new BareRabbitReader(Rabbit.connections(address).newConnection("bare"), task, each);
+          new BareRabbitReader(
+              Rabbit.connectionFactory(address).newConnection("bare"), task, messagesPerAck);
       reader.channel.basicQos(PREFETCH);
       for (String queue : queues) {
         reader.channel.basicConsume(queue, false, reader.new Counting());
@@ -52,27 +54,31 @@ final class BareRabbitReader implements Reader {
     public void handleDelivery(
         String tag, Envelope envelope, AMQP.BasicProperties properties, byte[] body)
         throws IOException {
-      task.handle();
-      handled(envelope.getDeliveryTag());
+      task.handleOneMessage();
+      acknowledgeIfBatchFull(envelope.getDeliveryTag());
     }
   }
 
-  /** Only used by the client's thread of the channel, except for the last call. */
-  private synchronized void handled(long tag) throws IOException {
-    last = tag;
-    unacknowledged++;
-    if (unacknowledged >= each) {
-      channel.basicAck(last, true);
-      unacknowledged = 0;
+  /**
+   * Counts a handled message, and acknowledges a full batch. Only closing competes with the
+   * channel's thread for the lock.
+   */
+  private synchronized void acknowledgeIfBatchFull(long deliveryTag) throws IOException {
+    lastDeliveryTag = deliveryTag;
+    unacknowledgedCount++;
+    if (unacknowledgedCount >= messagesPerAck) {
+      channel.basicAck(lastDeliveryTag, true);
+      unacknowledgedCount = 0;
     }
   }
 
   @Override
   public synchronized void close() throws IOException {
-    if (unacknowledged > 0) {
-      channel.basicAck(last, true);
+    if (unacknowledgedCount > 0) {
+      channel.basicAck(lastDeliveryTag, true);
     }
-    channel.basicQos(0, false); // an answer: what was sent before has arrived
+    // This round trip ensures that the acknowledgements have arrived.
+    channel.basicQos(0, false);
     connection.close();
   }
 }

@@ -17,7 +17,7 @@ final class BowlineReader {
     return opener(address, consumer -> consumer);
   }
 
-  /** With this many concurrent handlers. */
+  /** Opens consumers with the given number of concurrent handlers. */
   static Reader.Opener opener(String address, int concurrency) {
     return opener(address, consumer -> consumer.concurrency(concurrency));
   }
@@ -27,8 +27,8 @@ final class BowlineReader {
       Bowline bowline = Patience.connect(address);
       ReliableConsumer consumer =
           settings
-              .apply(bowline.consumer(task.source.topic(), task.source.group()))
-              .start(message -> task.handle());
+              .apply(bowline.consumer(task.topicAndGroup.topic(), task.topicAndGroup.group()))
+              .start(message -> task.handleOneMessage());
       return () -> {
         DrainReport report = consumer.close(Patience.limit());
         bowline.close();

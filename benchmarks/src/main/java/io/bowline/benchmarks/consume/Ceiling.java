@@ -12,22 +12,22 @@ final class Ceiling implements Reader {
 
   private Ceiling() {}
 
-  static Opener opener(int handlers) {
+  static Opener opener(int handlerCount) {
     return task -> {
       Ceiling ceiling = new Ceiling();
-      AtomicLong left = new AtomicLong(task.messages);
-      for (int i = 0; i < handlers; i++) {
+      AtomicLong left = new AtomicLong(task.messageCount);
+      for (int i = 0; i < handlerCount; i++) {
         ceiling.handlers.add(
             CompletableFuture.runAsync(
-                () -> handle(task, left), work -> new Thread(work, "ceiling").start()));
+                () -> handleRemaining(task, left), work -> new Thread(work, "ceiling").start()));
       }
       return ceiling;
     };
   }
 
-  private static void handle(Task task, AtomicLong left) {
-    while (left.getAndDecrement() > 0) {
-      task.handle();
+  private static void handleRemaining(Task task, AtomicLong remainingMessages) {
+    while (remainingMessages.getAndDecrement() > 0) {
+      task.handleOneMessage();
     }
   }
 

@@ -16,27 +16,28 @@ import java.util.Objects;
 
 /** Measures consumers, and prints their tables as Markdown. */
 public record Consuming(Options options, PrintStream out) {
-  private static final Duration PATIENCE = Patience.limit().multipliedBy(2);
-  private static final String HEAD =
+  private static final Duration READ_TIMEOUT = Patience.limit().multipliedBy(2);
+  private static final String TABLE_HEADER =
       """
       | body | who | handled/s | ratio (least to most) | CPU us | garbage B |
       |--:|---|--:|--:|--:|--:|
       """;
 
-  /** Measures on a broker. */
+  /** Measures the selected consumers on one broker, and prints their tables. */
   public void run(String broker) throws Exception {
-    try (ReadFixture fixture = fixture(broker)) {
+    try (ReadFixture fixture = openFixture(broker)) {
       out.printf("%n## Consuming: %s%n", fixture.title());
       for (Discipline discipline : fixture.disciplines()) {
-        List<Entry<Reader.Opener>> chosen = options.chosen(discipline.name(), discipline.entries());
+        List<Entry<Reader.Opener>> chosen =
+            options.selectContestants(discipline.name(), discipline.entries());
         if (!chosen.isEmpty()) {
-          play(fixture, discipline, chosen);
+          measureAndPrintTable(fixture, discipline, chosen);
         }
       }
     }
   }
 
-  private static ReadFixture fixture(String broker) throws Exception {
+  private static ReadFixture openFixture(String broker) throws Exception {
     return switch (broker) {
       case "kafka" -> new KafkaReadFixture();
       case "rabbitmq" -> new RabbitReadFixture();
@@ -45,49 +46,52 @@ public record Consuming(Options options, PrintStream out) {
     };
   }
 
-  private void play(ReadFixture fixture, Discipline discipline, List<Entry<Reader.Opener>> entries)
+  private void measureAndPrintTable(
+      ReadFixture fixture, Discipline discipline, List<Entry<Reader.Opener>> entries)
       throws Exception {
     StringBuilder lines = new StringBuilder();
-    for (int size : options.sizes()) {
+    for (int size : options.bodySizes()) {
       System.err.printf("%s, %,d bytes%n", discipline.name(), size);
       Map<String, List<Turn>> turns =
-          Rounds.of(
+          Rounds.measureAll(
               options,
               entries,
               one -> one.name(),
               (entry, round) ->
-                  turn(fixture, discipline, entry, size).report(options, round, entry.name()));
-      entries.forEach(entry -> lines.append(line(size, entry, turns)));
+                  measureTurn(fixture, discipline, entry, size)
+                      .printProgress(options, round, entry.name()));
+      entries.forEach(entry -> lines.append(formatTableRow(size, entry, turns)));
     }
-    out.printf("%n### %s%n%n%s%s", discipline.name(), HEAD, lines);
+    out.printf("%n### %s%n%n%s%s", discipline.name(), TABLE_HEADER, lines);
     out.flush();
   }
 
-  private Turn turn(
-      ReadFixture fixture, Discipline discipline, Entry<Reader.Opener> entry, int size)
+  private Turn measureTurn(
+      ReadFixture fixture, Discipline discipline, Entry<Reader.Opener> entry, int bodyBytes)
       throws Exception {
-    Fill fill = Fill.of(discipline, size, options.time());
-    Task.Source source = fixture.source(discipline, entry, fill);
-    Task task = new Task(source, fill.messages(), discipline.work());
+    Fill fill = Fill.of(discipline, bodyBytes, options.turnDuration());
+    Task.Source source = fixture.prepareMessages(discipline, entry, fill);
+    Task task = new Task(source, fill.messageCount(), discipline.handlerDuration());
     System.gc();
     Reader reader = entry.subject().open(task);
     try {
-      return task.measure(PATIENCE);
+      return task.measure(READ_TIMEOUT);
     } finally {
       reader.close();
     }
   }
 
-  private static String line(int size, Entry<Reader.Opener> entry, Map<String, List<Turn>> turns) {
+  private static String formatTableRow(
+      int bodyBytes, Entry<Reader.Opener> entry, Map<String, List<Turn>> turns) {
     List<Turn> own = Objects.requireNonNull(turns.get(entry.name()));
-    List<Turn> yardstick = turns.getOrDefault(entry.yardstick(), own);
+    List<Turn> yardstick = turns.getOrDefault(entry.baselineName(), own);
     return "| %,d | %s | %,.0f | %s | %.2f | %,.0f |%n"
         .formatted(
-            size,
+            bodyBytes,
             entry.name(),
-            Medians.of(own, Turn::perSecond),
-            Medians.ratio(own, yardstick),
-            Medians.of(own, Turn::cpu),
-            Medians.of(own, Turn::bytes));
+            Medians.of(own, Turn::messagesPerSecond),
+            Medians.formatRateRatios(own, yardstick),
+            Medians.of(own, Turn::cpuMicrosPerMessage),
+            Medians.of(own, Turn::allocatedBytesPerMessage));
   }
 }

@@ -12,25 +12,27 @@ import java.util.Random;
  * The messages of a turn. Bowline sends them, so that all readers get the same bytes, including its
  * stamps.
  *
- * @param messages the number of messages
- * @param size bytes of a body
- * @param keys the number of keys
+ * @param messageCount the number of messages
+ * @param bodyBytes bytes of a body
+ * @param keyCount the number of keys
  */
-record Fill(long messages, int size, int keys) {
-  private static final long MAX_BYTES = 1L << 30;
+record Fill(long messageCount, int bodyBytes, int keyCount) {
+  private static final long MAX_TOTAL_BYTES = 1L << 30;
 
   /** The messages for one turn, limited by their bytes. */
-  static Fill of(Discipline discipline, int size, Duration turn) {
-    long wanted = Math.max(100, discipline.perSecond() * turn.toMillis() / 1000);
-    return new Fill(Math.min(wanted, MAX_BYTES / size), size, discipline.keys());
+  static Fill of(Discipline discipline, int bodyBytes, Duration turnDuration) {
+    long wanted =
+        Math.max(100, discipline.messagesPerTurnSecond() * turnDuration.toMillis() / 1000);
+    return new Fill(
+        Math.min(wanted, MAX_TOTAL_BYTES / bodyBytes), bodyBytes, discipline.keyCount());
   }
 
-  void into(Bowline bowline, String topic) {
-    byte[] body = Messages.body(size);
+  void sendToTopic(Bowline bowline, String topic) {
+    byte[] body = Messages.body(bodyBytes);
     Random random = new Random(42);
     Messages.sendAll(
         bowline.producer("benchmark").window(10_000, 16L << 20),
-        messages,
-        number -> Message.to(topic).key("key-" + random.nextInt(keys)).body(body));
+        messageCount,
+        number -> Message.to(topic).key("key-" + random.nextInt(keyCount)).body(body));
   }
 }

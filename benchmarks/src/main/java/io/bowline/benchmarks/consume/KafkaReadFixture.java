@@ -19,17 +19,17 @@ import org.jspecify.annotations.Nullable;
 
 /** One Kafka broker. Each turn reads the same log with a new group. */
 final class KafkaReadFixture implements ReadFixture {
-  private static final String SPRING = "Spring";
-  private static final String AUTOMATIC = "bare, automatic commits";
+  private static final String SPRING_LABEL = "Spring";
+  private static final String AUTO_COMMIT_LABEL = "bare, automatic commits";
   private static final int WORKERS = 64;
-  private static final Duration WORK = Duration.ofMillis(5);
+  private static final Duration HANDLER_DURATION = Duration.ofMillis(5);
 
   private final Kafka kafka = new Kafka();
-  private final List<Distance> links = new ArrayList<>();
+  private final List<Distance> latencyProxies = new ArrayList<>();
   private final Map<Fill, String> topics = new HashMap<>();
-  private final HikariDataSource pool = new HikariDataSource();
+  private final HikariDataSource gapStorePool = new HikariDataSource();
   private @Nullable Database database;
-  private int turn;
+  private int nextGroupNumber;
 
   @Override
   public String title() {
@@ -47,21 +47,22 @@ final class KafkaReadFixture implements ReadFixture {
             10_000,
             Duration.ZERO,
             List.of(
-                Entry.yardstick(SPRING, SpringReaders.kafka(kafka.address)),
+                Entry.baseline(SPRING_LABEL, SpringReaders.kafka(kafka.address)),
                 new Entry<>(
                     "bare, commitSync per poll",
-                    SPRING,
+                    SPRING_LABEL,
                     BareKafkaReader.opener(kafka.address, false)),
-                new Entry<>(AUTOMATIC, SPRING, BareKafkaReader.opener(kafka.address, true)),
-                new Entry<>("Bowline", SPRING, BowlineReader.opener(kafka.address)))));
+                new Entry<>(
+                    AUTO_COMMIT_LABEL, SPRING_LABEL, BareKafkaReader.opener(kafka.address, true)),
+                new Entry<>("Bowline", SPRING_LABEL, BowlineReader.opener(kafka.address)))));
     all.add(
         new Discipline(
             "5 ms of work, 4 partitions, 1,000 keys",
-            WORKERS * 1000 / WORK.toMillis(),
+            WORKERS * 1000 / HANDLER_DURATION.toMillis(),
             1_000,
-            WORK,
+            HANDLER_DURATION,
             List.of(
-                Entry.yardstick(parallel, this::parallelConsumer),
+                Entry.baseline(parallel, this::openParallelConsumer),
                 new Entry<>(
                     "ceiling: 64 threads that wait 5 ms", parallel, Ceiling.opener(WORKERS)),
                 new Entry<>(
@@ -69,14 +70,14 @@ final class KafkaReadFixture implements ReadFixture {
                     parallel,
                     BowlineReader.opener(kafka.address, WORKERS)))));
     if (Distance.isLocal(kafka.address)) {
-      all.addAll(atDistances());
+      all.addAll(disciplinesWithLatency());
     }
     return all;
   }
 
-  private List<Discipline> atDistances() throws IOException {
-    String near = away(kafka.address, 2);
-    String far = away(kafka.address, 20);
+  private List<Discipline> disciplinesWithLatency() throws IOException {
+    String near = startLatencyProxy(kafka.address, 2);
+    String far = startLatencyProxy(kafka.address, 20);
     return List.of(
         new Discipline(
             "2 ms away, nothing to do",
@@ -84,69 +85,79 @@ final class KafkaReadFixture implements ReadFixture {
             10_000,
             Duration.ZERO,
             List.of(
-                Entry.yardstick(SPRING, SpringReaders.kafka(near)),
-                new Entry<>(AUTOMATIC, SPRING, BareKafkaReader.opener(near, true)),
-                new Entry<>("Bowline", SPRING, BowlineReader.opener(near)))),
+                Entry.baseline(SPRING_LABEL, SpringReaders.kafka(near)),
+                new Entry<>(AUTO_COMMIT_LABEL, SPRING_LABEL, BareKafkaReader.opener(near, true)),
+                new Entry<>("Bowline", SPRING_LABEL, BowlineReader.opener(near)))),
         new Discipline(
             "a gap store, 2 ms from both servers",
             300_000,
             10_000,
             Duration.ZERO,
             List.of(
-                Entry.yardstick("Bowline", BowlineReader.opener(near)),
-                new Entry<>("Bowline, gap store", "Bowline", task -> withGapStore(near, task)))),
+                Entry.baseline("Bowline", BowlineReader.opener(near)),
+                new Entry<>(
+                    "Bowline, gap store", "Bowline", task -> openReaderWithGapStore(near, task)))),
         new Discipline(
             "20 ms away, nothing to do",
             120_000,
             10_000,
             Duration.ZERO,
             List.of(
-                Entry.yardstick(AUTOMATIC, BareKafkaReader.opener(far, true)),
-                new Entry<>("Bowline", AUTOMATIC, BowlineReader.opener(far)))));
+                Entry.baseline(AUTO_COMMIT_LABEL, BareKafkaReader.opener(far, true)),
+                new Entry<>("Bowline", AUTO_COMMIT_LABEL, BowlineReader.opener(far)))));
   }
 
-  private Reader withGapStore(String address, Task task) throws Exception {
+  private Reader openReaderWithGapStore(String address, Task task) throws Exception {
     if (database == null) {
-      database = Database.forOutbox(1);
-      pool.setJdbcUrl(away(database.address(), 2));
+      database = Database.startDurablePostgres(1);
+      gapStorePool.setJdbcUrl(startLatencyProxy(database.address(), 2));
     }
-    return BowlineReader.opener(address, consumer -> consumer.gapStore(JdbcGapStore.in(pool)))
+    return BowlineReader.opener(
+            address, consumer -> consumer.gapStore(JdbcGapStore.in(gapStorePool)))
         .open(task);
   }
 
-  private String away(String server, int millis) throws IOException {
-    Distance link = new Distance(server, Duration.ofMillis(millis));
-    links.add(link);
+  private String startLatencyProxy(String server, int roundTripMillis) throws IOException {
+    Distance link = new Distance(server, Duration.ofMillis(roundTripMillis));
+    latencyProxies.add(link);
     return link.address();
   }
 
-  private Reader parallelConsumer(Task task) throws Exception {
-    Task.Source source = task.source;
+  private Reader openParallelConsumer(Task task) throws Exception {
+    Task.Source source = task.topicAndGroup;
     return new ParallelConsumer(
-            kafka.hosts, source.topic(), source.group(), WORKERS, body -> task.handle())
+            kafka.bootstrapServers,
+            source.topic(),
+            source.group(),
+            WORKERS,
+            body -> task.handleOneMessage())
         ::close;
   }
 
   @Override
-  public Task.Source source(Discipline discipline, Entry<Reader.Opener> reader, Fill fill) {
-    String topic = topics.computeIfAbsent(fill, fresh -> filled(discipline, fill));
-    return new Task.Source(topic, topic + "-" + turn++);
+  public Task.Source prepareMessages(
+      Discipline discipline, Entry<Reader.Opener> reader, Fill fill) {
+    String topic = topics.computeIfAbsent(fill, fresh -> createFilledTopic(discipline, fill));
+    return new Task.Source(topic, topic + "-" + nextGroupNumber++);
   }
 
-  private String filled(Discipline discipline, Fill fill) {
+  private String createFilledTopic(Discipline discipline, Fill fill) {
     String topic = "to-read-" + Long.toString(System.nanoTime(), 36);
-    kafka.bowline.admin().ensure(TopicSpec.of(topic).lanes(discipline.work().isZero() ? 8 : 4));
-    fill.into(kafka.bowline, topic);
+    kafka
+        .bowline
+        .admin()
+        .ensure(TopicSpec.of(topic).lanes(discipline.handlerDuration().isZero() ? 8 : 4));
+    fill.sendToTopic(kafka.bowline, topic);
     return topic;
   }
 
   @Override
   public void close() throws IOException {
-    pool.close();
+    gapStorePool.close();
     if (database != null) {
       database.close();
     }
-    for (Distance link : links) {
+    for (Distance link : latencyProxies) {
       link.close();
     }
     kafka.close();

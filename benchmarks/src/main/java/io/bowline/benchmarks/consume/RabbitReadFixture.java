@@ -16,7 +16,7 @@ final class RabbitReadFixture implements ReadFixture {
   private static final List<String> QUEUES = Rabbit.queues(TOPIC, LANES);
 
   private final Rabbit rabbit = new Rabbit();
-  private final List<Distance> links = new ArrayList<>();
+  private final List<Distance> latencyProxies = new ArrayList<>();
 
   @Override
   public String title() {
@@ -26,25 +26,26 @@ final class RabbitReadFixture implements ReadFixture {
   @Override
   public List<Discipline> disciplines() throws IOException {
     List<Discipline> all =
-        new ArrayList<>(List.of(at(rabbit.address, "nothing to do, 10,000 keys")));
+        new ArrayList<>(
+            List.of(emptyHandlerDiscipline(rabbit.address, "nothing to do, 10,000 keys")));
     if (Distance.isLocal(rabbit.address)) {
       for (int millis : List.of(2, 20)) {
         Distance link = new Distance(rabbit.address, Duration.ofMillis(millis));
-        links.add(link);
-        all.add(at(link.address(), millis + " ms away, nothing to do"));
+        latencyProxies.add(link);
+        all.add(emptyHandlerDiscipline(link.address(), millis + " ms away, nothing to do"));
       }
     }
     return all;
   }
 
-  private static Discipline at(String address, String name) {
+  private static Discipline emptyHandlerDiscipline(String address, String name) {
     return new Discipline(
         name,
         50_000,
         10_000,
         Duration.ZERO,
         List.of(
-            Entry.yardstick("Spring", SpringReaders.rabbit(address, QUEUES)),
+            Entry.baseline("Spring", SpringReaders.rabbit(address, QUEUES)),
             new Entry<>(
                 "bare, ack multiple per 100",
                 "Spring",
@@ -53,16 +54,16 @@ final class RabbitReadFixture implements ReadFixture {
   }
 
   @Override
-  public Task.Source source(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
+  public Task.Source prepareMessages(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
       throws Exception {
-    rabbit.empty(TOPIC, LANES);
-    fill.into(rabbit.bowline, TOPIC);
+    rabbit.ensureEmptyTopic(TOPIC, LANES);
+    fill.sendToTopic(rabbit.bowline, TOPIC);
     return new Task.Source(TOPIC, Rabbit.GROUP);
   }
 
   @Override
   public void close() throws IOException {
-    for (Distance link : links) {
+    for (Distance link : latencyProxies) {
       link.close();
     }
     rabbit.close();

@@ -12,11 +12,11 @@ interface ReadFixture extends AutoCloseable {
   /** The name and version of the broker. */
   String title();
 
-  /** The disciplines, each with settings that all its readers share. */
+  /** The comparisons to run on this broker, each with settings that all its readers share. */
   List<Discipline> disciplines() throws IOException;
 
   /** Provides the messages for the next turn of this reader. */
-  Task.Source source(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
+  Task.Source prepareMessages(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
       throws Exception;
 
   @Override
@@ -26,10 +26,14 @@ interface ReadFixture extends AutoCloseable {
    * One comparison.
    *
    * @param name the title of the table
-   * @param perSecond the number of messages for each second of a turn
-   * @param keys the number of keys
-   * @param work how long a handler waits
+   * @param messagesPerTurnSecond the number of messages for each second of a turn
+   * @param keyCount the number of keys
+   * @param handlerDuration how long a handler waits
    */
   record Discipline(
-      String name, long perSecond, int keys, Duration work, List<Entry<Reader.Opener>> entries) {}
+      String name,
+      long messagesPerTurnSecond,
+      int keyCount,
+      Duration handlerDuration,
+      List<Entry<Reader.Opener>> entries) {}
 }

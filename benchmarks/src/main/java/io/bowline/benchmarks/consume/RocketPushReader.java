@@ -19,12 +19,13 @@ final class RocketPushReader {
       PushConsumer consumer =
           CLIENT
               .newPushConsumerBuilder()
-              .setClientConfiguration(rocket.clients)
-              .setConsumerGroup(task.source.group())
-              .setSubscriptionExpressions(Map.of(task.source.topic(), FilterExpression.SUB_ALL))
+              .setClientConfiguration(rocket.clientConfiguration)
+              .setConsumerGroup(task.topicAndGroup.group())
+              .setSubscriptionExpressions(
+                  Map.of(task.topicAndGroup.topic(), FilterExpression.SUB_ALL))
               .setMessageListener(
                   message -> {
-                    task.handle();
+                    task.handleOneMessage();
                     return ConsumeResult.SUCCESS;
                   })
               .build();

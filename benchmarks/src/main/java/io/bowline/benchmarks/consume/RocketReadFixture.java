@@ -15,18 +15,18 @@ import org.apache.rocketmq.client.apis.producer.Producer;
 /** One RocketMQ broker with its proxy: topics with and without order, filled before each turn. */
 final class RocketReadFixture implements ReadFixture {
   private static final String GROUP = "readers";
-  private static final String NORMAL = "to-read-normal";
-  private static final String NORMAL_GROUP = "readers-normal";
+  private static final String UNORDERED_TOPIC = "to-read-normal";
+  private static final String UNORDERED_GROUP = "readers-normal";
   private static final int LANES = 64;
-  private static final int WINDOW = 1_000;
-  private static final String PUSH_WITHOUT_ORDER = "PushConsumer, without order";
+  private static final int MAX_SENDS_IN_FLIGHT = 1_000;
+  private static final String UNORDERED_PUSH_LABEL = "PushConsumer, without order";
 
   private final Rocket rocket = new Rocket();
   private final String topic = "to-read-" + LANES;
 
   RocketReadFixture() throws Exception {
     rocket.bowline.admin().ensure(TopicSpec.of(topic).lanes(LANES).groups(GROUP));
-    rocket.createWithoutOrder(NORMAL, NORMAL_GROUP);
+    rocket.createUnorderedTopic(UNORDERED_TOPIC, UNORDERED_GROUP);
   }
 
   @Override
@@ -43,43 +43,46 @@ final class RocketReadFixture implements ReadFixture {
             10_000,
             Duration.ZERO,
             List.of(
-                Entry.yardstick(PUSH_WITHOUT_ORDER, RocketPushReader.opener(rocket)),
+                Entry.baseline(UNORDERED_PUSH_LABEL, RocketPushReader.opener(rocket)),
                 new Entry<>(
-                    "PushConsumer, in order", PUSH_WITHOUT_ORDER, RocketPushReader.opener(rocket)),
+                    "PushConsumer, in order",
+                    UNORDERED_PUSH_LABEL,
+                    RocketPushReader.opener(rocket)),
                 new Entry<>(
                     "Bowline, 64 handlers",
-                    PUSH_WITHOUT_ORDER,
+                    UNORDERED_PUSH_LABEL,
                     BowlineReader.opener(rocket.address, 64)))));
   }
 
   @Override
-  public Task.Source source(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
+  public Task.Source prepareMessages(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
       throws Exception {
-    if (reader.name().equals(PUSH_WITHOUT_ORDER)) {
+    if (reader.name().equals(UNORDERED_PUSH_LABEL)) {
       fillWithoutOrder(fill);
-      return new Task.Source(NORMAL, NORMAL_GROUP);
+      return new Task.Source(UNORDERED_TOPIC, UNORDERED_GROUP);
     }
-    fill.into(rocket.bowline, topic);
+    fill.sendToTopic(rocket.bowline, topic);
     return new Task.Source(topic, GROUP);
   }
 
   private void fillWithoutOrder(Fill fill) throws Exception {
     ClientServiceProvider client = ClientServiceProvider.loadService();
-    byte[] body = Messages.body(fill.size());
-    Semaphore window = new Semaphore(WINDOW);
+    byte[] body = Messages.body(fill.bodyBytes());
+    Semaphore window = new Semaphore(MAX_SENDS_IN_FLIGHT);
     CompletableFuture<?> all = CompletableFuture.completedFuture(null);
     try (Producer producer =
-        client.newProducerBuilder().setClientConfiguration(rocket.clients).build()) {
-      for (long i = 0; i < fill.messages(); i++) {
+        client.newProducerBuilder().setClientConfiguration(rocket.clientConfiguration).build()) {
+      for (long i = 0; i < fill.messageCount(); i++) {
         window.acquire();
         CompletableFuture<?> sent =
             producer
-                .sendAsync(client.newMessageBuilder().setTopic(NORMAL).setBody(body).build())
+                .sendAsync(
+                    client.newMessageBuilder().setTopic(UNORDERED_TOPIC).setBody(body).build())
                 .whenComplete((receipt, failure) -> window.release());
         all = all.isDone() ? sent : CompletableFuture.allOf(all, sent);
       }
       all.get();
-      window.acquire(WINDOW);
+      window.acquire(MAX_SENDS_IN_FLIGHT);
     }
   }
 

@@ -15,27 +15,31 @@ import org.springframework.kafka.listener.MessageListener;
 final class SpringReaders {
   private SpringReaders() {}
 
-  /** One thread, which commits after each poll. */
+  /** Opens Spring Kafka containers with one thread, which commits after each poll. */
   static Reader.Opener kafka(String address) {
     return task -> {
-      ContainerProperties properties = new ContainerProperties(task.source.topic());
-      properties.setMessageListener((MessageListener<String, byte[]>) record -> task.handle());
+      ContainerProperties properties = new ContainerProperties(task.topicAndGroup.topic());
+      properties.setMessageListener(
+          (MessageListener<String, byte[]>) record -> task.handleOneMessage());
       var consumers =
           new DefaultKafkaConsumerFactory<String, byte[]>(
-              Kafka.consumerSettings(address, task.source.group()));
+              Kafka.consumerSettings(address, task.topicAndGroup.group()));
       var container = new KafkaMessageListenerContainer<>(consumers, properties);
       container.start();
       return container::stop;
     };
   }
 
-  /** One thread with a prefetch of 250, which acknowledges each message. */
+  /**
+   * Opens Spring AMQP containers with one thread and a prefetch of 250, which acknowledge each
+   * message.
+   */
   static Reader.Opener rabbit(String address, List<String> queues) {
     return task -> {
-      var connections = new CachingConnectionFactory(Rabbit.connections(address));
+      var connections = new CachingConnectionFactory(Rabbit.connectionFactory(address));
       var container = new SimpleMessageListenerContainer(connections);
       container.setQueueNames(queues.toArray(String[]::new));
-      container.setMessageListener(message -> task.handle());
+      container.setMessageListener(message -> task.handleOneMessage());
       container.start();
       return () -> {
         container.stop();

@@ -9,17 +9,19 @@ import java.util.concurrent.atomic.LongAdder;
 
 /** The task of a reader: read a topic as a group. Thread-safe. */
 final class Task {
-  /** Short beside a turn, and long enough for the checks to take no processor from the reader. */
+  /**
+   * How often progress is checked. The interval is short compared with a measurement, but long
+   * enough to take no processor time from the reader.
+   */
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(2);
 
-  /** The topic and the group. */
-  final Source source;
+  final Source topicAndGroup;
 
-  /** How many messages there are. */
-  final long messages;
+  /** How many messages the reader must handle. */
+  final long messageCount;
 
-  private final long workNanos;
-  private final LongAdder handled = new LongAdder();
+  private final long handlerDurationNanos;
+  private final LongAdder handledCount = new LongAdder();
 
   /** The topic, which the group has not read yet. */
   record Source(String topic, String group) {}
@@ -27,20 +29,20 @@ final class Task {
   /**
    * A task.
    *
-   * @param work how long a handler waits, as for a database; zero for none
+   * @param handlerDuration how long a handler waits, as for a database; zero for none
    */
-  Task(Source source, long messages, Duration work) {
-    this.source = source;
-    this.messages = messages;
-    this.workNanos = work.toNanos();
+  Task(Source topicAndGroup, long messageCount, Duration handlerDuration) {
+    this.topicAndGroup = topicAndGroup;
+    this.messageCount = messageCount;
+    this.handlerDurationNanos = handlerDuration.toNanos();
   }
 
-  /** The work on one message. */
-  void handle() {
-    if (workNanos > 0) {
-      Waits.until(System.nanoTime() + workNanos);
+  /** Simulates the work on one message, and counts the message as handled. */
+  void handleOneMessage() {
+    if (handlerDurationNanos > 0) {
+      Waits.sleepUntil(System.nanoTime() + handlerDurationNanos);
     }
-    handled.increment();
+    handledCount.increment();
   }
 
   /**
@@ -48,18 +50,19 @@ final class Task {
    *
    * @throws IllegalStateException if some messages do not arrive
    */
-  Turn measure(Duration patience) {
-    await(1, patience);
+  Turn measure(Duration timeout) {
+    awaitHandledCount(1, timeout);
     Meter meter = new Meter();
-    long before = handled.sum();
-    await(messages, patience);
-    return new Turn(Math.max(1, messages - before), meter.read());
+    long before = handledCount.sum();
+    awaitHandledCount(messageCount, timeout);
+    return new Turn(Math.max(1, messageCount - before), meter.read());
   }
 
-  private void await(long wanted, Duration patience) {
-    if (!Waits.holds(() -> handled.sum() >= wanted, CHECK_INTERVAL, patience)) {
+  private void awaitHandledCount(long wanted, Duration timeout) {
+    if (!Waits.awaitCondition(() -> handledCount.sum() >= wanted, CHECK_INTERVAL, timeout)) {
       throw new IllegalStateException(
-          "%d of %d messages of %s were handled".formatted(handled.sum(), messages, source));
+          "%d of %d messages of %s were handled"
+              .formatted(handledCount.sum(), messageCount, topicAndGroup));
     }
   }
 }

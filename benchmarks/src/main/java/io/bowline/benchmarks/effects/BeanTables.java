@@ -16,22 +16,23 @@ import javax.sql.DataSource;
 public final class BeanTables {
   static final int ACCOUNTS = 10_000;
   private static final byte[] BODY = new byte[100];
-  private static final String DEDUCT = "update account set beans = beans - 1 where account = ?";
-  private static final String SELECT = "select beans from account where account = ?";
-  private static final String NOTE = "insert into deduction (account, beans) values (?, 1)";
+  private static final String DEDUCT_SQL = "update account set beans = beans - 1 where account = ?";
+  private static final String SELECT_BALANCE_SQL = "select beans from account where account = ?";
+  private static final String INSERT_DEDUCTION_SQL =
+      "insert into deduction (account, beans) values (?, 1)";
 
-  private final String run = UUID.randomUUID().toString().substring(0, 8);
-  private final int reads;
+  private final String runId = UUID.randomUUID().toString().substring(0, 8);
+  private final int selectsPerTransaction;
   private final DataSource pool;
 
   /**
    * Creates the tables.
    *
-   * @param reads the number of additional selects in a transaction
+   * @param selectsPerTransaction the number of additional selects in a transaction
    */
-  public BeanTables(Database database, int reads) throws SQLException {
-    this.reads = reads;
-    this.pool = database.source();
+  public BeanTables(Database database, int selectsPerTransaction) throws SQLException {
+    this.selectsPerTransaction = selectsPerTransaction;
+    this.pool = database.dataSource();
     database.execute("create table account (account int primary key, beans bigint not null)");
     database.execute("create table deduction (account int not null, beans int not null)");
     try (Connection connection = pool.getConnection()) {
@@ -50,32 +51,32 @@ public final class BeanTables {
 
   /** A name that is unique to this run. */
   public String group() {
-    return "bench-" + run;
+    return "bench-" + runId;
   }
 
   /** A message of 100 bytes. */
   Received message(long number) {
     Received.Origin origin =
-        new Received.Origin("bench.deduct", 0, Long.toString(number), run + "-" + number);
+        new Received.Origin("bench.deduct", 0, Long.toString(number), runId + "-" + number);
     return Received.of(origin, null, Map.of(), BODY);
   }
 
   /** The account that a message changes. */
-  static int account(long number) {
+  static int accountOfMessage(long number) {
     return Math.floorMod(number * 7919, ACCOUNTS);
   }
 
   /** The business part of a transaction: reads, an update and an insert. */
-  public void deduct(Connection connection, long number) throws SQLException {
-    int account = account(number);
-    for (int i = 0; i < reads; i++) {
-      read(connection, Math.floorMod(account + i, ACCOUNTS));
+  public void deduct(Connection connection, long messageNumber) throws SQLException {
+    int account = accountOfMessage(messageNumber);
+    for (int i = 0; i < selectsPerTransaction; i++) {
+      selectBalance(connection, Math.floorMod(account + i, ACCOUNTS));
     }
-    try (PreparedStatement update = connection.prepareStatement(DEDUCT)) {
+    try (PreparedStatement update = connection.prepareStatement(DEDUCT_SQL)) {
       update.setInt(1, account);
       update.executeUpdate();
     }
-    try (PreparedStatement insert = connection.prepareStatement(NOTE)) {
+    try (PreparedStatement insert = connection.prepareStatement(INSERT_DEDUCTION_SQL)) {
       insert.setInt(1, account);
       insert.executeUpdate();
     }
@@ -88,10 +89,10 @@ public final class BeanTables {
 
   /** The update and the insert for several messages, each as one JDBC batch. */
   void deductAll(Connection connection, List<Long> numbers) throws SQLException {
-    for (String sql : List.of(DEDUCT, NOTE)) {
+    for (String sql : List.of(DEDUCT_SQL, INSERT_DEDUCTION_SQL)) {
       try (PreparedStatement statement = connection.prepareStatement(sql)) {
         for (long number : numbers) {
-          statement.setInt(1, account(number));
+          statement.setInt(1, accountOfMessage(number));
           statement.addBatch();
         }
         statement.executeBatch();
@@ -99,8 +100,8 @@ public final class BeanTables {
     }
   }
 
-  private void read(Connection connection, int account) throws SQLException {
-    try (PreparedStatement select = connection.prepareStatement(SELECT)) {
+  private void selectBalance(Connection connection, int account) throws SQLException {
+    try (PreparedStatement select = connection.prepareStatement(SELECT_BALANCE_SQL)) {
       select.setInt(1, account);
       try (ResultSet row = select.executeQuery()) {
         if (!row.next()) {
@@ -110,11 +111,11 @@ public final class BeanTables {
     }
   }
 
-  /** The whole transaction. */
-  public void transact(long number) throws SQLException {
+  /** Deducts from the message's account in a transaction of its own. */
+  public void deductInTransaction(long messageNumber) throws SQLException {
     try (Connection connection = pool.getConnection()) {
       connection.setAutoCommit(false);
-      deduct(connection, number);
+      deduct(connection, messageNumber);
       connection.commit();
     }
   }

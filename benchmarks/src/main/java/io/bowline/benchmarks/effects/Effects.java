@@ -12,16 +12,19 @@ public final class Effects {
   /**
    * The number of selects in a medium-sized transaction, in addition to an update and an insert.
    */
-  private static final int FEW_READS = 3;
+  private static final int MEDIUM_TRANSACTION_SELECTS = 3;
 
   private Effects() {}
 
-  /** Measures from Kafka if that broker is chosen, and on all stores unless only it is. */
+  /**
+   * Runs the Kafka scenario if Kafka is selected, and the scenarios of all stores unless Kafka is
+   * the only selected broker.
+   */
   public static void run(Options options, PrintStream out) throws Exception {
     out.printf("%n## Effects once%n");
     ScenarioRunner runner = new ScenarioRunner(options, out, "effects/s");
     if (options.brokers().contains("kafka")) {
-      runner.play(() -> new KafkaInboxScenario(options.time()));
+      runner.runScenario(() -> new KafkaInboxScenario(options.turnDuration()));
     }
     if (options.brokers().equals(List.of("kafka"))) {
       return;
@@ -29,18 +32,18 @@ public final class Effects {
     List<ScenarioRunner.Opener> openers =
         List.of(
             () -> InboxScenario.onPostgres(0),
-            () -> InboxScenario.onPostgres(FEW_READS),
+            () -> InboxScenario.onPostgres(MEDIUM_TRANSACTION_SELECTS),
             () -> InboxScenario.onMariaDb(0),
-            () -> InboxScenario.onMariaDb(FEW_READS),
+            () -> InboxScenario.onMariaDb(MEDIUM_TRANSACTION_SELECTS),
             RedisScenario::new,
-            () -> new PurgeScenario(oldRows(options)));
+            () -> new PurgeScenario(rowsToPurge(options)));
     for (ScenarioRunner.Opener opener : openers) {
-      runner.play(opener);
+      runner.runScenario(opener);
     }
   }
 
   /** The number of old rows of a busy service, reduced for short runs. */
-  private static int oldRows(Options options) {
-    return options.time().compareTo(Duration.ofSeconds(1)) < 0 ? 10_000 : 1_000_000;
+  private static int rowsToPurge(Options options) {
+    return options.turnDuration().compareTo(Duration.ofSeconds(1)) < 0 ? 10_000 : 1_000_000;
   }
 }

@@ -21,59 +21,64 @@ import java.util.stream.LongStream;
 /** A business transaction without and with an inbox. */
 final class InboxScenario implements Scenario {
   private static final int WORKERS = 8;
-  private static final int BATCH = 10;
-  private static final String ALONE = "the transaction alone";
+  private static final int BATCH_SIZE = 10;
+  private static final String NO_INBOX_LABEL = "the transaction alone";
 
   private final Workers workers = new Workers(WORKERS);
-  private final String name;
-  private final int statements;
+  private final String databaseProduct;
+  private final int statementsPerTransaction;
   private final Database database;
   private final BeanTables tables;
   private final JdbcInbox inbox;
 
-  private InboxScenario(String name, BrokerServer server, int reads) throws SQLException {
-    this.name = name;
-    this.statements = 2 + reads;
+  private InboxScenario(String databaseProduct, BrokerServer server, int reads)
+      throws SQLException {
+    this.databaseProduct = databaseProduct;
+    this.statementsPerTransaction = 2 + reads;
     this.database = new Database(server, WORKERS);
     this.tables = new BeanTables(database, reads);
-    this.inbox = JdbcInbox.in(database.source(), tables.group()).purgeByHand().open();
+    this.inbox = JdbcInbox.in(database.dataSource(), tables.group()).purgeByHand().open();
   }
 
   /** Uses a server that waits for its disk at each commit. */
-  static InboxScenario onPostgres(int reads) throws SQLException {
-    return new InboxScenario("PostgreSQL", LocalPostgres.startNew("fsync=on"), reads);
+  static InboxScenario onPostgres(int selectsPerTransaction) throws SQLException {
+    return new InboxScenario(
+        "PostgreSQL", LocalPostgres.startNew("fsync=on"), selectsPerTransaction);
   }
 
   /** Uses a server that waits for its disk at each commit. */
-  static InboxScenario onMariaDb(int reads) throws SQLException {
+  static InboxScenario onMariaDb(int selectsPerTransaction) throws SQLException {
     String durably = "--innodb-flush-log-at-trx-commit=1";
-    return new InboxScenario("MariaDB", LocalMariaDb.startNew(durably), reads);
+    return new InboxScenario("MariaDB", LocalMariaDb.startNew(durably), selectsPerTransaction);
   }
 
   @Override
   public String title() {
     return "Inbox on %s, a transaction of %d statements, %d at once"
-        .formatted(name, statements, WORKERS);
+        .formatted(databaseProduct, statementsPerTransaction, WORKERS);
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     return List.of(
-        Entry.yardstick(ALONE, workers.turner(() -> tables::transact)),
-        new Entry<>("Bowline's inbox", ALONE, workers.turner(() -> through(inbox))),
+        Entry.baseline(NO_INBOX_LABEL, workers.measurementOf(() -> tables::deductInTransaction)),
         new Entry<>(
-            "Bowline's inbox, %d messages in a transaction".formatted(BATCH),
-            ALONE,
-            workers.turner(() -> inBatches(inbox))));
+            "Bowline's inbox",
+            NO_INBOX_LABEL,
+            workers.measurementOf(() -> singleMessageOperation(inbox))),
+        new Entry<>(
+            "Bowline's inbox, %d messages in a transaction".formatted(BATCH_SIZE),
+            NO_INBOX_LABEL,
+            workers.measurementOf(() -> batchOperation(inbox))));
   }
 
-  private Operation through(JdbcInbox inbox) {
+  private Operation singleMessageOperation(JdbcInbox inbox) {
     Handler handler = inbox.handler(tables::deduct);
     return number -> handler.handle(tables.message(number));
   }
 
   /** Batches whose rows are changed in the same order by all workers, to prevent deadlocks. */
-  private Operation inBatches(JdbcInbox inbox) {
+  private Operation batchOperation(JdbcInbox inbox) {
     BatchHandler handler =
         inbox.batchHandler(
             (messages, connection) -> {
@@ -83,18 +88,19 @@ final class InboxScenario implements Scenario {
             });
     return new Operation() {
       @Override
-      public void effect(long number) throws Exception {
+      public void processItem(long number) throws Exception {
         handler.handle(
-            LongStream.range(-(number + 1) * BATCH, -number * BATCH) // used by no other worker
+            LongStream.range(
+                    -(number + 1) * BATCH_SIZE, -number * BATCH_SIZE) // used by no other worker
                 .boxed()
-                .sorted(Comparator.comparing(BeanTables::account))
+                .sorted(Comparator.comparing(BeanTables::accountOfMessage))
                 .map(tables::message)
                 .toList());
       }
 
       @Override
-      public int messages() {
-        return BATCH;
+      public int messagesPerItem() {
+        return BATCH_SIZE;
       }
     };
   }

@@ -42,26 +42,26 @@ import org.apache.kafka.common.TopicPartition;
  * contestants have the same number of threads and connections, and read the same log.
  */
 final class KafkaInboxScenario implements Scenario {
-  /** Also the number of partitions and of connections. */
+  /** The number of threads, and also of partitions and of connections. */
   private static final int THREADS = 8;
 
-  /** As many as a poll of the plain client returns. */
-  private static final int BATCH = 500;
+  /** A batch has at most as many messages as a poll of the plain client returns. */
+  private static final int MAX_BATCH_SIZE = 500;
 
   private static final int MESSAGES_PER_SECOND = 60_000;
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(1);
   private static final Duration POLL_WAIT = Duration.ofMillis(100);
-  private static final String PLAIN = "plain threads, JDBC batches with deduplication";
-  private static final String MARK =
+  private static final String BASELINE_LABEL = "plain threads, JDBC batches with deduplication";
+  private static final String INSERT_SEEN_IDS_SQL =
       "insert into seen (id) select unnest(?) on conflict do nothing returning id";
 
   private final Kafka kafka = new Kafka();
-  private final Database database = Database.forOutbox(THREADS);
+  private final Database database = Database.startDurablePostgres(THREADS);
   private final BeanTables tables = new BeanTables(database, 0);
-  private final String topic = kafka.freshTopic(THREADS);
-  private final long messages;
-  private final LongAdder committed = new LongAdder();
-  private int turn;
+  private final String topic = kafka.replaceTopic(THREADS);
+  private final long messageCount;
+  private final LongAdder committedCount = new LongAdder();
+  private int nextGroupNumber;
 
   /** Starts a contestant as this group. */
   private interface Reader {
@@ -73,15 +73,16 @@ final class KafkaInboxScenario implements Scenario {
     void apply(Map<String, Long> numbers) throws SQLException;
   }
 
-  KafkaInboxScenario(Duration turn) throws Exception {
-    messages = Math.max(10_000, MESSAGES_PER_SECOND * turn.toMillis() / 1_000);
+  KafkaInboxScenario(Duration turnDuration) throws Exception {
+    messageCount = Math.max(10_000, MESSAGES_PER_SECOND * turnDuration.toMillis() / 1_000);
     database.execute("create table seen (id text primary key, at timestamptz default now())");
-    database.execute("create index on seen (at)"); // by which it could be purged, as the inbox is
+    // The inbox has such an index too, for purging.
+    database.execute("create index on seen (at)");
     byte[] body = Messages.body(1_024);
     Random random = new Random(42);
     Messages.sendAll(
         kafka.bowline.producer("benchmark").window(10_000, 16L << 20),
-        messages,
+        messageCount,
         number -> Message.to(topic).key("" + random.nextInt(BeanTables.ACCOUNTS)).body(body));
   }
 
@@ -91,73 +92,82 @@ final class KafkaInboxScenario implements Scenario {
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     InboxBatchHandler inLoop =
         (batch, connection) -> {
           for (Received message : batch) {
-            tables.deduct(connection, number(message));
+            tables.deduct(connection, keyAsNumber(message));
           }
         };
     InboxBatchHandler inJdbcBatches =
         (batch, connection) ->
-            tables.deductAll(connection, batch.stream().map(KafkaInboxScenario::number).toList());
+            tables.deductAll(
+                connection, batch.stream().map(KafkaInboxScenario::keyAsNumber).toList());
     return List.of(
-        Entry.yardstick(PLAIN, turner(plain(this::together))),
-        entry("plain threads, a transaction per message, no deduplication", plain(this::oneByOne)),
-        entry(
+        Entry.baseline(
+            BASELINE_LABEL, measurementOf(plainClientReader(this::applyDeduplicatedBatch))),
+        comparedToBaseline(
+            "plain threads, a transaction per message, no deduplication",
+            plainClientReader(this::applyInSeparateTransactions)),
+        comparedToBaseline(
             "Bowline's inbox, a transaction per message",
-            inbox(inLoop, (c, h) -> c.startBatches(1, h))),
-        entry("Bowline's inbox, across keys", inbox(inLoop, KafkaInboxScenario::acrossKeys)),
-        entry(
+            inboxReader(inLoop, (c, h) -> c.startBatches(1, h))),
+        comparedToBaseline(
+            "Bowline's inbox, across keys",
+            inboxReader(inLoop, KafkaInboxScenario::startBatchesAcrossKeys)),
+        comparedToBaseline(
             "Bowline's inbox, across keys, JDBC batches",
-            inbox(inJdbcBatches, KafkaInboxScenario::acrossKeys)));
+            inboxReader(inJdbcBatches, KafkaInboxScenario::startBatchesAcrossKeys)));
   }
 
-  private static ReliableConsumer acrossKeys(ConsumerBuilder consumer, BatchHandler handler) {
-    return consumer.startBatchesAcrossKeys(BATCH, handler);
+  private static ReliableConsumer startBatchesAcrossKeys(
+      ConsumerBuilder consumer, BatchHandler handler) {
+    return consumer.startBatchesAcrossKeys(MAX_BATCH_SIZE, handler);
   }
 
-  private static long number(Received message) {
+  private static long keyAsNumber(Received message) {
     return Long.parseLong(message.key().orElseThrow());
   }
 
-  private Entry<Scenario.Turner> entry(String name, Reader reader) {
-    return new Entry<>(name, PLAIN, turner(reader));
+  private Entry<Scenario.Turner> comparedToBaseline(String name, Reader reader) {
+    return new Entry<>(name, BASELINE_LABEL, measurementOf(reader));
   }
 
   /** Measures from the first commit, for the time of a turn or to the end of the log. */
-  private Scenario.Turner turner(Reader reader) {
+  private Scenario.Turner measurementOf(Reader reader) {
     return time -> {
       database.execute("truncate seen, bowline_inbox, deduction");
-      database.tidy();
-      committed.reset();
-      AutoCloseable reading = reader.open(tables.group() + "-" + turn++);
+      database.vacuumAndCheckpoint();
+      committedCount.reset();
+      AutoCloseable reading = reader.open(tables.group() + "-" + nextGroupNumber++);
       try (reading) {
-        if (!Waits.holds(() -> committed.sum() > 0, CHECK_INTERVAL, Patience.limit())) {
+        if (!Waits.awaitCondition(
+            () -> committedCount.sum() > 0, CHECK_INTERVAL, Patience.limit())) {
           throw new IllegalStateException("No message of " + topic + " took effect");
         }
         Meter meter = new Meter();
-        long before = committed.sum();
-        Waits.holds(() -> committed.sum() >= messages, CHECK_INTERVAL, time);
-        return new Turn(Math.max(1, committed.sum() - before), meter.read());
+        long before = committedCount.sum();
+        Waits.awaitCondition(() -> committedCount.sum() >= messageCount, CHECK_INTERVAL, time);
+        return new Turn(Math.max(1, committedCount.sum() - before), meter.read());
       }
     };
   }
 
-  private Reader inbox(
+  private Reader inboxReader(
       InboxBatchHandler work, BiFunction<ConsumerBuilder, BatchHandler, ReliableConsumer> start) {
     return group -> {
-      JdbcInbox inbox = JdbcInbox.in(database.source(), group).purgeByHand().open();
+      JdbcInbox inbox = JdbcInbox.in(database.dataSource(), group).purgeByHand().open();
       BatchHandler handler = inbox.batchHandler(work);
       ReliableConsumer consumer =
           start.apply(
               kafka.bowline.consumer(topic, group).concurrency(THREADS),
               batch -> {
                 handler.handle(batch);
-                committed.add(batch.size());
+                committedCount.add(batch.size());
               });
       return () -> {
-        consumer.pause(); // or closing would first finish what is in memory
+        // Without a pause, closing would first handle all fetched messages.
+        consumer.pause();
         consumer.close();
         inbox.close();
         if (inbox.duplicates() > 0) {
@@ -167,18 +177,18 @@ final class KafkaInboxScenario implements Scenario {
     };
   }
 
-  private void oneByOne(Map<String, Long> numbers) throws SQLException {
+  private void applyInSeparateTransactions(Map<String, Long> numbers) throws SQLException {
     for (long number : numbers.values()) {
-      tables.transact(number);
-      committed.increment();
+      tables.deductInTransaction(number);
+      committedCount.increment();
     }
   }
 
-  private void together(Map<String, Long> numbers) throws SQLException {
-    try (Connection connection = database.source().getConnection()) {
+  private void applyDeduplicatedBatch(Map<String, Long> numbers) throws SQLException {
+    try (Connection connection = database.dataSource().getConnection()) {
       connection.setAutoCommit(false);
       List<Long> fresh = new ArrayList<>();
-      try (PreparedStatement mark = connection.prepareStatement(MARK)) {
+      try (PreparedStatement mark = connection.prepareStatement(INSERT_SEEN_IDS_SQL)) {
         mark.setArray(1, connection.createArrayOf("text", numbers.keySet().toArray()));
         try (ResultSet ids = mark.executeQuery()) {
           while (ids.next()) {
@@ -189,18 +199,18 @@ final class KafkaInboxScenario implements Scenario {
       tables.deductAll(connection, fresh);
       connection.commit();
     }
-    committed.add(numbers.size());
+    committedCount.add(numbers.size());
   }
 
   /** A thread for each partition, which commits its offset after each poll. */
-  private Reader plain(Poll work) {
+  private Reader plainClientReader(Poll work) {
     return group -> {
       AtomicBoolean closed = new AtomicBoolean();
       ExecutorService threads = Executors.newFixedThreadPool(THREADS);
       List<Future<?>> readers = new ArrayList<>();
       for (int lane = 0; lane < THREADS; lane++) {
         TopicPartition partition = new TopicPartition(topic, lane);
-        readers.add(threads.submit(() -> read(partition, group, work, closed)));
+        readers.add(threads.submit(() -> pollUntilClosed(partition, group, work, closed)));
       }
       threads.shutdown();
       return () -> {
@@ -212,9 +222,9 @@ final class KafkaInboxScenario implements Scenario {
     };
   }
 
-  private boolean read(TopicPartition partition, String group, Poll work, AtomicBoolean closed)
-      throws SQLException {
-    try (KafkaConsumer<String, byte[]> consumer = kafka.consumer(group)) {
+  private boolean pollUntilClosed(
+      TopicPartition partition, String group, Poll work, AtomicBoolean closed) throws SQLException {
+    try (KafkaConsumer<String, byte[]> consumer = kafka.openPlainConsumer(group)) {
       consumer.assign(List.of(partition));
       while (!closed.get()) {
         Map<String, Long> numbers = new LinkedHashMap<>();

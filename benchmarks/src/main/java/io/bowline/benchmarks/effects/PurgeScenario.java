@@ -17,11 +17,11 @@ import java.util.List;
 /** An inbox with many old rows, without and with a running purge. */
 final class PurgeScenario implements Scenario {
   private static final int WORKERS = 8;
-  private static final String IN_PEACE = "no purge";
-  private static final Duration AT_ONCE = Duration.ofMillis(1);
+  private static final String NO_PURGE_LABEL = "no purge";
+  private static final Duration PURGE_INTERVAL = Duration.ofMillis(1);
 
   /** Copies the only row as rows that are 100 days old. */
-  private static final String MAKE_OLD =
+  private static final String INSERT_OLD_ROWS_SQL =
       """
       insert into bowline_inbox (message_key, group_key, topic, group_name, message_id, done_at)
       select sha256(convert_to(group_name || n, 'UTF8')), group_key, topic, group_name, 'old-' || n,
@@ -33,7 +33,7 @@ final class PurgeScenario implements Scenario {
   private final Database database = new Database(LocalPostgres.startNew("fsync=on"), WORKERS);
   private final BeanTables tables;
   private final int oldRows;
-  private boolean filled;
+  private boolean oldRowsInserted;
 
   PurgeScenario(int oldRows) throws Exception {
     this.tables = new BeanTables(database, 0);
@@ -41,34 +41,34 @@ final class PurgeScenario implements Scenario {
   }
 
   /** Writes the old rows before the first turn, so that a run without this scenario need not. */
-  private Scenario.Turner filled(Scenario.Turner turner) {
+  private Scenario.Turner withOldRows(Scenario.Turner turner) {
     return time -> {
-      if (!filled) {
-        fill();
-        filled = true;
+      if (!oldRowsInserted) {
+        insertOldRows();
+        oldRowsInserted = true;
       }
-      return turner.turn(time);
+      return turner.measureTurn(time);
     };
   }
 
-  private void fill() throws Exception {
-    try (Operation first = opened(inbox().purgeByHand())) {
-      first.effect(0);
+  private void insertOldRows() throws Exception {
+    try (Operation first = openInboxOperation(inboxBuilder().purgeByHand())) {
+      first.processItem(0);
     }
-    database.execute(MAKE_OLD, oldRows, tables.group());
+    database.execute(INSERT_OLD_ROWS_SQL, oldRows, tables.group());
     database.execute("analyze bowline_inbox");
   }
 
-  private JdbcInboxBuilder inbox() {
-    return JdbcInbox.in(database.source(), tables.group());
+  private JdbcInboxBuilder inboxBuilder() {
+    return JdbcInbox.in(database.dataSource(), tables.group());
   }
 
-  private Operation opened(JdbcInboxBuilder settings) {
+  private Operation openInboxOperation(JdbcInboxBuilder settings) {
     JdbcInbox inbox = settings.open();
     Handler handler = inbox.handler(tables::deduct);
     return new Operation() {
       @Override
-      public void effect(long number) throws Exception {
+      public void processItem(long number) throws Exception {
         handler.handle(tables.message(number));
       }
 
@@ -85,19 +85,28 @@ final class PurgeScenario implements Scenario {
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     return List.of(
-        Entry.yardstick(IN_PEACE, filled(workers.turner(() -> opened(inbox().purgeByHand())))),
+        Entry.baseline(
+            NO_PURGE_LABEL,
+            withOldRows(
+                workers.measurementOf(() -> openInboxOperation(inboxBuilder().purgeByHand())))),
         new Entry<>(
             "while purged",
-            IN_PEACE,
-            filled(workers.turner(() -> opened(inbox().purgeEvery(AT_ONCE))))));
+            NO_PURGE_LABEL,
+            withOldRows(
+                workers.measurementOf(
+                    () -> openInboxOperation(inboxBuilder().purgeEvery(PURGE_INTERVAL))))));
   }
 
-  /** The number of purged rows: if it is all, then some turns had nothing to purge. */
+  /**
+   * Reports the number of purged rows. Fails if all are gone, because some turns then had nothing
+   * to purge.
+   */
   @Override
-  public String remark() throws SQLException {
-    long left = database.number("select count(*) from bowline_inbox where message_id like 'old-%'");
+  public String tableFootnote() throws SQLException {
+    long left =
+        database.queryNumber("select count(*) from bowline_inbox where message_id like 'old-%'");
     if (left == 0) {
       throw new IllegalStateException("All old rows were gone before the last turn ended");
     }

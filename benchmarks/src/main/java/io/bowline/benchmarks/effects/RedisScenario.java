@@ -23,10 +23,10 @@ import java.util.UUID;
  */
 final class RedisScenario implements Scenario {
   private static final int WORKERS = 64;
-  private static final String BARE = "two bare SETs";
+  private static final String BASELINE_LABEL = "two bare SETs";
 
   private final Workers workers = new Workers(WORKERS);
-  private final String run = UUID.randomUUID().toString();
+  private final String runId = UUID.randomUUID().toString();
   private final RedisClient client = RedisClient.create(Servers.redis().address());
   private final StatefulRedisConnection<String, String> connection = client.connect();
   private final RedisAccess access = RedisAccess.of(client);
@@ -39,14 +39,17 @@ final class RedisScenario implements Scenario {
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     return List.of(
-        Entry.yardstick(BARE, workers.turner(() -> this::bare)),
-        new Entry<>("Bowline's claim and done", BARE, workers.turner(() -> this::claimed)));
+        Entry.baseline(BASELINE_LABEL, workers.measurementOf(() -> this::sendTwoPlainSets)),
+        new Entry<>(
+            "Bowline's claim and done",
+            BASELINE_LABEL,
+            workers.measurementOf(() -> this::claimAndComplete)));
   }
 
-  private void bare(long number) {
-    String key = "bench:{" + run + "-" + number + "}";
+  private void sendTwoPlainSets(long number) {
+    String key = "bench:{" + runId + "-" + number + "}";
     SetArgs once = SetArgs.Builder.nx().px(Duration.ofMinutes(1));
     String took = connection.sync().set(key, UUID.randomUUID().toString(), once);
     SetArgs kept = SetArgs.Builder.px(Duration.ofMinutes(2));
@@ -56,8 +59,8 @@ final class RedisScenario implements Scenario {
     }
   }
 
-  private void claimed(long number) {
-    DedupeKey message = new DedupeKey("bench.deduct", run, Long.toString(number));
+  private void claimAndComplete(long number) {
+    DedupeKey message = new DedupeKey("bench.deduct", runId, Long.toString(number));
     if (!(store.claim(message) instanceof DedupeStore.Answer.Mine mine)
         || !store.done(mine.claim())) {
       throw new IllegalStateException(message + " was not ours");

@@ -5,10 +5,10 @@ package io.bowline.benchmarks.harness;
 public interface Operation extends AutoCloseable {
 
   /** Processes an item, for example applies the effect of a message; each number is used once. */
-  void effect(long number) throws Exception;
+  void processItem(long number) throws Exception;
 
   /** How many messages an item is. */
-  default int messages() {
+  default int messagesPerItem() {
     return 1;
   }
 

@@ -9,14 +9,14 @@ import java.util.List;
 /** An environment and the contestants that are measured in it. */
 public interface Scenario extends AutoCloseable {
 
-  /** The title of its table. */
+  /** The title of the scenario's table of results. */
   String title();
 
-  /** The contestants; yardsticks first. */
-  List<Entry<Scenario.Turner>> entries();
+  /** The implementations to compare, with the baselines first. */
+  List<Entry<Scenario.Turner>> contestants();
 
   /** A note below the table, created after all turns. */
-  default String remark() throws Exception {
+  default String tableFootnote() throws Exception {
     return "";
   }
 
@@ -27,6 +27,6 @@ public interface Scenario extends AutoCloseable {
   @FunctionalInterface
   interface Turner {
     /** Runs a turn of about this length; throws if anything failed, so that there is no result. */
-    Turn turn(Duration time) throws Exception;
+    Turn measureTurn(Duration time) throws Exception;
   }
 }

@@ -13,7 +13,7 @@ import java.util.Objects;
 
 /** Runs scenarios, and prints a table for each as Markdown. */
 public final class ScenarioRunner {
-  private static final String HEAD =
+  private static final String TABLE_HEADER =
       """
       | who | %s | ratio (least to most) | CPU us | garbage B |
       |---|--:|--:|--:|--:|
@@ -21,15 +21,15 @@ public final class ScenarioRunner {
 
   private final Options options;
   private final PrintStream out;
-  private final String unit;
+  private final String rateUnit;
 
   /**
-   * @param unit the counted unit, such as {@code effects/s}
+   * @param rateUnit the counted unit, such as {@code effects/s}
    */
-  public ScenarioRunner(Options options, PrintStream out, String unit) {
+  public ScenarioRunner(Options options, PrintStream out, String rateUnit) {
     this.options = options;
     this.out = out;
-    this.unit = unit;
+    this.rateUnit = rateUnit;
   }
 
   /** Opens a scenario. */
@@ -40,39 +40,45 @@ public final class ScenarioRunner {
   }
 
   /** Opens a scenario, runs it and closes it. */
-  public void play(Opener opener) throws Exception {
+  public void runScenario(Opener opener) throws Exception {
     try (Scenario scenario = opener.open()) {
-      play(scenario);
+      measureAndPrintTable(scenario);
     }
   }
 
-  private void play(Scenario scenario) throws Exception {
-    List<Entry<Scenario.Turner>> chosen = options.chosen(scenario.title(), scenario.entries());
+  private void measureAndPrintTable(Scenario scenario) throws Exception {
+    List<Entry<Scenario.Turner>> chosen =
+        options.selectContestants(scenario.title(), scenario.contestants());
     if (chosen.isEmpty()) {
       return;
     }
     System.err.println(scenario.title());
-    Map<String, List<Turn>> turns = Rounds.of(options, chosen, one -> one.name(), this::turn);
-    out.printf("%n### %s%n%n%s", scenario.title(), HEAD.formatted(unit));
-    chosen.forEach(entry -> out.print(line(entry, turns)));
-    out.print(scenario.remark());
+    Map<String, List<Turn>> turns =
+        Rounds.measureAll(options, chosen, one -> one.name(), this::measureTurn);
+    out.printf("%n### %s%n%n%s", scenario.title(), TABLE_HEADER.formatted(rateUnit));
+    chosen.forEach(entry -> out.print(formatTableRow(entry, turns)));
+    out.print(scenario.tableFootnote());
     out.flush();
   }
 
-  private Turn turn(Entry<Scenario.Turner> entry, int round) throws Exception {
+  private Turn measureTurn(Entry<Scenario.Turner> entry, int round) throws Exception {
     System.gc();
-    return entry.subject().turn(options.time()).report(options, round, entry.name());
+    return entry
+        .subject()
+        .measureTurn(options.turnDuration())
+        .printProgress(options, round, entry.name());
   }
 
-  private static String line(Entry<Scenario.Turner> entry, Map<String, List<Turn>> turns) {
+  private static String formatTableRow(
+      Entry<Scenario.Turner> entry, Map<String, List<Turn>> turns) {
     List<Turn> own = Objects.requireNonNull(turns.get(entry.name()));
-    List<Turn> yardstick = turns.getOrDefault(entry.yardstick(), own);
+    List<Turn> yardstick = turns.getOrDefault(entry.baselineName(), own);
     return "| %s | %,.0f | %s | %.1f | %,.0f |%n"
         .formatted(
             entry.name(),
-            Medians.of(own, Turn::perSecond),
-            Medians.ratio(own, yardstick),
-            Medians.of(own, Turn::cpu),
-            Medians.of(own, Turn::bytes));
+            Medians.of(own, Turn::messagesPerSecond),
+            Medians.formatRateRatios(own, yardstick),
+            Medians.of(own, Turn::cpuMicrosPerMessage),
+            Medians.of(own, Turn::allocatedBytesPerMessage));
   }
 }

@@ -14,18 +14,21 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Threads that process one item after another, like the handlers of a consumer. */
 public final class Workers implements AutoCloseable {
-  private final int count;
+  private final int threadCount;
   private final ExecutorService threads;
-  private final AtomicLong numbers = new AtomicLong();
+  private final AtomicLong lastItemNumber = new AtomicLong();
 
-  /** With this many threads. */
-  public Workers(int count) {
-    this.count = count;
-    this.threads = Executors.newFixedThreadPool(count);
+  /** Creates a pool with the given number of threads. */
+  public Workers(int threadCount) {
+    this.threadCount = threadCount;
+    this.threads = Executors.newFixedThreadPool(threadCount);
   }
 
-  /** Creates turns that use this operation. */
-  public Scenario.Turner turner(Operation.Opener opener) {
+  /**
+   * Returns a measurement that opens the operation and repeats it on all threads for the length of
+   * a turn.
+   */
+  public Scenario.Turner measurementOf(Operation.Opener opener) {
     return time -> {
       try (Operation operation = opener.open()) {
         return measure(operation, time);
@@ -40,13 +43,13 @@ public final class Workers implements AutoCloseable {
         () -> {
           long done = 0;
           while (System.nanoTime() - end < 0) {
-            operation.effect(numbers.incrementAndGet());
-            done += operation.messages();
+            operation.processItem(lastItemNumber.incrementAndGet());
+            done += operation.messagesPerItem();
           }
           return done;
         };
     List<Future<Long>> works = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; i < threadCount; i++) {
       works.add(threads.submit(work));
     }
     long done = 0;

@@ -9,12 +9,12 @@ import java.util.Locale;
  */
 @SuppressWarnings("InlineFormatString") // the templates are easier to read apart
 final class Chart {
-  private static final int LEFT = 440;
+  private static final int BARS_LEFT_X = 440;
   private static final int BARS_WIDTH = 390;
-  private static final int TOP = 64;
+  private static final int BARS_TOP_Y = 64;
   private static final int ROW_HEIGHT = 36;
 
-  private static final String START =
+  private static final String SVG_HEADER_TEMPLATE =
       """
       <svg xmlns="http://www.w3.org/2000/svg" width="900" height="%1$d" viewBox="0 0 900 %1$d" role="img" font-family="Helvetica, Arial, sans-serif" font-size="13" fill="#1f2937">
         <title>Bowline's throughput as a ratio to a baseline</title>
@@ -23,7 +23,7 @@ final class Chart {
         <text x="%3$.0f" y="54" font-size="12" fill="#556070" text-anchor="middle">baseline = 1</text>
         <path d="M%3$.0f 60V%4$d" stroke="#556070" stroke-dasharray="4 3"/>
       """;
-  private static final String BAR =
+  private static final String BAR_TEMPLATE =
       """
         <g transform="translate(%d %d)">
           <text x="-12" y="14" text-anchor="end">%s</text>
@@ -35,23 +35,29 @@ final class Chart {
 
   private Chart() {}
 
-  static String of(List<Figure> figures) {
+  static String renderSvg(List<Figure> figures) {
     double unit =
         BARS_WIDTH / Math.max(1, figures.stream().mapToDouble(Figure::ratio).max().orElse(1));
-    int bottom = TOP + ROW_HEIGHT * figures.size();
+    int bottom = BARS_TOP_Y + ROW_HEIGHT * figures.size();
     StringBuilder svg =
         new StringBuilder(
-            String.format(Locale.ROOT, START, bottom + 16, bottom + 15, LEFT + unit, bottom));
-    int y = TOP;
+            String.format(
+                Locale.ROOT,
+                SVG_HEADER_TEMPLATE,
+                bottom + 16,
+                bottom + 15,
+                BARS_LEFT_X + unit,
+                bottom));
+    int y = BARS_TOP_Y;
     for (Figure one : figures) {
       svg.append(
           String.format(
               Locale.ROOT,
-              BAR,
-              LEFT,
+              BAR_TEMPLATE,
+              BARS_LEFT_X,
               y,
-              one.row().work().replace("`", ""),
-              one.row().baseline().replace("`", "") + one.besidePeers(),
+              one.row().workloadLabel().replace("`", ""),
+              one.row().baselineLabel().replace("`", "") + one.formatPeerRatios(),
               unit * one.ratio(),
               BARS_WIDTH + 50,
               one.ratio()));

@@ -10,21 +10,21 @@ import java.util.OptionalDouble;
 /**
  * The median rate of a row, divided by that of its baseline.
  *
- * @param peers each as its name and its ratio, for readers
+ * @param peerRatioLabels each as its name and its ratio, for readers
  */
-record Figure(Row row, double ratio, List<String> peers) {
+record Figure(Row row, double ratio, List<String> peerRatioLabels) {
 
   /** The figure in the output of a benchmark; empty if a line is missing there. */
-  static Optional<Figure> measured(Row row, String printed) {
-    ResultTable table = ResultTable.in(printed, row.table());
-    OptionalDouble own = table.find(row.cells(), 0);
-    OptionalDouble baseline = table.find(row.baselineCells(), 0);
+  static Optional<Figure> parseFromOutput(Row row, String output) {
+    ResultTable table = ResultTable.findInOutput(output, row.tableTitlePrefix());
+    OptionalDouble own = table.findNumber(row.bowlineLinePrefix(), 0);
+    OptionalDouble baseline = table.findNumber(row.baselineLinePrefix(), 0);
     if (own.isEmpty() || baseline.isEmpty()) {
       return Optional.empty();
     }
     List<String> peers = new ArrayList<>();
     for (String peer : row.peers()) {
-      OptionalDouble rate = table.find(peer, 0);
+      OptionalDouble rate = table.findNumber(peer, 0);
       if (rate.isEmpty()) {
         return Optional.empty();
       }
@@ -35,7 +35,7 @@ record Figure(Row row, double ratio, List<String> peers) {
   }
 
   /** The peers in parentheses, after a space; empty without peers. */
-  String besidePeers() {
-    return peers.isEmpty() ? "" : " (" + String.join(", ", peers) + ")";
+  String formatPeerRatios() {
+    return peerRatioLabels.isEmpty() ? "" : " (" + String.join(", ", peerRatioLabels) + ")";
   }
 }

@@ -20,33 +20,34 @@ import java.util.stream.Stream;
 
 /** Measures the headline figures, and writes them into the results, their chart and the README. */
 public final class Headline {
-  private static final String RESULTS = "benchmarks/RESULTS.md";
+  private static final String RESULTS_PATH = "benchmarks/RESULTS.md";
 
-  /** Each is started once, so that it is warm for later runs. */
+  /** Each broker is started once, so that it is warm for later runs. */
   private static final Map<String, Supplier<BrokerServer>> BROKERS =
       Map.of("kafka", Servers::kafka, "rabbitmq", Servers::rabbitmq, "rocketmq", Servers::rocketmq);
 
-  private final Path root;
+  private final Path repositoryRoot;
   private final Runner runner;
 
   /** Runs a benchmark, and returns what it printed; nothing if it failed. */
   interface Runner {
-    String printed(List<String> arguments) throws IOException, InterruptedException;
+    String runAndCaptureOutput(List<String> arguments) throws IOException, InterruptedException;
   }
 
-  Headline(Path root, Runner runner) {
-    this.root = root;
+  Headline(Path repositoryRoot, Runner runner) {
+    this.repositoryRoot = repositoryRoot;
     this.runner = runner;
   }
 
   /** A headline whose benchmarks are runs of this program. */
   public static Headline of(Class<?> program) {
     return new Headline(
-        Path.of(System.getProperty("bowline.root", ".")), arguments -> fork(program, arguments));
+        Path.of(System.getProperty("bowline.root", ".")),
+        arguments -> runInNewJvm(program, arguments));
   }
 
   /** Each run has its own JVM, so that what an earlier one had compiled does not slow it down. */
-  private static String fork(Class<?> program, List<String> arguments)
+  private static String runInNewJvm(Class<?> program, List<String> arguments)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -70,21 +71,23 @@ public final class Headline {
   }
 
   /**
-   * Repeats runs; the others keep their figures.
+   * Repeats the named benchmark runs; the others keep their figures.
    *
    * @param arguments names of runs, none for all, and then options for each benchmark
    * @throws IllegalArgumentException if there is no such run
    * @throws IllegalStateException at the end, if a benchmark failed
    */
-  public void renew(List<String> arguments) throws IOException, InterruptedException {
+  public void measureAndUpdateResults(List<String> arguments)
+      throws IOException, InterruptedException {
     List<String> names = arguments.stream().takeWhile(one -> !one.startsWith("--")).toList();
     List<String> options = arguments.subList(names.size(), arguments.size());
     List<String> failed = new ArrayList<>();
-    for (Run run : names.isEmpty() ? Run.ALL : names.stream().map(Headline::run).toList()) {
+    for (Run run : names.isEmpty() ? Run.ALL : names.stream().map(Headline::findRun).toList()) {
       List<String> command = Stream.concat(run.arguments().stream(), options.stream()).toList();
-      String printed = runner.printed(command);
+      String printed = runner.runAndCaptureOutput(command);
       if (printed.contains("### ")
-          && run.rows().stream().allMatch(row -> Figure.measured(row, printed).isPresent())) {
+          && run.chartRows().stream()
+              .allMatch(row -> Figure.parseFromOutput(row, printed).isPresent())) {
         writeResults(run, command, printed);
       } else {
         failed.add(run.name());
@@ -99,7 +102,7 @@ public final class Headline {
     }
   }
 
-  static Run run(String name) {
+  static Run findRun(String name) {
     return Run.ALL.stream()
         .filter(run -> run.name().equals(name))
         .findFirst()
@@ -113,39 +116,40 @@ public final class Headline {
   }
 
   private void writeResults(Run run, List<String> arguments, String printed) throws IOException {
-    String results = Files.readString(root.resolve(RESULTS));
+    String results = Files.readString(repositoryRoot.resolve(RESULTS_PATH));
     String command =
         arguments.stream()
             .map(one -> one.matches("[\\w,.-]+") ? one : "'" + one + "'")
             .collect(joining(" ", "`benchmarks/run ", "`\n\n"));
     String tables =
         printed.substring(printed.indexOf("### ")).replaceAll("(?m)^\\[bowline\\].*\n", "");
-    Matcher part = run.in(results);
+    Matcher part = run.findResultsSection(results);
     Files.writeString(
-        root.resolve(RESULTS),
+        repositoryRoot.resolve(RESULTS_PATH),
         results.substring(0, part.start(1)) + command + tables + results.substring(part.end(1)));
   }
 
   /** The README's table and the chart only repeat the results. */
   private void writeSummaries() throws IOException {
-    String results = Files.readString(root.resolve(RESULTS));
+    String results = Files.readString(repositoryRoot.resolve(RESULTS_PATH));
     List<Figure> all = new ArrayList<>();
     for (Run run : Run.ALL) {
-      String tables = run.in(results).group(1);
-      run.rows().forEach(row -> Figure.measured(row, tables).ifPresent(all::add));
+      String tables = run.findResultsSection(results).group(1);
+      run.chartRows().forEach(row -> Figure.parseFromOutput(row, tables).ifPresent(all::add));
     }
-    writeTable(root.resolve("README.md"), new ReadmeTable(results));
-    Files.writeString(root.resolve("benchmarks/headline.svg"), Chart.of(all));
+    writeTable(repositoryRoot.resolve("README.md"), new ReadmeTable(results));
+    Files.writeString(repositoryRoot.resolve("benchmarks/headline.svg"), Chart.renderSvg(all));
   }
 
   private static void writeTable(Path page, ReadmeTable table) throws IOException {
     String text = Files.readString(page);
-    int start = text.indexOf(ReadmeTable.HEAD);
+    int start = text.indexOf(ReadmeTable.TABLE_HEADER);
     if (start < 0) {
-      throw new IllegalStateException(page + " has no table that begins with\n" + ReadmeTable.HEAD);
+      throw new IllegalStateException(
+          page + " has no table that begins with\n" + ReadmeTable.TABLE_HEADER);
     }
 
     String rest = text.substring(start).replaceFirst("(\\|.*\n)+", "");
-    Files.writeString(page, text.substring(0, start) + table.text() + rest);
+    Files.writeString(page, text.substring(0, start) + table.toMarkdown() + rest);
   }
 }

@@ -5,27 +5,27 @@ import java.util.Locale;
 
 /** The README's answers to a user's questions, from the text of the results. */
 record ReadmeTable(String results) {
-  static final String HEAD =
+  static final String TABLE_HEADER =
       """
       | question | Bowline | for comparison |
       |---|---|---|
       """;
 
-  private static final String ONE_INSTANCE = "Bowline, 1 instance";
-  private static final String THREE_INSTANCES = "Bowline, 3 instances";
-  private static final int MEDIAN = 0;
-  private static final int PERCENTILE_95 = 1;
-  private static final int AT_REST = 5;
+  private static final String ONE_INSTANCE_LABEL = "Bowline, 1 instance";
+  private static final String THREE_INSTANCES_LABEL = "Bowline, 3 instances";
+  private static final int MEDIAN_COLUMN = 0;
+  private static final int PERCENTILE_95_COLUMN = 1;
+  private static final int IDLE_ROUND_TRIPS_COLUMN = 5;
 
-  String text() {
-    return HEAD + orderRow() + drainRow() + delayRow() + idleRow() + bareClientRow();
+  String toMarkdown() {
+    return TABLE_HEADER + orderRow() + drainRow() + delayRow() + idleRow() + bareClientRow();
   }
 
   private String orderRow() {
-    ResultTable orders = table("spring", "An order");
+    ResultTable orders = findResultTable("spring", "An order");
     String starter = "Bowline's starter";
     String byHand = "hand-written";
-    return row(
+    return formatRow(
         "What does an order cost, with outbox and inbox?",
         format(
             "%.2f of the hand-written rate, and %.1f ms of processor time",
@@ -39,8 +39,8 @@ record ReadmeTable(String results) {
   }
 
   private String drainRow() {
-    ResultTable drains = table("outbox", "Draining");
-    return row(
+    ResultTable drains = findResultTable("outbox", "Draining");
+    return formatRow(
         "How fast does a backlog leave the outbox?",
         format(
             "%,.0f messages a second, or %,.0f if all have one key",
@@ -51,35 +51,39 @@ record ReadmeTable(String results) {
   }
 
   private String delayRow() {
-    ResultTable trickle = table("trickle", "A trickle");
+    ResultTable trickle = findResultTable("trickle", "A trickle");
     String delays = "%.0f ms, and 95 %% within %.0f ms";
-    return row(
+    return formatRow(
         "How long from a commit to the consumer, in a quiet service?",
         format(
             delays,
-            trickle.number(ONE_INSTANCE, MEDIAN),
-            trickle.number(ONE_INSTANCE, PERCENTILE_95)),
+            trickle.requireNumber(ONE_INSTANCE_LABEL, MEDIAN_COLUMN),
+            trickle.requireNumber(ONE_INSTANCE_LABEL, PERCENTILE_95_COLUMN)),
         format(
             "three instances: " + delays,
-            trickle.number(THREE_INSTANCES, MEDIAN),
-            trickle.number(THREE_INSTANCES, PERCENTILE_95)));
+            trickle.requireNumber(THREE_INSTANCES_LABEL, MEDIAN_COLUMN),
+            trickle.requireNumber(THREE_INSTANCES_LABEL, PERCENTILE_95_COLUMN)));
   }
 
   private String idleRow() {
-    ResultTable trickle = table("trickle", "A trickle");
-    return row(
+    ResultTable trickle = findResultTable("trickle", "A trickle");
+    return formatRow(
         "What does an idle outbox cost?",
-        format("%.0f round trips to the database a second", trickle.number(ONE_INSTANCE, AT_REST)),
-        format("three instances: %.0f in all", trickle.number(THREE_INSTANCES, AT_REST)));
+        format(
+            "%.0f round trips to the database a second",
+            trickle.requireNumber(ONE_INSTANCE_LABEL, IDLE_ROUND_TRIPS_COLUMN)),
+        format(
+            "three instances: %.0f in all",
+            trickle.requireNumber(THREE_INSTANCES_LABEL, IDLE_ROUND_TRIPS_COLUMN)));
   }
 
   private String bareClientRow() {
-    ResultTable sends = table("send-kafka", "pipelined");
-    ResultTable reads = table("consume-far-kafka", "2 ms away");
+    ResultTable sends = findResultTable("send-kafka", "pipelined");
+    ResultTable reads = findResultTable("consume-far-kafka", "2 ms away");
     String bowline = "1,024 | Bowline";
     String bareProducer = "1,024 | bare, tuned";
     String bareConsumer = "1,024 | bare, automatic commits";
-    return row(
+    return formatRow(
         "What does it add to Kafka's bare client?",
         format(
             "%.1f µs of processor time to send a message, and %.1f µs to receive it",
@@ -93,15 +97,16 @@ record ReadmeTable(String results) {
             reads.ratio(bowline, bareConsumer)));
   }
 
-  private ResultTable table(String run, String title) {
-    return ResultTable.in(Headline.run(run).in(results).group(1), title);
+  private ResultTable findResultTable(String run, String title) {
+    return ResultTable.findInOutput(
+        Headline.findRun(run).findResultsSection(results).group(1), title);
   }
 
   private static String format(String text, Object... figures) {
     return String.format(Locale.ROOT, text, figures);
   }
 
-  private static String row(String... cells) {
+  private static String formatRow(String... cells) {
     return "| " + String.join(" | ", cells) + " |\n";
   }
 }

@@ -7,8 +7,11 @@ import java.util.stream.Stream;
 
 /** A table that a benchmark has printed. A line is named by its first cells. */
 record ResultTable(String title, List<String> lines) {
-  /** The first table whose title begins so; without lines if there is none. */
-  static ResultTable in(String printed, String title) {
+  /**
+   * Finds the first table whose title has the given prefix. The result has no lines if there is no
+   * such table.
+   */
+  static ResultTable findInOutput(String printed, String title) {
     String table =
         Stream.of(printed.split("### ", -1))
             .filter(one -> one.startsWith(title))
@@ -18,8 +21,8 @@ record ResultTable(String title, List<String> lines) {
   }
 
   /** A number of a line, whose columns are counted from 0 after the cells that name it. */
-  OptionalDouble find(String cells, int column) {
-    String start = "| " + cells + " | ";
+  OptionalDouble findNumber(String rowLabel, int column) {
+    String start = "| " + rowLabel + " | ";
     return lines.stream()
         .filter(line -> line.startsWith(start))
         .map(line -> line.substring(start.length()).split("\\|", -1)[column])
@@ -27,23 +30,23 @@ record ResultTable(String title, List<String> lines) {
         .findFirst();
   }
 
-  double number(String cells, int column) {
-    return find(cells, column)
+  double requireNumber(String rowLabel, int column) {
+    return findNumber(rowLabel, column)
         .orElseThrow(
             () ->
                 new IllegalStateException(
-                    "Table '" + title + "' of the results has no line " + cells));
+                    "Table '" + title + "' of the results has no line " + rowLabel));
   }
 
-  double rate(String cells) {
-    return number(cells, 0);
+  double rate(String rowLabel) {
+    return requireNumber(rowLabel, 0);
   }
 
-  double ratio(String cells, String baseline) {
-    return rate(cells) / rate(baseline);
+  double ratio(String rowLabel, String baseline) {
+    return rate(rowLabel) / rate(baseline);
   }
 
-  double cpuMicros(String cells) {
-    return number(cells, 2);
+  double cpuMicros(String rowLabel) {
+    return requireNumber(rowLabel, 2);
   }
 }

@@ -11,12 +11,12 @@ import java.util.stream.Stream;
  *
  * @param name selects it on the command line, and marks its place in the results
  * @param options with as many warm-ups as its rates need to stop rising
- * @param only selects its contestants; empty for all
- * @param rows what the chart shows of it
+ * @param contestantPattern selects its contestants; empty for all
+ * @param chartRows what the chart shows of it
  */
-record Run(String name, String options, String only, List<Row> rows) {
-  private static final String KIB = "1,024 | Bowline";
-  private static final String BARE_KAFKA = "the bare client, same settings";
+record Run(String name, String options, String contestantPattern, List<Row> chartRows) {
+  private static final String BOWLINE_1_KIB_LABEL = "1,024 | Bowline";
+  private static final String BARE_KAFKA_LABEL = "the bare client, same settings";
 
   static final List<Run> ALL =
       List.of(
@@ -64,10 +64,15 @@ record Run(String name, String options, String only, List<Row> rows) {
               "send kafka --sizes 100,1024 --seconds 1 --rounds 9 --warm-ups 4",
               "^pipelined:",
               List.of(
-                  new Row("sending to Kafka", BARE_KAFKA, "pipelined", KIB, "1,024 | bare, tuned"),
+                  new Row(
+                      "sending to Kafka",
+                      BARE_KAFKA_LABEL,
+                      "pipelined",
+                      BOWLINE_1_KIB_LABEL,
+                      "1,024 | bare, tuned"),
                   new Row(
                       "sending to Kafka, 100 B",
-                      BARE_KAFKA,
+                      BARE_KAFKA_LABEL,
                       "pipelined",
                       "100 | Bowline",
                       "100 | bare, tuned"))),
@@ -82,7 +87,11 @@ record Run(String name, String options, String only, List<Row> rows) {
               "window 1,000: [^,]*$",
               List.of(
                   new Row(
-                      "sending to RabbitMQ", "the bare client", "pipelined", KIB, "1,024 | bare"))),
+                      "sending to RabbitMQ",
+                      "the bare client",
+                      "pipelined",
+                      BOWLINE_1_KIB_LABEL,
+                      "1,024 | bare"))),
           new Run(
               "consume-kafka",
               "consume kafka --sizes 1024 --seconds 1 --rounds 7 --warm-ups 7",
@@ -97,7 +106,7 @@ record Run(String name, String options, String only, List<Row> rows) {
                       "consuming from Kafka, 64 handlers of 5 ms",
                       "the Parallel Consumer, 64 threads",
                       "5 ms",
-                      KIB + ", 64 handlers",
+                      BOWLINE_1_KIB_LABEL + ", 64 handlers",
                       "1,024 | Parallel Consumer, 64"))),
           new Run(
               "consume-far-kafka",
@@ -108,7 +117,7 @@ record Run(String name, String options, String only, List<Row> rows) {
                       "consuming from Kafka 2 ms away, empty handler",
                       "the bare client, automatic commits",
                       "2 ms away",
-                      KIB,
+                      BOWLINE_1_KIB_LABEL,
                       "1,024 | bare, automatic commits"))),
           new Run(
               "gap-store",
@@ -151,12 +160,13 @@ record Run(String name, String options, String only, List<Row> rows) {
           new Run("quiet", "quiet all --seconds 3 --rounds 3 --warm-ups 2", "", List.of()));
 
   List<String> arguments() {
-    Stream<String> selection = only.isEmpty() ? Stream.of() : Stream.of("--only", only);
+    Stream<String> selection =
+        contestantPattern.isEmpty() ? Stream.of() : Stream.of("--only", contestantPattern);
     return Stream.concat(Stream.of(options.split(" ")), selection).toList();
   }
 
-  /** Its part of the results, as group 1. */
-  Matcher in(String results) {
+  /** Finds this run's section in the text of the results. Group 1 of the match is its content. */
+  Matcher findResultsSection(String results) {
     Matcher part =
         Pattern.compile("(?s)<!-- measured: " + name + " -->\n(.*?)<!-- end -->").matcher(results);
     if (!part.find()) {

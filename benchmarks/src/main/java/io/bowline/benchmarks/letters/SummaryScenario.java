@@ -29,12 +29,13 @@ import java.util.stream.IntStream;
  */
 public final class SummaryScenario {
   private static final String GROUP = "billing";
-  private static final int LETTERS = 100_000;
-  private static final int BATCH = 1_000;
+  private static final int DEAD_LETTER_COUNT = 100_000;
+  private static final int SEND_BATCH_SIZE = 1_000;
   private static final int MAX_ROUNDS = 3;
   private static final List<String> REASONS =
       List.of("no user u-%d", "the price of order %d is missing", "no answer within %d ms");
-  private static final String STACK = "at shop.billing.Ledger.book(Ledger.java:120) < ".repeat(20);
+  private static final String SAMPLE_STACK_TRACE =
+      "at shop.billing.Ledger.book(Ledger.java:120) < ".repeat(20);
 
   private record Seconds(double elapsed, double processor) {}
 
@@ -45,39 +46,45 @@ public final class SummaryScenario {
       throws IOException, InterruptedException {
     String address = Servers.kafka().address();
     String topic = "dead-" + UUID.randomUUID();
-    int size = options.sizes().get(0);
-    int few = options.time().compareTo(Duration.ofSeconds(1)) < 0 ? LETTERS / 100 : LETTERS;
+    int size = options.bodySizes().get(0);
+    int few =
+        options.turnDuration().compareTo(Duration.ofSeconds(1)) < 0
+            ? DEAD_LETTER_COUNT / 100
+            : DEAD_LETTER_COUNT;
     out.printf("%n## Summary of dead letters on Kafka, heap of 128 MiB%n%n");
     out.printf("Seconds: median (lowest to highest)%n%n");
     out.printf("| body, bytes | letters | elapsed | processor |%n|--:|--:|--:|--:|%n");
     int stored = 0;
     for (int letters : List.of(few, 10 * few)) {
-      fill(address, topic, stored, letters, new byte[size]);
+      sendDeadLetters(address, topic, stored, letters, new byte[size]);
       stored = letters;
       List<Seconds> rounds = new ArrayList<>();
       while (rounds.size() < Math.min(MAX_ROUNDS, options.rounds())) {
-        rounds.add(measure(address, topic, letters));
+        rounds.add(measureSummaryInNewJvm(address, topic, letters));
       }
       out.printf(
           "| %d | %,d | %s | %s |%n",
-          size, letters, spread(rounds, Seconds::elapsed), spread(rounds, Seconds::processor));
+          size,
+          letters,
+          formatMedianAndRange(rounds, Seconds::elapsed),
+          formatMedianAndRange(rounds, Seconds::processor));
     }
   }
 
-  private static String spread(List<Seconds> rounds, ToDoubleFunction<Seconds> part) {
+  private static String formatMedianAndRange(List<Seconds> rounds, ToDoubleFunction<Seconds> part) {
     double[] sorted = rounds.stream().mapToDouble(part).sorted().toArray();
     return "%.1f (%.1f to %.1f)"
         .formatted(sorted[sorted.length / 2], sorted[0], sorted[sorted.length - 1]);
   }
 
-  private static void fill(String address, String topic, int from, int to, byte[] body) {
+  private static void sendDeadLetters(String address, String topic, int from, int to, byte[] body) {
     try (Bowline bowline = Patience.connect(address);
         ReliableProducer producer = bowline.producer(GROUP + ".dead-letters").open()) {
       bowline.admin().ensure(TopicSpec.of(topic).lanes(1));
-      for (int first = from; first < to; first += BATCH) {
+      for (int first = from; first < to; first += SEND_BATCH_SIZE) {
         List<Message> batch =
-            IntStream.range(first, first + BATCH)
-                .mapToObj(i -> letter(topic, i).body(body))
+            IntStream.range(first, first + SEND_BATCH_SIZE)
+                .mapToObj(i -> newDeadLetter(topic, i).body(body))
                 .toList();
         if (!producer.sendAll(batch).join().allConfirmed()) {
           throw new IllegalStateException("Not all dead letters were stored in " + topic);
@@ -86,7 +93,7 @@ public final class SummaryScenario {
     }
   }
 
-  private static Message letter(String topic, int number) {
+  private static Message newDeadLetter(String topic, int number) {
     return Message.to(topic)
         .key("user-" + number % 10_000)
         .headers(
@@ -110,10 +117,10 @@ public final class SummaryScenario {
                 DeadLetterHeaders.REASON,
                 REASONS.get(number % REASONS.size()).formatted(number),
                 DeadLetterHeaders.STACK,
-                STACK));
+                SAMPLE_STACK_TRACE));
   }
 
-  private static Seconds measure(String address, String topic, int letters)
+  private static Seconds measureSummaryInNewJvm(String address, String topic, int letters)
       throws IOException, InterruptedException {
     long start = System.nanoTime();
     Process process =

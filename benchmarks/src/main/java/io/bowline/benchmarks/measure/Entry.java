@@ -5,12 +5,13 @@ package io.bowline.benchmarks.measure;
  * A named contestant.
  *
  * @param name its name in the table
- * @param yardstick the name of the contestant to which it is compared; its own if it is a yardstick
+ * @param baselineName the name of the contestant to which it is compared; its own if it is a
+ *     baseline
  * @param subject opens or runs it
  */
-public record Entry<T>(String name, String yardstick, T subject) {
-  /** A yardstick for others. */
-  public static <T> Entry<T> yardstick(String name, T subject) {
+public record Entry<T>(String name, String baselineName, T subject) {
+  /** Creates a contestant with which the others are compared. */
+  public static <T> Entry<T> baseline(String name, T subject) {
     return new Entry<>(name, name, subject);
   }
 }

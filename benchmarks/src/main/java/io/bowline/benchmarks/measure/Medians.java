@@ -10,16 +10,20 @@ import java.util.function.ToDoubleFunction;
 public final class Medians {
   private Medians() {}
 
-  /** The median of one value. */
-  public static <T> double of(List<T> turns, ToDoubleFunction<T> figure) {
-    return median(turns.stream().mapToDouble(figure).sorted().toArray());
+  /** The median of one metric over all turns. */
+  public static <T> double of(List<T> turns, ToDoubleFunction<T> metric) {
+    return median(turns.stream().mapToDouble(metric).sorted().toArray());
   }
 
-  /** The ratios of messages per second of the same rounds: median, least and most, for people. */
-  public static String ratio(List<Turn> own, List<Turn> yardstick) {
-    double[] ratios = new double[own.size()];
+  /**
+   * Divides the contestant's rate by the baseline's in each round, and formats the median, lowest
+   * and highest ratio.
+   */
+  public static String formatRateRatios(List<Turn> contestantTurns, List<Turn> baselineTurns) {
+    double[] ratios = new double[contestantTurns.size()];
     for (int i = 0; i < ratios.length; i++) {
-      ratios[i] = own.get(i).perSecond() / yardstick.get(i).perSecond();
+      ratios[i] =
+          contestantTurns.get(i).messagesPerSecond() / baselineTurns.get(i).messagesPerSecond();
     }
     Arrays.sort(ratios);
     return String.format(

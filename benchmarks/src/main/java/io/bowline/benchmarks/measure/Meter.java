@@ -17,12 +17,15 @@ public final class Meter {
   private static final com.sun.management.ThreadMXBean THREADS =
       (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-  /** First, since reading it allocates megabytes. */
+  /**
+   * This field is initialized first, because reading the threads' costs allocates megabytes that
+   * must not be counted.
+   */
   private final ThreadCosts costs = new ThreadCosts();
 
-  private final Map<Long, Long> allocated = allocatedByThread();
-  private final long cpu = SYSTEM.getProcessCpuTime();
-  private final long began = System.nanoTime();
+  private final Map<Long, Long> startBytesByThread = allocatedByThread();
+  private final long startCpuNanos = SYSTEM.getProcessCpuTime();
+  private final long startNanos = System.nanoTime();
 
   /** Starts measuring. */
   public Meter() {}
@@ -32,15 +35,15 @@ public final class Meter {
    *
    * @param costs the resources by thread, which are still being counted
    */
-  public record Usage(long nanos, long cpuNanos, long bytes, ThreadCosts costs) {}
+  public record Usage(long elapsedNanos, long cpuNanos, long allocatedBytes, ThreadCosts costs) {}
 
   /** The resources used until now. */
   public Usage read() {
-    long nanos = System.nanoTime() - began;
-    long cpuNanos = SYSTEM.getProcessCpuTime() - cpu;
+    long nanos = System.nanoTime() - startNanos;
+    long cpuNanos = SYSTEM.getProcessCpuTime() - startCpuNanos;
     long bytes = 0;
     for (Map.Entry<Long, Long> thread : allocatedByThread().entrySet()) {
-      bytes += thread.getValue() - allocated.getOrDefault(thread.getKey(), 0L);
+      bytes += thread.getValue() - startBytesByThread.getOrDefault(thread.getKey(), 0L);
     }
     return new Usage(nanos, cpuNanos - costs.compilerAndProxyNanos(), bytes, costs);
   }

@@ -19,40 +19,42 @@ import java.util.concurrent.Callable;
  * in the same process. Only JDK classes are exchanged with it.
  */
 public final class ModuleApart implements AutoCloseable {
-  private final URLClassLoader classes;
+  private final URLClassLoader classLoader;
 
-  /** By its name, such as {@code outboxes}. */
+  /** Loads the benchmark module with this name, such as {@code outboxes}. */
   public ModuleApart(String name) throws IOException {
     Path target = Path.of(System.getProperty("bowline.root", "."), "benchmarks", name, "target");
-    this.classes =
-        new URLClassLoader(jars(target).toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+    this.classLoader =
+        new URLClassLoader(
+            readClasspath(target).toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
   }
 
-  private static List<URL> jars(Path target) throws IOException {
+  private static List<URL> readClasspath(Path target) throws IOException {
     List<URL> jars = new ArrayList<>();
-    jars.add(url(target.resolve("classes").toString()));
+    jars.add(toUrl(target.resolve("classes").toString()));
     String classpath = Files.readString(target.resolve("run.classpath")).strip();
     for (Object jar : Collections.list(new StringTokenizer(classpath, File.pathSeparator))) {
-      jars.add(url(jar.toString()));
+      jars.add(toUrl(jar.toString()));
     }
     return jars;
   }
 
-  private static URL url(String path) throws MalformedURLException {
+  private static URL toUrl(String path) throws MalformedURLException {
     return Path.of(path).toUri().toURL();
   }
 
   public Class<?> load(String name) throws ClassNotFoundException {
-    return classes.loadClass(name);
+    return classLoader.loadClass(name);
   }
 
   /**
-   * Runs a task with its class loader as the thread's context class loader, which libraries use.
+   * Runs a task with the module's class loader as the thread's context class loader, which
+   * libraries use.
    */
-  public <T> T within(Callable<T> work) throws Exception {
+  public <T> T callWithContextClassLoader(Callable<T> work) throws Exception {
     Thread thread = Thread.currentThread();
     ClassLoader ours = thread.getContextClassLoader();
-    thread.setContextClassLoader(classes);
+    thread.setContextClassLoader(classLoader);
     try {
       return work.call();
     } finally {
@@ -62,6 +64,6 @@ public final class ModuleApart implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    classes.close();
+    classLoader.close();
   }
 }

@@ -16,31 +16,31 @@ import java.util.regex.Pattern;
  * The options of the command line.
  *
  * @param brokers the brokers, of {@code kafka}, {@code rabbitmq}, {@code rocketmq}, {@code none}
- * @param sizes bytes of a body
- * @param time the length of a turn
+ * @param bodySizes bytes of a body
+ * @param turnDuration the length of a turn
  * @param rounds the number of measured turns for each contestant
  * @param warmUps the number of turns before them
- * @param only selects contestants whose {@code discipline: name} matches this pattern
- * @param threads whether to print the cost of threads
- * @param sides what is measured
+ * @param contestantPattern selects contestants whose {@code discipline: name} matches this pattern
+ * @param printsThreadCosts whether to print the cost of threads
+ * @param benchmarkKinds what is measured
  */
 public record Options(
     List<String> brokers,
-    List<Integer> sizes,
-    Duration time,
+    List<Integer> bodySizes,
+    Duration turnDuration,
     int rounds,
     int warmUps,
-    Optional<Pattern> only,
-    boolean threads,
-    Set<Side> sides) {
+    Optional<Pattern> contestantPattern,
+    boolean printsThreadCosts,
+    Set<Side> benchmarkKinds) {
 
-  /** Which part of the way is measured. */
+  /** The kinds of benchmark that the command line can select. */
   public enum Side {
-    /** Producers. */
+    /** Measures producers. */
     SEND,
-    /** Consumers. */
+    /** Measures consumers. */
     CONSUME,
-    /** Runs of one key, hot keys, a failing key, a slow link. */
+    /** Measures uneven load: long sequences of one key, hot keys, a failing key and a slow link. */
     UNEVEN,
     /** Idle consumers, and bursts after a rest. */
     QUIET,
@@ -56,7 +56,7 @@ public record Options(
     LETTERS
   }
 
-  private static final List<String> ALL = List.of("kafka", "rabbitmq", "rocketmq");
+  private static final List<String> ALL_BROKERS = List.of("kafka", "rabbitmq", "rocketmq");
 
   /** The usage text. */
   public static final String USAGE =
@@ -74,7 +74,7 @@ public record Options(
    */
   public static Options parse(String... args) {
     boolean quick = Arrays.asList(args).contains("--quick");
-    List<String> brokers = ALL;
+    List<String> brokers = ALL_BROKERS;
     List<Integer> sizes = quick ? List.of(100, 1024) : List.of(100, 1024, 10_240);
     double seconds = quick ? 1 : 4;
     int rounds = quick ? 3 : 7;
@@ -98,14 +98,17 @@ public record Options(
             "spring",
             "letters" ->
             sides = Set.of(Side.valueOf(option.toUpperCase(Locale.ROOT)));
-        case "all" -> brokers = ALL;
+        case "all" -> brokers = ALL_BROKERS;
         case "kafka", "rabbitmq", "rocketmq", "none" -> brokers = List.of(option);
         case "--sizes" ->
-            sizes = Arrays.stream(value(option, rest).split(",")).map(Integer::valueOf).toList();
-        case "--seconds" -> seconds = Double.parseDouble(value(option, rest));
-        case "--rounds" -> rounds = Integer.parseInt(value(option, rest));
-        case "--warm-ups" -> warmUps = Integer.parseInt(value(option, rest));
-        case "--only" -> only = Optional.of(Pattern.compile(value(option, rest)));
+            sizes =
+                Arrays.stream(takeOptionValue(option, rest).split(","))
+                    .map(Integer::valueOf)
+                    .toList();
+        case "--seconds" -> seconds = Double.parseDouble(takeOptionValue(option, rest));
+        case "--rounds" -> rounds = Integer.parseInt(takeOptionValue(option, rest));
+        case "--warm-ups" -> warmUps = Integer.parseInt(takeOptionValue(option, rest));
+        case "--only" -> only = Optional.of(Pattern.compile(takeOptionValue(option, rest)));
         default -> throw new IllegalArgumentException("Not known: " + option + "\n" + USAGE);
       }
     }
@@ -113,7 +116,7 @@ public record Options(
     return new Options(brokers, sizes, time, rounds, warmUps, only, threads, sides);
   }
 
-  private static String value(String option, Deque<String> rest) {
+  private static String takeOptionValue(String option, Deque<String> rest) {
     if (rest.isEmpty()) {
       throw new IllegalArgumentException(option + " needs a value\n" + USAGE);
     }
@@ -121,12 +124,13 @@ public record Options(
   }
 
   /** The contestants that take part in a discipline. */
-  public <T> List<Entry<T>> chosen(String discipline, List<Entry<T>> entries) {
-    return entries.stream().filter(entry -> wants(discipline, entry.name())).toList();
+  public <T> List<Entry<T>> selectContestants(String discipline, List<Entry<T>> entries) {
+    return entries.stream().filter(entry -> isSelected(discipline, entry.name())).toList();
   }
 
   /** Whether a contestant takes part in a discipline. */
-  public boolean wants(String discipline, String name) {
-    return only.isEmpty() || only.get().matcher(discipline + ": " + name).find();
+  public boolean isSelected(String discipline, String name) {
+    return contestantPattern.isEmpty()
+        || contestantPattern.get().matcher(discipline + ": " + name).find();
   }
 }

@@ -12,10 +12,13 @@ import org.jspecify.annotations.Nullable;
  * ours, so it has a class loader of its own, in the same process.
  */
 public final class ParallelConsumer implements Closeable {
-  private static final String ENTRY = "io.bowline.benchmarks.parallel.ParallelReading";
+  private static final String ENTRY_CLASS_NAME = "io.bowline.benchmarks.parallel.ParallelReading";
 
-  /** Kept for all turns, so that warm-ups compile its code as they do that of the others. */
-  private static @Nullable ModuleApart shared;
+  /**
+   * The module stays loaded for all turns, so that warm-ups compile its code as they do that of the
+   * others.
+   */
+  private static @Nullable ModuleApart sharedModule;
 
   private final AutoCloseable processor;
 
@@ -23,23 +26,23 @@ public final class ParallelConsumer implements Closeable {
   public ParallelConsumer(
       String hosts, String topic, String group, int concurrency, Consumer<byte[]> handler)
       throws Exception {
-    ModuleApart module = module();
+    ModuleApart module = loadModuleOnce();
     Map<String, String> settings = Map.of("hosts", hosts, "topic", topic, "group", group);
     processor =
         (AutoCloseable)
-            module.within(
+            module.callWithContextClassLoader(
                 () ->
                     module
-                        .load(ENTRY)
+                        .load(ENTRY_CLASS_NAME)
                         .getMethod("open", Map.class, int.class, Consumer.class)
                         .invoke(null, settings, concurrency, handler));
   }
 
-  private static synchronized ModuleApart module() throws IOException {
-    if (shared == null) {
-      shared = new ModuleApart("parallel-consumer");
+  private static synchronized ModuleApart loadModuleOnce() throws IOException {
+    if (sharedModule == null) {
+      sharedModule = new ModuleApart("parallel-consumer");
     }
-    return shared;
+    return sharedModule;
   }
 
   @Override

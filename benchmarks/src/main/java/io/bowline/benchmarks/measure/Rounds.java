@@ -15,11 +15,11 @@ public final class Rounds {
   /** Runs one turn of a contestant; warm-up rounds have negative numbers. */
   @FunctionalInterface
   public interface Play<C, T> {
-    T turn(C contestant, int round) throws Exception;
+    T measureTurn(C contestant, int round) throws Exception;
   }
 
   /** The results after the warm-ups, by the name of the contestant. */
-  public static <C, T> Map<String, List<T>> of(
+  public static <C, T> Map<String, List<T>> measureAll(
       Options options, List<C> contestants, Function<C, String> name, Play<C, T> play)
       throws Exception {
     List<C> order = new ArrayList<>(contestants);
@@ -27,7 +27,7 @@ public final class Rounds {
     for (int round = -options.warmUps(); round < options.rounds(); round++) {
       for (C contestant : order) {
         List<T> own = results.computeIfAbsent(name.apply(contestant), any -> new ArrayList<>());
-        T result = play.turn(contestant, round);
+        T result = play.measureTurn(contestant, round);
         if (round >= 0) {
           own.add(result);
         }

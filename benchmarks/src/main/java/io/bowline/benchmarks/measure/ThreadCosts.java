@@ -16,63 +16,70 @@ import java.util.stream.Stream;
  * {@code /proc}. Empty on other systems.
  */
 public final class ThreadCosts {
-  private static final Path TASKS = Path.of("/proc/self/task");
-  private static final String WAITS = "voluntary_ctxt_switches:";
-  private static final int MAX_LINES = 12;
+  private static final Path PROC_THREADS_DIRECTORY = Path.of("/proc/self/task");
+  private static final String CONTEXT_SWITCHES_PREFIX = "voluntary_ctxt_switches:";
+  private static final int MAX_REPORTED_THREADS = 12;
 
-  private final Map<String, Costs> before = read();
+  private final Map<String, Costs> startCostsByThread = readAllThreads();
 
-  private record Costs(String name, long nanos, long waits) {
+  private record Costs(String name, long cpuNanos, long waits) {
 
     Costs plus(Costs other) {
-      return new Costs(name, nanos + other.nanos, waits + other.waits);
+      return new Costs(name, cpuNanos + other.cpuNanos, waits + other.waits);
     }
 
     Costs minus(Costs other) {
-      return new Costs(name, nanos - other.nanos, waits - other.waits);
+      return new Costs(name, cpuNanos - other.cpuNanos, waits - other.waits);
     }
 
     boolean isCompilerOrProxy() {
-      return name.matches("C[12] Compiler.*") || name.equals(Distance.THREADS);
+      return name.matches("C[12] Compiler.*") || name.equals(Distance.PROXY_THREAD_NAME);
     }
   }
 
   /** The time of the compilers and of the proxy that adds a distance, since this was created. */
   long compilerAndProxyNanos() {
-    return since().stream().filter(Costs::isCompilerOrProxy).mapToLong(Costs::nanos).sum();
+    return costsSinceStart().stream()
+        .filter(Costs::isCompilerOrProxy)
+        .mapToLong(Costs::cpuNanos)
+        .sum();
   }
 
   /** The threads with the highest cost per message, added up by name, since this was created. */
-  public String costliest(long messages) {
+  public String describeCostliestThreads(long messages) {
     StringBuilder lines = new StringBuilder();
     Map<String, Costs> byName = new HashMap<>();
-    since().forEach(costs -> byName.merge(costs.name.replaceAll("\\d+$", ""), costs, Costs::plus));
+    costsSinceStart()
+        .forEach(costs -> byName.merge(costs.name.replaceAll("\\d+$", ""), costs, Costs::plus));
     byName.values().stream()
-        .sorted(Comparator.comparingLong(costs -> -costs.nanos))
-        .limit(MAX_LINES)
+        .sorted(Comparator.comparingLong(costs -> -costs.cpuNanos))
+        .limit(MAX_REPORTED_THREADS)
         .forEach(
             costs ->
                 lines.append(
                     "      %-16s %7.3f us %7.3f waits%n"
                         .formatted(
                             costs.name,
-                            costs.nanos / 1e3 / messages,
+                            costs.cpuNanos / 1e3 / messages,
                             (double) costs.waits / messages)));
     return lines.toString();
   }
 
-  private List<Costs> since() {
-    return read().entrySet().stream()
-        .map(now -> now.getValue().minus(before.getOrDefault(now.getKey(), new Costs("", 0, 0))))
+  private List<Costs> costsSinceStart() {
+    return readAllThreads().entrySet().stream()
+        .map(
+            now ->
+                now.getValue()
+                    .minus(startCostsByThread.getOrDefault(now.getKey(), new Costs("", 0, 0))))
         .toList();
   }
 
-  private static Map<String, Costs> read() {
+  private static Map<String, Costs> readAllThreads() {
     Map<String, Costs> found = new HashMap<>();
-    try (Stream<Path> tasks = Files.list(TASKS)) {
+    try (Stream<Path> tasks = Files.list(PROC_THREADS_DIRECTORY)) {
       for (Path task : tasks.toList()) {
         try {
-          found.put(task.getFileName().toString(), costs(task));
+          found.put(task.getFileName().toString(), readThreadCosts(task));
         } catch (IOException ended) {
           // The thread has ended since it was listed.
         }
@@ -83,13 +90,13 @@ public final class ThreadCosts {
     return found;
   }
 
-  private static Costs costs(Path task) throws IOException {
+  private static Costs readThreadCosts(Path task) throws IOException {
     String name = Files.readString(task.resolve("comm")).strip();
     String running = Files.readString(task.resolve("schedstat")).strip();
     long waits =
         Files.readAllLines(task.resolve("status")).stream()
-            .filter(line -> line.startsWith(WAITS))
-            .map(line -> line.substring(WAITS.length()).strip())
+            .filter(line -> line.startsWith(CONTEXT_SWITCHES_PREFIX))
+            .map(line -> line.substring(CONTEXT_SWITCHES_PREFIX.length()).strip())
             .mapToLong(Long::parseLong)
             .findFirst()
             .orElse(0);

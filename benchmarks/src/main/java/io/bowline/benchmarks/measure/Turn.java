@@ -9,27 +9,31 @@ package io.bowline.benchmarks.measure;
 public record Turn(long messages, Meter.Usage usage) {
 
   /** Messages per second. */
-  public double perSecond() {
-    return messages * 1e9 / usage.nanos();
+  public double messagesPerSecond() {
+    return messages * 1e9 / usage.elapsedNanos();
   }
 
   /** Microseconds of processor time per message, of this process. */
-  public double cpu() {
+  public double cpuMicrosPerMessage() {
     return usage.cpuNanos() / 1e3 / messages;
   }
 
   /** Bytes allocated per message. */
-  public double bytes() {
-    return (double) usage.bytes() / messages;
+  public double allocatedBytesPerMessage() {
+    return (double) usage.allocatedBytes() / messages;
   }
 
   /** Prints a line during the run, and the costliest threads if the options ask for them. */
-  public Turn report(Options options, int round, String name) {
+  public Turn printProgress(Options options, int round, String name) {
     System.err.printf(
         "  %-9s %-28s %,11.0f msg/s %8.3f us %,8.0f B%n",
-        round < 0 ? "warm-up" : "round " + (round + 1), name, perSecond(), cpu(), bytes());
-    if (options.threads()) {
-      System.err.print(usage.costs().costliest(messages));
+        round < 0 ? "warm-up" : "round " + (round + 1),
+        name,
+        messagesPerSecond(),
+        cpuMicrosPerMessage(),
+        allocatedBytesPerMessage());
+    if (options.printsThreadCosts()) {
+      System.err.print(usage.costs().describeCostliestThreads(messages));
     }
     return this;
   }

@@ -10,15 +10,18 @@ public final class Waits {
   private Waits() {}
 
   /** Waits until {@link System#nanoTime} has reached this value. */
-  public static void until(long end) {
-    for (long left = end - System.nanoTime(); left > 0; left = end - System.nanoTime()) {
+  public static void sleepUntil(long deadlineNanos) {
+    for (long left = deadlineNanos - System.nanoTime();
+        left > 0;
+        left = deadlineNanos - System.nanoTime()) {
       LockSupport.parkNanos(left);
     }
   }
 
   /** Whether a condition, checked at this interval, became true in time. */
-  public static boolean holds(BooleanSupplier condition, Duration interval, Duration longest) {
-    long end = System.nanoTime() + longest.toNanos();
+  public static boolean awaitCondition(
+      BooleanSupplier condition, Duration interval, Duration timeout) {
+    long end = System.nanoTime() + timeout.toNanos();
     while (!condition.getAsBoolean() && end - System.nanoTime() > 0) {
       LockSupport.parkNanos(interval.toNanos());
     }

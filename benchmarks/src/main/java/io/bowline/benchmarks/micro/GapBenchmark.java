@@ -33,7 +33,7 @@ import org.openjdk.jmh.annotations.State;
 public class GapBenchmark extends MicroBenchmark {
   private static final int MESSAGES = 1 << 18;
 
-  /** How many chains there are. */
+  /** How many chains of sequence numbers the detector tracks, one for each lane. */
   @Param({"1", "1000"})
   public int chains = 1_000;
 
@@ -42,55 +42,55 @@ public class GapBenchmark extends MicroBenchmark {
   public int keys = 10_000;
 
   private final Received[] messages = new Received[MESSAGES];
-  private final int[] lanes = new int[MESSAGES];
-  private GapDetector detector = fresh();
-  private int next;
+  private final int[] laneOfMessage = new int[MESSAGES];
+  private GapDetector detector = newDetector();
+  private int nextMessageIndex;
 
-  private static GapDetector fresh() {
+  private static GapDetector newDetector() {
     return new GapDetector("benchmark", "group", GapDetector.DEFAULT_GRACE);
   }
 
-  /** Writes the messages. */
   @Setup
-  public void write() {
+  public void prepareMessages() {
     SplittableRandom random = new SplittableRandom(1);
     int[] ofKeys = new int[Math.max(1, keys)];
     for (int i = 0; i < MESSAGES; i++) {
       int key = keys == 0 ? 0 : random.nextInt(keys);
       int lane = (keys == 0 ? i : key) % chains;
       ofKeys[key]++;
-      lanes[i] = lane;
-      messages[i] = message(lane, inLane(lane), keys == 0 ? -1 : key, ofKeys[key]);
+      laneOfMessage[i] = lane;
+      messages[i] = stampedMessage(lane, nextLaneNumber(lane), keys == 0 ? -1 : key, ofKeys[key]);
     }
   }
 
-  private int[] inLanes = new int[0];
+  private int[] lastNumberByLane = new int[0];
 
-  private int inLane(int lane) {
-    if (inLanes.length < chains) {
-      inLanes = new int[chains];
+  private int nextLaneNumber(int lane) {
+    if (lastNumberByLane.length < chains) {
+      lastNumberByLane = new int[chains];
     }
-    return ++inLanes[lane];
+    return ++lastNumberByLane[lane];
   }
 
-  private static Received message(int lane, long inLane, int key, long ofKey) {
+  private static Received stampedMessage(int lane, long numberInLane, int key, long keyNumber) {
     LaneNumber ofLane =
-        new LaneNumber(lane, inLane, Math.min(inLane - 1, 5), List.of(), 0, LaneNumber.NOT_KNOWN);
-    KeyNumber number = key < 0 ? null : new KeyNumber(ofKey, 0, false);
+        new LaneNumber(
+            lane, numberInLane, Math.min(numberInLane - 1, 5), List.of(), 0, LaneNumber.NOT_KNOWN);
+    KeyNumber number = key < 0 ? null : new KeyNumber(keyNumber, 0, false);
     Stamp stamp = new Stamp("id", "trade-service", 0x19aa3c5e8d01f2L, number, ofLane, 7);
     Map<String, String> headers = Map.of(StampCodec.HEADER, StampCodec.write(stamp));
     Origin origin = new Origin("benchmark", lane, "0", "id");
     return Received.of(origin, key < 0 ? null : "key-" + key, headers, new byte[0]);
   }
 
-  /** One message. */
+  /** Measures how the gap detector processes the arrival of one message. */
   @Benchmark
   public ArrivalKind observe() {
-    if (next == MESSAGES) {
-      next = 0;
-      detector = fresh();
+    if (nextMessageIndex == MESSAGES) {
+      nextMessageIndex = 0;
+      detector = newDetector();
     }
-    int at = next++;
-    return detector.onMessageArrived(lanes[at], messages[at], false, 1_000);
+    int at = nextMessageIndex++;
+    return detector.onMessageArrived(laneOfMessage[at], messages[at], false, 1_000);
   }
 }

@@ -31,7 +31,7 @@ public class IdBenchmark extends MicroBenchmark {
 
   private MessageIds ids = UuidV7Ids.system();
 
-  /** Opens the ids. */
+  /** Opens the id generator of the selected kind. */
   @Setup
   public void open() {
     ids =
@@ -46,7 +46,7 @@ public class IdBenchmark extends MicroBenchmark {
         };
   }
 
-  /** One id. */
+  /** Measures generating one id. */
   @Benchmark
   public String next() {
     return ids.next();

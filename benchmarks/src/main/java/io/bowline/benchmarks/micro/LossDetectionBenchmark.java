@@ -32,7 +32,7 @@ public class LossDetectionBenchmark extends MicroBenchmark {
   private static final String ID = "0199e7a2-7c1b-7000-8000-3f2a9c51d0aa";
 
   /** The number of messages between two saves of the state. */
-  private static final int MESSAGES_A_SAVING = 512;
+  private static final int MESSAGES_PER_SAVE = 512;
 
   /** Bytes of a body. */
   @Param({"100", "1024"})
@@ -44,13 +44,13 @@ public class LossDetectionBenchmark extends MicroBenchmark {
   private final GapDetector detector = new GapDetector(TOPIC, "group", GapDetector.DEFAULT_GRACE);
   private final String[] keys = new String[KEYS];
   private final Origin[] origins = new Origin[LANES];
-  private byte[] bytes = {};
-  private long sent;
+  private byte[] bodyContent = {};
+  private long sentCount;
 
   /** Prepares the shared objects, and enables saving. */
   @Setup
   public void prepare() {
-    bytes = new byte[body];
+    bodyContent = new byte[body];
     for (int key = 0; key < KEYS; key++) {
       keys[key] = "key-" + key;
     }
@@ -60,7 +60,7 @@ public class LossDetectionBenchmark extends MicroBenchmark {
     }
   }
 
-  private Map<String, String> stamped(long number) {
+  private Map<String, String> stampHeaders(long number) {
     long ofLane = number / LANES + 1;
     LaneNumber lane =
         new LaneNumber(
@@ -71,26 +71,26 @@ public class LossDetectionBenchmark extends MicroBenchmark {
             0,
             LaneNumber.NOT_KNOWN);
     KeyNumber key = new KeyNumber(number / KEYS + 1, 0, number < KEYS);
-    return Map.of(StampCodec.HEADER, writer.write(ID, key, lane, digest.of(bytes)));
+    return Map.of(StampCodec.HEADER, writer.write(ID, key, lane, digest.of(bodyContent)));
   }
 
-  /** The stamp. */
+  /** Measures writing the stamp of one message. */
   @Benchmark
   public Map<String, String> stamping() {
-    return stamped(sent++);
+    return stampHeaders(sentCount++);
   }
 
-  /** The stamp, and the work of the consumer. */
+  /** Measures writing the stamp, plus the consumer's body check and gap detection. */
   @Benchmark
   public ArrivalKind stampingAndDetection(Blackhole saved) {
-    long number = sent++;
+    long number = sentCount++;
     int lane = (int) (number % LANES);
     String key = keys[(int) (number % KEYS)];
-    Received message = Received.of(origins[lane], key, stamped(number), bytes);
+    Received message = Received.of(origins[lane], key, stampHeaders(number), bodyContent);
     saved.consume(check.look(message));
     ArrivalKind sight = detector.onMessageArrived(lane, message, false, 1_000);
     detector.markCompleted(lane, message, false);
-    if (number % MESSAGES_A_SAVING == 0) {
+    if (number % MESSAGES_PER_SAVE == 0) {
       saved.consume(detector.takeChangedStates());
     }
     return sight;

@@ -53,7 +53,7 @@ public class ProducerBenchmark extends MicroBenchmark {
     producer = bowline.producer("benchmark").open();
   }
 
-  /** Closes it. */
+  /** Closes the Bowline instance. */
   @TearDown
   public void close() {
     bowline.close();
@@ -64,13 +64,13 @@ public class ProducerBenchmark extends MicroBenchmark {
     return producer.send(Message.to("benchmark").key(key).body(body));
   }
 
-  /** One caller who does not wait. */
+  /** Measures sending from one thread that does not wait for receipts. */
   @Benchmark
   public CompletableFuture<Receipt> oneCaller(Caller caller) {
     return send(caller);
   }
 
-  /** Four callers who do not wait. */
+  /** Measures sending from four threads that do not wait for receipts. */
   @Benchmark
   @Threads(4)
   public CompletableFuture<Receipt> fourCallers(Caller caller) {

@@ -18,25 +18,25 @@ import org.openjdk.jmh.annotations.State;
 public class StampBenchmark extends MicroBenchmark {
   private final UuidV7Ids ids = UuidV7Ids.system();
   private final String id = ids.next();
-  private final String text = StampCodec.write(stamp(1_000_000));
+  private final String encodedStamp = StampCodec.write(newStamp(1_000_000));
   private final StampCodec.Writer writer = StampCodec.writer("trade-service", 0x19aa3c5e8d01f2L);
   private final Digest digest = new Digest("benchmark");
   private final byte[] body = new byte[100];
   private long sequence = 1_000_000;
 
-  private Stamp stamp(long number) {
+  private Stamp newStamp(long number) {
     KeyNumber ofKey = new KeyNumber(number, 0, false);
     LaneNumber ofLane = new LaneNumber(7, number, 200, List.of(), 0, LaneNumber.NOT_KNOWN);
     return new Stamp(id, "trade-service", 0x19aa3c5e8d01f2L, ofKey, ofLane, number & 0xffff_ffffL);
   }
 
-  /** An id. */
+  /** Measures generating one id. */
   @Benchmark
   public String id() {
     return ids.next();
   }
 
-  /** A stamp as text. */
+  /** Measures encoding a stamp as text. */
   @Benchmark
   public String write() {
     long number = sequence++;
@@ -50,9 +50,9 @@ public class StampBenchmark extends MicroBenchmark {
     return digest.of(body);
   }
 
-  /** A stamp from text. */
+  /** Measures parsing a stamp from text. */
   @Benchmark
   public Optional<Stamp> read() {
-    return StampCodec.read(text);
+    return StampCodec.read(encodedStamp);
   }
 }

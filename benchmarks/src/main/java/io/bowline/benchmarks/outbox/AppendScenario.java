@@ -16,19 +16,23 @@ import java.util.List;
 /** A business transaction without and with a message; no relay is running. */
 final class AppendScenario implements Scenario {
   private static final int WORKERS = 8;
-  private static final String ALONE = "the transaction alone";
+  private static final String NO_OUTBOX_LABEL = "the transaction alone";
   private static final String TOPIC = "beans.deducted";
-  private static final String BARE = "insert into bench_bare_outbox (key_name, body) values (?, ?)";
+  private static final String PLAIN_INSERT_SQL =
+      "insert into bench_bare_outbox (key_name, body) values (?, ?)";
 
   private final Workers workers = new Workers(WORKERS);
-  private final Database database = Database.forOutbox(WORKERS);
+  private final Database database = Database.startDurablePostgres(WORKERS);
   private final BeanTables tables;
-  private final int statements;
+  private final int statementsPerTransaction;
 
-  /** With this many selects in the transaction, in addition to an update and an insert. */
+  /**
+   * Creates the scenario with this many selects in the transaction, in addition to an update and an
+   * insert.
+   */
   AppendScenario(int reads) throws SQLException {
     this.tables = new BeanTables(database, reads);
-    this.statements = 2 + reads;
+    this.statementsPerTransaction = 2 + reads;
     database.execute(
         "create table bench_bare_outbox (id bigint generated always as identity primary key,"
             + " key_name varchar(255) not null, body bytea not null)");
@@ -37,30 +41,39 @@ final class AppendScenario implements Scenario {
   @Override
   public String title() {
     return "Appending on PostgreSQL, a transaction of %d statements, %d at once"
-        .formatted(statements, WORKERS);
+        .formatted(statementsPerTransaction, WORKERS);
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
-    JdbcOutbox outbox = JdbcOutbox.in(database.source(), tables.group());
+  public List<Entry<Scenario.Turner>> contestants() {
+    JdbcOutbox outbox = JdbcOutbox.in(database.dataSource(), tables.group());
     JdbcOutbox numbered = outbox.keySequences("trade-service");
     return List.of(
-        Entry.yardstick(ALONE, cleared(() -> tables::transact)),
-        new Entry<>("with a bare insert of it", ALONE, cleared(() -> this::bare)),
-        new Entry<>("with Bowline's outbox", ALONE, cleared(() -> appending(outbox))),
-        new Entry<>("with key sequences too", ALONE, cleared(() -> appending(numbered))));
+        Entry.baseline(
+            NO_OUTBOX_LABEL, measurementWithEmptyOutboxes(() -> tables::deductInTransaction)),
+        new Entry<>(
+            "with a bare insert of it",
+            NO_OUTBOX_LABEL,
+            measurementWithEmptyOutboxes(() -> this::deductWithPlainInsert)),
+        new Entry<>(
+            "with Bowline's outbox",
+            NO_OUTBOX_LABEL,
+            measurementWithEmptyOutboxes(() -> appendOperation(outbox))),
+        new Entry<>(
+            "with key sequences too",
+            NO_OUTBOX_LABEL,
+            measurementWithEmptyOutboxes(() -> appendOperation(numbered))));
   }
 
-  /** Turns that begin with empty outboxes. */
-  private Scenario.Turner cleared(Operation.Opener opener) {
+  private Scenario.Turner measurementWithEmptyOutboxes(Operation.Opener opener) {
     return time -> {
       database.execute("truncate bowline_outbox, bench_bare_outbox");
-      database.tidy();
-      return workers.turner(opener).turn(time);
+      database.vacuumAndCheckpoint();
+      return workers.measurementOf(opener).measureTurn(time);
     };
   }
 
-  private Operation appending(JdbcOutbox outbox) {
+  private Operation appendOperation(JdbcOutbox outbox) {
     return number -> {
       outbox.inTransaction(
           connection -> {
@@ -70,11 +83,11 @@ final class AppendScenario implements Scenario {
     };
   }
 
-  private void bare(long number) throws SQLException {
-    try (Connection connection = database.source().getConnection()) {
+  private void deductWithPlainInsert(long number) throws SQLException {
+    try (Connection connection = database.dataSource().getConnection()) {
       connection.setAutoCommit(false);
       tables.deduct(connection, number);
-      try (PreparedStatement insert = connection.prepareStatement(BARE)) {
+      try (PreparedStatement insert = connection.prepareStatement(PLAIN_INSERT_SQL)) {
         insert.setString(1, Load.key(number));
         insert.setBytes(2, Load.body());
         insert.executeUpdate();

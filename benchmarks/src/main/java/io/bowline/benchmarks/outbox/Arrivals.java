@@ -18,8 +18,8 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 
 /** A plain consumer that records when each message arrived. */
 final class Arrivals implements AutoCloseable {
-  private static final Duration POLL = Duration.ofMillis(100);
-  private static final long PATIENCE_SECONDS = Patience.limit().toSeconds();
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+  private static final long ARRIVAL_TIMEOUT_SECONDS = Patience.limit().toSeconds();
 
   private final Delays delays;
   private final CountDownLatch ready = new CountDownLatch(1);
@@ -28,13 +28,13 @@ final class Arrivals implements AutoCloseable {
 
   Arrivals(String hosts, String topic, Delays delays) throws InterruptedException {
     this.delays = delays;
-    this.thread = new Thread(() -> read(hosts, topic), "arrivals");
+    this.thread = new Thread(() -> pollUntilClosed(hosts, topic), "arrivals");
     thread.setDaemon(true);
     thread.start();
     ready.await();
   }
 
-  private void read(String hosts, String topic) {
+  private void pollUntilClosed(String hosts, String topic) {
     Map<String, Object> settings = Map.of("bootstrap.servers", hosts);
     try (KafkaConsumer<String, byte[]> consumer =
         new KafkaConsumer<>(settings, new StringDeserializer(), new ByteArrayDeserializer())) {
@@ -47,24 +47,25 @@ final class Arrivals implements AutoCloseable {
       consumer.poll(Duration.ZERO);
       ready.countDown();
       while (!closed) {
-        consumer.poll(POLL).forEach(this::note);
+        consumer.poll(POLL_TIMEOUT).forEach(this::recordArrival);
       }
     }
   }
 
-  private void note(ConsumerRecord<String, byte[]> message) {
+  private void recordArrival(ConsumerRecord<String, byte[]> message) {
     byte[] number = message.headers().lastHeader("number").value();
-    delays.arrived(Integer.parseInt(new String(number, UTF_8)));
+    delays.recordArrival(Integer.parseInt(new String(number, UTF_8)));
   }
 
   /**
-   * Waits for all.
+   * Waits until all messages have arrived.
    *
    * @throws IllegalStateException if some did not come within a minute
    */
   void awaitAll() throws InterruptedException {
-    if (!delays.missing().await(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
-      throw new IllegalStateException(delays.missing().getCount() + " messages did not come");
+    if (!delays.pendingArrivals().await(ARRIVAL_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+      throw new IllegalStateException(
+          delays.pendingArrivals().getCount() + " messages did not come");
     }
   }
 

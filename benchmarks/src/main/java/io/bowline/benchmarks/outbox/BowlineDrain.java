@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 
 /** One relay of Bowline with default settings. */
 final class BowlineDrain implements Drain {
-  private static final int AT_ONCE = 500;
+  private static final int APPENDS_PER_TRANSACTION = 500;
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-  private static final String WAITING = "select 1 from bowline_outbox limit 1";
+  private static final String ANY_PENDING_ROW_SQL = "select 1 from bowline_outbox limit 1";
 
   private final OutboxFixture fixture;
   private final String topic;
-  private final int keys;
+  private final int keyCount;
   private final Bowline bowline;
   private final JdbcOutbox outbox;
   private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
@@ -30,12 +30,13 @@ final class BowlineDrain implements Drain {
   private @Nullable OutboxRelay relay;
 
   private BowlineDrain(OutboxFixture fixture, String topic, JdbcOutbox outbox) throws Exception {
-    this(fixture, topic, outbox, Load.KEYS, fixture.kafka.bowline);
+    this(fixture, topic, outbox, Load.KEY_COUNT, fixture.kafka.bowline);
   }
 
-  BowlineDrain(OutboxFixture fixture, String topic, JdbcOutbox outbox, int keys, Bowline bowline)
+  BowlineDrain(
+      OutboxFixture fixture, String topic, JdbcOutbox outbox, int keyCount, Bowline bowline)
       throws Exception {
-    this.keys = keys;
+    this.keyCount = keyCount;
     this.bowline = bowline;
     this.fixture = fixture;
     this.topic = topic;
@@ -43,10 +44,10 @@ final class BowlineDrain implements Drain {
     fixture.database.execute("truncate bowline_outbox, bowline_outbox_sent, bowline_key_sequence");
   }
 
-  static Opener numbered(boolean numbered) {
+  static Opener opener(boolean withKeySequences) {
     return (fixture, topic) -> {
-      JdbcOutbox plain = JdbcOutbox.in(fixture.database.source(), topic);
-      return new BowlineDrain(fixture, topic, numbered ? plain.keySequences(topic) : plain);
+      JdbcOutbox plain = JdbcOutbox.in(fixture.database.dataSource(), topic);
+      return new BowlineDrain(fixture, topic, withKeySequences ? plain.keySequences(topic) : plain);
     };
   }
 
@@ -54,13 +55,13 @@ final class BowlineDrain implements Drain {
     return (fixture, topic) -> new BowlineDrain(fixture, topic, outbox);
   }
 
-  /** Its messages are appended within traces. */
-  BowlineDrain traced() {
+  /** Makes this drain append its messages within traces. */
+  BowlineDrain withTracing() {
     traced = true;
     return this;
   }
 
-  /** Its connection to the broker is closed with it. */
+  /** Makes this drain close its connection to the broker when it is closed. */
   BowlineDrain closingBowline() {
     closesBowline = true;
     return this;
@@ -68,15 +69,17 @@ final class BowlineDrain implements Drain {
 
   @Override
   public void fill(int messages) throws Exception {
-    JdbcOutbox near = JdbcOutbox.in(fixture.database.source(), outbox.name());
+    JdbcOutbox near = JdbcOutbox.in(fixture.database.dataSource(), outbox.name());
     near.beat("earlier", Duration.ofSeconds(1)); // only the very first relay creates the lanes
     near.leave("earlier");
     JdbcOutbox writer =
         outbox.numbered() ? outbox : traced ? near.observations(Traces.REGISTRY) : near;
-    for (int from = 0; from < messages; from += AT_ONCE) {
+    for (int from = 0; from < messages; from += APPENDS_PER_TRANSACTION) {
       List<Message> some = new ArrayList<>();
-      for (int number = from; number < Math.min(messages, from + AT_ONCE); number++) {
-        some.add(Load.message(topic, number).key(Load.key(number, keys)));
+      for (int number = from;
+          number < Math.min(messages, from + APPENDS_PER_TRANSACTION);
+          number++) {
+        some.add(Load.message(topic, number).key(Load.key(number, keyCount)));
       }
       writer.inTransaction(connection -> writer.append(connection, some));
     }
@@ -88,7 +91,7 @@ final class BowlineDrain implements Drain {
     while (metrics.get("bowline.outbox.sent").counter().count() < messages) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
-    while (fixture.database.number(WAITING) > 0) {
+    while (fixture.database.queryNumber(ANY_PENDING_ROW_SQL) > 0) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }

@@ -24,12 +24,12 @@ final class BowlineOrders implements OrderPath {
     topic = setup.topic();
     JdbcOutbox plain = JdbcOutbox.in(setup.relay().pool, topic).keySequences("shop");
     outbox = traced ? plain.observations(Traces.REGISTRY) : plain;
-    Bowline sender = traced ? setup.relay().traced : setup.relay().bowline;
+    Bowline sender = traced ? setup.relay().tracedBowline : setup.relay().bowline;
     relay = OutboxRelay.of(outbox, sender.producer("shop")).start();
     Route far = setup.consumer();
     inbox = JdbcInbox.in(far.pool, "billing-" + topic).open();
     consumer =
-        (traced ? far.traced : far.bowline)
+        (traced ? far.tracedBowline : far.bowline)
             .consumer(topic, "billing-" + topic)
             .concurrency(OutboxFixture.LANES)
             .gapStore(JdbcGapStore.in(far.pool))

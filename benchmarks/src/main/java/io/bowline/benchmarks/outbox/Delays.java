@@ -10,101 +10,108 @@ import java.util.stream.IntStream;
 
 /** The times at which each message of a round was due, committed and received. Thread-safe. */
 final class Delays {
-  private final AtomicLongArray due;
-  private final AtomicLongArray committed;
-  private final AtomicLongArray arrived;
-  private final CountDownLatch missing;
+  private final AtomicLongArray dueAtNanos;
+  private final AtomicLongArray committedAtNanos;
+  private final AtomicLongArray arrivedAtNanos;
+  private final CountDownLatch pendingArrivals;
 
   Delays(int messages) {
-    this.due = new AtomicLongArray(messages);
-    this.committed = new AtomicLongArray(messages);
-    this.arrived = new AtomicLongArray(messages);
-    this.missing = new CountDownLatch(messages);
+    this.dueAtNanos = new AtomicLongArray(messages);
+    this.committedAtNanos = new AtomicLongArray(messages);
+    this.arrivedAtNanos = new AtomicLongArray(messages);
+    this.pendingArrivals = new CountDownLatch(messages);
   }
 
-  /** The start of a delay. */
+  /** The moment from which a message's delay is measured. */
   enum Delay {
-    /** The return of the commit. */
+    /** The delay is measured from when the commit returned. */
     COMMIT("its commit"),
     /** The scheduled start of the transaction. */
     DUE("when it was due");
 
-    private final String words;
+    private final String label;
 
-    Delay(String words) {
-      this.words = words;
+    Delay(String label) {
+      this.label = label;
     }
 
     @Override
     public String toString() {
-      return words;
+      return label;
     }
   }
 
-  int messages() {
-    return due.length();
+  int messageCount() {
+    return dueAtNanos.length();
   }
 
-  void due(int message, long nanos) {
-    due.set(message, nanos);
+  void recordDueTime(int message, long nanos) {
+    dueAtNanos.set(message, nanos);
   }
 
-  void committed(int message) {
-    committed.set(message, System.nanoTime());
+  void recordCommit(int message) {
+    committedAtNanos.set(message, System.nanoTime());
   }
 
-  /** Records the arrival of a message; only the first one counts. Warm-ups are negative. */
-  void arrived(int message) {
-    if (message >= 0 && arrived.compareAndSet(message, 0, System.nanoTime())) {
-      missing.countDown();
+  /**
+   * Records the arrival of a message; only the first one counts. Warm-up messages have negative
+   * numbers and are ignored.
+   */
+  void recordArrival(int message) {
+    if (message >= 0 && arrivedAtNanos.compareAndSet(message, 0, System.nanoTime())) {
+      pendingArrivals.countDown();
     }
   }
 
   /** How many messages arrived before they were due. */
-  long early() {
-    return IntStream.range(0, messages()).filter(i -> arrived.get(i) - due.get(i) < 0).count();
+  long countEarlyArrivals() {
+    return IntStream.range(0, messageCount())
+        .filter(i -> arrivedAtNanos.get(i) - dueAtNanos.get(i) < 0)
+        .count();
   }
 
-  CountDownLatch missing() {
-    return missing;
+  CountDownLatch pendingArrivals() {
+    return pendingArrivals;
   }
 
   /** The sorted delays; a message that arrived before the commit had returned has no delay. */
-  private static long[] sorted(List<Delays> rounds, Delay from) {
+  private static long[] sortedDelaysNanos(List<Delays> rounds, Delay from) {
     return rounds.stream()
-        .flatMapToLong(round -> Arrays.stream(round.all(from)))
+        .flatMapToLong(round -> Arrays.stream(round.delaysNanos(from)))
         .sorted()
         .toArray();
   }
 
-  private long[] all(Delay from) {
-    AtomicLongArray begun = from == Delay.DUE ? due : committed;
-    long[] all = new long[messages()];
+  private long[] delaysNanos(Delay from) {
+    AtomicLongArray begun = from == Delay.DUE ? dueAtNanos : committedAtNanos;
+    long[] all = new long[messageCount()];
     for (int i = 0; i < all.length; i++) {
-      all[i] = Math.max(0, arrived.get(i) - begun.get(i));
+      all[i] = Math.max(0, arrivedAtNanos.get(i) - begun.get(i));
     }
     return all;
   }
 
   /** Median, 95 %, 99 % and the greatest, in milliseconds. */
-  static String line(List<Delays> rounds, Delay from) {
-    long[] all = sorted(rounds, from);
+  static String formatPercentiles(List<Delays> rounds, Delay from) {
+    long[] all = sortedDelaysNanos(rounds, from);
     return String.format(
         Locale.ROOT,
         "%.1f | %.1f | %.1f | %.1f",
-        part(all, 0.5),
-        part(all, 0.95),
-        part(all, 0.99),
+        percentileMillis(all, 0.5),
+        percentileMillis(all, 0.95),
+        percentileMillis(all, 0.99),
         all[all.length - 1] / 1e6);
   }
 
-  private static double part(long[] sorted, double part) {
-    return sorted[(int) Math.ceil(part * sorted.length) - 1] / 1e6;
+  private static double percentileMillis(long[] sorted, double fraction) {
+    return sorted[(int) Math.ceil(fraction * sorted.length) - 1] / 1e6;
   }
 
   @Override
   public String toString() {
     return "from commit %s; from due %s"
-        .formatted(line(List.of(this), Delay.COMMIT), line(List.of(this), Delay.DUE));
+        .formatted(
+            formatPercentiles(List.of(this), Delay.COMMIT),
+            formatPercentiles(List.of(this), Delay.DUE));
   }
 }

@@ -13,7 +13,7 @@ interface Drain extends AutoCloseable {
   @Override
   void close();
 
-  /** Opens one for a turn. */
+  /** Opens an outbox for one measurement. */
   @FunctionalInterface
   interface Opener {
     Drain open(OutboxFixture fixture, String topic) throws Exception;

@@ -12,47 +12,60 @@ import java.util.List;
  * One relay drains an outbox, compared with a poller that keeps no order and with other libraries.
  */
 final class DrainScenario implements Scenario {
-  private static final String NAIVE = "naive poller, no order";
+  private static final String NAIVE_POLLER_LABEL = "naive poller, no order";
 
   /** The number of waiting messages for each second of a turn; it does not affect the result. */
-  static final int FAST = 25_000;
+  static final int FAST_BACKLOG_PER_SECOND = 25_000;
 
-  private static final int SLOW = 2_500;
+  private static final int SLOW_BACKLOG_PER_SECOND = 2_500;
 
   private final OutboxFixture fixture = new OutboxFixture();
 
   @Override
   public String title() {
     return "Draining from PostgreSQL to Kafka, 1 KiB, %,d keys, %d partitions"
-        .formatted(Load.KEYS, OutboxFixture.LANES);
+        .formatted(Load.KEY_COUNT, OutboxFixture.LANES);
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     return List.of(
-        Entry.yardstick(NAIVE, turner(NaivePoller::new, FAST)),
-        new Entry<>("Bowline", NAIVE, turner(BowlineDrain.numbered(false), FAST)),
-        new Entry<>("Bowline, key sequences", NAIVE, turner(BowlineDrain.numbered(true), FAST)),
-        new Entry<>("gruelbox, no order", NAIVE, turner(OtherDrain.of("GruelboxOutbox"), SLOW)),
-        new Entry<>("Namastack", NAIVE, turner(OtherDrain.of("NamastackOutbox"), SLOW)));
+        Entry.baseline(
+            NAIVE_POLLER_LABEL, measurementOf(NaivePoller::new, FAST_BACKLOG_PER_SECOND)),
+        new Entry<>(
+            "Bowline",
+            NAIVE_POLLER_LABEL,
+            measurementOf(BowlineDrain.opener(false), FAST_BACKLOG_PER_SECOND)),
+        new Entry<>(
+            "Bowline, key sequences",
+            NAIVE_POLLER_LABEL,
+            measurementOf(BowlineDrain.opener(true), FAST_BACKLOG_PER_SECOND)),
+        new Entry<>(
+            "gruelbox, no order",
+            NAIVE_POLLER_LABEL,
+            measurementOf(OtherDrain.of("GruelboxOutbox"), SLOW_BACKLOG_PER_SECOND)),
+        new Entry<>(
+            "Namastack",
+            NAIVE_POLLER_LABEL,
+            measurementOf(OtherDrain.of("NamastackOutbox"), SLOW_BACKLOG_PER_SECOND)));
   }
 
-  private Scenario.Turner turner(Drain.Opener opener, int perSecond) {
-    return time -> turn(fixture, opener, time, perSecond);
+  private Scenario.Turner measurementOf(Drain.Opener opener, int perSecond) {
+    return time -> fillAndMeasureDrain(fixture, opener, time, perSecond);
   }
 
   /** Fills an outbox, and measures its drain. */
-  static Turn turn(OutboxFixture fixture, Drain.Opener opener, Duration time, int perSecond)
-      throws Exception {
+  static Turn fillAndMeasureDrain(
+      OutboxFixture fixture, Drain.Opener opener, Duration time, int perSecond) throws Exception {
     int messages = (int) Math.max(100, time.toMillis() * perSecond / 1_000);
-    String topic = fixture.kafka.freshTopic(OutboxFixture.LANES);
+    String topic = fixture.kafka.replaceTopic(OutboxFixture.LANES);
     try (Drain drain = opener.open(fixture, topic)) {
       drain.fill(messages);
-      fixture.database.tidy();
+      fixture.database.vacuumAndCheckpoint();
       Meter meter = new Meter();
       drain.drain(messages);
       Turn turn = new Turn(messages, meter.read());
-      long stored = fixture.stored(topic);
+      long stored = fixture.countMessagesInTopic(topic);
       if (stored != messages) {
         throw new IllegalStateException(
             "Of " + messages + " messages there are " + stored + " in the topic");

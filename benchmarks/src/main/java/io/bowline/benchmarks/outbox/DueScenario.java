@@ -21,107 +21,119 @@ import java.util.concurrent.TimeUnit;
  */
 record DueScenario(Options options, PrintStream out) {
   private static final String TITLE = "From due time to consumer";
-  private static final String HEAD =
+  private static final String TABLE_HEADER =
       """
       | who | early | appends meanwhile, none failed | p50 ms | p95 ms | p99 ms | most ms |
       |---|--:|--:|--:|--:|--:|--:|
       """;
 
-  /** The numbers of messages for each second of a turn. */
-  private static final int AT_ONCE = 25_000;
+  /** How many messages are due at the same moment, for each second that a measurement lasts. */
+  private static final int BURST_MESSAGES_PER_SECOND = 25_000;
 
-  private static final int SINGLE = 5;
+  private static final int SINGLE_MESSAGES_PER_SECOND = 5;
 
-  /** No multiple of the relay's interval, so that single messages meet each of its phases. */
+  /**
+   * The time between single messages is no multiple of the relay's interval, so that single
+   * messages meet each of its phases.
+   */
   private static final long SINGLES_APART_MILLIS = 370;
 
-  /** Below the number that is due at once, so that releasing all would fail the appends. */
+  /**
+   * The outbox's limit is below the number that is due at once, so that releasing all would fail
+   * the appends.
+   */
   private static final int MAX_PENDING = 50_000;
 
-  private static final long APPENDS_APART = TimeUnit.MILLISECONDS.toNanos(5);
-  private static final Instant FUTURE = Instant.parse("2901-01-01T00:00:00Z");
+  private static final long APPEND_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final Instant PLACEHOLDER_DUE_TIME = Instant.parse("2901-01-01T00:00:00Z");
 
   private record Entry(String name, int messages, long apartMillis) {}
 
   private record Round(Delays delays, long appends) {}
 
-  /** Measures, and prints. */
+  /** Measures the delays of scheduled messages, and prints their table. */
   void run() throws Exception {
-    int many = count(AT_ONCE);
+    int many = messagesPerRound(BURST_MESSAGES_PER_SECOND);
     List<Entry> chosen =
         new ArrayList<>(
             List.of(
-                new Entry("single messages", count(SINGLE), SINGLES_APART_MILLIS),
+                new Entry(
+                    "single messages",
+                    messagesPerRound(SINGLE_MESSAGES_PER_SECOND),
+                    SINGLES_APART_MILLIS),
                 new Entry("%,d at once".formatted(many), many, 0)));
-    chosen.removeIf(one -> !options.wants(TITLE, one.name));
+    chosen.removeIf(one -> !options.isSelected(TITLE, one.name));
     if (!chosen.isEmpty()) {
       System.err.println(TITLE);
-      out.printf("%n### %s%n%n%s", TITLE, HEAD);
+      out.printf("%n### %s%n%n%s", TITLE, TABLE_HEADER);
       try (OutboxFixture fixture = new OutboxFixture()) {
         for (Entry one : chosen) {
-          measure(fixture, one);
+          measureAndPrintRow(fixture, one);
         }
       }
     }
   }
 
-  private int count(int perSecond) {
-    return (int) Math.max(1, options.time().toMillis() * perSecond / 1_000);
+  private int messagesPerRound(int perSecond) {
+    return (int) Math.max(1, options.turnDuration().toMillis() * perSecond / 1_000);
   }
 
-  private void measure(OutboxFixture fixture, Entry one) throws Exception {
+  private void measureAndPrintRow(OutboxFixture fixture, Entry entry) throws Exception {
     List<Delays> rounds = new ArrayList<>();
     long early = 0;
     long appends = 0;
     for (int number = -options.warmUps(); number < options.rounds(); number++) {
-      Round round = round(fixture, one);
+      Round round = measureRound(fixture, entry);
       System.err.printf(
           "  %-9s %-28s %s%n",
           number < 0 ? "warm-up" : number + 1,
-          one.name,
-          Delays.line(List.of(round.delays), Delay.DUE));
-      early += round.delays.early();
+          entry.name,
+          Delays.formatPercentiles(List.of(round.delays), Delay.DUE));
+      early += round.delays.countEarlyArrivals();
       if (number >= 0) {
         rounds.add(round.delays);
         appends += round.appends;
       }
     }
     out.printf(
-        "| %s | %d | %,d | %s |%n", one.name, early, appends, Delays.line(rounds, Delay.DUE));
+        "| %s | %d | %,d | %s |%n",
+        entry.name, early, appends, Delays.formatPercentiles(rounds, Delay.DUE));
     out.flush();
   }
 
-  private Round round(OutboxFixture fixture, Entry one) throws Exception {
-    String topic = fixture.kafka.freshTopic(OutboxFixture.LANES);
+  private Round measureRound(OutboxFixture fixture, Entry entry) throws Exception {
+    String topic = fixture.kafka.replaceTopic(OutboxFixture.LANES);
     String other = topic + "-appended";
     fixture.kafka.bowline.admin().ensure(TopicSpec.of(other).lanes(1));
     fixture.database.execute("truncate bowline_outbox, bowline_key_sequence");
     fixture.database.execute("truncate bowline_outbox_scheduled restart identity");
     JdbcOutbox outbox =
-        JdbcOutbox.in(fixture.database.source(), topic)
+        JdbcOutbox.in(fixture.database.dataSource(), topic)
             .keySequences(topic)
             .maxPending(MAX_PENDING)
             .scheduling();
     outbox.inTransaction(
         connection -> {
-          for (int number = 0; number < one.messages; number++) {
+          for (int number = 0; number < entry.messages; number++) {
             outbox.schedule(
-                connection, Load.message(topic, number).header("number", "" + number), FUTURE);
+                connection,
+                Load.message(topic, number).header("number", "" + number),
+                PLACEHOLDER_DUE_TIME);
           }
           return true;
         });
-    Delays delays = new Delays(one.messages);
+    Delays delays = new Delays(entry.messages);
     long appends = 0;
-    try (Arrivals arrivals = new Arrivals(fixture.kafka.hosts, topic, delays);
+    try (Arrivals arrivals = new Arrivals(fixture.kafka.bootstrapServers, topic, delays);
         OutboxRelay relay = OutboxRelay.of(outbox, fixture.kafka.bowline.producer(topic)).start()) {
       Patience.until("the relay has all lanes", () -> relay.lanes() == outbox.lanes());
-      long due = makeDueSoon(fixture, one, delays);
-      Waits.until(due);
-      while (delays.missing().getCount() > 0
+      long due = makeDueSoon(fixture, entry, delays);
+      Waits.sleepUntil(due);
+      while (delays.pendingArrivals().getCount() > 0
           && System.nanoTime() - due < Patience.limit().toNanos()) {
         long number = appends++;
         outbox.inTransaction(connection -> outbox.append(connection, Load.message(other, number)));
-        Waits.until(System.nanoTime() + APPENDS_APART);
+        Waits.sleepUntil(System.nanoTime() + APPEND_INTERVAL_NANOS);
       }
       arrivals.awaitAll();
     }
@@ -133,16 +145,16 @@ record DueScenario(Options options, PrintStream out) {
    *
    * @return the first, as a value of {@link System#nanoTime}
    */
-  private static long makeDueSoon(OutboxFixture fixture, Entry one, Delays delays)
+  private static long makeDueSoon(OutboxFixture fixture, Entry entry, Delays delays)
       throws Exception {
-    long margin = 1_000L + one.messages / 15;
+    long margin = 1_000L + entry.messages / 15;
     long nanos = System.nanoTime() + Duration.ofMillis(margin).toNanos();
     long millis = Instant.now().toEpochMilli() + 1 + margin;
-    for (int number = 0; number < one.messages; number++) {
-      delays.due(number, nanos + Duration.ofMillis(number * one.apartMillis).toNanos());
+    for (int number = 0; number < entry.messages; number++) {
+      delays.recordDueTime(number, nanos + Duration.ofMillis(number * entry.apartMillis).toNanos());
     }
     fixture.database.execute(
-        "update bowline_outbox_scheduled set due_at = ? + (id - 1) * ?", millis, one.apartMillis);
+        "update bowline_outbox_scheduled set due_at = ? + (id - 1) * ?", millis, entry.apartMillis);
     fixture.database.execute("vacuum analyze");
     return nanos;
   }

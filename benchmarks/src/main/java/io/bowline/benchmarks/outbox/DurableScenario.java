@@ -19,12 +19,12 @@ import java.util.TreeMap;
 
 /** One thread gives single messages to a durable producer, which forwards them to Kafka. */
 final class DurableScenario implements Scenario {
-  private static final String FORCED = "forced to disk";
-  private static final String UNFORCED = "not forced";
+  private static final String FORCED_LABEL = "forced to disk";
+  private static final String UNFORCED_LABEL = "not forced";
   private static final byte[] BODY = Messages.body(200);
 
   private final Kafka kafka = new Kafka();
-  private final Map<String, Long> growth = new TreeMap<>();
+  private final Map<String, Long> fileBytesPerMessage = new TreeMap<>();
 
   @Override
   public String title() {
@@ -32,19 +32,19 @@ final class DurableScenario implements Scenario {
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     return List.of(
-        Entry.yardstick(FORCED, time -> turn(true, time)),
-        new Entry<>(UNFORCED, FORCED, time -> turn(false, time)));
+        Entry.baseline(FORCED_LABEL, time -> measureTurn(true, time)),
+        new Entry<>(UNFORCED_LABEL, FORCED_LABEL, time -> measureTurn(false, time)));
   }
 
-  private Turn turn(boolean forced, Duration time) throws Exception {
-    String topic = kafka.freshTopic(OutboxFixture.LANES);
+  private Turn measureTurn(boolean forceToDisk, Duration time) throws Exception {
+    String topic = kafka.replaceTopic(OutboxFixture.LANES);
     Path folder = Files.createTempDirectory("durable");
     Path file = folder.resolve("outbox.mv.db");
     try (DurableProducer producer =
         DurableProducer.at(folder.resolve("outbox"), topic)
-            .forced(forced)
+            .forced(forceToDisk)
             .open(() -> Patience.connect(kafka.address))) {
       Patience.until(
           "it has its lanes",
@@ -58,7 +58,8 @@ final class DurableScenario implements Scenario {
       } while (System.nanoTime() - end < 0);
       Patience.until("all are forwarded", () -> producer.pending().rows() == 0);
       Turn turn = new Turn(sent, meter.read());
-      growth.put(forced ? FORCED : UNFORCED, (Files.size(file) - size) / sent);
+      fileBytesPerMessage.put(
+          forceToDisk ? FORCED_LABEL : UNFORCED_LABEL, (Files.size(file) - size) / sent);
       return turn;
     } finally {
       Files.deleteIfExists(file);
@@ -67,8 +68,8 @@ final class DurableScenario implements Scenario {
   }
 
   @Override
-  public String remark() {
-    return "%nBytes of file for each message: %s%n".formatted(growth);
+  public String tableFootnote() {
+    return "%nBytes of file for each message: %s%n".formatted(fileBytesPerMessage);
   }
 
   @Override

@@ -12,61 +12,79 @@ import java.util.Map;
 
 /** One relay drains few or many keys, at a distance from its database and its broker. */
 final class FarDrainScenario implements Scenario {
-  private static final String POLLER = "poller";
+  private static final String POLLER_LABEL = "poller";
 
   private final OutboxFixture fixture = new OutboxFixture();
-  private final int millis;
-  private final int perSecond;
+  private final int roundTripMillis;
+  private final int backlogPerTurnSecond;
   private final Route route;
 
   /**
-   * @param millis the added round trip
-   * @param perSecond the number of waiting messages for each second of a turn
+   * @param roundTripMillis the added round trip
+   * @param backlogPerTurnSecond the number of waiting messages for each second of a turn
    */
-  FarDrainScenario(int millis, int perSecond) throws IOException {
-    this.millis = millis;
-    this.perSecond = perSecond;
-    this.route = new Route(fixture, Duration.ofMillis(millis));
+  FarDrainScenario(int roundTripMillis, int backlogPerTurnSecond) throws IOException {
+    this.roundTripMillis = roundTripMillis;
+    this.backlogPerTurnSecond = backlogPerTurnSecond;
+    this.route = new Route(fixture, Duration.ofMillis(roundTripMillis));
   }
 
   @Override
   public String title() {
-    return "Draining with PostgreSQL and Kafka %d ms away, 1 KiB".formatted(millis);
+    return "Draining with PostgreSQL and Kafka %d ms away, 1 KiB".formatted(roundTripMillis);
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     List<Entry<Scenario.Turner>> entries = new ArrayList<>();
-    for (int keys : List.of(1, 10, Load.KEYS)) {
+    for (int keys : List.of(1, 10, Load.KEY_COUNT)) {
       String with = keys == 1 ? ", 1 key" : ", %,d keys".formatted(keys);
-      entries.add(Entry.yardstick(POLLER + with, poller(keys, NaivePoller.RELAYS_BATCHES)));
-      Drain.Opener relay = (servers, topic) -> relay(outbox(topic), keys, false);
-      entries.add(new Entry<>("Bowline" + with, POLLER + with, turner(relay)));
+      entries.add(
+          Entry.baseline(
+              POLLER_LABEL + with, pollerMeasurement(keys, NaivePoller.RELAY_BATCH_SETTINGS)));
+      Drain.Opener relay = (servers, topic) -> openRelayDrain(distantOutbox(topic), keys, false);
+      entries.add(new Entry<>("Bowline" + with, POLLER_LABEL + with, measurementOf(relay)));
     }
-    String many = ", %,d keys".formatted(Load.KEYS);
+    String many = ", %,d keys".formatted(Load.KEY_COUNT);
     Drain.Opener recommended =
-        (servers, topic) -> relay(outbox(topic).keySequences(topic), Load.KEYS, false);
+        (servers, topic) ->
+            openRelayDrain(distantOutbox(topic).keySequences(topic), Load.KEY_COUNT, false);
     Drain.Opener keeping =
         (servers, topic) ->
-            relay(outbox(topic).keySequences(topic).keepSent(Duration.ofDays(7)), Load.KEYS, false);
-    Drain.Opener traced = (servers, topic) -> relay(outbox(topic), Load.KEYS, true).traced();
-    entries.add(new Entry<>("Bowline as recommended" + many, POLLER + many, turner(recommended)));
-    entries.add(new Entry<>("Bowline with keepSent" + many, POLLER + many, turner(keeping)));
-    entries.add(new Entry<>("Bowline with tracing" + many, POLLER + many, turner(traced)));
+            openRelayDrain(
+                distantOutbox(topic).keySequences(topic).keepSent(Duration.ofDays(7)),
+                Load.KEY_COUNT,
+                false);
+    Drain.Opener traced =
+        (servers, topic) ->
+            openRelayDrain(distantOutbox(topic), Load.KEY_COUNT, true).withTracing();
     entries.add(
         new Entry<>(
-            POLLER + " with default batches" + many, POLLER + many, poller(Load.KEYS, Map.of())));
+            "Bowline as recommended" + many, POLLER_LABEL + many, measurementOf(recommended)));
+    entries.add(
+        new Entry<>("Bowline with keepSent" + many, POLLER_LABEL + many, measurementOf(keeping)));
+    entries.add(
+        new Entry<>("Bowline with tracing" + many, POLLER_LABEL + many, measurementOf(traced)));
+    entries.add(
+        new Entry<>(
+            POLLER_LABEL + " with default batches" + many,
+            POLLER_LABEL + many,
+            pollerMeasurement(Load.KEY_COUNT, Map.of())));
     return entries;
   }
 
-  private Scenario.Turner poller(int keys, Map<String, Object> batches) {
-    return turner(
+  private Scenario.Turner pollerMeasurement(int keys, Map<String, Object> batchSettings) {
+    return measurementOf(
         (servers, topic) ->
             new NaivePoller(
-                servers, topic, keys, route.pool, NaivePoller.producer(route.hosts, batches)));
+                servers,
+                topic,
+                keys,
+                route.pool,
+                NaivePoller.openProducer(route.bootstrapServers, batchSettings)));
   }
 
-  private JdbcOutbox outbox(String topic) {
+  private JdbcOutbox distantOutbox(String topic) {
     return JdbcOutbox.in(route.pool, topic);
   }
 
@@ -74,13 +92,14 @@ final class FarDrainScenario implements Scenario {
    * Each turn has a new topic, and so needs a new connection: one gives large batches only to its
    * first 32 partitions.
    */
-  private BowlineDrain relay(JdbcOutbox outbox, int keys, boolean tracing) throws Exception {
+  private BowlineDrain openRelayDrain(JdbcOutbox outbox, int keys, boolean tracing)
+      throws Exception {
     return new BowlineDrain(fixture, outbox.name(), outbox, keys, route.connect(tracing))
         .closingBowline();
   }
 
-  private Scenario.Turner turner(Drain.Opener opener) {
-    return time -> DrainScenario.turn(fixture, opener, time, perSecond);
+  private Scenario.Turner measurementOf(Drain.Opener opener) {
+    return time -> DrainScenario.fillAndMeasureDrain(fixture, opener, time, backlogPerTurnSecond);
   }
 
   @Override

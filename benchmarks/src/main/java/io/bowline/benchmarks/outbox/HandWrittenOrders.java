@@ -32,40 +32,40 @@ import org.openjdk.jmh.annotations.Setup;
  * each partition. They keep no order after a failure and no sent messages, and detect no loss.
  */
 final class HandWrittenOrders implements OrderPath {
-  static final String TABLES =
+  static final String CREATE_TABLES_SQL =
       "create table bench_outbox (id bigserial primary key, message_id uuid not null,"
           + " key_name text not null, body bytea not null);"
           + " create table bench_inbox (id uuid primary key, at timestamptz default now());"
           + " create index on bench_inbox (at)";
 
-  private static final int BATCH = 500;
-  private static final Duration PAUSE = Duration.ofMillis(40);
-  private static final String APPEND =
+  private static final int BATCH_SIZE = 500;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(40);
+  private static final String APPEND_SQL =
       "insert into bench_outbox (message_id, key_name, body) values (?, ?, ?)";
-  private static final String TAKE =
+  private static final String TAKE_BATCH_SQL =
       "delete from bench_outbox where id in (select id from bench_outbox order by id limit "
-          + BATCH
+          + BATCH_SIZE
           + " for update skip locked) returning message_id, key_name, body";
-  private static final String RECORD =
+  private static final String INSERT_INBOX_ID_SQL =
       "insert into bench_inbox (id) values (cast(? as uuid)) on conflict do nothing";
 
   private final Setup setup;
   private final ExecutorService threads = Executors.newCachedThreadPool();
-  private final List<Future<?>> running = new ArrayList<>();
+  private final List<Future<?>> runningLoops = new ArrayList<>();
   private volatile boolean closed;
 
   HandWrittenOrders(Setup setup) {
     this.setup = setup;
-    running.add(threads.submit(this::relay));
+    runningLoops.add(threads.submit(this::relayUntilClosed));
     for (int lane = 0; lane < OutboxFixture.LANES; lane++) {
       TopicPartition partition = new TopicPartition(setup.topic(), lane);
-      running.add(threads.submit(() -> consume(partition)));
+      runningLoops.add(threads.submit(() -> consumeUntilClosed(partition)));
     }
   }
 
   @Override
   public void announce(Connection connection, String customer) throws SQLException {
-    try (PreparedStatement insert = connection.prepareStatement(APPEND)) {
+    try (PreparedStatement insert = connection.prepareStatement(APPEND_SQL)) {
       insert.setObject(1, UUID.randomUUID());
       insert.setString(2, customer);
       insert.setBytes(3, Load.body());
@@ -73,15 +73,16 @@ final class HandWrittenOrders implements OrderPath {
     }
   }
 
-  private boolean relay() throws Exception {
-    Map<String, Object> settings = Map.of("bootstrap.servers", setup.relay().hosts, "acks", "all");
+  private boolean relayUntilClosed() throws Exception {
+    Map<String, Object> settings =
+        Map.of("bootstrap.servers", setup.relay().bootstrapServers, "acks", "all");
     try (var producer =
             new KafkaProducer<>(settings, new StringSerializer(), new ByteArraySerializer());
         Connection connection = setup.relay().pool.getConnection()) {
       connection.setAutoCommit(false);
       while (!closed) {
         List<Future<?>> sends = new ArrayList<>();
-        try (PreparedStatement take = connection.prepareStatement(TAKE);
+        try (PreparedStatement take = connection.prepareStatement(TAKE_BATCH_SQL);
             ResultSet row = take.executeQuery()) {
           while (row.next()) {
             var record = new ProducerRecord<>(setup.topic(), row.getString(2), row.getBytes(3));
@@ -93,22 +94,22 @@ final class HandWrittenOrders implements OrderPath {
           send.get();
         }
         connection.commit();
-        if (sends.size() < BATCH) {
-          Waits.until(System.nanoTime() + PAUSE.toNanos());
+        if (sends.size() < BATCH_SIZE) {
+          Waits.sleepUntil(System.nanoTime() + POLL_INTERVAL.toNanos());
         }
       }
     }
     return true;
   }
 
-  private boolean consume(TopicPartition partition) throws SQLException {
+  private boolean consumeUntilClosed(TopicPartition partition) throws SQLException {
     var settings = Kafka.consumerSettings(setup.consumer().brokerAddress(), "billing");
     try (var consumer = new KafkaConsumer<String, byte[]>(settings)) {
       consumer.assign(List.of(partition));
       while (!closed) {
         ConsumerRecords<String, byte[]> records = consumer.poll(Duration.ofMillis(100));
         for (ConsumerRecord<String, byte[]> record : records) {
-          bill(record);
+          billUnlessDuplicate(record);
         }
         if (!records.isEmpty()) {
           consumer.commitSync();
@@ -118,9 +119,9 @@ final class HandWrittenOrders implements OrderPath {
     return true;
   }
 
-  private void bill(ConsumerRecord<String, byte[]> record) throws SQLException {
+  private void billUnlessDuplicate(ConsumerRecord<String, byte[]> record) throws SQLException {
     try (Connection connection = setup.consumer().pool.getConnection();
-        PreparedStatement seen = connection.prepareStatement(RECORD)) {
+        PreparedStatement seen = connection.prepareStatement(INSERT_INBOX_ID_SQL)) {
       connection.setAutoCommit(false);
       seen.setString(
           1, new String(record.headers().lastHeader("id").value(), StandardCharsets.UTF_8));
@@ -136,7 +137,7 @@ final class HandWrittenOrders implements OrderPath {
     closed = true;
     threads.shutdown();
     try {
-      for (Future<?> thread : running) {
+      for (Future<?> thread : runningLoops) {
         thread.get();
       }
     } catch (InterruptedException | ExecutionException failure) {

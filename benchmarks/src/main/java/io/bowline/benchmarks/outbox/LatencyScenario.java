@@ -18,85 +18,89 @@ import java.util.List;
  * meanwhile.
  */
 record LatencyScenario(Options options, PrintStream out) {
-  static final int PER_SECOND = 1_500;
-  private static final String HEAD =
+  static final int TRANSACTIONS_PER_SECOND = 1_500;
+  private static final String TABLE_HEADER =
       """
       | who | from | p50 ms | p95 ms | p99 ms | most ms |
       |---|---|--:|--:|--:|--:|
       """;
-  private static final String BUSINESS = "insert into bench_trade (trade) values (?)";
+  private static final String INSERT_TRADE_SQL = "insert into bench_trade (trade) values (?)";
 
-  private record Entry(String name, boolean numbered) {}
+  private record Entry(String name, boolean usesKeySequences) {}
 
-  /** Measures, and prints. */
+  /** Measures the delays from commit to consumer, and prints their table. */
   void run() throws Exception {
-    String title = "From commit to consumer, %,d transactions a second".formatted(PER_SECOND);
+    String title =
+        "From commit to consumer, %,d transactions a second".formatted(TRANSACTIONS_PER_SECOND);
     List<Entry> chosen = new ArrayList<>();
     for (Entry one :
         List.of(new Entry("Bowline", false), new Entry("Bowline, key sequences", true))) {
-      if (options.wants(title, one.name)) {
+      if (options.isSelected(title, one.name)) {
         chosen.add(one);
       }
     }
     if (!chosen.isEmpty()) {
       System.err.println(title);
-      out.printf("%n### %s%n%n%s", title, HEAD);
+      out.printf("%n### %s%n%n%s", title, TABLE_HEADER);
       try (OutboxFixture fixture = new OutboxFixture()) {
         fixture.database.execute("create table bench_trade (trade bigint not null)");
         for (Entry one : chosen) {
-          measure(fixture, one);
+          measureAndPrintRows(fixture, one);
         }
       }
     }
   }
 
   /** The delays of all messages in all rounds of one contestant. */
-  private void measure(OutboxFixture fixture, Entry one) throws Exception {
+  private void measureAndPrintRows(OutboxFixture fixture, Entry entry) throws Exception {
     List<Delays> rounds = new ArrayList<>();
     for (int number = -options.warmUps(); number < options.rounds(); number++) {
-      Delays round = round(fixture, one.numbered);
-      System.err.printf("  %-9s %-28s %s%n", number < 0 ? "warm-up" : number + 1, one.name, round);
+      Delays round = measureRound(fixture, entry.usesKeySequences);
+      System.err.printf(
+          "  %-9s %-28s %s%n", number < 0 ? "warm-up" : number + 1, entry.name, round);
       if (number >= 0) {
         rounds.add(round);
       }
     }
     for (Delay from : Delay.values()) {
-      out.printf("| %s | %s | %s |%n", one.name, from, Delays.line(rounds, from));
+      out.printf("| %s | %s | %s |%n", entry.name, from, Delays.formatPercentiles(rounds, from));
     }
     out.flush();
   }
 
-  private Delays round(OutboxFixture fixture, boolean numbered) throws Exception {
-    String topic = fixture.kafka.freshTopic(OutboxFixture.LANES);
+  private Delays measureRound(OutboxFixture fixture, boolean usesKeySequences) throws Exception {
+    String topic = fixture.kafka.replaceTopic(OutboxFixture.LANES);
     fixture.database.execute("truncate bowline_outbox, bowline_key_sequence, bench_trade");
-    fixture.database.tidy();
-    JdbcOutbox plain = JdbcOutbox.in(fixture.database.source(), topic);
-    JdbcOutbox outbox = numbered ? plain.keySequences(topic) : plain;
-    int messages = (int) Math.max(100, options.time().toMillis() * PER_SECOND / 1_000);
+    fixture.database.vacuumAndCheckpoint();
+    JdbcOutbox plain = JdbcOutbox.in(fixture.database.dataSource(), topic);
+    JdbcOutbox outbox = usesKeySequences ? plain.keySequences(topic) : plain;
+    int messages =
+        (int) Math.max(100, options.turnDuration().toMillis() * TRANSACTIONS_PER_SECOND / 1_000);
     Delays delays = new Delays(messages);
-    try (Arrivals arrivals = new Arrivals(fixture.kafka.hosts, topic, delays);
+    try (Arrivals arrivals = new Arrivals(fixture.kafka.bootstrapServers, topic, delays);
         OutboxRelay relay = OutboxRelay.of(outbox, fixture.kafka.bowline.producer(topic)).start();
-        Schedule schedule = new Schedule(PER_SECOND)) {
+        Schedule schedule = new Schedule(TRANSACTIONS_PER_SECOND)) {
       while (relay.lanes() < outbox.lanes()) {
         Thread.onSpinWait();
       }
-      schedule.run(delays, number -> trade(outbox, topic, number));
+      schedule.run(delays, number -> commitTradeWithMessage(outbox, topic, number));
       arrivals.awaitAll();
     }
     return delays;
   }
 
-  private static void trade(JdbcOutbox outbox, String topic, int number) throws Exception {
+  private static void commitTradeWithMessage(JdbcOutbox outbox, String topic, int number)
+      throws Exception {
     outbox.inTransaction(
         connection -> {
-          insert(connection, number);
+          insertTrade(connection, number);
           return outbox.append(
               connection, Load.message(topic, number).header("number", "" + number));
         });
   }
 
-  private static void insert(Connection connection, int number) throws SQLException {
-    try (PreparedStatement insert = connection.prepareStatement(BUSINESS)) {
+  private static void insertTrade(Connection connection, int number) throws SQLException {
+    try (PreparedStatement insert = connection.prepareStatement(INSERT_TRADE_SQL)) {
       insert.setLong(1, number);
       insert.executeUpdate();
     }

@@ -6,19 +6,19 @@ import io.bowline.message.Message;
 
 /** The messages: 1 KiB of random bytes under 10,000 keys, the same for all. */
 final class Load {
-  static final int KEYS = 10_000;
-  static final int SIZE = 1_024;
-  private static final byte[] BODY = Messages.body(SIZE);
+  static final int KEY_COUNT = 10_000;
+  static final int BODY_BYTES = 1_024;
+  private static final byte[] BODY = Messages.body(BODY_BYTES);
 
   private Load() {}
 
   /** The key of a message; consecutive messages have distant keys. */
   static String key(long number) {
-    return key(number, KEYS);
+    return key(number, KEY_COUNT);
   }
 
-  static String key(long number, int keys) {
-    return "user-" + Math.floorMod(number * 7919, keys);
+  static String key(long number, int keyCount) {
+    return "user-" + Math.floorMod(number * 7919, keyCount);
   }
 
   static byte[] body() {

@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
 
 /** One relay drains an outbox on MongoDB, compared with a poller that keeps no order. */
 final class MongoDrainScenario implements Scenario {
-  private static final String NAIVE = "naive poller, no order";
+  private static final String NAIVE_POLLER_LABEL = "naive poller, no order";
   private static final String DATABASE = "bench";
-  private static final int BATCH = 500;
-  private static final int PER_SECOND = 10_000;
+  private static final int BATCH_SIZE = 500;
+  private static final int BACKLOG_PER_TURN_SECOND = 10_000;
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final OutboxFixture fixture = new OutboxFixture();
@@ -45,18 +45,20 @@ final class MongoDrainScenario implements Scenario {
   @Override
   public String title() {
     return "Draining from MongoDB to Kafka, 1 KiB, %,d keys, %d partitions"
-        .formatted(Load.KEYS, OutboxFixture.LANES);
+        .formatted(Load.KEY_COUNT, OutboxFixture.LANES);
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     return List.of(
-        Entry.yardstick(NAIVE, turner((same, topic) -> new Poller(topic))),
-        new Entry<>("Bowline", NAIVE, turner((same, topic) -> new Relay(topic))));
+        Entry.baseline(NAIVE_POLLER_LABEL, measurementOf((same, topic) -> new Poller(topic))),
+        new Entry<>(
+            "Bowline", NAIVE_POLLER_LABEL, measurementOf((same, topic) -> new Relay(topic))));
   }
 
-  private Scenario.Turner turner(Drain.Opener opener) {
-    return time -> DrainScenario.turn(fixture, opener, time, PER_SECOND);
+  private Scenario.Turner measurementOf(Drain.Opener opener) {
+    return time ->
+        DrainScenario.fillAndMeasureDrain(fixture, opener, time, BACKLOG_PER_TURN_SECOND);
   }
 
   private MongoCollection<Document> collection(String name) {
@@ -67,7 +69,7 @@ final class MongoDrainScenario implements Scenario {
   private final class Poller implements Drain {
     private final MongoCollection<Document> rows = collection("naive");
     private final KafkaProducer<String, byte[]> producer =
-        NaivePoller.producer(fixture.kafka.hosts, Map.of());
+        NaivePoller.openProducer(fixture.kafka.bootstrapServers, Map.of());
     private final String topic;
 
     Poller(String topic) {
@@ -85,7 +87,7 @@ final class MongoDrainScenario implements Scenario {
 
     @Override
     public void drain(int messages) throws Exception {
-      for (List<Document> batch = first(); !batch.isEmpty(); batch = first()) {
+      for (List<Document> batch = readOldestBatch(); !batch.isEmpty(); batch = readOldestBatch()) {
         List<Future<RecordMetadata>> sends = new ArrayList<>();
         for (Document row : batch) {
           sends.add(
@@ -100,11 +102,11 @@ final class MongoDrainScenario implements Scenario {
       }
     }
 
-    private List<Document> first() {
+    private List<Document> readOldestBatch() {
       return rows.find()
           .sort(Sorts.ascending("_id"))
-          .limit(BATCH)
-          .batchSize(BATCH)
+          .limit(BATCH_SIZE)
+          .batchSize(BATCH_SIZE)
           .into(new ArrayList<>());
     }
 
@@ -130,9 +132,9 @@ final class MongoDrainScenario implements Scenario {
       MongoSchema.create(client, DATABASE);
       outbox.beat("earlier", Duration.ofSeconds(1)); // only the very first relay creates the lanes
       outbox.leave("earlier");
-      for (int from = 0; from < messages; from += BATCH) {
+      for (int from = 0; from < messages; from += BATCH_SIZE) {
         List<Message> some =
-            IntStream.range(from, Math.min(messages, from + BATCH))
+            IntStream.range(from, Math.min(messages, from + BATCH_SIZE))
                 .mapToObj(number -> Load.message(topic, number))
                 .toList();
         outbox.inTransaction(session -> outbox.append(session, some));

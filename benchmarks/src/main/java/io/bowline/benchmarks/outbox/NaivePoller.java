@@ -25,22 +25,23 @@ import org.apache.kafka.common.serialization.StringSerializer;
  */
 final class NaivePoller implements Drain {
   /** What Bowline sets in the Kafka client of a relay. */
-  static final Map<String, Object> RELAYS_BATCHES = Map.of("batch.size", 384 << 10, "linger.ms", 1);
+  static final Map<String, Object> RELAY_BATCH_SETTINGS =
+      Map.of("batch.size", 384 << 10, "linger.ms", 1);
 
-  private static final int BATCH = 500;
-  private static final String TABLE =
+  private static final int BATCH_SIZE = 500;
+  private static final String CREATE_TABLE_SQL =
       "create table if not exists bench_naive (id bigint generated always as identity primary key,"
           + " key_name varchar(255) not null, body bytea not null)";
-  private static final String FILL =
+  private static final String FILL_SQL =
       "insert into bench_naive (key_name, body)"
           + " select 'user-' || (n::bigint * 7919 % ?), ? from generate_series(1, ?) n";
-  private static final String TAKE =
+  private static final String LOCK_BATCH_SQL =
       "select id, key_name, body from bench_naive order by id limit ? for update skip locked";
-  private static final String DELETE = "delete from bench_naive where id = any (?)";
+  private static final String DELETE_SQL = "delete from bench_naive where id = any (?)";
 
   private final OutboxFixture fixture;
   private final String topic;
-  private final int keys;
+  private final int keyCount;
   private final DataSource source;
   private final KafkaProducer<String, byte[]> producer;
 
@@ -48,58 +49,59 @@ final class NaivePoller implements Drain {
     this(
         fixture,
         topic,
-        Load.KEYS,
-        fixture.database.source(),
-        producer(fixture.kafka.hosts, RELAYS_BATCHES));
+        Load.KEY_COUNT,
+        fixture.database.dataSource(),
+        openProducer(fixture.kafka.bootstrapServers, RELAY_BATCH_SETTINGS));
   }
 
   NaivePoller(
       OutboxFixture fixture,
       String topic,
-      int keys,
+      int keyCount,
       DataSource source,
       KafkaProducer<String, byte[]> producer)
       throws SQLException {
-    this.keys = keys;
+    this.keyCount = keyCount;
     this.source = source;
     this.fixture = fixture;
     this.topic = topic;
     this.producer = producer;
-    fixture.database.execute(TABLE);
+    fixture.database.execute(CREATE_TABLE_SQL);
     fixture.database.execute("truncate bench_naive");
   }
 
-  static KafkaProducer<String, byte[]> producer(String hosts, Map<String, Object> batches) {
-    Map<String, Object> settings = new HashMap<>(batches);
+  static KafkaProducer<String, byte[]> openProducer(
+      String hosts, Map<String, Object> batchSettings) {
+    Map<String, Object> settings = new HashMap<>(batchSettings);
     settings.putAll(Map.of("bootstrap.servers", hosts, "acks", "all"));
     return new KafkaProducer<>(settings, new StringSerializer(), new ByteArraySerializer());
   }
 
   @Override
   public void fill(int messages) throws SQLException {
-    fixture.database.execute(FILL, keys, Load.body(), messages);
-    producer.partitionsFor(topic); // that it knows where to send is no part of draining
+    fixture.database.execute(FILL_SQL, keyCount, Load.body(), messages);
+    producer.partitionsFor(topic); // Fetches the metadata before the measurement begins.
   }
 
   @Override
   public void drain(int messages) throws Exception {
     try (Connection connection = source.getConnection()) {
       connection.setAutoCommit(false);
-      int sent = BATCH;
+      int sent = BATCH_SIZE;
       while (sent > 0) {
-        sent = pass(connection);
+        sent = sendAndDeleteBatch(connection);
         connection.commit();
       }
       connection.setAutoCommit(true);
     }
   }
 
-  private int pass(Connection connection)
+  private int sendAndDeleteBatch(Connection connection)
       throws SQLException, ExecutionException, InterruptedException {
     List<Long> ids = new ArrayList<>();
     List<Future<RecordMetadata>> sends = new ArrayList<>();
-    try (PreparedStatement take = connection.prepareStatement(TAKE)) {
-      take.setInt(1, BATCH);
+    try (PreparedStatement take = connection.prepareStatement(LOCK_BATCH_SQL)) {
+      take.setInt(1, BATCH_SIZE);
       try (ResultSet row = take.executeQuery()) {
         while (row.next()) {
           ids.add(row.getLong(1));
@@ -110,7 +112,7 @@ final class NaivePoller implements Drain {
     for (Future<RecordMetadata> send : sends) {
       send.get();
     }
-    try (PreparedStatement delete = connection.prepareStatement(DELETE)) {
+    try (PreparedStatement delete = connection.prepareStatement(DELETE_SQL)) {
       delete.setArray(1, connection.createArrayOf("bigint", ids.toArray()));
       delete.executeUpdate();
     }

@@ -27,31 +27,31 @@ import java.util.stream.Collectors;
 
 /** The whole path of an order: its transaction, the outbox, Kafka, the inbox, and its invoice. */
 final class OrderScenario implements Scenario {
-  private static final String BY_HAND = "hand-written outbox and inbox";
-  private static final Duration DISTANCE = Duration.ofMillis(2);
-  private static final int CALLERS = 8;
+  private static final String HAND_WRITTEN_LABEL = "hand-written outbox and inbox";
+  private static final Duration ADDED_ROUND_TRIP = Duration.ofMillis(2);
+  private static final int CALLER_THREADS = 8;
   private static final int CUSTOMERS = 1_000;
 
   /** The number of orders for each second of a turn. */
-  private static final int PER_SECOND = 1_000;
+  private static final int ORDERS_PER_TURN_SECOND = 1_000;
 
   /** These orders come before the measurement, so that all parts have connected. */
-  private static final int FIRST_ORDERS = 64;
+  private static final int WARM_UP_ORDERS = 64;
 
   private final OutboxFixture fixture = new OutboxFixture();
-  private final Route callers = new Route(fixture, DISTANCE);
-  private final Route relay = new Route(fixture, DISTANCE);
-  private final Route consumer = new Route(fixture, DISTANCE);
-  private final ExecutorService threads = Executors.newFixedThreadPool(CALLERS);
+  private final Route callerRoute = new Route(fixture, ADDED_ROUND_TRIP);
+  private final Route relayRoute = new Route(fixture, ADDED_ROUND_TRIP);
+  private final Route consumerRoute = new Route(fixture, ADDED_ROUND_TRIP);
+  private final ExecutorService threads = Executors.newFixedThreadPool(CALLER_THREADS);
 
   /** The round trips of the relay for each order, in the last turn of each contestant. */
-  private final Map<String, Double> roundTrips = new LinkedHashMap<>();
+  private final Map<String, Double> relayRoundTripsPerOrder = new LinkedHashMap<>();
 
   OrderScenario() throws IOException, SQLException {
     fixture.database.execute(
         "create table bench_order (id bigserial primary key, customer text);"
             + " create table bench_invoice (id bigserial primary key, customer text); "
-            + HandWrittenOrders.TABLES);
+            + HandWrittenOrders.CREATE_TABLES_SQL);
   }
 
   @Override
@@ -60,63 +60,66 @@ final class OrderScenario implements Scenario {
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     return List.of(
-        entry(BY_HAND, HandWrittenOrders::new),
-        entry("Bowline, as recommended", setup -> new BowlineOrders(setup, false)),
-        entry("Bowline, with tracing too", setup -> new BowlineOrders(setup, true)));
+        comparedToBaseline(HAND_WRITTEN_LABEL, HandWrittenOrders::new),
+        comparedToBaseline("Bowline, as recommended", setup -> new BowlineOrders(setup, false)),
+        comparedToBaseline("Bowline, with tracing too", setup -> new BowlineOrders(setup, true)));
   }
 
-  private Entry<Scenario.Turner> entry(String name, Function<OrderPath.Setup, OrderPath> opener) {
-    return new Entry<>(name, BY_HAND, time -> turn(name, opener, time));
+  private Entry<Scenario.Turner> comparedToBaseline(
+      String name, Function<OrderPath.Setup, OrderPath> opener) {
+    return new Entry<>(name, HAND_WRITTEN_LABEL, time -> measureTurn(name, opener, time));
   }
 
-  private Turn turn(String name, Function<OrderPath.Setup, OrderPath> opener, Duration time)
+  private Turn measureTurn(String name, Function<OrderPath.Setup, OrderPath> opener, Duration time)
       throws Exception {
-    int orders = (int) Math.max(100, time.toMillis() * PER_SECOND / 1_000);
-    String topic = fixture.kafka.freshTopic(OutboxFixture.LANES);
+    int orders = (int) Math.max(100, time.toMillis() * ORDERS_PER_TURN_SECOND / 1_000);
+    String topic = fixture.kafka.replaceTopic(OutboxFixture.LANES);
     fixture.database.execute("truncate bench_order, bench_invoice");
-    fixture.database.tidy();
+    fixture.database.vacuumAndCheckpoint();
     Semaphore billed = new Semaphore(0);
     OrderPath.Billing billing =
         (connection, customer) -> {
-          insert(connection, "bench_invoice", customer);
+          insertRow(connection, "bench_invoice", customer);
           billed.release();
         };
     Turn turn;
-    try (OrderPath path = opener.apply(new OrderPath.Setup(topic, relay, consumer, billing))) {
-      place(path, FIRST_ORDERS, billed);
-      long before = relay.databaseRoundTrips();
+    try (OrderPath path =
+        opener.apply(new OrderPath.Setup(topic, relayRoute, consumerRoute, billing))) {
+      placeAndAwaitBilling(path, WARM_UP_ORDERS, billed);
+      long before = relayRoute.databaseRoundTrips();
       Meter meter = new Meter();
-      place(path, orders, billed);
+      placeAndAwaitBilling(path, orders, billed);
       turn = new Turn(orders, meter.read());
-      roundTrips.put(name, (relay.databaseRoundTrips() - before) / (double) orders);
+      relayRoundTripsPerOrder.put(
+          name, (relayRoute.databaseRoundTrips() - before) / (double) orders);
     }
-    long invoices = fixture.database.number("select count(*) from bench_invoice");
-    if (invoices != FIRST_ORDERS + orders) {
+    long invoices = fixture.database.queryNumber("select count(*) from bench_invoice");
+    if (invoices != WARM_UP_ORDERS + orders) {
       throw new IllegalStateException(
-          FIRST_ORDERS + orders + " orders have " + invoices + " invoices");
+          WARM_UP_ORDERS + orders + " orders have " + invoices + " invoices");
     }
     return turn;
   }
 
   /** Places orders as fast as the callers can, and waits until all are billed. */
-  private void place(OrderPath path, int orders, Semaphore billed) throws Exception {
+  private void placeAndAwaitBilling(OrderPath path, int orders, Semaphore billed) throws Exception {
     AtomicInteger next = new AtomicInteger();
     Callable<Boolean> caller =
         () -> {
           for (int order = next.getAndIncrement(); order < orders; order = next.getAndIncrement()) {
             String customer = Load.key(order, CUSTOMERS);
-            try (Connection connection = callers.pool.getConnection()) {
+            try (Connection connection = callerRoute.pool.getConnection()) {
               connection.setAutoCommit(false);
-              insert(connection, "bench_order", customer);
+              insertRow(connection, "bench_order", customer);
               path.announce(connection, customer);
               connection.commit();
             }
           }
           return true;
         };
-    for (Future<Boolean> ended : threads.invokeAll(Collections.nCopies(CALLERS, caller))) {
+    for (Future<Boolean> ended : threads.invokeAll(Collections.nCopies(CALLER_THREADS, caller))) {
       ended.get();
     }
     if (!billed.tryAcquire(orders, Patience.limit().toNanos(), TimeUnit.NANOSECONDS)) {
@@ -125,7 +128,7 @@ final class OrderScenario implements Scenario {
     }
   }
 
-  private static void insert(Connection connection, String table, String customer)
+  private static void insertRow(Connection connection, String table, String customer)
       throws SQLException {
     try (PreparedStatement insert =
         connection.prepareStatement("insert into " + table + " (customer) values (?)")) {
@@ -135,8 +138,8 @@ final class OrderScenario implements Scenario {
   }
 
   @Override
-  public String remark() {
-    return roundTrips.entrySet().stream()
+  public String tableFootnote() {
+    return relayRoundTripsPerOrder.entrySet().stream()
         .map(one -> "%.2f (%s)".formatted(one.getValue(), one.getKey()))
         .collect(
             Collectors.joining(
@@ -146,7 +149,7 @@ final class OrderScenario implements Scenario {
   @Override
   public void close() {
     threads.shutdown();
-    List.of(callers, relay, consumer).forEach(Route::close);
+    List.of(callerRoute, relayRoute, consumerRoute).forEach(Route::close);
     fixture.close();
   }
 }

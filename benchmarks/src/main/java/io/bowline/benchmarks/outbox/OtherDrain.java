@@ -17,31 +17,39 @@ final class OtherDrain implements Drain {
     this.outbox = outbox;
   }
 
-  static Opener of(String name) {
+  static Opener of(String outboxClassName) {
     return (fixture, topic) -> {
       ModuleApart module = new ModuleApart("outboxes");
       Map<String, String> settings =
           Map.of(
-              "hosts", fixture.kafka.hosts, "topic", topic, "database", fixture.database.address());
-      Class<?> type = module.load("io.bowline.benchmarks.outboxes." + name);
+              "hosts",
+              fixture.kafka.bootstrapServers,
+              "topic",
+              topic,
+              "database",
+              fixture.database.address());
+      Class<?> type = module.load("io.bowline.benchmarks.outboxes." + outboxClassName);
       return new OtherDrain(
-          module, module.within(() -> type.getConstructor(Map.class).newInstance(settings)));
+          module,
+          module.callWithContextClassLoader(
+              () -> type.getConstructor(Map.class).newInstance(settings)));
     };
   }
 
   @Override
   public void fill(int messages) throws Exception {
-    call("fill", messages);
+    invokeOnOutbox("fill", messages);
   }
 
   @Override
   public void drain(int messages) throws Exception {
-    call("drain", messages);
+    invokeOnOutbox("drain", messages);
   }
 
-  private void call(String method, int messages) throws Exception {
+  private void invokeOnOutbox(String method, int messages) throws Exception {
     try {
-      module.within(() -> outbox.getClass().getMethod(method, int.class).invoke(outbox, messages));
+      module.callWithContextClassLoader(
+          () -> outbox.getClass().getMethod(method, int.class).invoke(outbox, messages));
     } catch (InvocationTargetException failure) {
       throw new IllegalStateException(method + " of " + outbox + " failed", failure.getCause());
     }

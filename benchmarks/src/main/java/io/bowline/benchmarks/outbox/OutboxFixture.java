@@ -15,11 +15,11 @@ final class OutboxFixture implements AutoCloseable {
 
   private static final int CONNECTIONS = 16;
 
-  final Database database = Database.forOutbox(CONNECTIONS);
+  final Database database = Database.startDurablePostgres(CONNECTIONS);
   final Kafka kafka = new Kafka();
 
   /** The number of messages in a topic. */
-  long stored(String topic) throws Exception {
+  long countMessagesInTopic(String topic) throws Exception {
     Map<TopicPartition, OffsetSpec> ends =
         IntStream.range(0, LANES)
             .boxed()

@@ -11,7 +11,7 @@ public final class OutboxScenarios {
   /**
    * The number of selects in a medium-sized transaction, in addition to an update and an insert.
    */
-  private static final int FEW_READS = 3;
+  private static final int MEDIUM_TRANSACTION_SELECTS = 3;
 
   private OutboxScenarios() {}
 
@@ -22,23 +22,23 @@ public final class OutboxScenarios {
   public static void run(Options options, PrintStream out) throws Exception {
     out.printf("%n## The outbox%n");
     ScenarioRunner appends = new ScenarioRunner(options, out, "transactions/s");
-    appends.play(() -> new AppendScenario(0));
-    appends.play(() -> new AppendScenario(FEW_READS));
-    new ScenarioRunner(options, out, "messages/s").play(DrainScenario::new);
+    appends.runScenario(() -> new AppendScenario(0));
+    appends.runScenario(() -> new AppendScenario(MEDIUM_TRANSACTION_SELECTS));
+    new ScenarioRunner(options, out, "messages/s").runScenario(DrainScenario::new);
     if (LocalMongo.isInstalled()) {
-      new ScenarioRunner(options, out, "messages/s").play(MongoDrainScenario::new);
+      new ScenarioRunner(options, out, "messages/s").runScenario(MongoDrainScenario::new);
     } else {
       out.printf("%nMongoDB is not measured: install it with scripts/mongodb.%n");
     }
     new LatencyScenario(options, out).run();
     new ScenarioRunner(options, out, "messages/s")
-        .play(() -> new ScheduledDrainScenario(options.time()));
+        .runScenario(() -> new ScheduledDrainScenario(options.turnDuration()));
     new DueScenario(options, out).run();
     ScenarioRunner messages = new ScenarioRunner(options, out, "messages/s");
-    messages.play(() -> new FarDrainScenario(2, DrainScenario.FAST));
-    messages.play(() -> new FarDrainScenario(20, DrainScenario.FAST / 2));
-    new ScenarioRunner(options, out, "orders/s").play(OrderScenario::new);
+    messages.runScenario(() -> new FarDrainScenario(2, DrainScenario.FAST_BACKLOG_PER_SECOND));
+    messages.runScenario(() -> new FarDrainScenario(20, DrainScenario.FAST_BACKLOG_PER_SECOND / 2));
+    new ScenarioRunner(options, out, "orders/s").runScenario(OrderScenario::new);
     new TrickleScenario(options, out).run();
-    messages.play(DurableScenario::new);
+    messages.runScenario(DurableScenario::new);
   }
 }

@@ -12,45 +12,45 @@ import java.time.Duration;
 
 /** Connections to the database and the broker of a fixture, each with an added round trip. */
 final class Route implements AutoCloseable {
-  private final Distance toDatabase;
-  private final Distance toBroker;
+  private final Distance databaseProxy;
+  private final Distance brokerProxy;
   final HikariDataSource pool = new HikariDataSource();
   final Bowline bowline;
 
   /** A connection over the same route that traces its sends. */
-  final Bowline traced;
+  final Bowline tracedBowline;
 
-  final String hosts;
+  final String bootstrapServers;
 
   Route(OutboxFixture fixture, Duration roundTrip) throws IOException {
-    toDatabase = new Distance(fixture.database.address(), roundTrip);
-    toBroker = new Distance(fixture.kafka.address, roundTrip);
-    pool.setJdbcUrl(toDatabase.address());
+    databaseProxy = new Distance(fixture.database.address(), roundTrip);
+    brokerProxy = new Distance(fixture.kafka.address, roundTrip);
+    pool.setJdbcUrl(databaseProxy.address());
     bowline = connect(false);
-    traced = connect(true);
-    hosts = Kafka.hosts(toBroker.address());
+    tracedBowline = connect(true);
+    bootstrapServers = Kafka.bootstrapServers(brokerProxy.address());
   }
 
   /** A further connection to the broker, which the caller closes. */
   Bowline connect(boolean tracing) {
-    Bowline.Builder builder = Bowline.at(toBroker.address()).connectTimeout(Patience.connect());
+    Bowline.Builder builder = Bowline.at(brokerProxy.address()).connectTimeout(Patience.connect());
     return (tracing ? builder.observations(Traces.REGISTRY) : builder).connect();
   }
 
   String brokerAddress() {
-    return toBroker.address();
+    return brokerProxy.address();
   }
 
   long databaseRoundTrips() {
-    return toDatabase.roundTrips();
+    return databaseProxy.roundTrips();
   }
 
   @Override
   public void close() {
-    try (toDatabase;
-        toBroker;
+    try (databaseProxy;
+        brokerProxy;
         pool;
-        traced) {
+        tracedBowline) {
       bowline.close();
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);

@@ -17,20 +17,23 @@ final class Schedule implements AutoCloseable {
   private static final int WORKERS = 8;
 
   private final ExecutorService threads = Executors.newFixedThreadPool(WORKERS);
-  private final long everyNanos;
-  private final boolean random;
+  private final long intervalNanos;
+  private final boolean hasJitter;
 
   Schedule(int perSecond) {
     this(perSecond, false);
   }
 
-  private Schedule(int perSecond, boolean random) {
-    this.everyNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;
-    this.random = random;
+  private Schedule(int perSecond, boolean hasJitter) {
+    this.intervalNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;
+    this.hasJitter = hasJitter;
   }
 
-  /** Each piece at a random moment of its interval, so that it is not in step with a poll. */
-  static Schedule atRandom(int perSecond) {
+  /**
+   * Runs each task at a random moment of its interval, so that the tasks are not in step with the
+   * relay's polls.
+   */
+  static Schedule withJitter(int perSecond) {
     return new Schedule(perSecond, true);
   }
 
@@ -47,15 +50,15 @@ final class Schedule implements AutoCloseable {
     Callable<Void> worker =
         () -> {
           int number = next.getAndIncrement();
-          for (; number < delays.messages(); number = next.getAndIncrement()) {
+          for (; number < delays.messageCount(); number = next.getAndIncrement()) {
             long due =
                 begin
-                    + number * everyNanos
-                    + (random ? ThreadLocalRandom.current().nextLong(everyNanos) : 0);
-            delays.due(number, due);
-            Waits.until(due);
+                    + number * intervalNanos
+                    + (hasJitter ? ThreadLocalRandom.current().nextLong(intervalNanos) : 0);
+            delays.recordDueTime(number, due);
+            Waits.sleepUntil(due);
             work.work(number);
-            delays.committed(number);
+            delays.recordCommit(number);
           }
           return null;
         };

@@ -11,13 +11,16 @@ import java.util.List;
 
 /** One relay drains an outbox in which many scheduled messages wait, compared with one without. */
 final class ScheduledDrainScenario implements Scenario {
-  private static final String PLAIN = "without scheduling";
+  private static final String NO_SCHEDULING_LABEL = "without scheduling";
 
   /** The number of scheduled messages for each second of a turn. */
-  private static final int SCHEDULED = 250_000;
+  private static final int SCHEDULED_PER_TURN_SECOND = 250_000;
 
-  /** Scheduling each by itself would take minutes. */
-  private static final String COPY =
+  /**
+   * Copies one scheduled row many times, because scheduling each message separately would take
+   * minutes.
+   */
+  private static final String COPY_SCHEDULED_ROW_SQL =
       "insert into bowline_outbox_scheduled (message_key, outbox, lane, line_key, topic, key_name,"
           + " message_id, message_size, message, due_at, scheduled_at)"
           + " select decode(md5(n::text), 'hex'), outbox, lane, line_key, topic, key_name, n::text,"
@@ -25,40 +28,43 @@ final class ScheduledDrainScenario implements Scenario {
           + " from bowline_outbox_scheduled, generate_series(2, ?) n";
 
   private final OutboxFixture fixture = new OutboxFixture();
-  private final JdbcOutbox plain = JdbcOutbox.in(fixture.database.source(), "plain");
-  private final JdbcOutbox scheduling =
-      JdbcOutbox.in(fixture.database.source(), "scheduling").scheduling();
-  private final int scheduled;
+  private final JdbcOutbox plainOutbox = JdbcOutbox.in(fixture.database.dataSource(), "plain");
+  private final JdbcOutbox schedulingOutbox =
+      JdbcOutbox.in(fixture.database.dataSource(), "scheduling").scheduling();
+  private final int scheduledCount;
 
   ScheduledDrainScenario(Duration time) {
-    scheduled = (int) (time.toMillis() * SCHEDULED / 1_000);
+    scheduledCount = (int) (time.toMillis() * SCHEDULED_PER_TURN_SECOND / 1_000);
   }
 
   @Override
   public String title() {
-    return "Draining while %,d scheduled messages wait".formatted(scheduled);
+    return "Draining while %,d scheduled messages wait".formatted(scheduledCount);
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     return List.of(
-        Entry.yardstick(PLAIN, turner(plain)),
-        new Entry<>("with scheduled messages", PLAIN, turner(scheduling)));
+        Entry.baseline(NO_SCHEDULING_LABEL, measurementOf(plainOutbox)),
+        new Entry<>(
+            "with scheduled messages", NO_SCHEDULING_LABEL, measurementOf(schedulingOutbox)));
   }
 
-  private Scenario.Turner turner(JdbcOutbox outbox) {
+  private Scenario.Turner measurementOf(JdbcOutbox outbox) {
     return time -> {
       scheduleOnce();
-      return DrainScenario.turn(fixture, BowlineDrain.of(outbox), time, DrainScenario.FAST);
+      return DrainScenario.fillAndMeasureDrain(
+          fixture, BowlineDrain.of(outbox), time, DrainScenario.FAST_BACKLOG_PER_SECOND);
     };
   }
 
   private void scheduleOnce() throws Exception {
-    if (scheduling.countScheduled(1) == 0) {
+    if (schedulingOutbox.countScheduled(1) == 0) {
       Message message = Message.to("reminders").key("user-7").text("A reminder");
       Instant tomorrow = Instant.now().plus(Duration.ofDays(1));
-      scheduling.inTransaction(connection -> scheduling.schedule(connection, message, tomorrow));
-      fixture.database.execute(COPY, scheduled);
+      schedulingOutbox.inTransaction(
+          connection -> schedulingOutbox.schedule(connection, message, tomorrow));
+      fixture.database.execute(COPY_SCHEDULED_ROW_SQL, scheduledCount);
     }
   }
 

@@ -18,14 +18,14 @@ import io.opentelemetry.sdk.trace.samplers.Sampler;
 /** Tracing by Micrometer and OpenTelemetry. No span is exported. */
 final class Traces {
   /** The share of traces that are recorded, as by default in Spring Boot. */
-  private static final double SAMPLED = 0.1;
+  private static final double SAMPLING_RATIO = 0.1;
 
-  static final ObservationRegistry REGISTRY = registry();
+  static final ObservationRegistry REGISTRY = createRegistry();
 
   private Traces() {}
 
-  private static ObservationRegistry registry() {
-    Sampler sampler = Sampler.parentBased(Sampler.traceIdRatioBased(SAMPLED));
+  private static ObservationRegistry createRegistry() {
+    Sampler sampler = Sampler.parentBased(Sampler.traceIdRatioBased(SAMPLING_RATIO));
     Tracer spans = SdkTracerProvider.builder().setSampler(sampler).build().get("benchmarks");
     OtelTracer tracer = new OtelTracer(spans, new OtelCurrentTraceContext(), event -> {});
     OtelPropagator headers =

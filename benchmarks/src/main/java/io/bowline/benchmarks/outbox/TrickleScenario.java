@@ -24,20 +24,20 @@ import java.util.stream.Stream;
  */
 record TrickleScenario(Options options, PrintStream out) {
   private static final String TITLE = "A trickle of one message a second, 2 ms from the servers";
-  private static final String HEAD =
+  private static final String TABLE_HEADER =
       """
       | who | p50 ms | p95 ms | p99 ms | most ms | database round trips/s | at rest |
       |---|--:|--:|--:|--:|--:|--:|
       """;
 
   void run() throws Exception {
-    if (options.wants(TITLE, "Bowline")) {
-      out.printf("%n### %s%n%n%s", TITLE, HEAD);
+    if (options.isSelected(TITLE, "Bowline")) {
+      out.printf("%n### %s%n%n%s", TITLE, TABLE_HEADER);
       ExecutorService threads = Executors.newCachedThreadPool();
       try (OutboxFixture fixture = new OutboxFixture()) {
         List<Callable<String>> services =
             Stream.of(1, 3, 10)
-                .<Callable<String>>map(instances -> () -> measure(fixture, instances))
+                .<Callable<String>>map(instances -> () -> measureTableRow(fixture, instances))
                 .toList();
         for (Future<String> line : threads.invokeAll(services)) {
           out.print(line.get());
@@ -48,18 +48,18 @@ record TrickleScenario(Options options, PrintStream out) {
     }
   }
 
-  private String measure(OutboxFixture fixture, int instances) throws Exception {
+  private String measureTableRow(OutboxFixture fixture, int instances) throws Exception {
     String topic = "trickle-" + instances + "-" + Long.toString(System.nanoTime(), 36);
     fixture.kafka.bowline.admin().ensure(TopicSpec.of(topic).lanes(OutboxFixture.LANES));
     try (Route route = new Route(fixture, Duration.ofMillis(2))) {
-      return measure(fixture, route, topic, instances);
+      return measureOverRoute(fixture, route, topic, instances);
     }
   }
 
-  private String measure(OutboxFixture fixture, Route route, String topic, int instances)
+  private String measureOverRoute(OutboxFixture fixture, Route route, String topic, int instances)
       throws Exception {
     List<JdbcOutbox> outboxes = new ArrayList<>();
-    List<OutboxRelay> relays = new ArrayList<>(); // the route closes them
+    List<OutboxRelay> relays = new ArrayList<>(); // Closing the route closes these relays.
     for (int i = 0; i < instances; i++) {
       outboxes.add(JdbcOutbox.in(route.pool, topic));
       relays.add(OutboxRelay.of(outboxes.get(i), route.bowline.producer(topic + i)).start());
@@ -71,11 +71,12 @@ record TrickleScenario(Options options, PrintStream out) {
         () ->
             relays.stream().allMatch(one -> one.lanes() <= share)
                 && relays.stream().mapToInt(OutboxRelay::lanes).sum() == lanes);
-    Delays delays = new Delays((int) Math.max(2, options.time().toSeconds() * options.rounds()));
-    try (Arrivals arrivals = new Arrivals(fixture.kafka.hosts, topic, delays);
-        Schedule schedule = Schedule.atRandom(1)) {
+    Delays delays =
+        new Delays((int) Math.max(2, options.turnDuration().toSeconds() * options.rounds()));
+    try (Arrivals arrivals = new Arrivals(fixture.kafka.bootstrapServers, topic, delays);
+        Schedule schedule = Schedule.withJitter(1)) {
       for (int i = 0; i < 100; i++) {
-        append(outboxes.get(i % instances), topic, -1 - i);
+        appendInTransaction(outboxes.get(i % instances), topic, -1 - i);
       }
       Patience.until("the warm-up is sent", () -> outboxes.get(0).pending().rows() == 0);
       double busy =
@@ -83,25 +84,27 @@ record TrickleScenario(Options options, PrintStream out) {
               route,
               () -> {
                 schedule.run(
-                    delays, number -> append(outboxes.get(number % instances), topic, number));
+                    delays,
+                    number -> appendInTransaction(outboxes.get(number % instances), topic, number));
                 arrivals.awaitAll();
               });
-      rest(options.rounds()); // several relays poll less only after a minute
-      double resting = roundTripsPerSecond(route, () -> rest(1));
+      sleepForTurns(options.rounds()); // several relays poll less only after a minute
+      double resting = roundTripsPerSecond(route, () -> sleepForTurns(1));
       return "| Bowline, %s | %s | %.0f | %.0f |%n"
           .formatted(
               instances == 1 ? "1 instance" : instances + " instances",
-              Delays.line(List.of(delays), Delays.Delay.COMMIT),
+              Delays.formatPercentiles(List.of(delays), Delays.Delay.COMMIT),
               busy,
               resting);
     }
   }
 
-  private void rest(int turns) {
-    Waits.until(System.nanoTime() + turns * options.time().toNanos());
+  private void sleepForTurns(int turns) {
+    Waits.sleepUntil(System.nanoTime() + turns * options.turnDuration().toNanos());
   }
 
-  private static void append(JdbcOutbox outbox, String topic, int number) throws Exception {
+  private static void appendInTransaction(JdbcOutbox outbox, String topic, int number)
+      throws Exception {
     Message message = Load.message(topic, number).header("number", "" + number);
     outbox.inTransaction(connection -> outbox.append(connection, message));
   }

@@ -41,11 +41,11 @@ public record QuietConsumers(Options options, PrintStream out) {
   /** Prints a table. Each part of it lasts as long as all rounds together. */
   public void run() throws Exception {
     List<Entry<Service>> services =
-        options.chosen(
+        options.selectContestants(
             TITLE,
             List.of(
-                Entry.<Service>yardstick("bare", QuietConsumers::bare),
-                new Entry<Service>("Bowline", "bare", QuietConsumers::bowline)));
+                Entry.<Service>baseline("bare", QuietConsumers::startPlainConsumers),
+                new Entry<Service>("Bowline", "bare", QuietConsumers::startBowlineConsumers)));
     if (services.isEmpty()) {
       return;
     }
@@ -55,21 +55,21 @@ public record QuietConsumers(Options options, PrintStream out) {
         TITLE);
     try (Kafka kafka = new Kafka()) {
       for (Entry<Service> service : services) {
-        measure(kafka, service);
+        measureAndPrintRow(kafka, service);
       }
     }
   }
 
-  private void measure(Kafka kafka, Entry<Service> service) throws Exception {
+  private void measureAndPrintRow(Kafka kafka, Entry<Service> service) throws Exception {
     String run = "quiet-" + Long.toString(System.nanoTime(), 36) + "-";
     List<String> topics = IntStream.range(0, CONSUMERS).mapToObj(i -> run + i).toList();
-    Duration time = options.time().multipliedBy(options.rounds());
+    Duration time = options.turnDuration().multipliedBy(options.rounds());
     List<Long> delays = new CopyOnWriteArrayList<>();
     try (Distance link = new Distance(kafka.address, ROUND_TRIP);
         ReliableProducer producer = kafka.bowline.producer("benchmark").open()) {
       for (String topic : topics) {
         kafka.bowline.admin().ensure(TopicSpec.of(topic));
-        sendTime(producer, topic);
+        sendTimestamp(producer, topic);
       }
       Set<Thread> others = Thread.getAllStackTraces().keySet();
       AutoCloseable running =
@@ -84,36 +84,39 @@ public record QuietConsumers(Options options, PrintStream out) {
         delays.clear();
         long messages = Math.max(1, time.dividedBy(BETWEEN_MESSAGES));
         for (int i = 0; i < messages; i++) {
-          sendTime(producer, topics.get(i % CONSUMERS));
-          Waits.until(System.nanoTime() + BETWEEN_MESSAGES.toNanos());
+          sendTimestamp(producer, topics.get(i % CONSUMERS));
+          Waits.sleepUntil(System.nanoTime() + BETWEEN_MESSAGES.toNanos());
         }
         Patience.until("all messages arrive", () -> delays.size() == messages);
         long before = link.roundTrips();
-        Waits.until(System.nanoTime() + time.toNanos());
+        Waits.sleepUntil(System.nanoTime() + time.toNanos());
         Collections.sort(delays);
         out.printf(
             "| %s | %.0f | %d | %.1f | %.1f |%n",
             service.name(),
             (link.roundTrips() - before) * 1e9 / time.toNanos(),
-            threadsBeside(others),
+            countNewThreads(others),
             delays.get(delays.size() / 2) / 1e6,
             delays.get(delays.size() * 9 / 10) / 1e6);
       }
     }
   }
 
-  private static void sendTime(ReliableProducer producer, String topic) {
+  private static void sendTimestamp(ReliableProducer producer, String topic) {
     byte[] body = ByteBuffer.allocate(Long.BYTES).putLong(System.nanoTime()).array();
     producer.send(Message.to(topic).key("key").body(body)).join();
   }
 
-  private static long threadsBeside(Set<Thread> others) {
+  private static long countNewThreads(Set<Thread> earlierThreads) {
     return Thread.getAllStackTraces().keySet().stream()
-        .filter(thread -> !others.contains(thread) && !thread.getName().equals(Distance.THREADS))
+        .filter(
+            thread ->
+                !earlierThreads.contains(thread)
+                    && !thread.getName().equals(Distance.PROXY_THREAD_NAME))
         .count();
   }
 
-  private static AutoCloseable bowline(
+  private static AutoCloseable startBowlineConsumers(
       String address, List<String> topics, Consumer<byte[]> handler) {
     Bowline bowline = Patience.connect(address);
     for (String topic : topics) {
@@ -122,11 +125,12 @@ public record QuietConsumers(Options options, PrintStream out) {
     return bowline;
   }
 
-  private static AutoCloseable bare(String address, List<String> topics, Consumer<byte[]> handler) {
+  private static AutoCloseable startPlainConsumers(
+      String address, List<String> topics, Consumer<byte[]> handler) {
     AtomicBoolean closed = new AtomicBoolean();
     List<Thread> threads =
         topics.stream()
-            .map(topic -> new Thread(() -> read(address, topic, handler, closed)))
+            .map(topic -> new Thread(() -> pollUntilClosed(address, topic, handler, closed)))
             .toList();
     threads.forEach(Thread::start);
     return () -> {
@@ -137,7 +141,7 @@ public record QuietConsumers(Options options, PrintStream out) {
     };
   }
 
-  private static void read(
+  private static void pollUntilClosed(
       String address, String topic, Consumer<byte[]> handler, AtomicBoolean closed) {
     try (var consumer = new KafkaConsumer<String, byte[]>(Kafka.consumerSettings(address, topic))) {
       consumer.subscribe(List.of(topic));

@@ -21,7 +21,7 @@ final class BareKafka implements Contestant {
   /** A header as large as Bowline's stamp. */
   private static final int HEADER_BYTES = 110;
 
-  /** As large as the same fields would be in binary form. */
+  /** The size that the stamp's fields would have in binary form. */
   private static final int SHORT_HEADER_BYTES = 50;
 
   private final KafkaProducer<String, byte[]> producer;
@@ -30,7 +30,7 @@ final class BareKafka implements Contestant {
   private final int headerBytes;
   private final @Nullable Completions completions;
 
-  /** The optional extras. */
+  /** What is added to each plain send: a header, a future, both or nothing. */
   enum With {
     NOTHING(0, false),
     HEADER(HEADER_BYTES, false),
@@ -39,11 +39,11 @@ final class BareKafka implements Contestant {
     SHORT_HEADER_AND_FUTURE(SHORT_HEADER_BYTES, true);
 
     private final int headerBytes;
-    private final boolean future;
+    private final boolean completesFuture;
 
-    With(int headerBytes, boolean future) {
+    With(int headerBytes, boolean completesFuture) {
       this.headerBytes = headerBytes;
-      this.future = future;
+      this.completesFuture = completesFuture;
     }
   }
 
@@ -52,7 +52,7 @@ final class BareKafka implements Contestant {
     this.window = new Window(window);
     this.tally = tally;
     this.headerBytes = with.headerBytes;
-    this.completions = with.future ? new Completions() : null;
+    this.completions = with.completesFuture ? new Completions() : null;
   }
 
   static Opener opener(String hosts, Map<String, Object> tuning, int window, With with) {
@@ -74,14 +74,14 @@ final class BareKafka implements Contestant {
   @Override
   public void send(String topic, String key, byte[] body) throws InterruptedException {
     int size = body.length;
-    window.enter(size);
+    window.acquire(size);
     Callback answered =
         completions == null
             ? (metadata, failure) -> {
-              window.leave(size);
-              tally.outcome(failure);
+              window.release(size);
+              tally.recordOutcome(failure);
             }
-            : future(completions, size);
+            : futureCompletingCallback(completions, size);
     ProducerRecord<String, byte[]> record = new ProducerRecord<>(topic, key, body);
     if (headerBytes > 0) {
       record.headers().add("bowline-stamp", new byte[headerBytes]);
@@ -89,12 +89,12 @@ final class BareKafka implements Contestant {
     var unused = producer.send(record, answered);
   }
 
-  private Callback future(Completions by, int size) {
+  private Callback futureCompletingCallback(Completions completer, int bodyBytes) {
     CompletableFuture<RecordMetadata> future = new CompletableFuture<>();
-    var unused = future.whenComplete((metadata, failure) -> tally.outcome(failure));
+    var unused = future.whenComplete((metadata, failure) -> tally.recordOutcome(failure));
     return (metadata, failure) -> {
-      window.leave(size);
-      by.add(new Completions.Ended(future, metadata, failure));
+      window.release(bodyBytes);
+      completer.add(new Completions.Ended(future, metadata, failure));
     };
   }
 

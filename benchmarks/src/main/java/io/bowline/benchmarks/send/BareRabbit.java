@@ -24,18 +24,18 @@ final class BareRabbit implements Contestant {
   private final Window window;
   private final Tally tally;
   private final int lanes;
-  private long id;
+  private long nextMessageId;
 
   private BareRabbit(String address, int lanes, int window, Tally tally) throws Exception {
-    this.connection = Rabbit.connections(address).newConnection("bare");
+    this.connection = Rabbit.connectionFactory(address).newConnection("bare");
     this.channel = connection.createChannel();
     this.window = new Window(window);
     this.tally = tally;
     this.lanes = lanes;
     channel.confirmSelect();
-    channel.addConfirmListener(this::acked, (number, multiple) -> nacked(number));
+    channel.addConfirmListener(this::onAck, (number, multiple) -> onNack(number));
     channel.addReturnListener(
-        back -> tally.failed(new IOException("returned: " + back.getReplyText())));
+        back -> tally.recordFailure(new IOException("returned: " + back.getReplyText())));
   }
 
   /** Lane {@code n} has the routing key {@code n}. */
@@ -45,37 +45,43 @@ final class BareRabbit implements Contestant {
 
   @Override
   public void send(String topic, String key, byte[] body) throws Exception {
-    window.enter(body.length);
+    window.acquire(body.length);
     unconfirmed.put(channel.getNextPublishSeqNo(), body);
     publish(topic, key, body);
   }
 
   private void publish(String topic, String key, byte[] body) throws IOException {
     AMQP.BasicProperties properties =
-        new AMQP.BasicProperties.Builder().deliveryMode(2).messageId(Long.toString(id++)).build();
+        new AMQP.BasicProperties.Builder()
+            .deliveryMode(2)
+            .messageId(Long.toString(nextMessageId++))
+            .build();
     channel.basicPublish(topic, Integer.toString(Lanes.of(key, lanes)), true, properties, body);
   }
 
-  private void acked(long number, boolean multiple) {
+  private void onAck(long number, boolean multiple) {
     if (!multiple) {
-      acked(unconfirmed.remove(number));
+      recordConfirm(unconfirmed.remove(number));
       return;
     }
     ConcurrentNavigableMap<Long, byte[]> all = unconfirmed.headMap(number, true);
-    all.values().forEach(this::acked);
+    all.values().forEach(this::recordConfirm);
     all.clear();
   }
 
-  /** Null if the sender waits for the confirm. */
-  private void acked(byte @Nullable [] body) {
+  /**
+   * Frees the window and counts the confirm. The body is null if the sender itself waits for the
+   * confirm.
+   */
+  private void recordConfirm(byte @Nullable [] body) {
     if (body != null) {
-      window.leave(body.length);
-      tally.confirmed();
+      window.release(body.length);
+      tally.recordConfirm();
     }
   }
 
-  private void nacked(long number) {
-    tally.failed(new IOException("nacked: " + number));
+  private void onNack(long number) {
+    tally.recordFailure(new IOException("nacked: " + number));
   }
 
   @Override

@@ -19,7 +19,7 @@ import org.apache.rocketmq.client.apis.producer.SendReceipt;
  */
 final class BareRocket implements Contestant {
   /** The topic for messages without order, of type NORMAL. */
-  static final String WITHOUT_ORDER = "benchmark-normal";
+  static final String UNORDERED_TOPIC = "benchmark-normal";
 
   private static final ClientServiceProvider CLIENT = ClientServiceProvider.loadService();
 
@@ -27,63 +27,66 @@ final class BareRocket implements Contestant {
   private final Window window;
   private final Tally tally;
 
-  /** The last send of each group; none without order. */
-  private final CompletableFuture<?>[] lastOfGroup;
+  /** The last send of each message group. The array is empty when sending without order. */
+  private final CompletableFuture<?>[] lastSendByMessageGroup;
 
   private BareRocket(Producer producer, int groups, Window window, Tally tally) {
     this.producer = producer;
     this.window = window;
     this.tally = tally;
-    this.lastOfGroup = new CompletableFuture<?>[groups];
-    Arrays.fill(lastOfGroup, CompletableFuture.completedFuture(null));
+    this.lastSendByMessageGroup = new CompletableFuture<?>[groups];
+    Arrays.fill(lastSendByMessageGroup, CompletableFuture.completedFuture(null));
   }
 
-  /** With this many message groups, or without order if 0. */
+  /** Opens producers with this many message groups, or without order if 0. */
   static Opener opener(Rocket rocket, int groups, int window) {
     return tally -> {
       Producer producer =
-          CLIENT.newProducerBuilder().setClientConfiguration(rocket.clients).build();
+          CLIENT.newProducerBuilder().setClientConfiguration(rocket.clientConfiguration).build();
       return new BareRocket(producer, groups, new Window(window), tally);
     };
   }
 
   @Override
   public void send(String topic, String key, byte[] body) throws InterruptedException {
-    window.enter(body.length);
-    CompletableFuture<?> sent = inTurn(topic, key, body);
+    window.acquire(body.length);
+    CompletableFuture<?> sent = sendInGroupOrder(topic, key, body);
     var unused =
         sent.whenComplete(
             (receipt, failure) -> {
-              window.leave(body.length);
-              tally.outcome(failure);
+              window.release(body.length);
+              tally.recordOutcome(failure);
             });
   }
 
-  private CompletableFuture<?> inTurn(String topic, String key, byte[] body) {
-    if (lastOfGroup.length == 0) {
-      return producer.sendAsync(message(topic, key, body));
+  private CompletableFuture<?> sendInGroupOrder(String topic, String key, byte[] body) {
+    if (lastSendByMessageGroup.length == 0) {
+      return producer.sendAsync(buildMessage(topic, key, body));
     }
-    int group = Lanes.of(key, lastOfGroup.length);
-    Message message = message(topic, key, body);
-    CompletableFuture<?> before = lastOfGroup[group];
+    int group = Lanes.of(key, lastSendByMessageGroup.length);
+    Message message = buildMessage(topic, key, body);
+    CompletableFuture<?> before = lastSendByMessageGroup[group];
     CompletableFuture<SendReceipt> sent =
         before.isDone()
             ? producer.sendAsync(message)
             : before.handle((done, failure) -> message).thenCompose(producer::sendAsync);
-    lastOfGroup[group] = sent;
+    lastSendByMessageGroup[group] = sent;
     return sent;
   }
 
-  private Message message(String topic, String key, byte[] body) {
+  private Message buildMessage(String topic, String key, byte[] body) {
     MessageBuilder message = CLIENT.newMessageBuilder().setKeys(key).setBody(body);
-    return lastOfGroup.length == 0
-        ? message.setTopic(WITHOUT_ORDER).build()
-        : message.setTopic(topic).setMessageGroup("L" + Lanes.of(key, lastOfGroup.length)).build();
+    return lastSendByMessageGroup.length == 0
+        ? message.setTopic(UNORDERED_TOPIC).build()
+        : message
+            .setTopic(topic)
+            .setMessageGroup("L" + Lanes.of(key, lastSendByMessageGroup.length))
+            .build();
   }
 
   @Override
   public void sendAndWait(String topic, String key, byte[] body) throws Exception {
-    producer.send(message(topic, key, body));
+    producer.send(buildMessage(topic, key, body));
   }
 
   @Override

@@ -12,12 +12,12 @@ import java.util.List;
 
 /** Bowline's producer, with {@code sendAll} for each 500 messages. */
 final class BowlineBatches implements Contestant {
-  private static final int BATCH = 500;
+  private static final int BATCH_SIZE = 500;
 
   private final Bowline bowline;
   private final ReliableProducer producer;
   private final Tally tally;
-  private List<Message> collected = new ArrayList<>(BATCH);
+  private List<Message> unsentBatch = new ArrayList<>(BATCH_SIZE);
 
   private BowlineBatches(Bowline bowline, int window, Tally tally) {
     this.bowline = bowline;
@@ -31,22 +31,22 @@ final class BowlineBatches implements Contestant {
 
   @Override
   public void send(String topic, String key, byte[] body) {
-    collected.add(Message.to(topic).key(key).body(body));
-    if (collected.size() == BATCH) {
+    unsentBatch.add(Message.to(topic).key(key).body(body));
+    if (unsentBatch.size() == BATCH_SIZE) {
       sendCollected();
     }
   }
 
   @Override
   public void sendCollected() {
-    var unused = producer.sendAll(collected).thenAccept(this::count);
-    collected = new ArrayList<>(BATCH);
+    var unused = producer.sendAll(unsentBatch).thenAccept(this::recordOutcomes);
+    unsentBatch = new ArrayList<>(BATCH_SIZE);
   }
 
-  private void count(BatchResult batch) {
+  private void recordOutcomes(BatchResult batch) {
     List<SendResult> unconfirmed = batch.unconfirmed();
-    unconfirmed.forEach(one -> tally.failed(one.failure().orElseThrow()));
-    tally.confirmed(batch.results().size() - unconfirmed.size());
+    unconfirmed.forEach(one -> tally.recordFailure(one.failure().orElseThrow()));
+    tally.recordConfirms(batch.results().size() - unconfirmed.size());
   }
 
   @Override

@@ -22,12 +22,12 @@ import org.jspecify.annotations.Nullable;
 final class BowlineContestant implements Contestant {
   private final Bowline bowline;
   private final ReliableProducer producer;
-  private final BiConsumer<@Nullable Object, @Nullable Throwable> outcome;
+  private final BiConsumer<@Nullable Object, @Nullable Throwable> outcomeRecorder;
 
   private BowlineContestant(Bowline bowline, ReliableProducer producer, Tally tally) {
     this.bowline = bowline;
     this.producer = producer;
-    this.outcome = (receipt, failure) -> tally.outcome(failure);
+    this.outcomeRecorder = (receipt, failure) -> tally.recordOutcome(failure);
   }
 
   static Opener opener(String address, int window) {
@@ -38,8 +38,11 @@ final class BowlineContestant implements Contestant {
     return opener(address, window, order, UnaryOperator.identity());
   }
 
-  /** With a registry for Prometheus, and one for observations that has these handlers. */
-  static Opener metered(
+  /**
+   * Opens producers with a registry for Prometheus, and one for observations that has these
+   * handlers.
+   */
+  static Opener openerWithMetrics(
       String address, int window, Function<MeterRegistry, List<ObservationHandler<?>>> handlers) {
     return opener(
         address,
@@ -65,7 +68,7 @@ final class BowlineContestant implements Contestant {
 
   @Override
   public void send(String topic, String key, byte[] body) {
-    var unused = producer.send(Message.to(topic).key(key).body(body)).whenComplete(outcome);
+    var unused = producer.send(Message.to(topic).key(key).body(body)).whenComplete(outcomeRecorder);
   }
 
   @Override

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 final class Completions implements AutoCloseable {
   private static final long LINGER_NANOS = 50_000;
 
-  private final Queue<Ended> ended = new ConcurrentLinkedQueue<>();
-  private final Thread thread = new Thread(this::run, "bare-completions");
+  private final Queue<Ended> pendingCompletions = new ConcurrentLinkedQueue<>();
+  private final Thread thread = new Thread(this::completeUntilClosed, "bare-completions");
   private volatile boolean asleep;
   private volatile boolean closed;
 
@@ -40,20 +40,22 @@ final class Completions implements AutoCloseable {
     thread.start();
   }
 
-  void add(Ended one) {
-    ended.add(one);
+  void add(Ended completion) {
+    pendingCompletions.add(completion);
     if (asleep) {
       LockSupport.unpark(thread);
     }
   }
 
-  private void run() {
+  private void completeUntilClosed() {
     while (!closed) {
       if (completeAll() > 0) {
         LockSupport.parkNanos(LINGER_NANOS);
       } else {
-        asleep = true; // before the last look: who adds one looks the other way
-        if (ended.isEmpty()) {
+        // Set before the last check of the queue; add() does the reverse, so no wake-up is
+        // lost.
+        asleep = true;
+        if (pendingCompletions.isEmpty()) {
           LockSupport.park();
         }
         asleep = false;
@@ -63,7 +65,7 @@ final class Completions implements AutoCloseable {
 
   private int completeAll() {
     int count = 0;
-    for (Ended one = ended.poll(); one != null; one = ended.poll()) {
+    for (Ended one = pendingCompletions.poll(); one != null; one = pendingCompletions.poll()) {
       one.complete();
       count++;
     }

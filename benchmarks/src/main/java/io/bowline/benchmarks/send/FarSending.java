@@ -20,53 +20,55 @@ import java.util.Map;
 /** Measures bursts to a distant broker after a rest, with one key, a few and many. */
 public record FarSending(Options options, PrintStream out) {
   private static final Duration ROUND_TRIP = Duration.ofMillis(20);
-  private static final int BYTES = 300;
+  private static final int BODY_BYTES = 300;
   private static final int WINDOW = 10_000;
   private static final int LANES = 8;
 
   /** Bursts with many keys before the rounds, so that the code is compiled. */
-  private static final int FIRST_BURSTS = 20;
+  private static final int BURSTS_PER_WARM_UP = 20;
 
   /** Measures on Kafka or RabbitMQ. */
   public void run(String broker) throws Exception {
     if (broker.equals("kafka")) {
-      onKafka();
+      measureOnKafka();
     } else if (broker.equals("rabbitmq")) {
-      onRabbit();
+      measureOnRabbit();
     }
   }
 
-  private void onKafka() throws Exception {
+  private void measureOnKafka() throws Exception {
     try (Kafka kafka = new Kafka();
         Distance link = new Distance(kafka.address, ROUND_TRIP)) {
       String far = link.address();
-      play(
+      measureAndPrintTable(
           "Kafka",
-          kafka.freshTopic(LANES),
+          kafka.replaceTopic(LANES),
           1_000,
           List.of(
-              Entry.yardstick(
+              Entry.baseline(
                   "bare",
-                  BareKafka.opener(Kafka.hosts(far), Map.of(), WINDOW, BareKafka.With.NOTHING)),
+                  BareKafka.opener(
+                      Kafka.bootstrapServers(far), Map.of(), WINDOW, BareKafka.With.NOTHING)),
               new Entry<>("Bowline", "bare", BowlineContestant.opener(far, WINDOW)),
               new Entry<>(
                   "Bowline, linger.ms=5",
                   "bare",
-                  BowlineContestant.opener(Kafka.with(far, "linger.ms=5"), WINDOW))));
+                  BowlineContestant.opener(
+                      Kafka.addressWithProperties(far, "linger.ms=5"), WINDOW))));
     }
   }
 
-  private void onRabbit() throws Exception {
+  private void measureOnRabbit() throws Exception {
     try (Rabbit rabbit = new Rabbit();
         Distance link = new Distance(rabbit.address, ROUND_TRIP)) {
       String far = link.address();
-      rabbit.empty("bursts", LANES);
-      play(
+      rabbit.ensureEmptyTopic("bursts", LANES);
+      measureAndPrintTable(
           "RabbitMQ",
           "bursts",
           100,
           List.of(
-              Entry.yardstick("bare", BareRabbit.opener(far, LANES, WINDOW)),
+              Entry.baseline("bare", BareRabbit.opener(far, LANES, WINDOW)),
               new Entry<>("Bowline", "bare", BowlineContestant.opener(far, WINDOW)),
               new Entry<>(
                   "Bowline, pipelined order",
@@ -75,47 +77,48 @@ public record FarSending(Options options, PrintStream out) {
     }
   }
 
-  private record Sender(String name, Contestant contestant, Tally tally, List<double[]> rounds) {
+  private record Sender(
+      String name, Contestant contestant, Tally tally, List<double[]> burstMillisByRound) {
     /** Returns the milliseconds to the last confirm. */
-    double burst(String topic, int messages, int keys) throws Exception {
-      byte[] body = Messages.body(BYTES);
-      long all = tally.outcomes() + messages;
+    double measureBurstMillis(String topic, int messages, int keys) throws Exception {
+      byte[] body = Messages.body(BODY_BYTES);
+      long all = tally.outcomeCount() + messages;
       long start = System.nanoTime();
       for (int i = 0; i < messages; i++) {
         contestant.send(topic, "key-" + i % keys, body);
       }
-      tally.await(all, Patience.limit());
+      tally.awaitAllConfirmed(all, Patience.limit());
       return (System.nanoTime() - start) / 1e6;
     }
 
     double median(int column) {
-      return Medians.of(rounds, round -> round[column]);
+      return Medians.of(burstMillisByRound, round -> round[column]);
     }
   }
 
-  private void play(
+  private void measureAndPrintTable(
       String broker, String topic, int messages, List<Entry<Contestant.Opener>> entries)
       throws Exception {
     String title = "A burst of %,d messages to %s, 20 ms away".formatted(messages, broker);
     List<Sender> senders = new ArrayList<>();
     try {
-      for (Entry<Contestant.Opener> entry : options.chosen(title, entries)) {
+      for (Entry<Contestant.Opener> entry : options.selectContestants(title, entries)) {
         Tally tally = new Tally();
         Sender sender =
             new Sender(entry.name(), entry.subject().open(tally), tally, new ArrayList<>());
         senders.add(sender);
-        for (int i = 0; i < FIRST_BURSTS * options.warmUps(); i++) {
-          sender.burst(topic, messages, messages);
+        for (int i = 0; i < BURSTS_PER_WARM_UP * options.warmUps(); i++) {
+          sender.measureBurstMillis(topic, messages, messages);
         }
       }
       for (int round = 0; round < options.rounds() && !senders.isEmpty(); round++) {
-        Waits.until(System.nanoTime() + options.time().toNanos());
+        Waits.sleepUntil(System.nanoTime() + options.turnDuration().toNanos());
         for (Sender one : senders) {
-          one.rounds.add(
+          one.burstMillisByRound.add(
               new double[] {
-                one.burst(topic, messages, messages),
-                one.burst(topic, messages, 10),
-                one.burst(topic, messages, 1)
+                one.measureBurstMillis(topic, messages, messages),
+                one.measureBurstMillis(topic, messages, 10),
+                one.measureBurstMillis(topic, messages, 1)
               });
         }
       }

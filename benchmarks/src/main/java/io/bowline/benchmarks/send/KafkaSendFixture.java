@@ -18,8 +18,8 @@ import org.apache.kafka.common.config.ConfigResource;
 /** One Kafka broker. Each turn has its own topic, which is deleted afterwards to free the disk. */
 final class KafkaSendFixture implements SendFixture {
   private static final int WINDOW = 10_000;
-  private static final String SPRING = "Spring";
-  private static final String METERS_ONLY = "meters only";
+  private static final String SPRING_LABEL = "Spring";
+  private static final String METERS_ONLY_LABEL = "meters only";
   private static final int LANES = 8;
 
   private final Kafka kafka = new Kafka();
@@ -42,13 +42,17 @@ final class KafkaSendFixture implements SendFixture {
   @Override
   public List<Discipline> disciplines() {
     Entry<Contestant.Opener> spring =
-        Entry.yardstick(SPRING, SpringKafka.opener(kafka.hosts, Map.of(), WINDOW));
+        Entry.baseline(SPRING_LABEL, SpringKafka.opener(kafka.bootstrapServers, Map.of(), WINDOW));
     var bare =
-        new Entry<>("bare", SPRING, BareKafka.opener(kafka.hosts, Map.of(), WINDOW, With.NOTHING));
-    var tuned = new Entry<>("bare, tuned", SPRING, tuned(With.NOTHING));
-    var bowline = new Entry<>("Bowline", SPRING, BowlineContestant.opener(kafka.address, WINDOW));
+        new Entry<>(
+            "bare",
+            SPRING_LABEL,
+            BareKafka.opener(kafka.bootstrapServers, Map.of(), WINDOW, With.NOTHING));
+    var tuned = new Entry<>("bare, tuned", SPRING_LABEL, tunedPlainClient(With.NOTHING));
+    var bowline =
+        new Entry<>("Bowline", SPRING_LABEL, BowlineContestant.opener(kafka.address, WINDOW));
     var sendAll =
-        new Entry<>("Bowline, sendAll", SPRING, BowlineBatches.opener(kafka.address, WINDOW));
+        new Entry<>("Bowline, sendAll", SPRING_LABEL, BowlineBatches.opener(kafka.address, WINDOW));
     return List.of(
         new Discipline("pipelined", false, List.of(spring, bare, tuned, bowline, sendAll)),
         new Discipline("one by one", true, List.of(spring, bare, tuned, bowline)),
@@ -56,22 +60,22 @@ final class KafkaSendFixture implements SendFixture {
             "with metrics",
             false,
             List.of(
-                metered(METERS_ONLY, meters -> List.of()),
-                metered(
+                contestantWithMetrics(METERS_ONLY_LABEL, meters -> List.of()),
+                contestantWithMetrics(
                     "with Actuator",
                     meters ->
                         List.of(
                             DefaultMeterObservationHandler.builder(meters)
                                 .includeActiveObservationLongTaskTimer(false)
                                 .build())),
-                metered(
+                contestantWithMetrics(
                     "with Actuator, long task timer",
                     meters ->
                         List.of(
                             DefaultMeterObservationHandler.builder(meters)
                                 .includeActiveObservationLongTaskTimer(true)
                                 .build())),
-                metered(
+                contestantWithMetrics(
                     "with a further observation handler",
                     meters ->
                         List.of(
@@ -83,31 +87,34 @@ final class KafkaSendFixture implements SendFixture {
             "what a layer above the client needs",
             false,
             List.of(
-                Entry.yardstick("bare", tuned(With.NOTHING)),
-                new Entry<>("bare, header", "bare", tuned(With.HEADER)),
-                new Entry<>("bare, future", "bare", tuned(With.FUTURE)),
-                new Entry<>("bare, header and future", "bare", tuned(With.HEADER_AND_FUTURE)),
+                Entry.baseline("bare", tunedPlainClient(With.NOTHING)),
+                new Entry<>("bare, header", "bare", tunedPlainClient(With.HEADER)),
+                new Entry<>("bare, future", "bare", tunedPlainClient(With.FUTURE)),
+                new Entry<>(
+                    "bare, header and future", "bare", tunedPlainClient(With.HEADER_AND_FUTURE)),
                 new Entry<>(
                     "bare, short header and future",
                     "bare",
-                    tuned(With.SHORT_HEADER_AND_FUTURE)))));
+                    tunedPlainClient(With.SHORT_HEADER_AND_FUTURE)))));
   }
 
-  private Entry<Contestant.Opener> metered(
+  private Entry<Contestant.Opener> contestantWithMetrics(
       String name, Function<MeterRegistry, List<ObservationHandler<?>>> handlers) {
     return new Entry<>(
-        name, METERS_ONLY, BowlineContestant.metered(kafka.address, WINDOW, handlers));
+        name,
+        METERS_ONLY_LABEL,
+        BowlineContestant.openerWithMetrics(kafka.address, WINDOW, handlers));
   }
 
   /** The bare client with the settings that Bowline gives it. */
-  private Contestant.Opener tuned(With extras) {
+  private Contestant.Opener tunedPlainClient(With extras) {
     return BareKafka.opener(
-        kafka.hosts, Map.of("linger.ms", 0, "batch.size", 128 << 10), WINDOW, extras);
+        kafka.bootstrapServers, Map.of("linger.ms", 0, "batch.size", 128 << 10), WINDOW, extras);
   }
 
   @Override
   public String freshTopic(Discipline discipline) throws Exception {
-    return kafka.freshTopic(LANES);
+    return kafka.replaceTopic(LANES);
   }
 
   @Override

@@ -5,30 +5,30 @@ import java.util.Random;
 
 /** The keys of all rounds, evenly distributed. */
 final class Keys {
-  private static final int KEYS = 10_000;
+  private static final int DISTINCT_KEYS = 10_000;
 
   /**
    * The keys, generated in advance and the same for all, so that they cost no contestant anything.
    */
-  private static final String[] DRAWN = drawn();
+  private static final String[] RANDOM_KEY_SEQUENCE = generateKeySequence();
 
   private Keys() {}
 
-  private static String[] drawn() {
+  private static String[] generateKeySequence() {
     Random random = new Random(42);
-    String[] names = new String[KEYS];
-    for (int i = 0; i < KEYS; i++) {
+    String[] names = new String[DISTINCT_KEYS];
+    for (int i = 0; i < DISTINCT_KEYS; i++) {
       names[i] = "key-" + i;
     }
     String[] drawn = new String[1 << 17];
     for (int i = 0; i < drawn.length; i++) {
-      drawn[i] = names[random.nextInt(KEYS)];
+      drawn[i] = names[random.nextInt(DISTINCT_KEYS)];
     }
     return drawn;
   }
 
   /** The key of the message of this number. */
   static String of(long number) {
-    return DRAWN[(int) (number & (DRAWN.length - 1))];
+    return RANDOM_KEY_SEQUENCE[(int) (number & (RANDOM_KEY_SEQUENCE.length - 1))];
   }
 }

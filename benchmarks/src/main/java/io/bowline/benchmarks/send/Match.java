@@ -18,22 +18,26 @@ record Match(SendFixture fixture, Discipline discipline, Options options) {
   static final long WINDOW_BYTES = 16L << 20;
 
   /** The results of each contestant, in the order of the rounds. */
-  Map<String, List<Result>> play(int size) throws Exception {
-    return Rounds.of(
+  Map<String, List<Result>> measureAllRounds(int bodyBytes) throws Exception {
+    return Rounds.measureAll(
         options,
         discipline.entries(),
         entry -> entry.name(),
-        (entry, round) -> turn(entry, size, round));
+        (entry, round) -> measureTurn(entry, bodyBytes, round));
   }
 
   /** Each turn has a new client, which knows nothing of the topics of earlier turns. */
-  private Result turn(Entry<Contestant.Opener> entry, int size, int number) throws Exception {
+  private Result measureTurn(Entry<Contestant.Opener> entry, int bodyBytes, int roundNumber)
+      throws Exception {
     String topic = fixture.freshTopic(discipline);
     Tally tally = new Tally();
     try (Contestant contestant = entry.subject().open(tally)) {
-      Round round = new Round(contestant, tally, size, options.time());
-      Result result = discipline.oneByOne() ? round.oneByOne(topic) : round.pipelined(topic);
-      result.turn().report(options, number, entry.name());
+      Round round = new Round(contestant, tally, bodyBytes, options.turnDuration());
+      Result result =
+          discipline.awaitsEachConfirm()
+              ? round.measureOneByOne(topic)
+              : round.measurePipelined(topic);
+      result.turn().printProgress(options, roundNumber, entry.name());
       return result;
     }
   }

@@ -21,29 +21,29 @@ import java.util.concurrent.LinkedBlockingQueue;
  */
 public final class NoBroker implements Transport {
   private static final int LANES = 8;
-  private static final int BATCH = 1024;
+  private static final int CONFIRM_BATCH_SIZE = 1024;
 
-  private final LinkedBlockingQueue<Sent> sent = new LinkedBlockingQueue<>();
-  private final boolean atOnce;
-  private final Thread confirms;
+  private final LinkedBlockingQueue<Sent> unconfirmedSends = new LinkedBlockingQueue<>();
+  private final boolean confirmsImmediately;
+  private final Thread confirmThread;
 
   private record Sent(Outgoing message, CompletableFuture<Receipt> answer) {}
 
-  private NoBroker(boolean atOnce) {
-    this.atOnce = atOnce;
-    this.confirms = new Thread(this::confirmAll, "no-broker-confirms");
-    confirms.setDaemon(true);
+  private NoBroker(boolean confirmsImmediately) {
+    this.confirmsImmediately = confirmsImmediately;
+    this.confirmThread = new Thread(this::confirmUntilClosed, "no-broker-confirms");
+    confirmThread.setDaemon(true);
   }
 
-  /** Confirms within send. */
-  public static NoBroker atOnce() {
+  /** Creates a transport that confirms each message before its send returns. */
+  public static NoBroker confirmingImmediately() {
     return new NoBroker(true);
   }
 
   /** Confirms on a separate thread, in batches. */
-  public static NoBroker threaded() {
+  public static NoBroker confirmingOnThread() {
     NoBroker transport = new NoBroker(false);
-    transport.confirms.start();
+    transport.confirmThread.start();
     return transport;
   }
 
@@ -59,25 +59,25 @@ public final class NoBroker implements Transport {
 
   @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
-    if (atOnce) {
-      return CompletableFuture.completedFuture(receipt(message));
+    if (confirmsImmediately) {
+      return CompletableFuture.completedFuture(receiptFor(message));
     }
     CompletableFuture<Receipt> answer = new CompletableFuture<>();
-    sent.add(new Sent(message, answer));
+    unconfirmedSends.add(new Sent(message, answer));
     return answer;
   }
 
-  private static Receipt receipt(Outgoing message) {
+  private static Receipt receiptFor(Outgoing message) {
     return new Receipt(message.messageId(), message.topic(), message.lane(), "");
   }
 
-  private void confirmAll() {
-    List<Sent> batch = new ArrayList<>(BATCH);
+  private void confirmUntilClosed() {
+    List<Sent> batch = new ArrayList<>(CONFIRM_BATCH_SIZE);
     try {
       while (true) {
-        batch.add(sent.take());
-        sent.drainTo(batch, BATCH - 1);
-        batch.forEach(each -> each.answer.complete(receipt(each.message)));
+        batch.add(unconfirmedSends.take());
+        unconfirmedSends.drainTo(batch, CONFIRM_BATCH_SIZE - 1);
+        batch.forEach(each -> each.answer.complete(receiptFor(each.message)));
         batch.clear();
       }
     } catch (InterruptedException closed) {
@@ -97,6 +97,6 @@ public final class NoBroker implements Transport {
 
   @Override
   public void close() {
-    confirms.interrupt();
+    confirmThread.interrupt();
   }
 }

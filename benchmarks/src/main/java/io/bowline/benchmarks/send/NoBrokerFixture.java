@@ -17,9 +17,9 @@ final class NoBrokerFixture implements SendFixture {
   public List<Discipline> disciplines() {
     List<Entry<Contestant.Opener>> entries =
         List.of(
-            Entry.yardstick(
+            Entry.baseline(
                 "Bowline, confirmed at once", BowlineContestant.opener("none://at-once", WINDOW)),
-            Entry.yardstick(
+            Entry.baseline(
                 "Bowline, confirmed by a thread",
                 BowlineContestant.opener("none://threaded", WINDOW)));
     return List.of(

@@ -19,6 +19,6 @@ public final class NoBrokerProvider implements TransportProvider {
   @Override
   public Transport open(TransportConfig config) {
     boolean atOnce = config.address().hosts(1).get(0).startsWith("at-once");
-    return atOnce ? NoBroker.atOnce() : NoBroker.threaded();
+    return atOnce ? NoBroker.confirmingImmediately() : NoBroker.confirmingOnThread();
   }
 }

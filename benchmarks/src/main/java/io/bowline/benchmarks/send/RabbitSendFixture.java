@@ -21,14 +21,14 @@ final class RabbitSendFixture implements SendFixture {
   @Override
   public List<Discipline> disciplines() {
     return List.of(
-        new Discipline("pipelined, window 1,000", false, entries(1_000)),
-        new Discipline("pipelined, window 10,000", false, entries(10_000)),
-        new Discipline("one by one", true, entries(1_000)));
+        new Discipline("pipelined, window 1,000", false, contestantsWithWindow(1_000)),
+        new Discipline("pipelined, window 10,000", false, contestantsWithWindow(10_000)),
+        new Discipline("one by one", true, contestantsWithWindow(1_000)));
   }
 
-  private List<Entry<Contestant.Opener>> entries(int window) {
+  private List<Entry<Contestant.Opener>> contestantsWithWindow(int window) {
     return List.of(
-        Entry.yardstick("Spring", SpringRabbit.opener(rabbit, LANES, window)),
+        Entry.baseline("Spring", SpringRabbit.opener(rabbit, LANES, window)),
         new Entry<>("bare", "Spring", BareRabbit.opener(rabbit.address, LANES, window)),
         new Entry<>("Bowline", "Spring", BowlineContestant.opener(rabbit.address, window)),
         new Entry<>(
@@ -39,7 +39,7 @@ final class RabbitSendFixture implements SendFixture {
 
   @Override
   public String freshTopic(Discipline discipline) throws Exception {
-    rabbit.empty(TOPIC, LANES);
+    rabbit.ensureEmptyTopic(TOPIC, LANES);
     return TOPIC;
   }
 

@@ -8,56 +8,56 @@ import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.Arrays;
 
-/** One contestant's turn. */
+/** One timed measurement of one way to send. */
 final class Round {
   /** The limits of a round, which also limit the disk space. */
   private static final long MAX_MESSAGES = 20_000_000;
 
   private static final long MAX_BYTES = 2L << 30;
-  private static final int LATENCIES = 1 << 20;
+  private static final int MAX_LATENCY_SAMPLES = 1 << 20;
 
   private final Contestant contestant;
   private final Tally tally;
   private final byte[] body;
-  private final Duration time;
-  private long number;
+  private final Duration duration;
+  private long nextMessageNumber;
 
-  Round(Contestant contestant, Tally tally, int size, Duration time) {
+  Round(Contestant contestant, Tally tally, int size, Duration duration) {
     this.contestant = contestant;
     this.tally = tally;
     this.body = Messages.body(size);
-    this.time = time;
+    this.duration = duration;
   }
 
   /** Sends as fast as the window allows; ends when the last outcome is known. */
-  Result pipelined(String topic) throws Exception {
-    firstSend(topic);
+  Result measurePipelined(String topic) throws Exception {
+    sendWarmUpMessage(topic);
     System.gc();
-    long before = tally.outcomes();
+    long before = tally.outcomeCount();
     long most = Math.min(MAX_MESSAGES, MAX_BYTES / body.length);
     long sent = 0;
     Meter meter = new Meter();
-    long end = System.nanoTime() + time.toNanos();
+    long end = System.nanoTime() + duration.toNanos();
     while (sent < most && ((sent & 63) != 0 || System.nanoTime() < end)) {
-      contestant.send(topic, Keys.of(number++), body);
+      contestant.send(topic, Keys.of(nextMessageNumber++), body);
       sent++;
     }
     contestant.sendCollected();
-    tally.await(before + sent, Patience.limit());
+    tally.awaitAllConfirmed(before + sent, Patience.limit());
     return new Result(new Turn(sent, meter.read()), new long[0]);
   }
 
   /** Waits for each confirm before the next send. */
-  Result oneByOne(String topic) throws Exception {
-    firstSend(topic);
+  Result measureOneByOne(String topic) throws Exception {
+    sendWarmUpMessage(topic);
     System.gc();
-    long[] latencies = new long[LATENCIES];
+    long[] latencies = new long[MAX_LATENCY_SAMPLES];
     int sent = 0;
     Meter meter = new Meter();
     long now = System.nanoTime();
-    long end = now + time.toNanos();
-    while (now < end && sent < LATENCIES) {
-      contestant.sendAndWait(topic, Keys.of(number++), body);
+    long end = now + duration.toNanos();
+    while (now < end && sent < MAX_LATENCY_SAMPLES) {
+      contestant.sendAndWait(topic, Keys.of(nextMessageNumber++), body);
       long after = System.nanoTime();
       latencies[sent++] = after - now;
       now = after;
@@ -69,20 +69,23 @@ final class Round {
   }
 
   /** Sends one message first, because the first use of a topic has a cost of its own. */
-  private void firstSend(String topic) throws Exception {
-    contestant.sendAndWait(topic, Keys.of(number++), body);
+  private void sendWarmUpMessage(String topic) throws Exception {
+    contestant.sendAndWait(topic, Keys.of(nextMessageNumber++), body);
   }
 
   /**
    * The result of a turn.
    *
-   * @param latencies nanoseconds for each message in ascending order, if the sender waited for each
+   * @param sortedLatenciesNanos nanoseconds for each message in ascending order, if the sender
+   *     waited for each
    */
-  record Result(Turn turn, long[] latencies) {
+  record Result(Turn turn, long[] sortedLatenciesNanos) {
 
     /** The latency within which this share of the messages was confirmed, in microseconds. */
-    double latency(double share) {
-      return latencies.length == 0 ? 0 : latencies[(int) (share * (latencies.length - 1))] / 1e3;
+    double percentileMicros(double fraction) {
+      return sortedLatenciesNanos.length == 0
+          ? 0
+          : sortedLatenciesNanos[(int) (fraction * (sortedLatenciesNanos.length - 1))] / 1e3;
     }
   }
 }

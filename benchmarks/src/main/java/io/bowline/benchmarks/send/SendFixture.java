@@ -10,7 +10,7 @@ interface SendFixture extends AutoCloseable {
   /** The name and version of the broker. */
   String title();
 
-  /** The disciplines, each with settings that all its contestants share. */
+  /** The comparisons to run on this broker, each with settings that all its contestants share. */
   List<Discipline> disciplines();
 
   /** Creates an empty topic for the next turn. */
@@ -23,7 +23,8 @@ interface SendFixture extends AutoCloseable {
    * One comparison.
    *
    * @param name the title of the table
-   * @param oneByOne whether the sender waits for each confirm
+   * @param awaitsEachConfirm whether the sender waits for each confirm
    */
-  record Discipline(String name, boolean oneByOne, List<Entry<Contestant.Opener>> entries) {}
+  record Discipline(
+      String name, boolean awaitsEachConfirm, List<Entry<Contestant.Opener>> entries) {}
 }

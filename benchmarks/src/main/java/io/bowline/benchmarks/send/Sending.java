@@ -11,15 +11,15 @@ import java.util.List;
 public record Sending(Options options, PrintStream out) {
   /** Measures on a broker; with {@code none} only the cost of Bowline's own code. */
   public void run(String broker) throws Exception {
-    try (SendFixture fixture = fixture(broker)) {
+    try (SendFixture fixture = openFixture(broker)) {
       out.printf("%n## Sending: %s%n", fixture.title());
       for (Discipline discipline : fixture.disciplines()) {
-        play(fixture, chosen(discipline));
+        measureAndPrintTable(fixture, withSelectedContestants(discipline));
       }
     }
   }
 
-  private static SendFixture fixture(String broker) throws Exception {
+  private static SendFixture openFixture(String broker) throws Exception {
     return switch (broker) {
       case "kafka" -> new KafkaSendFixture();
       case "rabbitmq" -> new RabbitSendFixture();
@@ -29,23 +29,24 @@ public record Sending(Options options, PrintStream out) {
     };
   }
 
-  private Discipline chosen(Discipline discipline) {
+  private Discipline withSelectedContestants(Discipline discipline) {
     List<Entry<Contestant.Opener>> entries =
-        options.chosen(discipline.name(), discipline.entries());
-    return new Discipline(discipline.name(), discipline.oneByOne(), entries);
+        options.selectContestants(discipline.name(), discipline.entries());
+    return new Discipline(discipline.name(), discipline.awaitsEachConfirm(), entries);
   }
 
-  private void play(SendFixture fixture, Discipline discipline) throws Exception {
+  private void measureAndPrintTable(SendFixture fixture, Discipline discipline) throws Exception {
     if (discipline.entries().isEmpty()) {
       return;
     }
     Table table = new Table(discipline);
     StringBuilder lines = new StringBuilder();
-    for (int size : options.sizes()) {
+    for (int size : options.bodySizes()) {
       System.err.printf("%s, %,d bytes%n", discipline.name(), size);
-      lines.append(table.lines(size, new Match(fixture, discipline, options).play(size)));
+      lines.append(
+          table.formatRows(size, new Match(fixture, discipline, options).measureAllRounds(size)));
     }
-    out.printf("%n### %s%n%n%s%s", discipline.name(), table.head(), lines);
+    out.printf("%n### %s%n%n%s%s", discipline.name(), table.header(), lines);
     out.flush();
   }
 }

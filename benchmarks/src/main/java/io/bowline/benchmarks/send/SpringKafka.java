@@ -31,14 +31,14 @@ final class SpringKafka implements Contestant {
   @Override
   public void send(String topic, String key, byte[] body) throws InterruptedException {
     int size = body.length;
-    window.enter(size);
+    window.acquire(size);
     var unused =
         template
             .send(topic, key, body)
             .whenComplete(
                 (sent, failure) -> {
-                  window.leave(size);
-                  tally.outcome(failure);
+                  window.release(size);
+                  tally.recordOutcome(failure);
                 });
   }
 

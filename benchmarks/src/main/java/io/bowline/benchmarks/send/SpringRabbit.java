@@ -18,10 +18,10 @@ final class SpringRabbit implements Contestant {
   private final Window window;
   private final Tally tally;
   private final int lanes;
-  private long id;
+  private long nextMessageId;
 
   private SpringRabbit(Rabbit rabbit, int lanes, int window, Tally tally) throws Exception {
-    this.connections = new CachingConnectionFactory(rabbit.connections());
+    this.connections = new CachingConnectionFactory(rabbit.connectionFactory());
     connections.setPublisherConfirmType(ConfirmType.CORRELATED);
     connections.setPublisherReturns(true);
     this.template = new RabbitTemplate(connections);
@@ -37,20 +37,20 @@ final class SpringRabbit implements Contestant {
 
   @Override
   public void send(String topic, String key, byte[] body) throws InterruptedException {
-    window.enter(body.length);
+    window.acquire(body.length);
     var unused =
         publish(topic, key, body)
             .getFuture()
             .whenComplete(
                 (confirm, failure) -> {
-                  window.leave(body.length);
+                  window.release(body.length);
                   boolean stored = failure == null && confirm.ack();
-                  tally.outcome(stored ? null : new IllegalStateException("no ack", failure));
+                  tally.recordOutcome(stored ? null : new IllegalStateException("no ack", failure));
                 });
   }
 
   private CorrelationData publish(String topic, String key, byte[] body) {
-    String name = Long.toString(id++);
+    String name = Long.toString(nextMessageId++);
     MessageProperties properties = new MessageProperties();
     properties.setDeliveryMode(MessageDeliveryMode.PERSISTENT);
     properties.setMessageId(name);

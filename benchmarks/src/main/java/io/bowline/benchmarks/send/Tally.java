@@ -11,34 +11,34 @@ import org.jspecify.annotations.Nullable;
 final class Tally {
   private static final Duration CHECK_INTERVAL = Duration.ofNanos(100_000);
 
-  private final LongAdder confirmed = new LongAdder();
-  private final LongAdder failed = new LongAdder();
+  private final LongAdder confirmedCount = new LongAdder();
+  private final LongAdder failedCount = new LongAdder();
   private final AtomicReference<@Nullable Throwable> firstFailure = new AtomicReference<>();
 
-  void confirmed() {
-    confirmed.increment();
+  void recordConfirm() {
+    confirmedCount.increment();
   }
 
-  void confirmed(int count) {
-    confirmed.add(count);
+  void recordConfirms(int count) {
+    confirmedCount.add(count);
   }
 
-  void failed(Throwable failure) {
-    failed.increment();
+  void recordFailure(Throwable failure) {
+    failedCount.increment();
     firstFailure.compareAndSet(null, failure);
   }
 
-  /** Records an outcome in the form of futures and callbacks. */
-  void outcome(@Nullable Throwable failure) {
+  /** Records a confirm if the failure is null, and the failure otherwise. */
+  void recordOutcome(@Nullable Throwable failure) {
     if (failure == null) {
-      confirmed();
+      recordConfirm();
     } else {
-      failed(failure);
+      recordFailure(failure);
     }
   }
 
-  long outcomes() {
-    return confirmed.sum() + failed.sum();
+  long outcomeCount() {
+    return confirmedCount.sum() + failedCount.sum();
   }
 
   /**
@@ -47,12 +47,13 @@ final class Tally {
    * @throws IllegalStateException if that takes too long, or if a send failed, since results with
    *     failures are meaningless
    */
-  void await(long wanted, Duration longest) {
-    boolean ended = Waits.holds(() -> outcomes() >= wanted, CHECK_INTERVAL, longest);
-    if (!ended || outcomes() > wanted || failed.sum() > 0) {
+  void awaitAllConfirmed(long expectedCount, Duration timeout) {
+    boolean ended =
+        Waits.awaitCondition(() -> outcomeCount() >= expectedCount, CHECK_INTERVAL, timeout);
+    if (!ended || outcomeCount() > expectedCount || failedCount.sum() > 0) {
       throw new IllegalStateException(
           "%d messages were sent, %d confirmed, %d failed, within %s; the first failure follows"
-              .formatted(wanted, confirmed.sum(), failed.sum(), longest),
+              .formatted(expectedCount, confirmedCount.sum(), failedCount.sum(), timeout),
           firstFailure.get());
     }
   }

@@ -5,33 +5,36 @@ import java.util.concurrent.Semaphore;
 
 /** Limits the messages in flight of a plain client. Thread-safe. */
 final class Window {
-  private final int messages;
+  private final int maxMessages;
   private final Semaphore messagesLeft;
   private final Semaphore bytesLeft = new Semaphore((int) Match.WINDOW_BYTES);
 
-  Window(int messages) {
-    this.messages = messages;
-    this.messagesLeft = new Semaphore(messages);
+  Window(int maxMessages) {
+    this.maxMessages = maxMessages;
+    this.messagesLeft = new Semaphore(maxMessages);
   }
 
-  /** Only the stricter limit has a cost. */
-  void enter(int size) throws InterruptedException {
-    if (byBytes(size)) {
-      bytesLeft.acquire(size);
+  /**
+   * Waits for room for one message. Only the stricter of the two limits, bytes or messages, is
+   * tracked.
+   */
+  void acquire(int bodyBytes) throws InterruptedException {
+    if (isByteLimitStricter(bodyBytes)) {
+      bytesLeft.acquire(bodyBytes);
     } else {
       messagesLeft.acquire();
     }
   }
 
-  void leave(int size) {
-    if (byBytes(size)) {
-      bytesLeft.release(size);
+  void release(int bodyBytes) {
+    if (isByteLimitStricter(bodyBytes)) {
+      bytesLeft.release(bodyBytes);
     } else {
       messagesLeft.release();
     }
   }
 
-  private boolean byBytes(int size) {
-    return (long) messages * size > Match.WINDOW_BYTES;
+  private boolean isByteLimitStricter(int bodyBytes) {
+    return (long) maxMessages * bodyBytes > Match.WINDOW_BYTES;
   }
 }

@@ -30,7 +30,7 @@ public final class Database implements AutoCloseable {
   }
 
   /** A PostgreSQL that waits for its disk at each commit, with default memory settings. */
-  public static Database forOutbox(int connections) {
+  public static Database startDurablePostgres(int connections) {
     return new Database(
         LocalPostgres.startNew("fsync=on", "shared_buffers=128MB", "max_wal_size=4GB"),
         connections);
@@ -40,7 +40,7 @@ public final class Database implements AutoCloseable {
     return server.address();
   }
 
-  public DataSource source() {
+  public DataSource dataSource() {
     return pool;
   }
 
@@ -56,7 +56,7 @@ public final class Database implements AutoCloseable {
   }
 
   /** The number that a query returns; 0 if it returns no row. */
-  public long number(String query) throws SQLException {
+  public long queryNumber(String query) throws SQLException {
     try (Connection connection = pool.getConnection();
         Statement statement = connection.createStatement();
         ResultSet row = statement.executeQuery(query)) {
@@ -65,7 +65,7 @@ public final class Database implements AutoCloseable {
   }
 
   /** Cleans up PostgreSQL after earlier turns, so that they do not affect later ones. */
-  public void tidy() throws SQLException {
+  public void vacuumAndCheckpoint() throws SQLException {
     execute("vacuum analyze");
     execute("checkpoint");
   }

@@ -28,24 +28,25 @@ import java.util.regex.Pattern;
  * Thread-safe.
  */
 public final class Distance implements AutoCloseable {
-  /** The name of its threads, which are not those of a contestant. */
-  public static final String THREADS = "distance";
+  /** The name of the proxy's threads, by which measurements leave them out. */
+  public static final String PROXY_THREAD_NAME = "distance";
 
-  private static final Pattern LOCAL = Pattern.compile("(127\\.0\\.0\\.1|localhost):(\\d+)");
+  private static final Pattern LOCAL_HOST_AND_PORT =
+      Pattern.compile("(127\\.0\\.0\\.1|localhost):(\\d+)");
   private static final int PACKET_BYTES = 256 << 10;
   private static final int MAX_PACKETS = 4_096;
 
   /** Kafka names its own address within so many bytes of a response. */
-  private static final int ADDRESS_WITHIN_BYTES = 8 << 10;
+  private static final int ADDRESS_SEARCH_BYTES = 8 << 10;
 
-  private record Packet(long due, byte[] bytes) {}
+  private record Packet(long dueAtNanos, byte[] bytes) {}
 
   private final ServerSocket listener;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private final AtomicLong roundTrips = new AtomicLong();
-  private final String address;
-  private final boolean kafka;
-  private final int port;
+  private final String proxyAddress;
+  private final boolean isKafka;
+  private final int serverPort;
   private final long oneWayNanos;
 
   /**
@@ -54,26 +55,26 @@ public final class Distance implements AutoCloseable {
    * @param server the address of Kafka, RabbitMQ or a database on this machine
    */
   public Distance(String server, Duration roundTrip) throws IOException {
-    Matcher host = LOCAL.matcher(server);
+    Matcher host = LOCAL_HOST_AND_PORT.matcher(server);
     if (!host.find()) {
       throw new IllegalArgumentException("A round trip can only be added to a local server");
     }
     listener = new ServerSocket(0, 200, InetAddress.getLoopbackAddress());
-    port = Integer.parseInt(host.group(2));
-    address = host.replaceFirst("$1:" + listener.getLocalPort());
-    kafka = server.startsWith("kafka");
+    serverPort = Integer.parseInt(host.group(2));
+    proxyAddress = host.replaceFirst("$1:" + listener.getLocalPort());
+    isKafka = server.startsWith("kafka");
     oneWayNanos = roundTrip.toNanos() / 2;
-    start(this::acceptAll);
+    startDaemonThread(this::acceptAll);
   }
 
   /** Whether a server is on this machine, so that it can be put at a distance. */
   public static boolean isLocal(String server) {
-    return LOCAL.matcher(server).find();
+    return LOCAL_HOST_AND_PORT.matcher(server).find();
   }
 
   /** The server's address, by way of this proxy. */
   public String address() {
-    return address;
+    return proxyAddress;
   }
 
   /** How often a client has written after a response; pipelined requests count once. */
@@ -84,30 +85,32 @@ public final class Distance implements AutoCloseable {
   private void acceptAll() throws IOException {
     while (!listener.isClosed()) {
       Socket client = listener.accept();
-      Socket server = new Socket(InetAddress.getLoopbackAddress(), port);
+      Socket server = new Socket(InetAddress.getLoopbackAddress(), serverPort);
       AtomicBoolean answered = new AtomicBoolean(true);
-      forward(client, server, request -> roundTrips.addAndGet(answered.getAndSet(false) ? 1 : 0));
-      forward(
+      startForwarding(
+          client, server, request -> roundTrips.addAndGet(answered.getAndSet(false) ? 1 : 0));
+      startForwarding(
           server,
           client,
           response -> {
             answered.set(true);
-            if (kafka) {
+            if (isKafka) {
               advertiseProxy(response);
             }
           });
     }
   }
 
-  private void forward(Socket from, Socket to, Consumer<byte[]> inspect) throws IOException {
+  private void startForwarding(Socket from, Socket to, Consumer<byte[]> inspect)
+      throws IOException {
     sockets.add(to);
     to.setTcpNoDelay(true);
     BlockingQueue<Packet> packets = new LinkedBlockingQueue<>(MAX_PACKETS);
-    start(() -> read(from, packets, inspect));
-    start(() -> write(packets, to));
+    startDaemonThread(() -> readIntoQueue(from, packets, inspect));
+    startDaemonThread(() -> writeWhenDue(packets, to));
   }
 
-  private void read(Socket from, BlockingQueue<Packet> packets, Consumer<byte[]> inspect)
+  private void readIntoQueue(Socket from, BlockingQueue<Packet> packets, Consumer<byte[]> inspect)
       throws IOException, InterruptedException {
     try {
       InputStream in = from.getInputStream();
@@ -122,12 +125,12 @@ public final class Distance implements AutoCloseable {
     }
   }
 
-  private void write(BlockingQueue<Packet> packets, Socket to)
+  private void writeWhenDue(BlockingQueue<Packet> packets, Socket to)
       throws IOException, InterruptedException {
     try (to) {
       for (Packet next = packets.take(); next.bytes.length > 0; next = packets.take()) {
-        while (next.due - System.nanoTime() > 0) {
-          LockSupport.parkNanos(next.due - System.nanoTime());
+        while (next.dueAtNanos - System.nanoTime() > 0) {
+          LockSupport.parkNanos(next.dueAtNanos - System.nanoTime());
         }
         to.getOutputStream().write(next.bytes);
       }
@@ -139,8 +142,8 @@ public final class Distance implements AutoCloseable {
   /** Replaces the port that follows the broker's host, or clients would bypass the proxy. */
   private void advertiseProxy(byte[] bytes) {
     ByteBuffer response = ByteBuffer.wrap(bytes);
-    for (int at = 4; at + 4 <= Math.min(response.limit(), ADDRESS_WITHIN_BYTES); at++) {
-      if (response.getInt(at) == port
+    for (int at = 4; at + 4 <= Math.min(response.limit(), ADDRESS_SEARCH_BYTES); at++) {
+      if (response.getInt(at) == serverPort
           && Set.of(".0.1", "host").contains(new String(bytes, at - 4, 4, US_ASCII))) {
         response.putInt(at, listener.getLocalPort());
       }
@@ -151,7 +154,7 @@ public final class Distance implements AutoCloseable {
     void run() throws IOException, InterruptedException;
   }
 
-  private static void start(Loop loop) {
+  private static void startDaemonThread(Loop loop) {
     Thread thread =
         new Thread(
             () -> {
@@ -161,7 +164,7 @@ public final class Distance implements AutoCloseable {
                 // Each loop ends with its socket.
               }
             },
-            THREADS);
+            PROXY_THREAD_NAME);
     thread.setDaemon(true);
     thread.start();
   }

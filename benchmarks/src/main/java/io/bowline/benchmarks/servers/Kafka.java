@@ -22,33 +22,36 @@ public final class Kafka implements AutoCloseable {
   public final String title = "Kafka, " + server.origin();
 
   /** The value of {@code bootstrap.servers}. */
-  public final String hosts = hosts(address);
+  public final String bootstrapServers = bootstrapServers(address);
 
   public final Bowline bowline = Patience.connect(address);
-  public final Admin admin = Admin.create(Map.of("bootstrap.servers", hosts));
-  private @Nullable String topic;
+  public final Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrapServers));
+  private @Nullable String lastCreatedTopic;
 
   /** Creates an empty topic, and deletes the previous one to free the disk. */
-  public String freshTopic(int lanes) throws Exception {
-    if (topic != null) {
-      admin.deleteTopics(List.of(topic)).all().get();
+  public String replaceTopic(int lanes) throws Exception {
+    if (lastCreatedTopic != null) {
+      admin.deleteTopics(List.of(lastCreatedTopic)).all().get();
     }
     String fresh = "benchmark-" + Long.toString(System.nanoTime(), 36);
     bowline.admin().ensure(TopicSpec.of(fresh).lanes(lanes));
-    topic = fresh;
+    lastCreatedTopic = fresh;
     return fresh;
   }
 
   /** Kafka's own consumer, which begins with the oldest message and commits only when asked. */
-  public KafkaConsumer<String, byte[]> consumer(String group) {
+  public KafkaConsumer<String, byte[]> openPlainConsumer(String group) {
     return new KafkaConsumer<>(consumerSettings(address, group));
   }
 
-  /** The settings of such a consumer. */
+  /**
+   * The settings of a plain consumer that begins with the oldest message and commits only when
+   * asked.
+   */
   public static Map<String, Object> consumerSettings(String address, String group) {
     return Map.of(
         "bootstrap.servers",
-        hosts(address),
+        bootstrapServers(address),
         "group.id",
         group,
         "enable.auto.commit",
@@ -62,12 +65,12 @@ public final class Kafka implements AutoCloseable {
   }
 
   /** The value of {@code bootstrap.servers} for an address. */
-  public static String hosts(String address) {
+  public static String bootstrapServers(String address) {
     return String.join(",", BrokerAddress.parse(address).hosts(9092));
   }
 
   /** An address with further properties, such as {@code linger.ms=5}. */
-  public static String with(String address, String properties) {
+  public static String addressWithProperties(String address, String properties) {
     return address + (address.contains("?") ? "&" : "?") + properties;
   }
 

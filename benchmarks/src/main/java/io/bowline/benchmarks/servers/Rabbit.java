@@ -22,13 +22,13 @@ public final class Rabbit implements AutoCloseable {
   public final String title = "RabbitMQ, " + server.origin();
   public final Bowline bowline = Patience.connect(address);
 
-  /** For RabbitMQ's own client, without automatic recovery. */
-  public ConnectionFactory connections() throws Exception {
-    return connections(address);
+  /** A connection factory of RabbitMQ's own client, without automatic recovery. */
+  public ConnectionFactory connectionFactory() throws Exception {
+    return connectionFactory(address);
   }
 
-  /** Such connections to another address of the node. */
-  public static ConnectionFactory connections(String address) throws Exception {
+  /** A connection factory for the given address, without automatic recovery. */
+  public static ConnectionFactory connectionFactory(String address) throws Exception {
     ConnectionFactory factory = new ConnectionFactory();
     factory.setUri(address.replaceFirst("^rabbitmq", "amqp").replaceFirst("[?].*", ""));
     factory.setAutomaticRecoveryEnabled(false);
@@ -41,9 +41,9 @@ public final class Rabbit implements AutoCloseable {
   }
 
   /** Creates a topic if it is missing, and empties its queues. */
-  public void empty(String topic, int lanes) throws Exception {
+  public void ensureEmptyTopic(String topic, int lanes) throws Exception {
     bowline.admin().ensure(TopicSpec.of(topic).lanes(lanes).groups(GROUP));
-    try (Connection connection = connections().newConnection("fixture");
+    try (Connection connection = connectionFactory().newConnection("fixture");
         Channel channel = connection.createChannel()) {
       for (String queue : queues(topic, lanes)) {
         channel.queuePurge(queue);

@@ -19,7 +19,7 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 /** The shared RocketMQ broker with its proxy, with a Bowline connected to it. */
 public final class Rocket implements AutoCloseable {
   /** How many queues each broker has for a topic. */
-  public static final int QUEUES = 8;
+  public static final int QUEUES_PER_TOPIC = 8;
 
   private final BrokerServer server = Servers.rocketmq();
   public final String address = server.address();
@@ -27,7 +27,7 @@ public final class Rocket implements AutoCloseable {
   public final Bowline bowline = Patience.connect(address);
 
   /** For RocketMQ's own clients: without TLS, and with the same timeout as Bowline's. */
-  public final ClientConfiguration clients =
+  public final ClientConfiguration clientConfiguration =
       ClientConfiguration.newBuilder()
           .setEndpoints(String.join(";", BrokerAddress.parse(address).hosts(8081)))
           .enableSsl(false)
@@ -37,7 +37,7 @@ public final class Rocket implements AutoCloseable {
   /**
    * Creates a topic of type NORMAL, and groups without order that start with its oldest message.
    */
-  public void createWithoutOrder(String topic, String... groups) throws Exception {
+  public void createUnorderedTopic(String topic, String... groups) throws Exception {
     DefaultMQAdminExt admin = new DefaultMQAdminExt();
     admin.setNamesrvAddr(
         Objects.requireNonNull(
@@ -46,8 +46,8 @@ public final class Rocket implements AutoCloseable {
     admin.start();
     try {
       TopicConfig config = new TopicConfig(topic);
-      config.setReadQueueNums(QUEUES);
-      config.setWriteQueueNums(QUEUES);
+      config.setReadQueueNums(QUEUES_PER_TOPIC);
+      config.setWriteQueueNums(QUEUES_PER_TOPIC);
       config.setAttributes(new HashMap<>(Map.of("+message.type", "NORMAL")));
       for (BrokerData broker : admin.examineBrokerClusterInfo().getBrokerAddrTable().values()) {
         admin.createAndUpdateTopicConfig(broker.selectBrokerAddr(), config);

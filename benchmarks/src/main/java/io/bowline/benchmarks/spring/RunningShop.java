@@ -16,12 +16,15 @@ import java.util.List;
 
 /** A service with a schema and a topic of its own, 2 ms from its database. */
 final class RunningShop implements AutoCloseable {
-  /** Half of the default pool, which is what the starter gives to a listener with an inbox. */
+  /**
+   * The number of handlers is half of the default pool, which is what the starter gives to a
+   * listener with an inbox.
+   */
   private static final int HANDLERS = 5;
 
   private static final int LANES = 2 * HANDLERS;
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(2);
-  private static final String TABLES =
+  private static final String CREATE_TABLES_SQL =
       """
       create schema %1$s;
       create table %1$s.orders (id uuid primary key, customer text, cents bigint);
@@ -31,33 +34,42 @@ final class RunningShop implements AutoCloseable {
       create index on %1$s.seen (at)
       """;
 
-  private final String name = "shop" + Long.toString(System.nanoTime(), 36);
+  private final String schemaAndTopicName = "shop" + Long.toString(System.nanoTime(), 36);
   private final ModuleApart module;
   private final Database database;
-  private final Distance distance;
+  private final Distance databaseProxy;
   private final Object shop;
-  private final Method place;
-  private final Method send;
-  private final Method billed;
+  private final Method placeMethod;
+  private final Method sendMethod;
+  private final Method billedMethod;
 
   /**
    * @param kind as the class {@code Shop} takes it
-   * @param more properties, each as {@code name=value}
+   * @param extraProperties properties, each as {@code name=value}
    */
-  RunningShop(ModuleApart module, Database database, Kafka kafka, String kind, List<String> more)
+  RunningShop(
+      ModuleApart module, Database database, Kafka kafka, String kind, List<String> extraProperties)
       throws Exception {
     this.module = module;
     this.database = database;
-    database.execute(TABLES.formatted(name));
+    database.execute(CREATE_TABLES_SQL.formatted(schemaAndTopicName));
     kafka
         .bowline
         .admin()
-        .ensure(TopicSpec.of(name).lanes(LANES).groups(name).deadLetters(name + ".dead"));
-    distance = new Distance(database.address(), Duration.ofMillis(2));
-    List<String> properties = new ArrayList<>(more);
+        .ensure(
+            TopicSpec.of(schemaAndTopicName)
+                .lanes(LANES)
+                .groups(schemaAndTopicName)
+                .deadLetters(schemaAndTopicName + ".dead"));
+    databaseProxy = new Distance(database.address(), Duration.ofMillis(2));
+    List<String> properties = new ArrayList<>(extraProperties);
     properties.add("spring.application.name=shop");
-    properties.add("spring.datasource.url=" + distance.address() + "&currentSchema=" + name);
-    properties.add("shop.topic=" + name);
+    properties.add(
+        "spring.datasource.url="
+            + databaseProxy.address()
+            + "&currentSchema="
+            + schemaAndTopicName);
+    properties.add("shop.topic=" + schemaAndTopicName);
     boolean starter = kind.equals("starter");
     properties.addAll(
         starter
@@ -66,24 +78,26 @@ final class RunningShop implements AutoCloseable {
                 "bowline.outbox.name=shop",
                 "bowline.create-tables=always")
             : List.of(
-                "spring.kafka.bootstrap-servers=" + kafka.hosts,
-                "spring.kafka.producer.client-id=" + name, // equal ids would collide in JMX
+                "spring.kafka.bootstrap-servers=" + kafka.bootstrapServers,
+                "spring.kafka.producer.client-id="
+                    + schemaAndTopicName, // equal ids would collide in JMX
                 "shop.handlers=" + HANDLERS));
     Class<?> type = module.load("io.bowline.benchmarks.shop.Shop");
     shop =
-        module.within(
+        module.callWithContextClassLoader(
             () -> type.getConstructor(String.class, List.class).newInstance(kind, properties));
-    place = type.getMethod("place");
-    send = type.getMethod("send", int.class);
-    billed = type.getMethod("billed");
+    placeMethod = type.getMethod("place");
+    sendMethod = type.getMethod("send", int.class);
+    billedMethod = type.getMethod("billed");
     Patience.until(
-        "all consumers have partitions", () -> countReaders(kafka) == (starter ? 1 : HANDLERS));
+        "all consumers have partitions",
+        () -> countAssignedMembers(kafka) == (starter ? 1 : HANDLERS));
   }
 
-  private long countReaders(Kafka kafka) {
+  private long countAssignedMembers(Kafka kafka) {
     return kafka
         .admin
-        .describeConsumerGroups(List.of(name))
+        .describeConsumerGroups(List.of(schemaAndTopicName))
         .all()
         .toCompletionStage()
         .toCompletableFuture()
@@ -97,26 +111,27 @@ final class RunningShop implements AutoCloseable {
         .join();
   }
 
-  void place() throws Exception {
-    module.within(() -> place.invoke(shop));
+  void placeOrder() throws Exception {
+    module.callWithContextClassLoader(() -> placeMethod.invoke(shop));
   }
 
   /** Sends orders to the topic, without the outbox. */
   void send(int orders) throws Exception {
-    module.within(() -> send.invoke(shop, orders));
+    module.callWithContextClassLoader(() -> sendMethod.invoke(shop, orders));
   }
 
-  long billed() {
+  long billedCount() {
     try {
-      return (Long) billed.invoke(shop);
+      return (Long) billedMethod.invoke(shop);
     } catch (ReflectiveOperationException failure) {
       throw new IllegalStateException("The service cannot be asked for its invoices", failure);
     }
   }
 
   void awaitBilled(long orders) {
-    if (!Waits.holds(() -> billed() >= orders, CHECK_INTERVAL, Patience.limit())) {
-      throw new IllegalStateException("Of " + orders + " orders only " + billed() + " were billed");
+    if (!Waits.awaitCondition(() -> billedCount() >= orders, CHECK_INTERVAL, Patience.limit())) {
+      throw new IllegalStateException(
+          "Of " + orders + " orders only " + billedCount() + " were billed");
     }
   }
 
@@ -128,19 +143,19 @@ final class RunningShop implements AutoCloseable {
 
   private long countInvoices() {
     try {
-      return database.number("select count(*) from " + name + ".invoices");
+      return database.queryNumber("select count(*) from " + schemaAndTopicName + ".invoices");
     } catch (SQLException failure) {
       throw new IllegalStateException("The invoices cannot be counted", failure);
     }
   }
 
-  long roundTrips() {
-    return distance.roundTrips();
+  long databaseRoundTrips() {
+    return databaseProxy.roundTrips();
   }
 
   @Override
   public void close() {
-    try (distance) {
+    try (databaseProxy) {
       ((AutoCloseable) shop).close();
     } catch (Exception failure) {
       throw new IllegalStateException("The service did not stop", failure);

@@ -29,27 +29,29 @@ import java.util.stream.Collectors;
  * keeps running, so that it is as warm as a service in production.
  */
 public final class ShopScenario implements Scenario {
-  private static final String BY_HAND = "hand-written";
-  private static final String STARTER = "starter";
-  private static final int CALLERS = 5;
+  private static final String HAND_WRITTEN_KIND = "hand-written";
+  private static final String STARTER_KIND = "starter";
+  private static final int CALLER_THREADS = 5;
 
   /** The size of a backlog, for each second of a turn. */
   private static final int BACKLOG_PER_SECOND = 1_000;
 
-  private static final Service HAND_WRITTEN = new Service(BY_HAND, BY_HAND, List.of());
-  private static final Service DEFAULTS = new Service("Bowline's starter", STARTER, List.of());
-  private static final Service SHARING =
+  private static final Service HAND_WRITTEN =
+      new Service(HAND_WRITTEN_KIND, HAND_WRITTEN_KIND, List.of());
+  private static final Service STARTER_WITH_DEFAULTS =
+      new Service("Bowline's starter", STARTER_KIND, List.of());
+  private static final Service STARTER_SHARING_TRANSACTIONS =
       new Service(
           "Bowline's starter, 16 messages in a transaction",
-          STARTER,
+          STARTER_KIND,
           List.of("bowline.listener.messages-per-transaction=16"));
-  private static final List<Service> WHOLE_PATH =
+  private static final List<Service> END_TO_END_SERVICES =
       List.of(
           HAND_WRITTEN,
-          DEFAULTS,
+          STARTER_WITH_DEFAULTS,
           new Service(
               "Bowline's starter, as recommended",
-              STARTER,
+              STARTER_KIND,
               List.of("bowline.listener.gap-store=true")),
           new Service("gruelbox", "gruelbox", List.of()),
           new Service("Spring Modulith", "modulith", List.of()));
@@ -58,20 +60,20 @@ public final class ShopScenario implements Scenario {
   private final List<Service> services;
   private final Work work;
   private final ModuleApart module = new ModuleApart("spring");
-  private final Database database = Database.forOutbox(2);
+  private final Database database = Database.startDurablePostgres(2);
   private final Kafka kafka = new Kafka();
-  private final Map<Service, RunningShop> running = new LinkedHashMap<>();
+  private final Map<Service, RunningShop> runningShops = new LinkedHashMap<>();
 
-  /** For each order, in the last turn of each service. */
-  private final Map<Service, Double> roundTrips = new LinkedHashMap<>();
+  /** The round trips to the database for each order, in the last turn of each service. */
+  private final Map<Service, Double> databaseRoundTripsPerOrder = new LinkedHashMap<>();
 
-  private final Map<Service, Double> produceRequests = new LinkedHashMap<>();
+  private final Map<Service, Double> produceRequestsPerOrder = new LinkedHashMap<>();
 
   private record Service(String name, String kind, List<String> properties) {}
 
   /** Gives a service the orders of one turn, and returns how many. */
   private interface Work {
-    long give(RunningShop shop, Duration time) throws Exception;
+    long submitOrders(RunningShop shop, Duration time) throws Exception;
   }
 
   private ShopScenario(String title, List<Service> services, Work work) throws IOException {
@@ -84,39 +86,39 @@ public final class ShopScenario implements Scenario {
   public static void run(Options options, PrintStream out) throws Exception {
     out.printf("%n## A Spring Boot service%n");
     ScenarioRunner runner = new ScenarioRunner(options, out, "orders/s");
-    ExecutorService callers = Executors.newFixedThreadPool(CALLERS);
+    ExecutorService callers = Executors.newFixedThreadPool(CALLER_THREADS);
     try {
-      runner.play(
+      runner.runScenario(
           () ->
               new ShopScenario(
                   "An order through a Spring Boot service, PostgreSQL 2 ms away",
-                  WHOLE_PATH,
-                  (shop, time) -> place(shop, time, callers)));
+                  END_TO_END_SERVICES,
+                  (shop, time) -> placeOrdersFor(shop, time, callers)));
     } finally {
       callers.shutdown();
     }
-    runner.play(
+    runner.runScenario(
         () ->
             new ShopScenario(
                 "A backlog through a listener with an inbox, PostgreSQL 2 ms away",
-                List.of(HAND_WRITTEN, DEFAULTS, SHARING),
+                List.of(HAND_WRITTEN, STARTER_WITH_DEFAULTS, STARTER_SHARING_TRANSACTIONS),
                 ShopScenario::sendBacklog));
   }
 
-  private static long place(RunningShop shop, Duration time, ExecutorService callers)
+  private static long placeOrdersFor(RunningShop shop, Duration time, ExecutorService callers)
       throws Exception {
     long end = System.nanoTime() + time.toNanos();
     Callable<Long> caller =
         () -> {
           long placed = 0;
           do {
-            shop.place();
+            shop.placeOrder();
             placed++;
           } while (System.nanoTime() - end < 0);
           return placed;
         };
     long orders = 0;
-    for (Future<Long> one : callers.invokeAll(Collections.nCopies(CALLERS, caller))) {
+    for (Future<Long> one : callers.invokeAll(Collections.nCopies(CALLER_THREADS, caller))) {
       orders += one.get();
     }
     return orders;
@@ -134,43 +136,45 @@ public final class ShopScenario implements Scenario {
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> entries() {
+  public List<Entry<Scenario.Turner>> contestants() {
     return services.stream()
         .map(
             service ->
-                new Entry<Scenario.Turner>(service.name, BY_HAND, time -> turn(service, time)))
+                new Entry<Scenario.Turner>(
+                    service.name, HAND_WRITTEN_KIND, time -> measureTurn(service, time)))
         .toList();
   }
 
-  private Turn turn(Service service, Duration time) throws Exception {
-    RunningShop shop = running.get(service);
+  private Turn measureTurn(Service service, Duration time) throws Exception {
+    RunningShop shop = runningShops.get(service);
     if (shop == null) {
       shop = new RunningShop(module, database, kafka, service.kind, service.properties);
-      running.put(service, shop);
+      runningShops.put(service, shop);
     }
-    long billed = shop.billed();
-    long asked = shop.roundTrips();
+    long billed = shop.billedCount();
+    long asked = shop.databaseRoundTrips();
     double requested = ProducerRequests.count();
     Meter meter = new Meter();
-    long orders = work.give(shop, time);
+    long orders = work.submitOrders(shop, time);
     shop.awaitBilled(billed + orders);
     Turn turn = new Turn(orders, meter.read());
-    roundTrips.put(service, (shop.roundTrips() - asked) / (double) orders);
-    produceRequests.put(service, (ProducerRequests.count() - requested) / orders);
+    databaseRoundTripsPerOrder.put(service, (shop.databaseRoundTrips() - asked) / (double) orders);
+    produceRequestsPerOrder.put(service, (ProducerRequests.count() - requested) / orders);
     shop.requireInvoices(billed + orders);
     return turn;
   }
 
   @Override
-  public String remark() {
-    return listByService("Round trips to the database for each order", "%.1f", roundTrips)
-        + listByService("Produce requests for each order", "%.2f", produceRequests);
+  public String tableFootnote() {
+    return listByService(
+            "Round trips to the database for each order", "%.1f", databaseRoundTripsPerOrder)
+        + listByService("Produce requests for each order", "%.2f", produceRequestsPerOrder);
   }
 
-  private static String listByService(String what, String format, Map<Service, Double> figures) {
+  private static String listByService(String label, String format, Map<Service, Double> figures) {
     return figures.entrySet().stream()
         .map(one -> format.formatted(one.getValue()) + " (" + one.getKey().name + ")")
-        .collect(Collectors.joining(", ", "\n" + what + ": ", ".\n"));
+        .collect(Collectors.joining(", ", "\n" + label + ": ", ".\n"));
   }
 
   @Override
@@ -178,7 +182,7 @@ public final class ShopScenario implements Scenario {
     try (module;
         database;
         kafka) {
-      running.values().forEach(RunningShop::close);
+      runningShops.values().forEach(RunningShop::close);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }

@@ -18,12 +18,12 @@ import org.apache.kafka.common.TopicPartition;
 
 /** One Kafka broker. Turns with the same backlog read the same log, each with a new group. */
 final class KafkaUnevenFixture implements UnevenFixture {
-  private static final Duration WAIT = Duration.ofMillis(100);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
   private final Kafka kafka = new Kafka();
   private final Map<String, String> topics = new HashMap<>();
-  private final String run = Long.toString(System.currentTimeMillis(), 36);
-  private int turn;
+  private final String runId = Long.toString(System.currentTimeMillis(), 36);
+  private int turnNumber;
 
   @Override
   public String title() {
@@ -36,40 +36,42 @@ final class KafkaUnevenFixture implements UnevenFixture {
   }
 
   @Override
-  public List<Peer> peers() {
+  public List<Peer> consumersUnderTest() {
     return List.of(
-        new Peer(PLAIN, this::plain),
+        new Peer(PLAIN_CONSUMER_LABEL, this::startPlainConsumers),
         UnevenFixture.bowlineAt(kafka.address),
         new Peer(
             "Parallel Consumer, 64",
             (source, handler) ->
                 new ParallelConsumer(
-                    kafka.hosts, source.topic(), source.group(), HANDLERS, handler)));
+                    kafka.bootstrapServers, source.topic(), source.group(), HANDLERS, handler)));
   }
 
   @Override
-  public Source source(Traffic backlog, boolean written) {
-    turn++;
+  public Source prepareBacklog(Traffic backlog, boolean willSendMore) {
+    turnNumber++;
     String topic =
-        written
-            ? filled(backlog)
-            : topics.computeIfAbsent(backlog.name() + backlog.size(), any -> filled(backlog));
-    return new Source(topic, "readers-" + run + "-" + turn);
+        willSendMore
+            ? createFilledTopic(backlog)
+            : topics.computeIfAbsent(
+                backlog.name() + backlog.bodyBytes(), any -> createFilledTopic(backlog));
+    return new Source(topic, "readers-" + runId + "-" + turnNumber);
   }
 
-  private String filled(Traffic backlog) {
-    String topic = "uneven-" + run + "-" + turn;
+  private String createFilledTopic(Traffic backlog) {
+    String topic = "uneven-" + runId + "-" + turnNumber;
     kafka.bowline.admin().ensure(TopicSpec.of(topic).lanes(Traffic.LANES));
-    backlog.into(kafka.bowline, topic);
+    backlog.sendToTopic(kafka.bowline, topic);
     return topic;
   }
 
-  private AutoCloseable plain(Source source, Consumer<byte[]> handler) {
+  private AutoCloseable startPlainConsumers(Source source, Consumer<byte[]> handler) {
     AtomicBoolean closed = new AtomicBoolean();
     List<Thread> threads = new ArrayList<>();
     for (int lane = 0; lane < Traffic.LANES; lane++) {
       TopicPartition partition = new TopicPartition(source.topic(), lane);
-      threads.add(new Thread(() -> read(partition, source.group(), handler, closed), "plain"));
+      threads.add(
+          new Thread(() -> pollUntilClosed(partition, source.group(), handler, closed), "plain"));
     }
     threads.forEach(Thread::start);
     return () -> {
@@ -80,12 +82,12 @@ final class KafkaUnevenFixture implements UnevenFixture {
     };
   }
 
-  private void read(
+  private void pollUntilClosed(
       TopicPartition partition, String group, Consumer<byte[]> handler, AtomicBoolean closed) {
-    try (KafkaConsumer<String, byte[]> consumer = kafka.consumer(group)) {
+    try (KafkaConsumer<String, byte[]> consumer = kafka.openPlainConsumer(group)) {
       consumer.assign(List.of(partition));
       while (!closed.get()) {
-        ConsumerRecords<String, byte[]> records = consumer.poll(WAIT);
+        ConsumerRecords<String, byte[]> records = consumer.poll(POLL_TIMEOUT);
         records.forEach(record -> UnevenFixture.handleWithRetries(handler, record.value()));
         if (!records.isEmpty()) {
           consumer.commitSync();

@@ -17,63 +17,69 @@ import java.util.stream.IntStream;
  */
 final class LiveTurn {
   /** The traffic with the failing key, in messages per second. */
-  static final int RATE = 1_500;
+  static final int MESSAGES_PER_SECOND = 1_500;
 
-  private static final Duration SETTLING = Duration.ofSeconds(2);
+  private static final Duration WARM_UP_TIME = Duration.ofSeconds(2);
 
   private final UnevenFixture fixture;
-  private final Traffic live;
+  private final Traffic liveTraffic;
   private final Duration time;
-  private final AtomicLongArray handled;
+  private final AtomicLongArray handledAtNanos;
 
   LiveTurn(UnevenFixture fixture, int size, Duration time, boolean failing) {
     this.fixture = fixture;
-    this.time = time.plus(SETTLING);
-    this.live = Traffic.even((int) (RATE * this.time.toMillis() / 1_000), size, failing);
-    this.handled = new AtomicLongArray(live.keys().size());
+    this.time = time.plus(WARM_UP_TIME);
+    this.liveTraffic =
+        Traffic.evenlySpread(
+            (int) (MESSAGES_PER_SECOND * this.time.toMillis() / 1_000), size, failing);
+    this.handledAtNanos = new AtomicLongArray(liveTraffic.keys().size());
   }
 
   /**
    * The 99th percentile in milliseconds, without the first 2 s. A message that is not handled in
    * the end counts with the time that it has waited by then.
    */
-  double percentile(Peer peer, Traffic backlog) throws Exception {
-    Source source = fixture.source(backlog, true);
-    Work work = new Work(this::handled);
+  double measureP99Millis(Peer peer, Traffic backlog) throws Exception {
+    Source source = fixture.prepareBacklog(backlog, true);
+    Work work = new Work(this::recordIfMeasured);
     int[] measured =
-        IntStream.range(0, handled.length())
-            .filter(i -> Kind.of(live.keys().get(i)) == Kind.OTHER_LANE)
+        IntStream.range(0, handledAtNanos.length())
+            .filter(i -> Kind.of(liveTraffic.keys().get(i)) == Kind.OTHER_LANE)
             .toArray();
     AutoCloseable consumer = peer.opener().open(source, work);
     try (consumer;
         ReliableProducer producer =
             fixture.bowline().producer("live").order(Order.PIPELINED).open()) {
-      producer.send(live.message(source.topic(), measured[0])).join();
-      work.await(1, time.multipliedBy(2)); // the consumer has joined its group
+      producer.send(liveTraffic.message(source.topic(), measured[0])).join();
+      work.awaitCount(1, time.multipliedBy(2)); // the consumer has joined its group
       long start = System.nanoTime();
-      for (int i = measured[0] + 1; i < handled.length(); i++) {
-        Waits.until(start + due(i));
-        var unused = producer.send(live.message(source.topic(), i));
+      for (int i = measured[0] + 1; i < handledAtNanos.length(); i++) {
+        Waits.sleepUntil(start + dueOffsetNanos(i));
+        var unused = producer.send(liveTraffic.message(source.topic(), i));
       }
-      work.await(measured.length, time);
+      work.awaitCount(measured.length, time);
       long end = System.nanoTime();
-      work.end();
+      work.endMeasurement();
       long[] delays =
           IntStream.of(measured)
-              .filter(i -> due(i) >= SETTLING.toNanos())
-              .mapToLong(i -> (handled.get(i) == 0 ? end : handled.get(i)) - start - due(i))
+              .filter(i -> dueOffsetNanos(i) >= WARM_UP_TIME.toNanos())
+              .mapToLong(
+                  i ->
+                      (handledAtNanos.get(i) == 0 ? end : handledAtNanos.get(i))
+                          - start
+                          - dueOffsetNanos(i))
               .sorted()
               .toArray();
       return delays[(int) Math.ceil(0.99 * delays.length) - 1] / 1e6;
     }
   }
 
-  private long due(int number) {
-    return time.toNanos() * number / handled.length();
+  private long dueOffsetNanos(int number) {
+    return time.toNanos() * number / handledAtNanos.length();
   }
 
-  private boolean handled(byte[] body) {
+  private boolean recordIfMeasured(byte[] body) {
     return Kind.of(body) == Kind.OTHER_LANE
-        && handled.compareAndSet(Traffic.number(body), 0, System.nanoTime());
+        && handledAtNanos.compareAndSet(Traffic.readMessageNumber(body), 0, System.nanoTime());
   }
 }

@@ -12,12 +12,12 @@ import java.util.function.Consumer;
 
 /** One RabbitMQ node: quorum queues, created and filled before each turn. */
 final class RabbitUnevenFixture implements UnevenFixture {
-  /** Spring's default. */
+  /** The prefetch is the same as Spring's default. */
   private static final int PREFETCH = 250;
 
   private final Rabbit rabbit = new Rabbit();
-  private final String run = Long.toString(System.currentTimeMillis(), 36);
-  private int turn;
+  private final String runId = Long.toString(System.currentTimeMillis(), 36);
+  private int turnNumber;
 
   @Override
   public String title() {
@@ -30,31 +30,34 @@ final class RabbitUnevenFixture implements UnevenFixture {
   }
 
   @Override
-  public List<Peer> peers() {
-    return List.of(new Peer(PLAIN, this::plain), UnevenFixture.bowlineAt(rabbit.address));
+  public List<Peer> consumersUnderTest() {
+    return List.of(
+        new Peer(PLAIN_CONSUMER_LABEL, this::startPlainConsumers),
+        UnevenFixture.bowlineAt(rabbit.address));
   }
 
   @Override
-  public Source source(Traffic backlog, boolean written) throws Exception {
-    try (Connection connection = rabbit.connections().newConnection("site");
+  public Source prepareBacklog(Traffic backlog, boolean willSendMore) throws Exception {
+    try (Connection connection = rabbit.connectionFactory().newConnection("site");
         Channel channel = connection.createChannel()) {
-      for (String queue : Rabbit.queues(topic(), Traffic.LANES)) {
+      for (String queue : Rabbit.queues(currentTopic(), Traffic.LANES)) {
         channel.queueDelete(queue);
       }
     }
-    turn++;
-    rabbit.empty(topic(), Traffic.LANES);
-    backlog.into(rabbit.bowline, topic());
-    return new Source(topic(), Rabbit.GROUP);
+    turnNumber++;
+    rabbit.ensureEmptyTopic(currentTopic(), Traffic.LANES);
+    backlog.sendToTopic(rabbit.bowline, currentTopic());
+    return new Source(currentTopic(), Rabbit.GROUP);
   }
 
-  private String topic() {
-    return "uneven-" + run + "-" + turn;
+  private String currentTopic() {
+    return "uneven-" + runId + "-" + turnNumber;
   }
 
-  private AutoCloseable plain(Source source, Consumer<byte[]> handler) throws Exception {
+  private AutoCloseable startPlainConsumers(Source source, Consumer<byte[]> handler)
+      throws Exception {
     ExecutorService threads = Executors.newFixedThreadPool(Traffic.LANES);
-    Connection connection = rabbit.connections().newConnection(threads, "plain");
+    Connection connection = rabbit.connectionFactory().newConnection(threads, "plain");
     for (String queue : Rabbit.queues(source.topic(), Traffic.LANES)) {
       Channel channel = connection.createChannel();
       channel.basicQos(PREFETCH);

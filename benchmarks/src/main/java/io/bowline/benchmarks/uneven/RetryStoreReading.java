@@ -31,20 +31,20 @@ import javax.sql.DataSource;
 
 /** Consumers with a retry store on PostgreSQL: what healthy traffic pays, and a key that waits. */
 final class RetryStoreReading {
-  private static final String HEALTHY = "healthy traffic";
-  private static final String WAITING = "a waiting key";
-  private static final String WITHOUT = "without the store";
-  private static final String WITH = "with the store";
+  private static final String HEALTHY_SCENARIO = "healthy traffic";
+  private static final String WAITING_KEY_SCENARIO = "a waiting key";
+  private static final String WITHOUT_STORE_LABEL = "without the store";
+  private static final String WITH_STORE_LABEL = "with the store";
 
-  /** With turns of 4 s the key has 200,000 followers. */
-  private static final int FOLLOWERS_PER_SECOND = 50_000;
+  /** With turns of 4 s, 200,000 messages of the failing key wait. */
+  private static final int WAITING_MESSAGES_PER_SECOND = 50_000;
 
-  private static final Duration HOUR = Duration.ofHours(1);
+  private static final Duration RETRY_BACKOFF = Duration.ofHours(1);
 
   private final Options options;
   private final PrintStream out;
   private final UnevenFixture fixture;
-  private final LongAdder connections = new LongAdder();
+  private final LongAdder borrowedConnectionCount = new LongAdder();
   private final RetryStore store;
 
   RetryStoreReading(Options options, PrintStream out, UnevenFixture fixture, DataSource pool) {
@@ -53,7 +53,7 @@ final class RetryStoreReading {
     this.fixture = fixture;
     InvocationHandler counting =
         (proxy, method, arguments) -> {
-          connections.add(method.getName().equals("getConnection") ? 1 : 0);
+          borrowedConnectionCount.add(method.getName().equals("getConnection") ? 1 : 0);
           return method.invoke(pool, arguments);
         };
     Class<?>[] types = {DataSource.class};
@@ -65,113 +65,115 @@ final class RetryStoreReading {
   /**
    * @param perSecond about how many messages the broker delivers in a second
    */
-  void run(int size, int perSecond) throws Exception {
-    if (options.wants(HEALTHY, WITH)) {
-      healthy(Traffic.even(scaled(perSecond), size, false));
+  void run(int bodyBytes, int perSecond) throws Exception {
+    if (options.isSelected(HEALTHY_SCENARIO, WITH_STORE_LABEL)) {
+      measureHealthyTraffic(Traffic.evenlySpread(messagesPerTurn(perSecond), bodyBytes, false));
     }
-    if (options.wants(WAITING, WITH)) {
-      waitingKey(Traffic.failingLane(scaled(FOLLOWERS_PER_SECOND), size));
+    if (options.isSelected(WAITING_KEY_SCENARIO, WITH_STORE_LABEL)) {
+      measureWaitingKey(
+          Traffic.failingLane(messagesPerTurn(WAITING_MESSAGES_PER_SECOND), bodyBytes));
     }
   }
 
-  private int scaled(int perSecond) {
-    return (int) Math.max(100, perSecond * options.time().toMillis() / 1_000);
+  private int messagesPerTurn(int perSecond) {
+    return (int) Math.max(100, perSecond * options.turnDuration().toMillis() / 1_000);
   }
 
-  private ConsumerBuilder consumer(Source source, boolean storing) {
+  private ConsumerBuilder consumerBuilder(Source source, boolean usesRetryStore) {
     ConsumerBuilder builder =
         fixture
             .bowline()
             .consumer(source.topic(), source.group())
             .concurrency(UnevenFixture.HANDLERS)
-            .retry(Retry.forever().backoff(HOUR, HOUR));
-    return storing ? builder.retryStore(store, Duration.ofSeconds(5)) : builder;
+            .retry(Retry.forever().backoff(RETRY_BACKOFF, RETRY_BACKOFF));
+    return usesRetryStore ? builder.retryStore(store, Duration.ofSeconds(5)) : builder;
   }
 
   private record Healthy(Turn turn, long storeCalls) {}
 
-  private void healthy(Traffic traffic) throws Exception {
+  private void measureHealthyTraffic(Traffic traffic) throws Exception {
     Map<String, List<Healthy>> results =
-        Rounds.of(
+        Rounds.measureAll(
             options,
-            List.of(WITHOUT, WITH),
+            List.of(WITHOUT_STORE_LABEL, WITH_STORE_LABEL),
             name -> name,
             (name, round) -> {
-              Healthy result = healthyTurn(traffic, name.equals(WITH));
-              result.turn.report(options, round, name);
+              Healthy result = measureHealthyTurn(traffic, name.equals(WITH_STORE_LABEL));
+              result.turn.printProgress(options, round, name);
               return result;
             });
     out.printf(
         "%n## %,d healthy messages of %,d bytes, empty handler: %s%n%n| who | handled/s | ratio"
             + " (least to most) | CPU us | calls of the store |%n|---|--:|--:|--:|--:|%n",
-        traffic.keys().size(), traffic.size(), fixture.title());
-    List<Turn> yardstick = turns(Objects.requireNonNull(results.get(WITHOUT)));
+        traffic.keys().size(), traffic.bodyBytes(), fixture.title());
+    List<Turn> yardstick = toTurns(Objects.requireNonNull(results.get(WITHOUT_STORE_LABEL)));
     results.forEach(
         (name, own) ->
             out.printf(
                 "| %s | %,.0f | %s | %.2f | %,.0f |%n",
                 name,
-                Medians.of(turns(own), Turn::perSecond),
-                Medians.ratio(turns(own), yardstick),
-                Medians.of(turns(own), Turn::cpu),
+                Medians.of(toTurns(own), Turn::messagesPerSecond),
+                Medians.formatRateRatios(toTurns(own), yardstick),
+                Medians.of(toTurns(own), Turn::cpuMicrosPerMessage),
                 Medians.of(own, Healthy::storeCalls)));
   }
 
-  private static List<Turn> turns(List<Healthy> results) {
+  private static List<Turn> toTurns(List<Healthy> results) {
     return results.stream().map(Healthy::turn).toList();
   }
 
-  private Healthy healthyTurn(Traffic traffic, boolean storing) throws Exception {
-    Source source = fixture.source(traffic, false);
+  private Healthy measureHealthyTurn(Traffic traffic, boolean usesRetryStore) throws Exception {
+    Source source = fixture.prepareBacklog(traffic, false);
     LongAdder handled = new LongAdder();
     System.gc();
-    connections.reset();
-    ReliableConsumer consumer = consumer(source, storing).start(message -> handled.increment());
+    borrowedConnectionCount.reset();
+    ReliableConsumer consumer =
+        consumerBuilder(source, usesRetryStore).start(message -> handled.increment());
     try {
-      await("a first message", () -> handled.sum() > 0);
+      awaitOrFail("a first message", () -> handled.sum() > 0);
       Meter meter = new Meter();
       long before = handled.sum();
-      await("all messages", () -> handled.sum() >= traffic.keys().size());
+      awaitOrFail("all messages", () -> handled.sum() >= traffic.keys().size());
       Turn turn = new Turn(Math.max(1, traffic.keys().size() - before), meter.read());
-      return new Healthy(turn, connections.sum());
+      return new Healthy(turn, borrowedConnectionCount.sum());
     } finally {
       consumer.close(Patience.limit());
     }
   }
 
-  private void waitingKey(Traffic traffic) throws Exception {
-    Source source = fixture.source(traffic, true);
+  private void measureWaitingKey(Traffic traffic) throws Exception {
+    Source source = fixture.prepareBacklog(traffic, true);
     long waiting = traffic.keys().stream().filter(key -> Kind.of(key) == Kind.FAILING).count();
     long others = traffic.keys().size() - waiting;
     StoredKeys keys = store.keys(source.topic(), source.group());
     Partner partner = new Partner();
     ReliableConsumer consumer =
-        consumer(source, true).start(message -> partner.handle(message.body()));
+        consumerBuilder(source, true).start(message -> partner.handle(message.body()));
     try {
-      await("a first message", () -> partner.others.sum() > 0);
+      awaitOrFail("a first message", () -> partner.handledOfOtherKeys.sum() > 0);
       long start = System.nanoTime();
-      await("the other keys", () -> partner.others.sum() >= others);
+      awaitOrFail("the other keys", () -> partner.handledOfOtherKeys.sum() >= others);
       double storing = (System.nanoTime() - start) / 1e9;
-      await("the commits", () -> backlog(source) == 0);
+      awaitOrFail("the commits", () -> pauseAndReadBacklog(source) == 0);
       long stored = keys.summary().messages();
       partner.down.set(false);
-      keys.retry(Traffic.FAILING);
-      await("a first follower", () -> partner.followers.sum() > 0);
+      keys.retry(Traffic.FAILING_KEY);
+      awaitOrFail("a first follower", () -> partner.handledOfFailingKey.sum() > 0);
       start = System.nanoTime();
-      await("the followers", () -> partner.followers.sum() >= stored);
+      awaitOrFail("the followers", () -> partner.handledOfFailingKey.sum() >= stored);
       double draining = (System.nanoTime() - start) / 1e9;
       out.printf(
           "%n## One key waits with %,d messages of %,d bytes, heap %,d MiB: %s%n%n| who | stored |"
               + " stored/s | others of its lane handled meanwhile | drained/s | out of order"
               + " |%n|---|--:|--:|--:|--:|--:|%n| %s | %,d | %,.0f | %,d | %,.0f | %,d |%n",
           waiting,
-          traffic.size(),
+          traffic.bodyBytes(),
           Runtime.getRuntime().maxMemory() >> 20,
           fixture.title(),
-          WITH,
+          WITH_STORE_LABEL,
           stored,
           stored / storing,
-          partner.others.sum(),
+          partner.handledOfOtherKeys.sum(),
           stored / draining,
           partner.outOfOrder.sum());
     } finally {
@@ -179,35 +181,35 @@ final class RetryStoreReading {
     }
   }
 
-  private long backlog(Source source) {
-    Waits.until(System.nanoTime() + Duration.ofMillis(100).toNanos());
+  private long pauseAndReadBacklog(Source source) {
+    Waits.sleepUntil(System.nanoTime() + Duration.ofMillis(100).toNanos());
     return fixture.bowline().admin().backlog(source.topic(), source.group()).messages();
   }
 
   /** A handler that fails for one key while its partner is down. */
   private static final class Partner {
     final AtomicBoolean down = new AtomicBoolean(true);
-    final LongAdder others = new LongAdder();
-    final LongAdder followers = new LongAdder();
+    final LongAdder handledOfOtherKeys = new LongAdder();
+    final LongAdder handledOfFailingKey = new LongAdder();
     final LongAdder outOfOrder = new LongAdder();
-    private final AtomicInteger last = new AtomicInteger(-1);
+    private final AtomicInteger lastMessageNumber = new AtomicInteger(-1);
 
     void handle(byte[] body) {
       if (Kind.of(body) != Kind.FAILING) {
-        others.increment();
+        handledOfOtherKeys.increment();
       } else if (down.get()) {
         throw new IllegalStateException("The partner of this key is down");
       } else {
-        int number = Traffic.number(body);
-        outOfOrder.add(last.getAndSet(number) < number ? 0 : 1);
-        followers.increment();
+        int number = Traffic.readMessageNumber(body);
+        outOfOrder.add(lastMessageNumber.getAndSet(number) < number ? 0 : 1);
+        handledOfFailingKey.increment();
       }
     }
   }
 
-  private static void await(String what, BooleanSupplier reached) {
-    if (!Waits.holds(reached, Duration.ofMillis(1), Patience.limit().multipliedBy(3))) {
-      throw new IllegalStateException("Waited in vain for " + what);
+  private static void awaitOrFail(String description, BooleanSupplier reached) {
+    if (!Waits.awaitCondition(reached, Duration.ofMillis(1), Patience.limit().multipliedBy(3))) {
+      throw new IllegalStateException("Waited in vain for " + description);
     }
   }
 }

@@ -27,8 +27,8 @@ import java.util.concurrent.atomic.LongAdder;
 final class SlowSending {
   static final String SCENARIO = "slow link";
 
-  private static final int LINK_BYTES = 256 << 10;
-  private static final int BODY = 8 << 10;
+  private static final int LINK_BYTES_PER_SECOND = 256 << 10;
+  private static final int BODY_BYTES = 8 << 10;
 
   /** With turns of 4 s the burst has 16 MiB, and takes twice the confirm timeout. */
   private static final int MESSAGES_PER_SECOND = 500;
@@ -36,12 +36,12 @@ final class SlowSending {
   private static final String GROUP = "readers";
 
   private final BrokerServer server;
-  private final int messages;
+  private final int burstSize;
   private final String topic = "slow-" + Long.toString(System.currentTimeMillis(), 36);
 
   SlowSending(BrokerServer server, Duration turn) {
     this.server = server;
-    this.messages = (int) Math.max(10, MESSAGES_PER_SECOND * turn.toMillis() / 1_000);
+    this.burstSize = (int) Math.max(10, MESSAGES_PER_SECOND * turn.toMillis() / 1_000);
   }
 
   void run(PrintStream out) {
@@ -52,9 +52,9 @@ final class SlowSending {
       direct.admin().ensure(TopicSpec.of(topic).lanes(Traffic.LANES).groups(GROUP));
       ReliableProducer producer = far.producer("far").open();
       producer.send(Message.to(topic).key("first").text("first")).join();
-      link.bandwidth(LINK_BYTES);
+      link.bandwidth(LINK_BYTES_PER_SECOND);
       long start = System.nanoTime();
-      List<Outcome> outcomes = burst(producer);
+      List<Outcome> outcomes = sendBurstAndWait(producer);
       double seconds = (System.nanoTime() - start) / 1e9;
       link.forward();
       producer.close();
@@ -63,20 +63,20 @@ final class SlowSending {
           "%n## Sending %,d messages of 8 KiB over 256 KiB/s: %s%n%n| who | confirmed | UNKNOWN |"
               + " duplicates | seconds | bodies, of the link's rate |%n|---|--:|--:|--:|--:|--:|%n|"
               + " Bowline | %,d | %,d | %,d | %.1f | %.2f |%n",
-          messages,
+          burstSize,
           server.origin(),
           confirmed,
           Collections.frequency(outcomes, Outcome.UNKNOWN),
-          duplicates(direct, confirmed + 1),
+          consumeAndCountDuplicates(direct, confirmed + 1),
           seconds,
-          (double) confirmed * BODY / seconds / LINK_BYTES);
+          (double) confirmed * BODY_BYTES / seconds / LINK_BYTES_PER_SECOND);
     }
   }
 
-  private List<Outcome> burst(ReliableProducer producer) {
-    byte[] body = Messages.body(BODY);
+  private List<Outcome> sendBurstAndWait(ReliableProducer producer) {
+    byte[] body = Messages.body(BODY_BYTES);
     List<CompletableFuture<Outcome>> sends = new ArrayList<>();
-    for (int i = 0; i < messages; i++) {
+    for (int i = 0; i < burstSize; i++) {
       sends.add(
           producer
               .send(Message.to(topic).key("key-" + i).body(body))
@@ -88,7 +88,7 @@ final class SlowSending {
   }
 
   /** Reads the topic to its end. */
-  private long duplicates(Bowline direct, int confirmed) {
+  private long consumeAndCountDuplicates(Bowline direct, int confirmed) {
     Set<String> ids = ConcurrentHashMap.newKeySet();
     LongAdder again = new LongAdder();
     long end = System.nanoTime() + Patience.limit().toNanos();
@@ -98,7 +98,7 @@ final class SlowSending {
       if (System.nanoTime() - end > 0) {
         throw new IllegalStateException(ids.size() + " of " + confirmed + " messages arrived");
       }
-      Waits.until(System.nanoTime() + Duration.ofMillis(200).toNanos());
+      Waits.sleepUntil(System.nanoTime() + Duration.ofMillis(200).toNanos());
     }
     consumer.close(Patience.limit());
     return again.sum();

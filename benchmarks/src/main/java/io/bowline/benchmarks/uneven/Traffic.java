@@ -16,17 +16,17 @@ import java.util.stream.IntStream;
  * which kind of key it has, and its number.
  *
  * @param name equal for equal keys
- * @param size bytes of a body
+ * @param bodyBytes bytes of a body
  */
-record Traffic(String name, List<String> keys, int size) {
+record Traffic(String name, List<String> keys, int bodyBytes) {
   static final int LANES = 16;
 
-  static final String FAILING = "failing";
-  private static final int FAILING_LANE = Lanes.of(FAILING, LANES);
-  private static final int KEYS = 10_000;
-  private static final int RUN = 250;
+  static final String FAILING_KEY = "failing";
+  private static final int FAILING_LANE = Lanes.of(FAILING_KEY, LANES);
+  private static final int KEY_COUNT = 10_000;
+  private static final int CONSECUTIVE_MESSAGES_PER_KEY = 250;
 
-  /** Where a message stands to the failing key. */
+  /** Whether a message has the failing key, shares that key's lane, or is in another lane. */
   enum Kind {
     FAILING,
     SAME_LANE,
@@ -35,7 +35,7 @@ record Traffic(String name, List<String> keys, int size) {
     private static final List<Kind> ALL = List.of(values());
 
     static Kind of(String key) {
-      if (key.equals(Traffic.FAILING)) {
+      if (key.equals(Traffic.FAILING_KEY)) {
         return FAILING;
       }
       return Lanes.of(key, LANES) == FAILING_LANE ? SAME_LANE : OTHER_LANE;
@@ -47,73 +47,77 @@ record Traffic(String name, List<String> keys, int size) {
   }
 
   /** Each key has 250 messages in a row. */
-  static Traffic runs(int messages, int size) {
-    List<String> keys = IntStream.range(0, messages).mapToObj(i -> "key-" + i / RUN).toList();
-    return new Traffic("runs", keys.stream().map(String::intern).toList(), size);
+  static Traffic groupedByKey(int messages, int bodyBytes) {
+    List<String> keys =
+        IntStream.range(0, messages)
+            .mapToObj(i -> "key-" + i / CONSECUTIVE_MESSAGES_PER_KEY)
+            .toList();
+    return new Traffic("runs", keys.stream().map(String::intern).toList(), bodyBytes);
   }
 
   /** Of 10,000 keys, the n-th has 1/n of the messages of the first, which has a tenth of all. */
-  static Traffic zipf(int messages, int size) {
-    double[] upTo = IntStream.rangeClosed(1, KEYS).mapToDouble(rank -> 1.0 / rank).toArray();
+  static Traffic zipf(int messages, int bodyBytes) {
+    double[] upTo = IntStream.rangeClosed(1, KEY_COUNT).mapToDouble(rank -> 1.0 / rank).toArray();
     Arrays.parallelPrefix(upTo, Double::sum);
     List<String> keys =
         new Random(42)
-            .doubles(messages, 0, upTo[KEYS - 1])
+            .doubles(messages, 0, upTo[KEY_COUNT - 1])
             .mapToObj(point -> "key-" + Math.abs(Arrays.binarySearch(upTo, point) + 1))
             .toList();
-    return new Traffic("zipf", keys, size);
+    return new Traffic("zipf", keys, bodyBytes);
   }
 
   /** Evenly spread keys; with {@code failing}, every tenth message has the failing key instead. */
-  static Traffic even(int messages, int size, boolean failing) {
+  static Traffic evenlySpread(int messages, int bodyBytes, boolean failing) {
     Random random = new Random(42);
     List<String> keys =
         IntStream.range(0, messages)
-            .mapToObj(i -> i % 10 == 0 ? FAILING : ("key-" + random.nextInt(KEYS)).intern())
-            .filter(key -> failing || !key.equals(FAILING))
+            .mapToObj(
+                i -> i % 10 == 0 ? FAILING_KEY : ("key-" + random.nextInt(KEY_COUNT)).intern())
+            .filter(key -> failing || !key.equals(FAILING_KEY))
             .toList();
-    return new Traffic(failing ? "failing" : "even", keys, size);
+    return new Traffic(failing ? "failing" : "even", keys, bodyBytes);
   }
 
   /**
    * This many messages of the failing key, and after every tenth one of another key of its lane.
    */
-  static Traffic failingLane(int messages, int size) {
+  static Traffic failingLane(int messages, int bodyBytes) {
     List<String> neighbours =
-        IntStream.range(0, KEYS)
+        IntStream.range(0, KEY_COUNT)
             .mapToObj(i -> "key-" + i)
             .filter(key -> Kind.of(key) == Kind.SAME_LANE)
             .toList();
     List<String> keys =
         IntStream.range(0, messages + messages / 10)
-            .mapToObj(i -> i % 11 == 10 ? neighbours.get(i / 11 % neighbours.size()) : FAILING)
+            .mapToObj(i -> i % 11 == 10 ? neighbours.get(i / 11 % neighbours.size()) : FAILING_KEY)
             .toList();
-    return new Traffic("failing-lane", keys, size);
+    return new Traffic("failing-lane", keys, bodyBytes);
   }
 
-  /** This traffic behind this many messages of the failing key. */
-  Traffic behindFailing(int messages) {
+  /** Returns this traffic, preceded by the given number of messages of the failing key. */
+  Traffic withFailingMessagesFirst(int messages) {
     List<String> all =
         IntStream.range(-messages, keys.size())
-            .mapToObj(i -> i < 0 ? FAILING : keys.get(i))
+            .mapToObj(i -> i < 0 ? FAILING_KEY : keys.get(i))
             .toList();
-    return new Traffic(name + "-behind-" + messages, all, size);
+    return new Traffic(name + "-behind-" + messages, all, bodyBytes);
   }
 
   /** The number of a message within its traffic. */
-  static int number(byte[] body) {
+  static int readMessageNumber(byte[] body) {
     return ByteBuffer.wrap(body).getInt(1);
   }
 
   Message message(String topic, int number) {
     String key = keys.get(number);
-    byte[] body = new byte[size];
+    byte[] body = new byte[bodyBytes];
     ByteBuffer.wrap(body).put((byte) Kind.ALL.indexOf(Kind.of(key))).putInt(number);
     return Message.to(topic).key(key).body(body);
   }
 
   /** Sends everything as fast as it goes. */
-  void into(Bowline bowline, String topic) {
+  void sendToTopic(Bowline bowline, String topic) {
     Messages.sendAll(
         bowline.producer("backlog"), keys.size(), number -> message(topic, (int) number));
   }

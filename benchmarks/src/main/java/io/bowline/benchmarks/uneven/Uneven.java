@@ -10,42 +10,44 @@ import java.io.PrintStream;
 
 /** Runs the scenarios of uneven traffic that a broker has. */
 public record Uneven(Options options, PrintStream out) {
-  /** Measures on a broker. */
+  /** Runs the scenarios of uneven traffic on one broker. */
   public void run(String broker) throws Exception {
     if (!broker.equals("rocketmq")) {
-      try (UnevenFixture fixture = fixture(broker)) {
-        for (int size : options.sizes()) {
+      try (UnevenFixture fixture = openFixture(broker)) {
+        for (int size : options.bodySizes()) {
           new UnevenReading(options, out, fixture, size).run();
         }
       }
     }
-    if (options.wants(SlowSending.SCENARIO, "Bowline")) {
-      sendSlowly(broker);
+    if (options.isSelected(SlowSending.SCENARIO, "Bowline")) {
+      measureSlowLink(broker);
     }
   }
 
   /** Measures the retry store on Kafka or RabbitMQ, with a database that waits for its disk. */
   public void runRetries(String broker) throws Exception {
-    try (Database postgres = Database.forOutbox(4);
-        UnevenFixture fixture = fixture(broker)) {
-      RetryStoreReading reading = new RetryStoreReading(options, out, fixture, postgres.source());
-      for (int size : options.sizes()) {
+    try (Database postgres = Database.startDurablePostgres(4);
+        UnevenFixture fixture = openFixture(broker)) {
+      RetryStoreReading reading =
+          new RetryStoreReading(options, out, fixture, postgres.dataSource());
+      for (int size : options.bodySizes()) {
         reading.run(size, broker.equals("kafka") ? 250_000 : 20_000);
       }
     }
   }
 
-  private static UnevenFixture fixture(String broker) throws Exception {
+  private static UnevenFixture openFixture(String broker) throws Exception {
     return broker.equals("kafka") ? new KafkaUnevenFixture() : new RabbitUnevenFixture();
   }
 
-  private void sendSlowly(String broker) {
+  private void measureSlowLink(String broker) {
     if (broker.equals("rocketmq")) {
       try (LocalRocket server = LocalRocket.startNew(LocalRocketSetup.plain().cluster())) {
-        new SlowSending(server, options.time()).run(out);
+        new SlowSending(server, options.turnDuration()).run(out);
       }
     } else {
-      new SlowSending(broker.equals("kafka") ? Servers.kafka() : Servers.rabbitmq(), options.time())
+      new SlowSending(
+              broker.equals("kafka") ? Servers.kafka() : Servers.rabbitmq(), options.turnDuration())
           .run(out);
     }
   }

@@ -15,23 +15,23 @@ interface UnevenFixture extends AutoCloseable {
   int HANDLERS = 64;
 
   /** The name of the consumer to which the others are compared. */
-  String PLAIN = "a plain consumer thread per lane";
+  String PLAIN_CONSUMER_LABEL = "a plain consumer thread per lane";
 
   /** The name and version of the broker. */
   String title();
 
-  /** For sending. */
+  /** The connection through which the scenarios send their messages. */
   Bowline bowline();
 
   /** The consumers, the plain one first. */
-  List<Peer> peers();
+  List<Peer> consumersUnderTest();
 
   /**
    * A topic whose group has these messages to read, and no others.
    *
-   * @param written whether the turn will send more to it
+   * @param willSendMore whether the turn will send more to it
    */
-  Source source(Traffic backlog, boolean written) throws Exception;
+  Source prepareBacklog(Traffic backlog, boolean willSendMore) throws Exception;
 
   @Override
   void close();
@@ -66,7 +66,10 @@ interface UnevenFixture extends AutoCloseable {
         });
   }
 
-  /** As a plain consumer keeps the order: it retries in its thread. */
+  /**
+   * Retries the handler on the calling thread until it succeeds, which is how a plain consumer
+   * keeps the order.
+   */
   static void handleWithRetries(Consumer<byte[]> handler, byte[] body) {
     while (true) {
       try {

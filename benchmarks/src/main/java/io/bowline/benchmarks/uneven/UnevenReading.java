@@ -14,20 +14,26 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Measures consumers under uneven traffic on one broker, and prints a table for each scenario. */
-record UnevenReading(Options options, PrintStream out, UnevenFixture fixture, int size) {
-  /** More than 64 handlers finish in a second of a turn, with its start. */
+record UnevenReading(Options options, PrintStream out, UnevenFixture fixture, int bodyBytes) {
+  /**
+   * The backlog for each second of a turn. It is more than 64 handlers can finish, even with the
+   * time for the start.
+   */
   private static final int BACKLOG_PER_SECOND = 20_000;
 
-  /** The hottest key needs half a second for its part of these. */
+  /**
+   * The Zipf-distributed messages for each second of a turn. The hottest key needs half a second
+   * for its part of them.
+   */
   private static final int ZIPF_PER_SECOND = 2_000;
 
   /** More messages of the failing key than a consumer keeps in memory for one lane. */
-  private static final int STALLED = 12_000;
+  private static final int FAILING_KEY_BACKLOG = 12_000;
 
   private record Rate(Turn turn) {
     @Override
     public String toString() {
-      return "%,.0f msg/s %.1f us".formatted(turn.perSecond(), turn.cpu());
+      return "%,.0f msg/s %.1f us".formatted(turn.messagesPerSecond(), turn.cpuMicrosPerMessage());
     }
   }
 
@@ -35,96 +41,113 @@ record UnevenReading(Options options, PrintStream out, UnevenFixture fixture, in
   private record Pair(double without, double with) {}
 
   void run() throws Exception {
-    out.printf("%n## Uneven traffic, %,d bytes: %s%n", size, fixture.title());
-    Traffic runs = Traffic.runs(messages(BACKLOG_PER_SECOND), size);
-    rates("runs of 250 messages per key", peer -> rate(peer, runs, body -> true));
-    Traffic zipf = Traffic.zipf(messages(ZIPF_PER_SECOND), size);
-    rates(
+    out.printf("%n## Uneven traffic, %,d bytes: %s%n", bodyBytes, fixture.title());
+    Traffic runs = Traffic.groupedByKey(messagesPerTurn(BACKLOG_PER_SECOND), bodyBytes);
+    measureAndPrintRates(
+        "runs of 250 messages per key", peer -> measureRate(peer, runs, body -> true));
+    Traffic zipf = Traffic.zipf(messagesPerTurn(ZIPF_PER_SECOND), bodyBytes);
+    measureAndPrintRates(
         "Zipf-distributed keys",
-        peer -> turn(peer, zipf, body -> true, work -> work.until(zipf.keys().size())));
-    Traffic even = Traffic.even(messages(BACKLOG_PER_SECOND), size, false);
-    Traffic failing = Traffic.even(messages(BACKLOG_PER_SECOND), size, true).behindFailing(STALLED);
-    pairs(
+        peer ->
+            measureTurn(
+                peer, zipf, body -> true, work -> work.measureUntilCount(zipf.keys().size())));
+    Traffic even = Traffic.evenlySpread(messagesPerTurn(BACKLOG_PER_SECOND), bodyBytes, false);
+    Traffic failing =
+        Traffic.evenlySpread(messagesPerTurn(BACKLOG_PER_SECOND), bodyBytes, true)
+            .withFailingMessagesFirst(FAILING_KEY_BACKLOG);
+    measureAndPrintPairs(
         "one key fails: handled/s in the other lanes",
         "%,.0f",
-        peer -> new Pair(otherLanes(peer, even), otherLanes(peer, failing)));
-    pairs(
+        peer -> new Pair(measureOtherLanesRate(peer, even), measureOtherLanesRate(peer, failing)));
+    measureAndPrintPairs(
         "one key fails: 99th percentile of latency in the other lanes, ms",
         "%,.1f",
-        peer -> new Pair(latency(peer, false), latency(peer, true)));
+        peer -> new Pair(measureP99Millis(peer, false), measureP99Millis(peer, true)));
   }
 
-  private int messages(int perSecond) {
-    return (int) Math.max(100, perSecond * options.time().toMillis() / 1_000);
+  private int messagesPerTurn(int perSecond) {
+    return (int) Math.max(100, perSecond * options.turnDuration().toMillis() / 1_000);
   }
 
-  private double otherLanes(Peer peer, Traffic backlog) throws Exception {
-    return rate(peer, backlog, body -> Kind.of(body) == Kind.OTHER_LANE).turn.perSecond();
+  private double measureOtherLanesRate(Peer peer, Traffic backlog) throws Exception {
+    return measureRate(peer, backlog, body -> Kind.of(body) == Kind.OTHER_LANE)
+        .turn
+        .messagesPerSecond();
   }
 
-  private double latency(Peer peer, boolean failing) throws Exception {
-    Traffic backlog = Traffic.even(0, size, false).behindFailing(failing ? STALLED : 0);
-    return new LiveTurn(fixture, size, options.time(), failing).percentile(peer, backlog);
+  private double measureP99Millis(Peer peer, boolean failing) throws Exception {
+    Traffic backlog =
+        Traffic.evenlySpread(0, bodyBytes, false)
+            .withFailingMessagesFirst(failing ? FAILING_KEY_BACKLOG : 0);
+    return new LiveTurn(fixture, bodyBytes, options.turnDuration(), failing)
+        .measureP99Millis(peer, backlog);
   }
 
-  private Rate rate(Peer peer, Traffic backlog, Predicate<byte[]> counts) throws Exception {
-    return turn(peer, backlog, counts, work -> work.during(options.time()));
-  }
-
-  private Rate turn(
-      Peer peer, Traffic backlog, Predicate<byte[]> counts, Function<Work, Turn> measure)
+  private Rate measureRate(Peer peer, Traffic backlog, Predicate<byte[]> isCounted)
       throws Exception {
-    UnevenFixture.Source source = fixture.source(backlog, false);
-    Work work = new Work(counts);
+    return measureTurn(peer, backlog, isCounted, work -> work.measureFor(options.turnDuration()));
+  }
+
+  private Rate measureTurn(
+      Peer peer, Traffic backlog, Predicate<byte[]> isCounted, Function<Work, Turn> measure)
+      throws Exception {
+    UnevenFixture.Source source = fixture.prepareBacklog(backlog, false);
+    Work work = new Work(isCounted);
     System.gc();
     AutoCloseable consumer = peer.opener().open(source, work);
     try {
       return new Rate(measure.apply(work));
     } finally {
-      work.end();
+      work.endMeasurement();
       consumer.close();
     }
   }
 
   private interface Play<T> {
-    T turn(Peer peer) throws Exception;
+    T measure(Peer peer) throws Exception;
   }
 
-  private <T> Map<String, List<T>> rounds(String scenario, Play<T> play) throws Exception {
+  private <T> Map<String, List<T>> measureAllRounds(String scenario, Play<T> play)
+      throws Exception {
     List<Peer> peers =
-        fixture.peers().stream().filter(peer -> options.wants(scenario, peer.name())).toList();
-    return Rounds.of(
+        fixture.consumersUnderTest().stream()
+            .filter(peer -> options.isSelected(scenario, peer.name()))
+            .toList();
+    return Rounds.measureAll(
         options,
         peers,
         Peer::name,
         (peer, round) -> {
-          T result = play.turn(peer);
+          T result = play.measure(peer);
           String label = round < 0 ? "warm-up" : "round " + (round + 1);
           System.err.printf("  %s, %-8s %-33s %s%n", scenario, label, peer.name(), result);
           return result;
         });
   }
 
-  private void rates(String scenario, Play<Rate> play) throws Exception {
-    Map<String, List<Rate>> rates = rounds(scenario, play);
-    head(rates, scenario, "handled/s | ratio (least to most) | CPU us");
+  private void measureAndPrintRates(String scenario, Play<Rate> play) throws Exception {
+    Map<String, List<Rate>> rates = measureAllRounds(scenario, play);
+    printTableHeader(rates, scenario, "handled/s | ratio (least to most) | CPU us");
     rates.forEach(
         (name, own) ->
             out.printf(
                 "| %s | %,.0f | %s | %.1f |%n",
                 name,
-                Medians.of(turns(own), Turn::perSecond),
-                Medians.ratio(turns(own), turns(rates.getOrDefault(UnevenFixture.PLAIN, own))),
-                Medians.of(turns(own), Turn::cpu)));
+                Medians.of(toTurns(own), Turn::messagesPerSecond),
+                Medians.formatRateRatios(
+                    toTurns(own),
+                    toTurns(rates.getOrDefault(UnevenFixture.PLAIN_CONSUMER_LABEL, own))),
+                Medians.of(toTurns(own), Turn::cpuMicrosPerMessage)));
   }
 
-  private static List<Turn> turns(List<Rate> rates) {
+  private static List<Turn> toTurns(List<Rate> rates) {
     return rates.stream().map(Rate::turn).toList();
   }
 
-  private void pairs(String scenario, String format, Play<Pair> play) throws Exception {
-    Map<String, List<Pair>> pairs = rounds(scenario, play);
-    head(pairs, scenario, "without the key | with it | ratio");
+  private void measureAndPrintPairs(String scenario, String format, Play<Pair> play)
+      throws Exception {
+    Map<String, List<Pair>> pairs = measureAllRounds(scenario, play);
+    printTableHeader(pairs, scenario, "without the key | with it | ratio");
     pairs.forEach(
         (name, own) ->
             out.printf(
@@ -135,7 +158,7 @@ record UnevenReading(Options options, PrintStream out, UnevenFixture fixture, in
                 Medians.of(own, pair -> pair.with / pair.without)));
   }
 
-  private void head(Map<String, ?> results, String scenario, String columns) {
+  private void printTableHeader(Map<String, ?> results, String scenario, String columns) {
     if (!results.isEmpty()) {
       out.printf("%n### %s%n%n| who | %s |%n|---|--:|--:|--:|%n", scenario, columns);
     }

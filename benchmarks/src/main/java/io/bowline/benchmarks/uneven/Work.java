@@ -16,63 +16,64 @@ final class Work implements Consumer<byte[]> {
   private static final long WORK_NANOS = Duration.ofMillis(5).toNanos();
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(1);
 
-  private final Predicate<byte[]> counts;
-  private final LongAdder counted = new LongAdder();
-  private volatile boolean over;
+  private final Predicate<byte[]> isCounted;
+  private final LongAdder countedMessages = new LongAdder();
+  private volatile boolean measurementEnded;
 
   /**
-   * @param counts is called after the work on a message: whether that is counted
+   * @param isCounted is called after the work on a message: whether that is counted
    */
-  Work(Predicate<byte[]> counts) {
-    this.counts = counts;
+  Work(Predicate<byte[]> isCounted) {
+    this.isCounted = isCounted;
   }
 
   @Override
   public void accept(byte[] body) {
-    if (over) {
+    if (measurementEnded) {
       return;
     }
     if (Kind.of(body) == Kind.FAILING) {
       throw new IllegalStateException("This key always fails");
     }
-    Waits.until(System.nanoTime() + WORK_NANOS);
-    if (counts.test(body)) {
-      counted.increment();
+    Waits.sleepUntil(System.nanoTime() + WORK_NANOS);
+    if (isCounted.test(body)) {
+      countedMessages.increment();
     }
   }
 
   /** From now on handlers return at once, so that a consumer closes quickly. */
-  void end() {
-    over = true;
+  void endMeasurement() {
+    measurementEnded = true;
   }
 
   /** Measures from the first counted message to this many. */
-  Turn until(long messages) {
-    require(1);
+  Turn measureUntilCount(long messages) {
+    awaitCountOrFail(1);
     Meter meter = new Meter();
-    long before = counted.sum();
-    require(messages);
+    long before = countedMessages.sum();
+    awaitCountOrFail(messages);
     return new Turn(Math.max(1, messages - before), meter.read());
   }
 
   /** Measures for this time, after a quarter of it for the start. A stalled consumer has 0. */
-  Turn during(Duration time) {
-    await(1, time.multipliedBy(4));
-    Waits.until(System.nanoTime() + time.toNanos() / 4);
+  Turn measureFor(Duration time) {
+    awaitCount(1, time.multipliedBy(4));
+    Waits.sleepUntil(System.nanoTime() + time.toNanos() / 4);
     Meter meter = new Meter();
-    long before = counted.sum();
-    Waits.until(System.nanoTime() + time.toNanos());
-    return new Turn(counted.sum() - before, meter.read());
+    long before = countedMessages.sum();
+    Waits.sleepUntil(System.nanoTime() + time.toNanos());
+    return new Turn(countedMessages.sum() - before, meter.read());
   }
 
-  private void require(long messages) {
-    if (!await(messages, Patience.limit())) {
-      throw new IllegalStateException(counted.sum() + " of " + messages + " messages were handled");
+  private void awaitCountOrFail(long messages) {
+    if (!awaitCount(messages, Patience.limit())) {
+      throw new IllegalStateException(
+          countedMessages.sum() + " of " + messages + " messages were handled");
     }
   }
 
-  /** Whether this many were counted in time. */
-  boolean await(long messages, Duration longest) {
-    return Waits.holds(() -> counted.sum() >= messages, CHECK_INTERVAL, longest);
+  /** Waits until the given number of messages is counted, and returns false on timeout. */
+  boolean awaitCount(long messages, Duration timeout) {
+    return Waits.awaitCondition(() -> countedMessages.sum() >= messages, CHECK_INTERVAL, timeout);
   }
 }

@@ -45,13 +45,13 @@ final class HeadlineTest {
     Headline.Runner runner =
         arguments -> {
           Options options = Options.parse(arguments.toArray(String[]::new));
-          assertEquals(List.of(1024), options.sizes());
+          assertEquals(List.of(1024), options.bodySizes());
           assertEquals(9, options.rounds());
-          assertTrue(options.wants("pipelined, window 1,000", "bare"));
-          assertFalse(options.wants("one by one", "Bowline"));
+          assertTrue(options.isSelected("pipelined, window 1,000", "bare"));
+          assertFalse(options.isSelected("one by one", "Bowline"));
           return PRINTED;
         };
-    new Headline(copy, runner).renew(List.of("send-rabbitmq", "--rounds", "9"));
+    new Headline(copy, runner).measureAndUpdateResults(List.of("send-rabbitmq", "--rounds", "9"));
     assertEquals(
         Files.readString(REPOSITORY.resolve("README.md")),
         Files.readString(copy.resolve("README.md")));
@@ -68,7 +68,7 @@ final class HeadlineTest {
         | Bowline, 3 instances | 801.0 | 802.0 | 803.0 | 804.0 | 805 | 806 |
         """;
 
-    new Headline(copy, arguments -> printed).renew(List.of("trickle"));
+    new Headline(copy, arguments -> printed).measureAndUpdateResults(List.of("trickle"));
 
     String readme = Files.readString(copy.resolve("README.md"));
     assertTrue(readme.contains("| 701 ms, and 95 % within 702 ms | three instances: 801 ms"));
@@ -77,17 +77,21 @@ final class HeadlineTest {
 
   @Test
   void theChartHasAtMostEightRowsAndBeginsWithTheSpringService() {
-    List<Row> rows = Run.ALL.stream().flatMap(run -> run.rows().stream()).toList();
+    List<Row> rows = Run.ALL.stream().flatMap(run -> run.chartRows().stream()).toList();
     assertTrue(rows.size() <= 8, rows::toString);
-    assertEquals("Bowline's starter", rows.get(0).cells());
+    assertEquals("Bowline's starter", rows.get(0).bowlineLinePrefix());
   }
 
   /** Fails too if the README or the chart is not in step with the results. */
   @Test
   void aFailedBenchmarkIsReportedAndChangesNothing() throws IOException {
     Headline headline = new Headline(copy, arguments -> "");
-    assertThrows(IllegalStateException.class, () -> headline.renew(List.of("consume-kafka")));
-    assertThrows(IllegalArgumentException.class, () -> headline.renew(List.of("no-such-row")));
+    assertThrows(
+        IllegalStateException.class,
+        () -> headline.measureAndUpdateResults(List.of("consume-kafka")));
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> headline.measureAndUpdateResults(List.of("no-such-row")));
     for (String file : FILES) {
       assertEquals(
           Files.readString(REPOSITORY.resolve(file)), Files.readString(copy.resolve(file)), file);

@@ -12,10 +12,11 @@ final class TallyTest {
   @Test
   void aFailedSendIsNoFigure() {
     Tally tally = new Tally();
-    tally.confirmed();
-    tally.failed(new IllegalStateException("lost"));
+    tally.recordConfirm();
+    tally.recordFailure(new IllegalStateException("lost"));
     Exception refused =
-        assertThrows(IllegalStateException.class, () -> tally.await(2, Duration.ofSeconds(1)));
+        assertThrows(
+            IllegalStateException.class, () -> tally.awaitAllConfirmed(2, Duration.ofSeconds(1)));
     assertEquals("java.lang.IllegalStateException: lost", String.valueOf(refused.getCause()));
   }
 }

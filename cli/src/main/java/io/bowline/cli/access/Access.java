@@ -29,7 +29,9 @@ public final class Access {
       names = "--password-file",
       paramLabel = "FILE",
       description =
-          "A file with the password of the user in the address; or set " + Terminal.PASSWORD + ".")
+          "A file with the password of the user in the address; or set "
+              + Terminal.BROKER_PASSWORD_VARIABLE
+              + ".")
   private @Nullable Path passwordFile;
 
   @Option(
@@ -53,7 +55,7 @@ public final class Access {
 
   private final Map<String, String> defaultProperties = new LinkedHashMap<>();
   private final Terminal terminal;
-  private String passwordVariable = Terminal.PASSWORD;
+  private String passwordEnvironmentVariable = Terminal.BROKER_PASSWORD_VARIABLE;
 
   public Access(Terminal terminal) {
     this.terminal = terminal;
@@ -64,13 +66,13 @@ public final class Access {
       Terminal terminal,
       String address,
       @Nullable Path passwordFile,
-      String passwordVariable,
+      String passwordEnvironmentVariable,
       @Nullable Path propertiesFile,
       Duration timeout) {
     this(terminal);
     this.address = address;
     this.passwordFile = passwordFile;
-    this.passwordVariable = passwordVariable;
+    this.passwordEnvironmentVariable = passwordEnvironmentVariable;
     this.propertiesFile = propertiesFile;
     this.timeout = timeout;
   }
@@ -80,8 +82,8 @@ public final class Access {
     return address;
   }
 
-  /** The kind of broker: {@code kafka}. */
-  public String kind() {
+  /** The kind of broker that the address names, such as {@code kafka}. */
+  public String brokerKind() {
     String plain = TypedText.cleanAddress(address);
     String scheme = plain.substring(0, Math.max(0, plain.indexOf("://")));
     return scheme.startsWith("amqp") ? "rabbitmq" : scheme;
@@ -119,7 +121,7 @@ public final class Access {
 
   private String addressWithPassword() {
     String plain = TypedText.cleanAddress(address);
-    return Password.readAndHide(passwordFile, passwordVariable, terminal)
+    return Password.readAndRegisterSecret(passwordFile, passwordEnvironmentVariable, terminal)
         .filter(password -> plain.contains("://"))
         .map(password -> password.addToAddress(plain, false))
         .orElse(plain);
@@ -130,7 +132,7 @@ public final class Access {
     if (propertiesFile != null) {
       all.putAll(TextFiles.readProperties(propertiesFile));
     }
-    all.forEach(terminal.secrets()::addSetting);
+    all.forEach(terminal.secrets()::addSecretsInSetting);
     all.putAll(properties);
     return all;
   }

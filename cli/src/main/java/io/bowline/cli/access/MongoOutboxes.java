@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 /** The outboxes of a database of MongoDB. */
 record MongoOutboxes(MongoClient client, String database) implements Outboxes {
   @Override
-  public List<String> names(int most) {
-    return MongoOutbox.names(client, database).stream().limit(most).toList();
+  public List<String> names(int limit) {
+    return MongoOutbox.names(client, database).stream().limit(limit).toList();
   }
 
   @Override
-  public boolean has(String name) {
-    return MongoOutbox.names(client, database).contains(name);
+  public boolean has(String outboxName) {
+    return MongoOutbox.names(client, database).contains(outboxName);
   }
 
   @Override
@@ -27,22 +27,23 @@ record MongoOutboxes(MongoClient client, String database) implements Outboxes {
   }
 
   @Override
-  public String token(String name, String topic, String key) {
-    return open(name, null).token(topic, key);
+  public String parkedKeyToken(String outboxName, String topic, String key) {
+    return open(outboxName, null).token(topic, key);
   }
 
   @Override
-  public boolean park(String name, String topic, String key, String reason) {
-    return open(name, null).park(topic, key, reason);
+  public boolean park(String outboxName, String topic, String key, String reason) {
+    return open(outboxName, null).park(topic, key, reason);
   }
 
   @Override
-  public boolean isNumberedBy(String name, String token, @Nullable String source) {
-    return open(name, source).knowsNumbersOf(token);
+  public boolean canContinueKeyNumbers(
+      String outboxName, String keyToken, @Nullable String source) {
+    return open(outboxName, source).knowsNumbersOf(keyToken);
   }
 
   @Override
-  public OutboxLedger sentLedger(String name, @Nullable String source) {
+  public OutboxLedger sentLedger(String outboxName, @Nullable String source) {
     throw new IllegalArgumentException(
         "An outbox on MongoDB keeps no sent messages, so it cannot send them again");
   }

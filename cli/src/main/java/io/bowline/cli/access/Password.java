@@ -16,31 +16,32 @@ import org.jspecify.annotations.Nullable;
  * A password that is not part of the address.
  *
  * @param text the password
- * @param required whether it was given by an argument, and so must be used
+ * @param givenByArgument whether it was given by an argument, and so must be used
  */
-public record Password(String text, boolean required) {
+public record Password(String text, boolean givenByArgument) {
 
   /**
    * Reads a password from a file, or otherwise from an environment variable.
    *
    * @throws IllegalArgumentException if the file cannot be read or contains no password
    */
-  static Optional<Password> read(@Nullable Path file, @Nullable String variable) {
+  static Optional<Password> read(@Nullable Path file, @Nullable String environmentValue) {
     if (file != null) {
       return Optional.of(new Password(readFromFile(file), true));
     }
-    return Optional.ofNullable(variable)
+    return Optional.ofNullable(environmentValue)
         .filter(text -> !text.isEmpty())
         .map(text -> new Password(text, false));
   }
 
   /** Reads the password for a command, whose terminal then hides it. */
-  static Optional<Password> readAndHide(@Nullable Path file, String variable, Terminal terminal) {
+  static Optional<Password> readAndRegisterSecret(
+      @Nullable Path file, String variableName, Terminal terminal) {
     if (file != null && !Files.exists(file)) {
       // The user may have typed the password as the path.
       terminal.secrets().add(file.toString());
     }
-    Optional<Password> password = read(file, terminal.environment().get(variable));
+    Optional<Password> password = read(file, terminal.environment().get(variableName));
     password.ifPresent(found -> terminal.secrets().add(found.text));
     if (file != null && password.orElseThrow().hasStrayBlanks()) {
       terminal
@@ -74,10 +75,10 @@ public record Password(String text, boolean required) {
    * Adds this password to the user in an address. An address that has a password or no user is
    * returned unchanged, unless the password was given by an argument.
    *
-   * @param userless whether a password without a user is possible, as with Redis
+   * @param allowsMissingUser whether a password without a user is possible, as with Redis
    * @throws IllegalArgumentException if the password was given by an argument and cannot be used
    */
-  String addToAddress(String address, boolean userless) {
+  String addToAddress(String address, boolean allowsMissingUser) {
     int start = address.indexOf("://") + 3;
     int end = start;
     while (end < address.length() && "/?".indexOf(address.charAt(end)) < 0) {
@@ -87,10 +88,10 @@ public record Password(String text, boolean required) {
     int at = authority.lastIndexOf('@');
     String user = at < 0 ? "" : authority.substring(0, at);
     if (user.contains(":")) {
-      return keepAddressOrFail(address, "the address has one already");
+      return keepAddressIfPasswordOptional(address, "the address has one already");
     }
-    if (user.isEmpty() && !userless) {
-      return keepAddressOrFail(
+    if (user.isEmpty() && !allowsMissingUser) {
+      return keepAddressIfPasswordOptional(
           address, "the address names no user: write it like scheme://user@host");
     }
     return address.substring(0, start)
@@ -102,9 +103,9 @@ public record Password(String text, boolean required) {
         + address.substring(end);
   }
 
-  private String keepAddressOrFail(String address, String why) {
-    if (required) {
-      throw new IllegalArgumentException("A password was given, but " + why);
+  private String keepAddressIfPasswordOptional(String address, String unusableReason) {
+    if (givenByArgument) {
+      throw new IllegalArgumentException("A password was given, but " + unusableReason);
     }
     return address;
   }

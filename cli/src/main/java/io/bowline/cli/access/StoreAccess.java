@@ -40,7 +40,7 @@ public final class StoreAccess implements StoreUser {
   @Option(
       names = "--store-password-file",
       paramLabel = "FILE",
-      description = "A file with the password; or set " + Terminal.STORE_PASSWORD + ".")
+      description = "A file with the password; or set " + Terminal.STORE_PASSWORD_VARIABLE + ".")
   private @Nullable Path passwordFile;
 
   @Option(
@@ -58,25 +58,25 @@ public final class StoreAccess implements StoreUser {
   }
 
   /** Runs a query on a gap store. */
-  public <T> T queryGapStore(Function<GapStore, T> question) {
-    return login().gaps(question);
+  public <T> T queryGapStore(Function<GapStore, T> query) {
+    return login().gaps(query);
   }
 
   /**
    * Opens a SQL database, without using it yet.
    *
-   * @param needed what the error names as missing in another kind of store
+   * @param featureNameForError what the error names as missing in another kind of store
    */
-  public DataSource database(String needed) {
-    return login().database(needed);
+  public DataSource database(String featureNameForError) {
+    return login().database(featureNameForError);
   }
 
   /** Returns the login of a second store, which is not sent the credentials of the first. */
-  public StoreLogin loginForOtherStore(String url, @Nullable Path file) {
+  public StoreLogin loginForOtherStore(String url, @Nullable Path otherPasswordFile) {
     return new StoreLogin(
         url,
         Optional.empty(),
-        wrapIllegalArgument(() -> Password.readAndHide(file, "", terminal)),
+        wrapIllegalArgument(() -> Password.readAndRegisterSecret(otherPasswordFile, "", terminal)),
         timeout);
   }
 
@@ -103,7 +103,9 @@ public final class StoreAccess implements StoreUser {
               address,
               Optional.ofNullable(user),
               wrapIllegalArgument(
-                  () -> Password.readAndHide(passwordFile, Terminal.STORE_PASSWORD, terminal)),
+                  () ->
+                      Password.readAndRegisterSecret(
+                          passwordFile, Terminal.STORE_PASSWORD_VARIABLE, terminal)),
               timeout);
     }
     return login;

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreLogin implements Store {
   /** Options for certificates that mongosh and the drivers of other languages have. */
-  private static final Pattern IGNORED_BY_MONGO_DRIVER =
+  private static final Pattern UNSUPPORTED_MONGO_TLS_OPTION =
       Pattern.compile("(?i)[?&;]((?:tls|ssl)\\w*(?:File|Password|Certificates|Selector))=");
 
   private final String address;
@@ -90,13 +90,13 @@ public final class StoreLogin implements Store {
   /**
    * Opens a SQL database, without using it yet.
    *
-   * @param needed what the error names as missing in another kind of store
+   * @param featureNameForError what the error names as missing in another kind of store
    */
-  public DataSource database(String needed) {
+  public DataSource database(String featureNameForError) {
     if (kind() != Kind.SQL) {
       throw new WrongUsage(
           "Bowline has no %s on %s: this command needs the jdbc: address of a SQL database"
-              .formatted(needed, kind() == Kind.REDIS ? "Redis" : "MongoDB"));
+              .formatted(featureNameForError, kind() == Kind.REDIS ? "Redis" : "MongoDB"));
     }
     return database();
   }
@@ -106,10 +106,10 @@ public final class StoreLogin implements Store {
     return withPassword(TypedText.cleanAddress(address), true);
   }
 
-  private String withPassword(String plain, boolean userless) {
+  private String withPassword(String cleanedAddress, boolean allowsMissingUser) {
     return password
-        .map(one -> wrapIllegalArgument(() -> one.addToAddress(plain, userless)))
-        .orElse(plain);
+        .map(one -> wrapIllegalArgument(() -> one.addToAddress(cleanedAddress, allowsMissingUser)))
+        .orElse(cleanedAddress);
   }
 
   private ConnectionString mongoAddress() {
@@ -120,7 +120,7 @@ public final class StoreLogin implements Store {
     if (user.isPresent() && plain.matches("(?s).*?://[^/?]*@.*")) {
       throw new WrongUsage("--store-user was given, but the address has a user already");
     }
-    Matcher ignored = IGNORED_BY_MONGO_DRIVER.matcher(plain);
+    Matcher ignored = UNSUPPORTED_MONGO_TLS_OPTION.matcher(plain);
     if (ignored.find()) {
       throw new WrongUsage(
           "MongoDB's Java driver would ignore the option %s. Remove it, and name the certificates in JAVA_TOOL_OPTIONS, with -Djavax.net.ssl.trustStore=FILE and -Djavax.net.ssl.keyStore=FILE"
@@ -170,12 +170,12 @@ public final class StoreLogin implements Store {
   }
 
   @Override
-  public <T> T gaps(Function<GapStore, T> question) {
+  public <T> T gaps(Function<GapStore, T> query) {
     if (kind() != Kind.REDIS) {
-      return question.apply(openDatabaseGapStore());
+      return query.apply(openDatabaseGapStore());
     }
     try (RedisAccess redis = wrapIllegalArgument(() -> RedisAccess.connect(redisAddress()))) {
-      return question.apply(RedisGapStore.in(redis));
+      return query.apply(RedisGapStore.in(redis));
     }
   }
 
@@ -189,7 +189,7 @@ public final class StoreLogin implements Store {
    * Opens the store that records which broker the services use. It stays open until this login is
    * closed.
    */
-  public synchronized PlacementStore placements() {
+  public synchronized PlacementStore openPlacementStore() {
     if (kind() == Kind.REDIS && redisConnection == null) {
       redisConnection = wrapIllegalArgument(() -> RedisAccess.connect(redisAddress()));
     }

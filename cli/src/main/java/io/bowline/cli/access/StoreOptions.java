@@ -15,7 +15,7 @@ public final class StoreOptions implements StoreUser {
       names = "--store",
       paramLabel = "STORE",
       description = "A database (jdbc:…, mongodb://…) or a Redis (redis://…); may be repeated.")
-  private List<String> stores = new ArrayList<>();
+  private List<String> storeAddresses = new ArrayList<>();
 
   @Option(
       names = "--store-user",
@@ -28,29 +28,30 @@ public final class StoreOptions implements StoreUser {
       paramLabel = "FILE",
       description =
           "A file with the password of the first store, or set "
-              + Terminal.STORE_PASSWORD
+              + Terminal.STORE_PASSWORD_VARIABLE
               + "; repeat it for the next.")
   private List<Path> passwordFiles = new ArrayList<>();
 
   private final List<StoreLogin> loginsToClose = new ArrayList<>();
 
   public boolean isEmpty() {
-    return stores.isEmpty();
+    return storeAddresses.isEmpty();
   }
 
   /** Checks the addresses, without connecting. The login of one store is never sent to another. */
   public List<StoreLogin> logins(Terminal terminal, Duration timeout) {
-    if (Math.max(users.size(), passwordFiles.size()) > stores.size()) {
+    if (Math.max(users.size(), passwordFiles.size()) > storeAddresses.size()) {
       throw new WrongUsage("Each --store-user and --store-password-file needs its --store");
     }
     List<StoreLogin> all = new ArrayList<>();
-    for (int at = 0; at < stores.size(); at++) {
+    for (int at = 0; at < storeAddresses.size(); at++) {
       Path file = at < passwordFiles.size() ? passwordFiles.get(at) : null;
       StoreLogin login =
           new StoreLogin(
-              stores.get(at),
+              storeAddresses.get(at),
               users.stream().skip(at).findFirst(),
-              Password.readAndHide(file, at == 0 ? Terminal.STORE_PASSWORD : "", terminal),
+              Password.readAndRegisterSecret(
+                  file, at == 0 ? Terminal.STORE_PASSWORD_VARIABLE : "", terminal),
               timeout);
       login.validateAddress();
       all.add(login);

@@ -20,7 +20,9 @@ public final class TwoBrokers {
       names = "--old-password-file",
       paramLabel = "FILE",
       description =
-          "A file with the password of the user in OLD; or set " + Terminal.PASSWORD + ".")
+          "A file with the password of the user in OLD; or set "
+              + Terminal.BROKER_PASSWORD_VARIABLE
+              + ".")
   private @Nullable Path oldPasswordFile;
 
   @Option(
@@ -56,7 +58,12 @@ public final class TwoBrokers {
 
   public Access oldBroker() {
     return new Access(
-        terminal, oldAddress, oldPasswordFile, Terminal.PASSWORD, oldPropertiesFile, timeout);
+        terminal,
+        oldAddress,
+        oldPasswordFile,
+        Terminal.BROKER_PASSWORD_VARIABLE,
+        oldPropertiesFile,
+        timeout);
   }
 
   public Access newBroker() {

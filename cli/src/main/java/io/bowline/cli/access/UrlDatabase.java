@@ -77,7 +77,10 @@ public final class UrlDatabase implements DataSource {
     }
   }
 
-  /** {@link DriverManager} would not return a driver from the context class loader. */
+  /**
+   * Finds the driver for a URL by the service loader, because {@link DriverManager} would not
+   * return a driver from the context class loader.
+   */
   private static Optional<Driver> findDriver(String url) {
     for (Driver driver : ServiceLoader.load(Driver.class)) {
       try {

@@ -25,8 +25,8 @@ public final class Change {
     return operatorName == null ? ChangeLog.processUser() : operatorName;
   }
 
-  /** The verb of a sentence such as "Key 7 is parked". */
-  public String isOrWouldBe() {
+  /** Returns "is", or "would be" in a dry run, for a sentence such as "Key 7 is parked". */
+  public String verbIsOrWouldBe() {
     return dryRun ? "would be" : "is";
   }
 

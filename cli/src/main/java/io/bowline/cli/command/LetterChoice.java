@@ -72,11 +72,11 @@ public final class LetterChoice {
   }
 
   /** Checks that a command which changes letters got either a selection or {@code --all}. */
-  public void requireSelectionOrAll(boolean all) {
+  public void requireSelectionOrAll(boolean hasAllOption) {
     boolean selects =
         !ids.isEmpty()
             || Stream.of(key, cause, reason, since, until, topic).anyMatch(Objects::nonNull);
-    if (selects == all) {
+    if (selects == hasAllOption) {
       throw new WrongUsage(
           "Give either --all, or some of --id, --key, --cause, --reason, --since, --until and"
               + " --topic");

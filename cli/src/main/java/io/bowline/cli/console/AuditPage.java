@@ -26,23 +26,27 @@ final class AuditPage {
   }
 
   private Optional<AuditReport> readAudit(Page page, Duration cacheTime) {
-    Topology topology = monitor.topology(page);
+    Topology topology = monitor.awaitTopology(page);
     List<Audited> topics = topology.topics().stream().map(Audited::topic).toList();
     return topics.isEmpty()
         ? Optional.empty()
-        : page.read(broker.backend, topics, cacheTime, () -> broker.getOrConnect().audit(topics));
+        : page.queryWithCache(
+            broker.queryCache, topics, cacheTime, () -> broker.getOrConnect().audit(topics));
   }
 
   Map<String, Object> overviewTile(Page page) {
     Tile tile = new Tile(page);
-    int doubts = page.omissionCount();
+    int doubts = page.incompleteAnswerCount();
     return readAudit(page, TILE_CACHE_TIME)
-        .map(report -> verdictTile(report, page.omissionCount() == doubts))
+        .map(report -> verdictTile(report, page.incompleteAnswerCount() == doubts))
         .orElseGet(() -> tile.unknownCountModel("Audit", "/audit", "no topics"));
   }
 
-  /** What could not be verified never counts as passed. */
-  static Map<String, Object> verdictTile(AuditReport report, boolean allTopics) {
+  /**
+   * Builds the tile that sums up an audit. A check that could not be verified never counts as
+   * passed.
+   */
+  static Map<String, Object> verdictTile(AuditReport report, boolean coversAllTopics) {
     long failed =
         report.findings(Finding.Status.FAIL).stream().filter(one -> !one.isFine()).count();
     long open =
@@ -51,24 +55,24 @@ final class AuditPage {
     String verdict =
         loses
             ? "Can lose"
-            : failed > 0 ? "Warnings" : open > 0 || !allTopics ? "Unverified" : "Passed";
+            : failed > 0 ? "Warnings" : open > 0 || !coversAllTopics ? "Unverified" : "Passed";
     String detail =
         failed
             + " failed"
             + (open == 0 ? "" : ", " + open + " unverified")
-            + (allTopics ? "" : ", not all topics");
+            + (coversAllTopics ? "" : ", not all topics");
     return Tile.of(
         "Audit",
         "/audit",
         verdict,
         detail,
-        loses ? "bad" : report.isFine() && allTopics ? "good" : "warn");
+        loses ? "bad" : report.isFine() && coversAllTopics ? "good" : "warn");
   }
 
   View view(Page page) {
-    int doubts = page.omissionCount();
+    int doubts = page.incompleteAnswerCount();
     Optional<AuditReport> report = readAudit(page, Page.DEFAULT_CACHE_TIME);
-    boolean allTopics = page.omissionCount() == doubts;
+    boolean allTopics = page.incompleteAnswerCount() == doubts;
     return new View(
         "audit",
         "Audit",

@@ -19,18 +19,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class Backend implements AutoCloseable {
   private static final int THREAD_COUNT = 4;
-  private static final int MAX_ANSWERS = 256;
+  private static final int MAX_CACHED_ANSWERS = 256;
 
   /** How long an expired answer is still shown while its query runs again: 1 min. */
   private static final Duration MAX_STALENESS = Duration.ofMinutes(1);
 
-  private final String name;
+  private final String displayAddress;
   private final ExecutorService threads =
       Threads.newPool("bowline-console-read", THREAD_COUNT, MAX_STALENESS);
-  private final Map<Object, Question<?>> questionsByKey = new BoundedMap<>(MAX_ANSWERS);
-  private final Semaphore queryPermits = new Semaphore(MAX_ANSWERS);
+  private final Map<Object, Question<?>> cachedQueriesByKey = new BoundedMap<>(MAX_CACHED_ANSWERS);
+  private final Semaphore queryPermits = new Semaphore(MAX_CACHED_ANSWERS);
 
-  /** Exactly one of value and failure is set. */
+  /** The result of a query. Exactly one of value and failure is set. */
   record Answer<T>(@Nullable T value, @Nullable Throwable failure, Instant answeredAt) {
     /** Runs the work, and then releases a permit that the caller has acquired. Never fails. */
     static <T> CompletableFuture<Answer<T>> computeAsync(
@@ -46,7 +46,7 @@ final class Backend implements AutoCloseable {
   }
 
   /**
-   * The state of a question.
+   * A cached query, which may still be running.
    *
    * @param earlierAnswer the answer before the newest request, if it may still be shown
    */
@@ -55,25 +55,25 @@ final class Backend implements AutoCloseable {
       Instant askedAt,
       @Nullable Answer<T> earlierAnswer) {}
 
-  Backend(String name) {
-    this.name = name;
+  Backend(String displayAddress) {
+    this.displayAddress = displayAddress;
   }
 
   /** The address, without secrets. */
-  String name() {
-    return name;
+  String displayAddress() {
+    return displayAddress;
   }
 
   /**
    * Starts a query, unless it is already running or its last answer has not expired.
    *
-   * @param key equal for equal questions, and for no others
+   * @param cacheKey equal for equal questions, and for no others
    * @param cacheTime how long an answer is reused at least
    */
   synchronized <T> Question<T> queryUnlessCached(
-      Object key, Duration cacheTime, Supplier<T> question) {
+      Object cacheKey, Duration cacheTime, Supplier<T> query) {
     @SuppressWarnings("unchecked") // equal questions have equal types
-    Question<T> known = (Question<T>) questionsByKey.get(key);
+    Question<T> known = (Question<T>) cachedQueriesByKey.get(cacheKey);
     Instant now = Instant.now();
     Answer<T> last = known == null ? null : known.newestAnswer.getNow(null);
     if (known != null
@@ -81,15 +81,16 @@ final class Backend implements AutoCloseable {
       return known;
     }
     if (!queryPermits.tryAcquire()) {
-      throw new Refusal(503, "Too many questions wait for %s. Try again later.".formatted(name));
+      throw new Refusal(
+          503, "Too many questions wait for %s. Try again later.".formatted(displayAddress));
     }
-    CompletableFuture<Answer<T>> newest = Answer.computeAsync(question, threads, queryPermits);
+    CompletableFuture<Answer<T>> newest = Answer.computeAsync(query, threads, queryPermits);
     boolean recent =
         known != null
             && last != null
             && expiryTime(known.askedAt, last, cacheTime).plus(MAX_STALENESS).isAfter(now);
     Question<T> asked = new Question<>(newest, now, recent ? last : null);
-    questionsByKey.put(key, asked);
+    cachedQueriesByKey.put(cacheKey, asked);
     return asked;
   }
 
@@ -97,15 +98,15 @@ final class Backend implements AutoCloseable {
    * Returns when a cached answer expires. Twice the duration of its query is added, so that an open
    * page does not repeat a slow query without pause.
    */
-  private static Instant expiryTime(Instant asked, Answer<?> answer, Duration cacheTime) {
+  private static Instant expiryTime(Instant askedAt, Answer<?> answer, Duration cacheTime) {
     Duration took =
-        answer.failure == null ? Duration.between(asked, answer.answeredAt) : Duration.ZERO;
+        answer.failure == null ? Duration.between(askedAt, answer.answeredAt) : Duration.ZERO;
     return answer.answeredAt.plus(cacheTime).plus(took.multipliedBy(2));
   }
 
   /** Drops all answers, after a change. */
   synchronized void clearCache() {
-    questionsByKey.clear();
+    cachedQueriesByKey.clear();
   }
 
   @Override

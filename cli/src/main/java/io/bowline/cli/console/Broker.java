@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The connection to the broker, which may be away when the console starts. Thread-safe. */
 final class Broker implements AutoCloseable {
-  final Backend backend;
+  final Backend queryCache;
 
   private final Supplier<Bowline> connector;
   private volatile @Nullable Bowline connection;
 
   Broker(String name, Supplier<Bowline> connector) {
-    this.backend = new Backend(name);
+    this.queryCache = new Backend(name);
     this.connector = connector;
   }
 
@@ -43,7 +43,7 @@ final class Broker implements AutoCloseable {
 
   @Override
   public void close() {
-    backend.close();
+    queryCache.close();
     Optional.ofNullable(connection).ifPresent(Bowline::close);
   }
 }

@@ -25,7 +25,7 @@ final class Changes implements AutoCloseable {
    */
   private static final int MAX_KEPT_CHANGES = 32;
 
-  private static final int MAX_RUNNING = 4;
+  private static final int MAX_CONCURRENT_CHANGES = 4;
 
   /** How long a dry run can be confirmed: 10 min. */
   private static final Duration DRY_RUN_VALIDITY = Duration.ofMinutes(10);
@@ -35,8 +35,8 @@ final class Changes implements AutoCloseable {
 
   private final Runnable afterChange;
   private final ExecutorService threads =
-      Threads.newPool("bowline-console-change", MAX_RUNNING, SHUTDOWN_TIMEOUT);
-  private final Semaphore runPermits = new Semaphore(MAX_RUNNING);
+      Threads.newPool("bowline-console-change", MAX_CONCURRENT_CHANGES, SHUTDOWN_TIMEOUT);
+  private final Semaphore runPermits = new Semaphore(MAX_CONCURRENT_CHANGES);
   private final Map<String, Change> changesById = new BoundedMap<>(MAX_KEPT_CHANGES);
 
   /** A change that an operator has proposed. Its result is null until the plan is confirmed. */
@@ -51,20 +51,23 @@ final class Changes implements AutoCloseable {
   }
 
   /** Starts the dry run, and returns the page of the change. */
-  synchronized Link startDryRun(Plan.Request request, String who) {
+  synchronized Link startDryRun(Plan.Request request, String operatorName) {
     String id = Guard.randomSecret();
     changesById.put(
         id,
         new Change(
-            who, request.backLink(), startInBackground(() -> request.dryRun().run(who)), null));
+            operatorName,
+            request.backLink(),
+            startInBackground(() -> request.dryRun().run(operatorName)),
+            null));
     return linkToChange(id);
   }
 
   /** Starts the change unless that was done before, and returns its page. */
-  synchronized Link confirm(Parameters parameters, String who) {
+  synchronized Link startConfirmedChange(Parameters parameters, String operatorName) {
     String id = parameters.required("change");
     Change change = requireChange(id);
-    if (!change.operatorName.equals(who)) {
+    if (!change.operatorName.equals(operatorName)) {
       throw new Refusal(
           403, "This change would be logged under another user's name. Start your own dry run.");
     }
@@ -82,7 +85,7 @@ final class Changes implements AutoCloseable {
       CompletableFuture<Backend.Answer<Plan.Result>> result =
           startInBackground(action).whenComplete((done, never) -> afterChange.run());
       changesById.remove(id); // removed first, so that the change counts as the newest
-      changesById.put(id, new Change(who, change.backLink, change.plan, result));
+      changesById.put(id, new Change(operatorName, change.backLink, change.plan, result));
     }
     return linkToChange(id);
   }
@@ -90,7 +93,8 @@ final class Changes implements AutoCloseable {
   private <T> CompletableFuture<Backend.Answer<T>> startInBackground(Supplier<T> work) {
     if (!runPermits.tryAcquire()) {
       throw new Refusal(
-          503, "%d changes or dry runs are running. Try again later.".formatted(MAX_RUNNING));
+          503,
+          "%d changes or dry runs are running. Try again later.".formatted(MAX_CONCURRENT_CHANGES));
     }
     return Backend.Answer.computeAsync(work, threads, runPermits);
   }
@@ -116,13 +120,16 @@ final class Changes implements AutoCloseable {
     Map<String, Object> model =
         View.model("back", change.backLink, "who", Shown.formatName(change.operatorName));
     Backend.Answer<?> answer =
-        (change.result == null ? page.await(change.plan) : page.await(change.result)).orElse(null);
+        (change.result == null
+                ? page.awaitUntilDeadline(change.plan)
+                : page.awaitUntilDeadline(change.result))
+            .orElse(null);
     String title;
     if (answer == null) {
       page.markLoading();
       title = change.result == null ? "Counting the messages" : "Making the change";
     } else if (answer.value() instanceof Plan plan) {
-      title = plan.change() == null ? "Nothing to change" : plan.action() + "?";
+      title = plan.change() == null ? "Nothing to change" : plan.actionLabel() + "?";
       model.put("plan", planModel(page, plan, id));
     } else if (answer.value() instanceof Plan.Result result) {
       title = result.warnings().isEmpty() ? "Done" : "Done, with warnings";
@@ -142,9 +149,9 @@ final class Changes implements AutoCloseable {
   }
 
   private static Map<String, Object> planModel(Page page, Plan plan, String id) {
-    byte[] body = plan.body();
+    byte[] body = plan.correctedBody();
     return View.model(
-        "effect", page.formatter.formatMultiline(plan.effect()),
+        "effect", page.formatter.formatMultiline(plan.effectDescription()),
         "warnings", page.formatter.formatEachLine(plan.warnings()),
         "corrected", body == null ? null : page.formatter.messageModel(Map.of(), body),
         "destroys", plan.irreversible(),

@@ -47,15 +47,15 @@ public final class Chart {
   }
 
   /** The next of 10, 20, 50, 100, 200 … that is at least this number. */
-  public static long roundUpAxisMaximum(long most) {
+  public static long roundUpAxisMaximum(long highestValue) {
     long power = 10;
-    while (power < most / 10.0) {
+    while (power < highestValue / 10.0) {
       power *= 10;
     }
     long decade = power;
     return LongStream.of(1, 2, 5)
         .map(step -> step * decade)
-        .filter(top -> top >= most)
+        .filter(top -> top >= highestValue)
         .findFirst()
         .orElse(10 * decade);
   }

@@ -72,7 +72,7 @@ public final class Console implements AutoCloseable {
 
   /** The address to open. It may contain a token, which admits every browser that has it. */
   public String link() {
-    return guard.link();
+    return guard.consoleUrl();
   }
 
   private void handleRequest(HttpExchange exchange) throws IOException {
@@ -83,7 +83,7 @@ public final class Console implements AutoCloseable {
 
   private Response buildResponse(HttpExchange exchange) throws IOException {
     try {
-      Optional<Response> direct = guard.admit(exchange);
+      Optional<Response> direct = guard.admitOrRespond(exchange);
       if (direct.isPresent()) {
         return direct.get();
       }
@@ -91,7 +91,7 @@ public final class Console implements AutoCloseable {
       return site.answer(
           exchange.getRequestMethod(), page, new Parameters(exchange), guard.userName(exchange));
     } catch (Refusal refusal) {
-      return Response.of(refusal.status(), "text/plain", refusal.getMessage() + "\n");
+      return Response.of(refusal.httpStatus(), "text/plain", refusal.getMessage() + "\n");
     } catch (RuntimeException unexpected) {
       log.warn("A page of the console failed: {}", unexpected.toString(), unexpected);
       return Response.of(500, "text/plain", "The page failed. The terminal shows why.\n");

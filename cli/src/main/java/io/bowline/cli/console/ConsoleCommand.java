@@ -62,7 +62,7 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       names = "--dead-letters",
       paramLabel = "TOPIC",
       description = "A dead-letter topic that is not found otherwise; may be repeated.")
-  private List<String> deadLetters = new ArrayList<>();
+  private List<String> deadLetterTopics = new ArrayList<>();
 
   @Mixin private final StoreOptions stores = new StoreOptions();
 
@@ -70,7 +70,7 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       names = "--key-sequences",
       paramLabel = "SOURCE",
       description = "Proposed as the source of an outbox's key numbers.")
-  private String keySequences = "";
+  private String proposedKeySequenceSource = "";
 
   @Option(
       names = "--allow-changes",
@@ -90,7 +90,7 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       paramLabel = "SPAN",
       defaultValue = "5s",
       description = "The pause between two counts of the backlogs, ${DEFAULT-VALUE} by default.")
-  private Duration countInterval = Duration.ofSeconds(5);
+  private Duration backlogCountInterval = Duration.ofSeconds(5);
 
   private final Terminal terminal;
 
@@ -104,9 +104,9 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
     Function<ConsoleSettings, Console> starter =
         listenOptions.consoleStarter(operatorName, terminal.secrets());
     ConsoleSettings settings = WrongUsage.wrapIllegalArgument(this::buildSettings);
-    try (Stop stop = Stop.atInterrupt(SHUTDOWN_TIMEOUT);
+    try (Stop stop = Stop.listenForCtrlC(SHUTDOWN_TIMEOUT);
         Console console = WrongUsage.wrapIllegalArgument(() -> starter.apply(settings))) {
-      output.printRemark(
+      output.printToStderr(
           "The console is %s. Open this link, and end it with Ctrl-C."
               .formatted(allowChanges ? "allowed to make changes" : "read-only"));
       if (output.isJson()) {
@@ -125,14 +125,14 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
   }
 
   private ConsoleSettings buildSettings() {
-    if (countInterval.toMillis() < 100) {
+    if (backlogCountInterval.toMillis() < 100) {
       throw new WrongUsage("--every must be at least 100ms");
     }
-    if (!allowChanges && (operatorName != null || !keySequences.isEmpty())) {
+    if (!allowChanges && (operatorName != null || !proposedKeySequenceSource.isEmpty())) {
       throw new WrongUsage("--by and --key-sequences need --allow-changes");
     }
     topics.forEach(topic -> Names.requireNonBlank("topic", topic));
-    deadLetters.forEach(topic -> Names.requireNonBlank("dead-letter topic", topic));
+    deadLetterTopics.forEach(topic -> Names.requireNonBlank("dead-letter topic", topic));
     groups.forEach(group -> Names.requireNonBlank("group", group));
     int port = listenOptions.port();
     String operator =
@@ -144,9 +144,9 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
         access.address(),
         connectNowOrLater(),
         List.copyOf(logins),
-        new ConsoleSettings.Named(topics, groups, deadLetters, keySequences),
+        new ConsoleSettings.Named(topics, groups, deadLetterTopics, proposedKeySequenceSource),
         port,
-        countInterval,
+        backlogCountInterval,
         Optional.of(operator).filter(name -> allowChanges),
         terminal.secrets()::hideIn);
   }
@@ -160,8 +160,8 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       Bowline connected = access.connect();
       return () -> connected;
     } catch (Unreachable away) {
-      output.printRemark(String.valueOf(away.getMessage()));
-      output.printRemark("The console keeps trying to connect.");
+      output.printToStderr(String.valueOf(away.getMessage()));
+      output.printToStderr("The console keeps trying to connect.");
       return access::connect;
     }
   }

@@ -27,13 +27,16 @@ final class DeadLetters {
   final Broker broker;
   final GroupSearch groupSearch;
 
-  private final List<Object> locks = Stream.generate(Object::new).limit(LOCK_STRIPES).toList();
+  private final List<Object> groupLocks = Stream.generate(Object::new).limit(LOCK_STRIPES).toList();
 
   /** Dead letters of a group. All conditions that are not null must match. */
   record Choice(Group group, @Nullable String cause, @Nullable String key, @Nullable String id) {
-    static Choice of(Parameters given) {
+    static Choice of(Parameters parameters) {
       return new Choice(
-          Group.of(given), given.optional("cause"), given.optional("key"), given.optional("id"));
+          Group.of(parameters),
+          parameters.optional("cause"),
+          parameters.optional("key"),
+          parameters.optional("id"));
     }
 
     Link link(String path) {
@@ -59,13 +62,13 @@ final class DeadLetters {
   }
 
   <T> T read(Choice choice, Function<ReplayBuilder, T> read) {
-    return groupSearch.isBrowsable(choice.group)
+    return groupSearch.canReadWithoutDelivery(choice.group)
         ? read.apply(choice.toReplayBuilder(broker.getOrConnect()))
         : runUnderGroupLock(choice, read);
   }
 
   <T> T runUnderGroupLock(Choice choice, Function<ReplayBuilder, T> change) {
-    synchronized (locks.get(Math.floorMod(choice.group.hashCode(), LOCK_STRIPES))) {
+    synchronized (groupLocks.get(Math.floorMod(choice.group.hashCode(), LOCK_STRIPES))) {
       return change.apply(choice.toReplayBuilder(broker.getOrConnect()));
     }
   }

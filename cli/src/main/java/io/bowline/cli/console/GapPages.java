@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 
 /** The page and the changes of gaps. Thread-safe. */
 final class GapPages {
-  private static final int MAX_GAPS = 100;
+  private static final int MAX_GAPS_SHOWN = 100;
 
   private final Stores stores;
   private final Monitor monitor;
@@ -31,7 +31,7 @@ final class GapPages {
   /** The open gaps of a group whose members use this store. */
   private record OfGroup(Stores.Opened store, Group group, GapFacts facts) {
     List<Gap> gaps() {
-      return facts.missing();
+      return facts.openGaps();
     }
   }
 
@@ -44,20 +44,23 @@ final class GapPages {
   private List<OfGroup> readAllGaps(Page page) {
     List<OfGroup> all = new ArrayList<>();
     for (Stores.Opened store : stores.all()) {
-      List<Group> groups = monitor.topology(page).groups();
+      List<Group> groups = monitor.awaitTopology(page).groups();
       Supplier<List<OfGroup>> question =
           () -> store.store().gaps(saved -> readGapsOfStore(store, saved, groups));
-      page.read(store.backend(), List.of("gaps", groups), Page.DEFAULT_CACHE_TIME, question)
+      page.queryWithCache(
+              store.backend(), List.of("gaps", groups), Page.DEFAULT_CACHE_TIME, question)
           .ifPresent(all::addAll);
     }
     return all;
   }
 
   private static List<OfGroup> readGapsOfStore(
-      Stores.Opened store, GapStore saved, List<Group> groups) {
+      Stores.Opened store, GapStore gapStore, List<Group> groups) {
     return groups.stream()
-        .map(group -> new OfGroup(store, group, GapFacts.read(saved, group.topic(), group.name())))
-        .filter(one -> one.facts.isKnown())
+        .map(
+            group ->
+                new OfGroup(store, group, GapFacts.read(gapStore, group.topic(), group.name())))
+        .filter(one -> one.facts.isGroupInStore())
         .toList();
   }
 
@@ -65,7 +68,7 @@ final class GapPages {
     Tile tile = new Tile(page);
     List<OfGroup> all = readAllGaps(page);
     List<Gap> gaps = all.stream().flatMap(one -> one.gaps().stream()).toList();
-    long reported = gaps.stream().filter(GapPages::isReported).count();
+    long reported = gaps.stream().filter(GapPages::isReportedAsLost).count();
     int without = groupsWithoutStore(page, all).size();
     String checked =
         Shown.formatCount(all.size(), "group")
@@ -77,12 +80,12 @@ final class GapPages {
   }
 
   private List<Group> groupsWithoutStore(Page page, List<OfGroup> checked) {
-    List<Group> rest = new ArrayList<>(monitor.topology(page).groups());
+    List<Group> rest = new ArrayList<>(monitor.awaitTopology(page).groups());
     checked.forEach(one -> rest.remove(one.group));
     return rest;
   }
 
-  private static boolean isReported(Gap gap) {
+  private static boolean isReportedAsLost(Gap gap) {
     return gap.state() == Gap.State.GAP;
   }
 
@@ -102,7 +105,7 @@ final class GapPages {
                             "name",
                             Shown.formatName(one.name()),
                             "place",
-                            one.store().backend().name()))
+                            one.store().backend().displayAddress()))
                 .toList();
     return new View(
         "gaps",
@@ -122,31 +125,35 @@ final class GapPages {
             !sources.isEmpty()));
   }
 
-  private static Map<String, Object> groupModel(OfGroup one) {
-    return one.group.toModel(
+  private static Map<String, Object> groupModel(OfGroup groupGaps) {
+    return groupGaps.group.toModel(
         "unchecked",
-        one.facts.unchecked().stream().map(Unchecked::toString).toList(),
+        groupGaps.facts.lossDetectionCaveats().stream().map(Unchecked::toString).toList(),
         "cut",
-        one.gaps().size() > MAX_GAPS
-            ? MAX_GAPS + " of " + Shown.formatNumber(one.gaps().size())
+        groupGaps.gaps().size() > MAX_GAPS_SHOWN
+            ? MAX_GAPS_SHOWN + " of " + Shown.formatNumber(groupGaps.gaps().size())
             : null,
         "gaps",
-        one.gaps().stream().limit(MAX_GAPS).map(gap -> gapRow(one, gap)).toList());
+        groupGaps.gaps().stream()
+            .limit(MAX_GAPS_SHOWN)
+            .map(gap -> gapRow(groupGaps, gap))
+            .toList());
   }
 
-  private static Map<String, Object> gapRow(OfGroup of, Gap gap) {
+  private static Map<String, Object> gapRow(OfGroup groupGaps, Gap gap) {
     Function<String, Link> link =
         path ->
-            of.group
+            groupGaps
+                .group
                 .link(path)
-                .withParameter("store", of.store.index())
+                .withParameter("store", groupGaps.store.index())
                 .withParameter("gap", ReportedGaps.id(gap));
     boolean numbered = gap.cause() == Gap.Cause.UNKNOWN;
     return View.model(
         "id",
         ReportedGaps.id(gap),
         "reported",
-        isReported(gap),
+        isReportedAsLost(gap),
         "count",
         describeMessageCount(gap),
         "source",
@@ -158,7 +165,7 @@ final class GapPages {
         "since",
         Shown.timeModel(gap.since()),
         "resent",
-        of.facts.resent().lastResentAt(gap).map(Shown::timeModel).orElse(null),
+        groupGaps.facts.resent().lastResentAt(gap).map(Shown::timeModel).orElse(null),
         "keys",
         gap.keys().stream().map(numbers -> Shown.formatName(numbers.toString())).toList(),
         "unnamed",
@@ -183,18 +190,18 @@ final class GapPages {
    * Returns a supplier that reads the requested gap anew each time, and fails if the gap has
    * changed.
    */
-  private Supplier<Gap> currentGapReader(Parameters given) {
-    Store store = stores.selectedBy(given).store();
-    Group group = Group.of(given);
-    List<String> id = List.of(given.required("gap"));
+  private Supplier<Gap> currentGapReader(Parameters parameters) {
+    Store store = stores.selectedBy(parameters).store();
+    Group group = Group.of(parameters);
+    List<String> id = List.of(parameters.required("gap"));
     return () ->
         store.gaps(saved -> ReportedGaps.chosen(saved, group.topic(), group.name(), id).get(0));
   }
 
-  Plan.Request dismissRequest(Parameters given) {
-    Store store = stores.selectedBy(given).store();
-    Supplier<Gap> current = currentGapReader(given);
-    String reason = given.required("reason");
+  Plan.Request dismissRequest(Parameters parameters) {
+    Store store = stores.selectedBy(parameters).store();
+    Supplier<Gap> current = currentGapReader(parameters);
+    String reason = parameters.required("reason");
     return new Plan.Request(
         new Link("/gaps"),
         who -> {
@@ -220,11 +227,11 @@ final class GapPages {
         });
   }
 
-  Plan.Request resendRequest(Parameters given) {
-    Supplier<Gap> current = currentGapReader(given);
-    String outbox = given.required("outbox");
+  Plan.Request resendRequest(Parameters parameters) {
+    Supplier<Gap> current = currentGapReader(parameters);
+    String outbox = parameters.required("outbox");
     OutboxRepair repair =
-        stores.databases().stream()
+        stores.sqlAndMongoStores().stream()
             .filter(store -> outbox.startsWith(store.index() + ":"))
             .findFirst()
             .map(
@@ -232,15 +239,15 @@ final class GapPages {
                     new OutboxRepair(
                         store.store().outboxes(), outbox.substring(outbox.indexOf(':') + 1)))
             .orElseThrow(() -> new Refusal(404, "There is no such outbox."));
-    Store store = stores.selectedBy(given).store();
+    Store store = stores.selectedBy(parameters).store();
     return new Plan.Request(new Link("/gaps"), who -> planResend(repair, store, current, who));
   }
 
   private static Plan planResend(
-      OutboxRepair repair, Store store, Supplier<Gap> current, String who) {
-    Gap gap = current.get();
+      OutboxRepair repair, Store store, Supplier<Gap> gapReader, String operatorName) {
+    Gap gap = gapReader.get();
     Supplier<Resent<Gap.KeyNumbers>> dryRun =
-        () -> repair.resend(gap, gap.source(), new Operator(who, true));
+        () -> repair.resend(gap, gap.source(), new Operator(operatorName, true));
     Resent<Gap.KeyNumbers> planned = dryRun.get();
     Supplier<Optional<Instant>> resent =
         () ->
@@ -248,15 +255,18 @@ final class GapPages {
     Optional<Instant> before = resent.get();
     Supplier<Plan.Result> change =
         () -> {
-          if (!current.get().keys().equals(gap.keys())
+          if (!gapReader.get().keys().equals(gap.keys())
               || !resent.get().equals(before)
               || !Set.copyOf(planned.resent()).containsAll(dryRun.get().resent())) {
             throw new IllegalStateException("The gap or the outbox has changed since the dry run");
           }
-          Resent<Gap.KeyNumbers> done = repair.resend(gap, gap.source(), new Operator(who, false));
+          Resent<Gap.KeyNumbers> done =
+              repair.resend(gap, gap.source(), new Operator(operatorName, false));
           List<String> warnings = resendWarnings(done);
           if (done.missing().isEmpty()) {
-            store.gaps(saved -> GapFacts.recordResent(saved, gap)).ifPresent(warnings::add);
+            store
+                .gaps(saved -> GapFacts.recordResendOrReturnWarning(saved, gap))
+                .ifPresent(warnings::add);
           }
           return new Plan.Result(
               Shown.formatCount(done.resent().size(), "message")

@@ -37,7 +37,7 @@ final class GroupSearch {
   private final List<String> namedDeadLetterTopics;
 
   /** Topics that begin with another message than a dead letter. */
-  private final Map<String, Boolean> ordinaryTopics = new BoundedMap<>(Topology.MAX_ENTRIES);
+  private final Map<String, Boolean> nonDeadLetterTopics = new BoundedMap<>(Topology.MAX_ENTRIES);
 
   /** The extent that each topic had when it was last searched to its end. */
   private final Map<String, Extent> searchedExtentsByTopic = new BoundedMap<>(Topology.MAX_ENTRIES);
@@ -69,24 +69,24 @@ final class GroupSearch {
     this.namedDeadLetterTopics = namedDeadLetterTopics;
   }
 
-  synchronized Result search(Topology topology) {
+  synchronized Result findGroupsWithDeadLetters(Topology topology) {
     BrokerAdmin admin = broker.admin();
     List<String> omissions = new ArrayList<>();
     long end = System.nanoTime() + SEARCH_TIMEOUT.toNanos();
     foundGroups.removeIf(group -> !topology.topics().contains(group.topic()));
     for (String topic : topology.topics()) {
-      if (!ordinaryTopics.containsKey(topic) && !trySearchTopic(admin, topic, end)) {
+      if (!nonDeadLetterTopics.containsKey(topic) && !trySearchTopic(admin, topic, end)) {
         omissions.add(
             "Topic %s was not searched to its end: open a missing group by name.".formatted(topic));
       }
     }
     Set<Group> all = new TreeSet<>(Group.BY_NAMES);
     all.addAll(foundGroups);
-    all.addAll(topology.deadLetters());
+    all.addAll(topology.deadLetterGroups());
     List<Group> groups = Topology.truncateToLimit(all, "groups with dead letters", omissions);
     browsableByGroup.keySet().retainAll(groups);
     groups.stream()
-        .filter(group -> !isBrowsable(group))
+        .filter(group -> !canReadWithoutDelivery(group))
         .forEach(group -> probeBrowsability(admin, group));
     return new Result(groups, omissions);
   }
@@ -105,7 +105,7 @@ final class GroupSearch {
               groupCollector(topic, now),
               done -> {});
       if (read == End.LIMIT) {
-        ordinaryTopics.put(topic, true);
+        nonDeadLetterTopics.put(topic, true);
       } else if (read == End.DONE) {
         searchedExtentsByTopic.put(topic, now);
       }
@@ -153,7 +153,7 @@ final class GroupSearch {
   }
 
   /** Whether it is known that reading these dead letters does not count as their delivery. */
-  boolean isBrowsable(Group group) {
+  boolean canReadWithoutDelivery(Group group) {
     return browsableByGroup.getOrDefault(group, false);
   }
 }

@@ -15,7 +15,7 @@ abstract class Guard {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** The address that a user opens. */
-  abstract String link();
+  abstract String consoleUrl();
 
   /** The prefix of the path of every page; it does not end with a slash. */
   abstract String rootPath();
@@ -26,7 +26,7 @@ abstract class Guard {
    * @return the answer, unless the request is for a page below the {@link #rootPath}
    * @throws Refusal if it is not admitted
    */
-  abstract Optional<Response> admit(HttpExchange exchange);
+  abstract Optional<Response> admitOrRespond(HttpExchange exchange);
 
   /** The name of an admitted request's user, for the log of changes. */
   abstract String userName(HttpExchange exchange);
@@ -57,7 +57,7 @@ abstract class Guard {
   }
 
   /** Whether the browser reports that a page of another origin has caused the request. */
-  static boolean isFromOtherPage(HttpExchange exchange) {
+  static boolean isFromOtherOrigin(HttpExchange exchange) {
     String site = exchange.getRequestHeaders().getFirst("Sec-Fetch-Site");
     return site != null && !site.equals("same-origin") && !site.equals("none");
   }

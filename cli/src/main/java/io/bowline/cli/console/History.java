@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * The last counts of a group's backlog. Immutable.
  *
  * @param samples at most {@value #MAX_SAMPLES}, the oldest first
- * @param backlog the last count that succeeded
- * @param problem why the last count was refused; empty if it was not
+ * @param lastKnownBacklog the last count that succeeded
+ * @param lastRefusalReason why the last count was refused; empty if it was not
  */
-record History(List<Sample> samples, @Nullable Backlog backlog, String problem) {
+record History(List<Sample> samples, @Nullable Backlog lastKnownBacklog, String lastRefusalReason) {
   /** The most samples that are kept: an hour's worth, at the default pause of 5 s. */
   static final int MAX_SAMPLES = 720;
 
@@ -28,12 +28,12 @@ record History(List<Sample> samples, @Nullable Backlog backlog, String problem) 
     }
   }
 
-  History withCount(Instant at, Backlog now) {
-    return new History(samplesWith(new Sample(at, now.messages())), now, "");
+  History withCount(Instant at, Backlog currentBacklog) {
+    return new History(samplesWith(new Sample(at, currentBacklog.messages())), currentBacklog, "");
   }
 
-  History withFailure(Instant at, String why) {
-    return new History(samplesWith(new Sample(at, -1)), backlog, why);
+  History withFailure(Instant at, String reason) {
+    return new History(samplesWith(new Sample(at, -1)), lastKnownBacklog, reason);
   }
 
   private List<Sample> samplesWith(Sample next) {
@@ -43,7 +43,7 @@ record History(List<Sample> samples, @Nullable Backlog backlog, String problem) 
   }
 
   /** Whether the last count succeeded. */
-  boolean isCurrent() {
+  boolean hasLastCountSucceeded() {
     return !samples.isEmpty() && !samples.get(samples.size() - 1).isFailure();
   }
 
@@ -54,7 +54,7 @@ record History(List<Sample> samples, @Nullable Backlog backlog, String problem) 
     while (first > Math.max(0, last - 12) && !samples.get(first - 1).isFailure()) {
       first--;
     }
-    if (!isCurrent() || first == last) {
+    if (!hasLastCountSucceeded() || first == last) {
       return 0;
     }
     long millis =

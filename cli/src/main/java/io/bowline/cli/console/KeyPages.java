@@ -22,9 +22,9 @@ import java.util.function.Supplier;
 /** The pages and changes of the keys in retry stores. Thread-safe. */
 final class KeyPages {
   /** The most parked keys, and the most waiting ones, that a group lists. */
-  private static final int MAX_KEYS = 100;
+  private static final int MAX_KEYS_SHOWN = 100;
 
-  private static final int MAX_MESSAGES = 5;
+  private static final int MAX_MESSAGES_SHOWN = 5;
 
   private final Stores stores;
   private final Monitor monitor;
@@ -43,9 +43,9 @@ final class KeyPages {
         .filter(Stores.Opened::isSql)
         .flatMap(
             store -> {
-              List<String> topics = monitor.topology(page).topics();
+              List<String> topics = monitor.awaitTopology(page).topics();
               return page
-                  .read(
+                  .queryWithCache(
                       store.backend(),
                       List.of("keys", topics),
                       Page.DEFAULT_CACHE_TIME,
@@ -63,8 +63,8 @@ final class KeyPages {
         StoredKeys keys = retries.keys(topic, group);
         StoredKeys.Summary summary = keys.summary();
         if (summary.keys() > 0) {
-          List<StoredKey> first = new ArrayList<>(keys.parked(MAX_KEYS));
-          first.addAll(keys.waiting(MAX_KEYS));
+          List<StoredKey> first = new ArrayList<>(keys.parked(MAX_KEYS_SHOWN));
+          first.addAll(keys.waiting(MAX_KEYS_SHOWN));
           all.add(new OfGroup(store, new Group(topic, group), summary, first));
         }
       }
@@ -97,15 +97,15 @@ final class KeyPages {
                 answers.stream().flatMap(List::stream).map(one -> groupModel(page, one)).toList()));
   }
 
-  private static Map<String, Object> groupModel(Page page, OfGroup one) {
-    StoredKeys.Summary summary = one.summary;
-    return one.group.toModel(
+  private static Map<String, Object> groupModel(Page page, OfGroup groupKeys) {
+    StoredKeys.Summary summary = groupKeys.summary;
+    return groupKeys.group.toModel(
         "rawTopic",
-        one.group.topic(),
+        groupKeys.group.topic(),
         "rawGroup",
-        one.group.name(),
+        groupKeys.group.name(),
         "store",
-        one.store.index(),
+        groupKeys.store.index(),
         "summary",
         "%s with %s, %s parked"
             .formatted(
@@ -115,9 +115,11 @@ final class KeyPages {
         "overdue",
         summary.overdue().toMinutes() == 0 ? null : Spans.shown(summary.overdue()),
         "cut",
-        one.keys.size() < summary.keys() ? Shown.formatNumber(one.keys.size()) : null,
+        groupKeys.keys.size() < summary.keys() ? Shown.formatNumber(groupKeys.keys.size()) : null,
         "keys",
-        one.keys.stream().map(key -> keyRow(page, one.store, one.group, key)).toList());
+        groupKeys.keys.stream()
+            .map(key -> keyRow(page, groupKeys.store, groupKeys.group, key))
+            .toList());
   }
 
   private static Map<String, Object> keyRow(
@@ -152,7 +154,8 @@ final class KeyPages {
                 .find(key)
                 .map(found -> keyDetailsModel(page, store, group, key, found));
     Optional<Map<String, Object>> found =
-        page.read(store.backend(), List.of("key", group, key), Page.DEFAULT_CACHE_TIME, question)
+        page.queryWithCache(
+                store.backend(), List.of("key", group, key), Page.DEFAULT_CACHE_TIME, question)
             .flatMap(one -> one);
     return new View(
         "key", "Key " + Shown.formatName(key), group.toModel("found", found.orElse(null)));
@@ -161,7 +164,7 @@ final class KeyPages {
   private static Map<String, Object> keyDetailsModel(
       Page page, Stores.Opened store, Group group, String key, StoredKey found) {
     List<Map<String, Object>> messages = new ArrayList<>();
-    for (StoredMessage stored : openStoredKeys(store, group).messages(key, MAX_MESSAGES)) {
+    for (StoredMessage stored : openStoredKeys(store, group).messages(key, MAX_MESSAGES_SHOWN)) {
       Received message = stored.message();
       Map<String, Object> model =
           page.formatter.messageModel(
@@ -183,10 +186,10 @@ final class KeyPages {
     return model;
   }
 
-  Plan.Request retryRequest(Parameters given) {
-    String key = given.requiredAllowingBlank("key");
+  Plan.Request retryRequest(Parameters parameters) {
+    String key = parameters.requiredAllowingBlank("key");
     return changeRequest(
-        given,
+        parameters,
         repair -> repair.retry(key),
         (found, change) ->
             Plan.of(
@@ -197,38 +200,38 @@ final class KeyPages {
                 change));
   }
 
-  Plan.Request skipRequest(Parameters given) {
-    String key = given.requiredAllowingBlank("key");
-    String id = given.requiredAllowingBlank("id");
+  Plan.Request skipRequest(Parameters parameters) {
+    String key = parameters.requiredAllowingBlank("key");
+    String id = parameters.requiredAllowingBlank("id");
     String effect =
         "Message %s goes to the dead letters, and key %s continues with its later messages."
             .formatted(Shown.formatName(id), Shown.formatName(key));
     return changeRequest(
-        given,
+        parameters,
         repair -> repair.skip(key, id),
         (found, change) -> Plan.of("Skip", 1, effect, change));
   }
 
-  Plan.Request editRequest(Parameters given) {
-    String key = given.requiredAllowingBlank("key");
-    String id = given.requiredAllowingBlank("id");
-    byte[] body = given.editedBody();
+  Plan.Request editRequest(Parameters parameters) {
+    String key = parameters.requiredAllowingBlank("key");
+    String id = parameters.requiredAllowingBlank("id");
+    byte[] body = parameters.editedBody();
     String effect =
         "Message %s gets this body, and key %s is due now."
             .formatted(Shown.formatName(id), Shown.formatName(key));
     return changeRequest(
-        given,
+        parameters,
         repair -> repair.edit(key, id, body),
         (found, change) -> Plan.of("Correct and retry", 1, effect, change).withBody(body));
   }
 
   private Plan.Request changeRequest(
-      Parameters given,
+      Parameters parameters,
       Function<KeyRepair, KeyRepair.Outcome> action,
       BiFunction<StoredKey, Supplier<Plan.Result>, Plan> plan) {
-    Stores.Opened store = stores.selectedBy(given);
-    Group group = Group.of(given);
-    String key = given.requiredAllowingBlank("key");
+    Stores.Opened store = stores.selectedBy(parameters);
+    Group group = Group.of(parameters);
+    String key = parameters.requiredAllowingBlank("key");
     String absent = "Key %s has no stored message any more".formatted(key);
     StoredKeys keys = openStoredKeys(store, group);
     Function<Operator, Plan.Result> run =

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LetterChanges {
   /** The most letters of one confirmation, since their ids are kept in memory. */
-  static final int MAX_LETTERS = 25_000;
+  static final int MAX_LETTERS_PER_CHANGE = 25_000;
 
   private static final Map<Fate, String> SKIP_REASONS_BY_FATE =
       Map.of(
@@ -41,7 +41,7 @@ final class LetterChanges {
 
   /** A replay or a discard, or its dry run. It passes on the id of each letter that it takes. */
   private interface Run {
-    Outcome applyTo(ReplayBuilder selected, Consumer<String> ids);
+    Outcome applyTo(ReplayBuilder selected, Consumer<String> onLetterId);
   }
 
   private record Outcome(long letterCount, String pastTenseVerb, List<String> warnings) {}
@@ -76,8 +76,9 @@ final class LetterChanges {
       selectedFailures.add(new Failure(id, lastFingerprint));
     }
 
-    ReplayBuilder restrictToSelection(ReplayBuilder all) {
-      return all.ids(selectedFailures.stream().map(Failure::id).collect(Collectors.toSet()))
+    ReplayBuilder restrictToSelection(ReplayBuilder builder) {
+      return builder
+          .ids(selectedFailures.stream().map(Failure::id).collect(Collectors.toSet()))
           .where(
               letter -> selectedFailures.contains(new Failure(letter.id(), fingerprintOf(letter))));
     }
@@ -87,8 +88,8 @@ final class LetterChanges {
     this.letters = letters;
   }
 
-  Plan.Request replayRequest(Parameters given) {
-    Choice choice = Choice.of(given);
+  Plan.Request replayRequest(Parameters parameters) {
+    Choice choice = Choice.of(parameters);
     return changeRequest(
         choice,
         who ->
@@ -97,10 +98,10 @@ final class LetterChanges {
   }
 
   /** A person has looked at this letter, so the limit of replays does not apply. */
-  Plan.Request correctRequest(Parameters given) {
-    given.requiredAllowingBlank("id");
-    Choice choice = Choice.of(given);
-    byte[] body = given.editedBody();
+  Plan.Request correctRequest(Parameters parameters) {
+    parameters.requiredAllowingBlank("id");
+    Choice choice = Choice.of(parameters);
+    byte[] body = parameters.editedBody();
     Run run = (one, ids) -> replayLetters(one.body(body).maxReplays(Integer.MAX_VALUE), ids);
     return changeRequest(
         choice,
@@ -109,8 +110,8 @@ final class LetterChanges {
                 .withBody(body));
   }
 
-  Plan.Request discardRequest(Parameters given) {
-    Choice choice = Choice.of(given);
+  Plan.Request discardRequest(Parameters parameters) {
+    Choice choice = Choice.of(parameters);
     String effect =
         "Removed for good from the dead letters of %s in %s, and never handled."
             .formatted(
@@ -132,18 +133,19 @@ final class LetterChanges {
     return new Plan.Request(choice.group().link("/dead-letters/causes"), dryRun);
   }
 
-  private Plan planChange(Choice choice, String who, String verb, String effect, Run run) {
+  private Plan planChange(
+      Choice choice, String operatorName, String verb, String effect, Run operation) {
     Selected seen = new Selected();
     Outcome dry =
         letters.read(
             choice,
             all ->
-                run.applyTo(
-                    all.where(seen::recordCandidate).dryRun().limit(MAX_LETTERS),
+                operation.applyTo(
+                    all.where(seen::recordCandidate).dryRun().limit(MAX_LETTERS_PER_CHANGE),
                     seen::selectLastCandidate));
     int count = (int) dry.letterCount;
     List<String> warnings = new ArrayList<>(dry.warnings);
-    if (count == MAX_LETTERS) {
+    if (count == MAX_LETTERS_PER_CHANGE) {
       warnings.add(
           "These are only the first. Repeat the change for the others, or use the command line.");
     }
@@ -153,7 +155,8 @@ final class LetterChanges {
                 letters.runUnderGroupLock(
                     choice,
                     all ->
-                        run.applyTo(seen.restrictToSelection(all).limit(count).by(who), id -> {})),
+                        operation.applyTo(
+                            seen.restrictToSelection(all).limit(count).by(operatorName), id -> {})),
                 count);
     return Plan.of(verb, count, effect + describeSelection(choice, seen.firstReason), change)
         .withWarnings(warnings);
@@ -171,23 +174,23 @@ final class LetterChanges {
             .formatted(key, Objects.requireNonNullElse(reason, "(no reason)"));
   }
 
-  private static Plan.Result toResult(Outcome outcome, int confirmed) {
+  private static Plan.Result toResult(Outcome outcome, int confirmedCount) {
     List<String> warnings = new ArrayList<>(outcome.warnings);
-    if (outcome.letterCount < confirmed) {
+    if (outcome.letterCount < confirmedCount) {
       warnings.add(
           "You confirmed %s. Look at the dead letters again."
-              .formatted(Shown.formatCount(confirmed, "message")));
+              .formatted(Shown.formatCount(confirmedCount, "message")));
     }
     return new Plan.Result(
         Shown.formatCount(outcome.letterCount, "message") + " " + outcome.pastTenseVerb + ".",
         warnings);
   }
 
-  private static Outcome replayLetters(ReplayBuilder selected, Consumer<String> ids) {
+  private static Outcome replayLetters(ReplayBuilder selected, Consumer<String> onLetterId) {
     Consumer<ReplayReport.Entry> note =
         entry -> {
           if (entry.fate() == Fate.REPLAYED) {
-            ids.accept(entry.id());
+            onLetterId.accept(entry.id());
           }
         };
     ReplayReport report = selected.onlyToGroup().onResult(note).run(DeadLetters.OPERATION_TIMEOUT);
@@ -213,8 +216,8 @@ final class LetterChanges {
     return new Outcome(report.replayed(), "replayed", warnings);
   }
 
-  private static Outcome discardLetters(ReplayBuilder selected, Consumer<String> ids) {
-    DiscardReport report = selected.discard(DeadLetters.OPERATION_TIMEOUT, ids);
+  private static Outcome discardLetters(ReplayBuilder selected, Consumer<String> onLetterId) {
+    DiscardReport report = selected.discard(DeadLetters.OPERATION_TIMEOUT, onLetterId);
     return new Outcome(
         report.discarded(),
         "discarded",
@@ -225,13 +228,14 @@ final class LetterChanges {
   }
 
   private static List<String> collectWarnings(
-      Optional<String> doubt, List<Loss> losses, long comesAgain) {
+      Optional<String> incompleteReadWarning, List<Loss> losses, long unacknowledgedCount) {
     List<String> warnings = new ArrayList<>();
-    doubt.ifPresent(warnings::add);
+    incompleteReadWarning.ifPresent(warnings::add);
     losses.forEach(loss -> warnings.add(DeadLetters.describeLoss(loss)));
-    if (comesAgain > 0) {
+    if (unacknowledgedCount > 0) {
       warnings.add(
-          "Not acknowledged, and so listed again: " + Shown.formatCount(comesAgain, "message"));
+          "Not acknowledged, and so listed again: "
+              + Shown.formatCount(unacknowledgedCount, "message"));
     }
     return warnings;
   }

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 final class LetterPages {
   private static final int PAGE_SIZE = 50;
   private static final int MAX_PAGES = 1_000_000;
-  private static final int CAUSES_ON_INDEX = 10;
+  private static final int MAX_CAUSES_ON_INDEX_PAGE = 10;
   private static final int MAX_REASON_CHARS = 300;
 
   /**
@@ -44,17 +44,17 @@ final class LetterPages {
   LetterPages(DeadLetters letters, Monitor monitor) {
     this.letters = letters;
     this.monitor = monitor;
-    this.broker = letters.broker.backend;
+    this.broker = letters.broker.queryCache;
   }
 
   private List<Group> findGroups(Page page, Duration cacheTime) {
-    Topology topology = monitor.topology(page);
+    Topology topology = monitor.awaitTopology(page);
     Optional<GroupSearch.Result> found =
-        page.read(
+        page.queryWithCache(
             broker,
-            List.of("search", topology.topics(), topology.deadLetters()),
+            List.of("search", topology.topics(), topology.deadLetterGroups()),
             cacheTime,
-            () -> letters.groupSearch.search(topology));
+            () -> letters.groupSearch.findGroupsWithDeadLetters(topology));
     found.ifPresent(result -> result.omissions().forEach(page::reportIncomplete));
     return found.map(GroupSearch.Result::groups).orElse(List.of());
   }
@@ -62,7 +62,7 @@ final class LetterPages {
   private Optional<DeadLetterSummary> readSummary(Page page, Group group, Duration cacheTime) {
     Choice all = new Choice(group, null, null, null);
     Optional<DeadLetterSummary> summary =
-        page.read(
+        page.queryWithCache(
             broker,
             all,
             cacheTime,
@@ -79,7 +79,7 @@ final class LetterPages {
 
   /** The broker's count, which delivers nothing but includes the letters of other groups. */
   private Optional<Long> countQueuedLetters(Page page, Group group) {
-    return page.read(
+    return page.queryWithCache(
         broker,
         List.of("queued", group),
         Page.DEFAULT_CACHE_TIME,
@@ -97,7 +97,7 @@ final class LetterPages {
     long causes = 0;
     Map<String, Long> unread = new HashMap<>();
     for (Group group : findGroups(page, OVERVIEW_CACHE_TIME)) {
-      if (letters.groupSearch.isBrowsable(group)) {
+      if (letters.groupSearch.canReadWithoutDelivery(group)) {
         Optional<DeadLetterSummary> summary = readSummary(page, group, OVERVIEW_CACHE_TIME);
         count += summary.map(DeadLetterSummary::letters).orElse(0L);
         causes += summary.map(read -> read.causes().size()).orElse(0);
@@ -126,8 +126,8 @@ final class LetterPages {
     List<Map<String, Object>> groups = new ArrayList<>();
     for (Group group : findGroups(page, Page.DEFAULT_CACHE_TIME)) {
       groups.add(
-          letters.groupSearch.isBrowsable(group)
-              ? causesModel(page, group, CAUSES_ON_INDEX)
+          letters.groupSearch.canReadWithoutDelivery(group)
+              ? causesModel(page, group, MAX_CAUSES_ON_INDEX_PAGE)
               : group.toModel(
                   "unread", true,
                   "queued",
@@ -172,7 +172,8 @@ final class LetterPages {
         group.link("/dead-letters/list"));
   }
 
-  private static Map<String, Object> causeRow(Page page, Group group, Cause cause, long all) {
+  private static Map<String, Object> causeRow(
+      Page page, Group group, Cause cause, long totalLetters) {
     Choice choice = new Choice(group, cause.id(), null, null);
     Map<String, Object> row = actionLinksModel(choice);
     row.putAll(
@@ -184,7 +185,7 @@ final class LetterPages {
                     : page.formatter.formatLine(cause.reason()),
             "exception", page.formatter.formatLine(cause.exception()),
             "letters", Shown.formatNumber(cause.letters()),
-            "share", Math.max(1, 100 * cause.letters() / all),
+            "share", Math.max(1, 100 * cause.letters() / totalLetters),
             "first", cause.first().map(Shown::timeModel).orElse(null),
             "last", cause.last().map(Shown::timeModel).orElse(null),
             "link", choice.link("/dead-letters/list")));
@@ -236,27 +237,28 @@ final class LetterPages {
   private List<Map<String, Object>> readPageRows(
       Page page,
       Choice choice,
-      int skipped,
+      int rowsToSkip,
       int maxRows,
-      Function<Received, Map<String, Object>> view) {
+      Function<Received, Map<String, Object>> rowMapper) {
     Supplier<Read> question =
         () -> {
           List<Map<String, Object>> kept = new ArrayList<>();
           AtomicInteger seen = new AtomicInteger();
           Consumer<Received> keep =
               letter -> {
-                if (seen.incrementAndGet() > skipped) {
-                  kept.add(view.apply(letter));
+                if (seen.incrementAndGet() > rowsToSkip) {
+                  kept.add(rowMapper.apply(letter));
                 }
               };
           return new Read(
               letters.read(
                   choice,
-                  all -> all.limit(skipped + maxRows).read(DeadLetters.OPERATION_TIMEOUT, keep)),
+                  all -> all.limit(rowsToSkip + maxRows).read(DeadLetters.OPERATION_TIMEOUT, keep)),
               kept);
         };
     Optional<Read> read =
-        page.read(broker, List.of(choice, skipped, maxRows), Page.DEFAULT_CACHE_TIME, question);
+        page.queryWithCache(
+            broker, List.of(choice, rowsToSkip, maxRows), Page.DEFAULT_CACHE_TIME, question);
     read.ifPresent(done -> addReadNotices(page, done.summary));
     return read.map(Read::pageRows).orElse(List.of());
   }

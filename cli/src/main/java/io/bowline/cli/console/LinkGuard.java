@@ -21,15 +21,15 @@ final class LinkGuard extends Guard {
   private static final Pattern LOOPBACK_HOST =
       Pattern.compile("(127\\.0\\.0\\.1|localhost|\\[::1])(:[0-9]{1,5})?");
 
-  private final String token = randomSecret();
+  private final String accessToken = randomSecret();
   private final int port;
   private final String operator;
 
   /**
-   * Browsers send a cookie to all ports of a host, but only below its path, which other servers
-   * cannot guess.
+   * A random prefix of all paths. Browsers send a cookie to all ports of a host, but only below its
+   * path, which other servers cannot guess.
    */
-  private final String rootPath = "/" + randomSecret().substring(0, ROOT_PATH_CHARS);
+  private final String secretRootPath = "/" + randomSecret().substring(0, ROOT_PATH_CHARS);
 
   LinkGuard(int port, String operator) {
     this.port = port;
@@ -37,13 +37,13 @@ final class LinkGuard extends Guard {
   }
 
   @Override
-  String link() {
-    return "http://127.0.0.1:" + port + "/?token=" + token;
+  String consoleUrl() {
+    return "http://127.0.0.1:" + port + "/?token=" + accessToken;
   }
 
   @Override
   String rootPath() {
-    return rootPath;
+    return secretRootPath;
   }
 
   @Override
@@ -52,7 +52,7 @@ final class LinkGuard extends Guard {
   }
 
   @Override
-  Optional<Response> admit(HttpExchange exchange) {
+  Optional<Response> admitOrRespond(HttpExchange exchange) {
     Headers headers = exchange.getRequestHeaders();
     String host = String.join(",", headers.getOrDefault("Host", List.of()));
     // A name of another site that resolves to 127.0.0.1 must not reach the console.
@@ -65,20 +65,27 @@ final class LinkGuard extends Guard {
       throw foreignOriginRefusal();
     }
     String query = exchange.getRequestURI().getRawQuery();
-    if (isGetRequest(exchange) && query != null && constantTimeEquals("token=" + token, query)) {
+    if (isGetRequest(exchange)
+        && query != null
+        && constantTimeEquals("token=" + accessToken, query)) {
       exchange
           .getResponseHeaders()
           .set(
               "Set-Cookie",
-              COOKIE_PREFIX + token + "; Path=" + rootPath + "/; HttpOnly; SameSite=Strict");
-      return Optional.of(Response.redirect(rootPath, new Link("/")));
+              COOKIE_PREFIX
+                  + accessToken
+                  + "; Path="
+                  + secretRootPath
+                  + "/; HttpOnly; SameSite=Strict");
+      return Optional.of(Response.redirect(secretRootPath, new Link("/")));
     }
-    if (!hasCookie(headers) || !exchange.getRequestURI().getRawPath().startsWith(rootPath + "/")) {
+    if (!hasCookie(headers)
+        || !exchange.getRequestURI().getRawPath().startsWith(secretRootPath + "/")) {
       throw new Refusal(
           403, "Open the link that bowline console printed. Each start has a new one.");
     }
     // A page on another local port counts as the same site, so it would get the cookie sent.
-    if (isFromOtherPage(exchange)) {
+    if (isFromOtherOrigin(exchange)) {
       throw foreignOriginRefusal();
     }
     return Optional.empty();
@@ -87,6 +94,6 @@ final class LinkGuard extends Guard {
   private boolean hasCookie(Headers headers) {
     return headers.getOrDefault("Cookie", List.of()).stream()
         .flatMap(line -> Stream.of(line.split(";", -1)))
-        .anyMatch(pair -> constantTimeEquals(COOKIE_PREFIX + token, pair.strip()));
+        .anyMatch(pair -> constantTimeEquals(COOKIE_PREFIX + accessToken, pair.strip()));
   }
 }

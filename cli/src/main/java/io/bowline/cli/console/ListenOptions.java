@@ -31,14 +31,14 @@ final class ListenOptions {
       names = "--public-url",
       paramLabel = "URL",
       description = "The address under which an authenticating proxy serves the console.")
-  private @Nullable URI url;
+  private @Nullable URI publicUrl;
 
   @Option(
       names = "--proxy-secret-file",
       paramLabel = "FILE",
       description =
           "A file with the secret that the proxy sends as " + ProxyGuard.SECRET_HEADER + ".")
-  private @Nullable Path secretFile;
+  private @Nullable Path proxySecretFile;
 
   @Option(
       names = "--user-header",
@@ -58,10 +58,13 @@ final class ListenOptions {
    * @param operator the name given by {@code --by}
    */
   Function<ConsoleSettings, Console> consoleStarter(@Nullable String operator, Secrets secrets) {
-    if (url == null && secretFile == null && userHeader == null && host.equals(Console.LOOPBACK)) {
+    if (publicUrl == null
+        && proxySecretFile == null
+        && userHeader == null
+        && host.equals(Console.LOOPBACK)) {
       return Console::start;
     }
-    if (url == null || secretFile == null || port == 0) {
+    if (publicUrl == null || proxySecretFile == null || port == 0) {
       throw new WrongUsage(
           "Beyond 127.0.0.1 or behind a proxy, the console needs --proxy-secret-file, --public-url"
               + " and --port, so that only the proxy can use it");
@@ -77,7 +80,8 @@ final class ListenOptions {
           "--user-header must name a header without secrets, such as " + DEFAULT_USER_HEADER);
     }
     Guard guard =
-        new ProxyGuard(requireValidPublicUrl(url), readProxySecret(secretFile, secrets), header);
+        new ProxyGuard(
+            requireValidPublicUrl(publicUrl), readProxySecret(proxySecretFile, secrets), header);
     return settings -> Console.start(settings, host, bound -> guard);
   }
 

@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class Monitor implements AutoCloseable {
   /** Topics and groups are listed, and ages read, once in so many counts, since that costs more. */
-  private static final int COUNTS_PER_LISTING = 6;
+  private static final int POLLS_PER_TOPOLOGY_REFRESH = 6;
 
   private final Broker broker;
   private final ConsoleSettings.Named configuredNames;
   private final ScheduledExecutorService scheduler =
       Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-console-monitor"));
-  private final CompletableFuture<Boolean> firstCountDone = new CompletableFuture<>();
+  private final CompletableFuture<Boolean> firstBacklogPollDone = new CompletableFuture<>();
   private volatile Topology topology;
-  private volatile Map<Group, History> histories = Map.of();
+  private volatile Map<Group, History> backlogHistories = Map.of();
   private volatile @Nullable String lastBrokerFailure;
-  private int countsSinceListing;
+  private int pollsSinceTopologyRefresh;
 
   Monitor(Broker broker, ConsoleSettings.Named configuredNames) {
     this.broker = broker;
@@ -46,30 +46,30 @@ final class Monitor implements AutoCloseable {
     Map<Group, History> next = new LinkedHashMap<>();
     try {
       BrokerAdmin admin = broker.admin();
-      boolean listing = countsSinceListing == 0 || topology.groups().isEmpty();
+      boolean listing = pollsSinceTopologyRefresh == 0 || topology.groups().isEmpty();
       if (listing) {
         topology = Topology.readFromBroker(admin, configuredNames);
       }
       topology.groups().forEach(group -> next.put(group, countBacklog(admin, group, listing)));
-      countsSinceListing = (countsSinceListing + 1) % COUNTS_PER_LISTING;
+      pollsSinceTopologyRefresh = (pollsSinceTopologyRefresh + 1) % POLLS_PER_TOPOLOGY_REFRESH;
       lastBrokerFailure = null;
     } catch (RuntimeException away) {
-      histories.forEach(
+      backlogHistories.forEach(
           (group, history) -> next.put(group, history.withFailure(Instant.now(), "")));
       lastBrokerFailure = Objects.requireNonNullElse(away.getMessage(), away.toString());
     }
-    histories = next;
-    firstCountDone.complete(true);
+    backlogHistories = next;
+    firstBacklogPollDone.complete(true);
   }
 
   private History countBacklog(BrokerAdmin admin, Group group, boolean withAge) {
-    History history = histories.getOrDefault(group, History.EMPTY);
+    History history = backlogHistories.getOrDefault(group, History.EMPTY);
     try {
       Backlog now =
           withAge
               ? admin.backlogWithAge(group.topic(), group.name())
               : admin.backlog(group.topic(), group.name());
-      Backlog before = history.backlog();
+      Backlog before = history.lastKnownBacklog();
       if (!withAge && now.messages() > 0 && now.age().isEmpty() && before != null) {
         now = before.age().map(now::age).orElse(now);
       }
@@ -93,18 +93,18 @@ final class Monitor implements AutoCloseable {
   }
 
   /** The topics and groups as they were last seen. The page says if some may be missing. */
-  Topology topology(Page page) {
-    if (page.await(firstCountDone).isEmpty()) {
+  Topology awaitTopology(Page page) {
+    if (page.awaitUntilDeadline(firstBacklogPollDone).isEmpty()) {
       page.markLoading();
       return topology;
     }
     Topology known = topology;
-    known.omissions().forEach(page::reportIncomplete);
+    known.omissionWarnings().forEach(page::reportIncomplete);
     return known;
   }
 
-  Map<Group, History> histories() {
-    return histories;
+  Map<Group, History> backlogHistories() {
+    return backlogHistories;
   }
 
   /**
@@ -115,10 +115,10 @@ final class Monitor implements AutoCloseable {
     String failure = lastBrokerFailure;
     if (failure != null) {
       page.reportBrokerUnreachable(
-          broker.backend, failure.replaceFirst("\\.?$", ". Trying again."));
+          broker.queryCache, failure.replaceFirst("\\.?$", ". Trying again."));
       return "cut off";
     }
-    return firstCountDone.isDone() ? "connected" : "connecting";
+    return firstBacklogPollDone.isDone() ? "connected" : "connecting";
   }
 
   @Override

@@ -23,14 +23,14 @@ import org.jspecify.annotations.Nullable;
 
 /** The pages and changes of outboxes. Thread-safe. */
 final class OutboxPages {
-  private static final int MAX_OUTBOXES = 50;
-  private static final int MAX_PARKED_KEYS = 200;
+  private static final int MAX_OUTBOXES_SHOWN = 50;
+  private static final int MAX_PARKED_KEYS_SHOWN = 200;
   private static final int MAX_SCHEDULED_SHOWN = 20;
   private static final int MAX_SCHEDULED_COUNTED = 100_000;
-  private static final int MAX_MESSAGES = 5;
+  private static final int MAX_MESSAGES_SHOWN = 5;
 
   private final Stores stores;
-  private final String proposedSource;
+  private final String proposedKeySequenceSource;
 
   /**
    * An outbox of a store; the scheduled messages are null if the database has no table for them.
@@ -45,24 +45,24 @@ final class OutboxPages {
   /** A summary of the scheduled messages of an outbox. */
   record Later(long count, Duration overdue, List<Scheduled> firstMessages) {}
 
-  OutboxPages(Stores stores, String proposedSource) {
+  OutboxPages(Stores stores, String proposedKeySequenceSource) {
     this.stores = stores;
-    this.proposedSource = proposedSource;
+    this.proposedKeySequenceSource = proposedKeySequenceSource;
   }
 
   List<Outbox> readAllOutboxes(Page page) {
     List<Outbox> all = new ArrayList<>();
-    for (Stores.Opened store : stores.databases()) {
+    for (Stores.Opened store : stores.sqlAndMongoStores()) {
       List<Outbox> found =
-          page.read(
+          page.queryWithCache(
                   store.backend(),
                   "outboxes",
                   Page.DEFAULT_CACHE_TIME,
                   () -> readOutboxesOfStore(store))
               .orElse(List.of());
-      if (found.size() == MAX_OUTBOXES) {
+      if (found.size() == MAX_OUTBOXES_SHOWN) {
         page.reportIncomplete(
-            "Only the first %d outboxes of a store are shown.".formatted(MAX_OUTBOXES));
+            "Only the first %d outboxes of a store are shown.".formatted(MAX_OUTBOXES_SHOWN));
       }
       all.addAll(found);
     }
@@ -71,7 +71,7 @@ final class OutboxPages {
 
   private static List<Outbox> readOutboxesOfStore(Stores.Opened store) {
     Outboxes outboxes = store.store().outboxes();
-    return outboxes.names(MAX_OUTBOXES).stream()
+    return outboxes.names(MAX_OUTBOXES_SHOWN).stream()
         .map(name -> outboxes.open(name, null))
         .map(
             one ->
@@ -79,7 +79,7 @@ final class OutboxPages {
                     store,
                     one.name(),
                     one.pending(),
-                    one.parked(MAX_PARKED_KEYS),
+                    one.parked(MAX_PARKED_KEYS_SHOWN),
                     one instanceof JdbcOutbox sql ? readScheduled(sql.scheduling()) : null))
         .toList();
   }
@@ -119,41 +119,45 @@ final class OutboxPages {
             readAllOutboxes(page).stream().map(one -> outboxModel(page, one)).toList()));
   }
 
-  private static Map<String, Object> outboxModel(Page page, Outbox one) {
-    Pending pending = one.pending;
+  private static Map<String, Object> outboxModel(Page page, Outbox outbox) {
+    Pending pending = outbox.pending;
     return View.model(
         "name",
-        Shown.formatName(one.name),
+        Shown.formatName(outbox.name),
         "place",
-        one.store.backend().name(),
+        outbox.store.backend().displayAddress(),
         "waiting",
         (pending.rows() < Pending.MOST_COUNTED ? "" : "at least ")
             + Shown.formatCount(pending.rows(), "message"),
         "oldest",
         pending.oldest().toSeconds() == 0 ? null : Spans.shown(pending.oldest()),
         "any",
-        !one.parked.isEmpty(),
+        !outbox.parked.isEmpty(),
         "cut",
-        one.parked.size() < pending.parked()
-            ? one.parked.size() + " of " + Shown.formatNumber(pending.parked())
+        outbox.parked.size() < pending.parked()
+            ? outbox.parked.size() + " of " + Shown.formatNumber(pending.parked())
             : null,
         "parked",
-        one.parked.stream().map(key -> parkedKeyRow(page, one.store, one.name, key)).toList(),
+        outbox.parked.stream()
+            .map(key -> parkedKeyRow(page, outbox.store, outbox.name, key))
+            .toList(),
         "later",
-        one.scheduled == null || one.scheduled.count == 0 ? null : scheduledModel(one.scheduled));
+        outbox.scheduled == null || outbox.scheduled.count == 0
+            ? null
+            : scheduledModel(outbox.scheduled));
   }
 
-  private static Map<String, Object> scheduledModel(Later later) {
+  private static Map<String, Object> scheduledModel(Later scheduled) {
     return View.model(
         "count",
-        (later.count < MAX_SCHEDULED_COUNTED ? "" : "at least ")
-            + Shown.formatCount(later.count, "message"),
+        (scheduled.count < MAX_SCHEDULED_COUNTED ? "" : "at least ")
+            + Shown.formatCount(scheduled.count, "message"),
         "overdue",
-        later.overdue.toMinutes() == 0 ? null : Spans.shown(later.overdue),
+        scheduled.overdue.toMinutes() == 0 ? null : Spans.shown(scheduled.overdue),
         "cut",
-        later.firstMessages.size() < later.count ? later.firstMessages.size() : null,
+        scheduled.firstMessages.size() < scheduled.count ? scheduled.firstMessages.size() : null,
         "first",
-        later.firstMessages.stream()
+        scheduled.firstMessages.stream()
             .map(
                 one ->
                     View.model(
@@ -186,8 +190,9 @@ final class OutboxPages {
         .withParameter("parked", key.token());
   }
 
-  private OutboxRepair openRepair(Parameters given) {
-    return new OutboxRepair(stores.selectedBy(given).store().outboxes(), given.required("outbox"));
+  private OutboxRepair openRepair(Parameters parameters) {
+    return new OutboxRepair(
+        stores.selectedBy(parameters).store().outboxes(), parameters.required("outbox"));
   }
 
   View keyView(Page page) {
@@ -202,7 +207,7 @@ final class OutboxPages {
                 .findParked(token)
                 .map(key -> keyDetailsModel(page, store, name, repair, key));
     Optional<Map<String, Object>> found =
-        page.read(
+        page.queryWithCache(
                 store.backend(), List.of("parked", name, token), Page.DEFAULT_CACHE_TIME, question)
             .flatMap(one -> one);
     return new View(
@@ -217,7 +222,7 @@ final class OutboxPages {
     Function<String, Link> action =
         path -> linkToKey(path, store, name, key).withParameter("id", key.messageId());
     List<Map<String, Object>> first = new ArrayList<>();
-    for (Message message : messages.first().stream().limit(MAX_MESSAGES).toList()) {
+    for (Message message : messages.first().stream().limit(MAX_MESSAGES_SHOWN).toList()) {
       Map<String, Object> model = page.formatter.messageModel(message.headers(), message.body());
       model.put("id", Shown.formatName(message.id().orElse(null)));
       if (message.id().equals(Optional.of(key.messageId()))) {
@@ -237,7 +242,7 @@ final class OutboxPages {
             "numbered",
             repair.needsSource(key),
             "source",
-            proposedSource,
+            proposedKeySequenceSource,
             "retry",
             action.apply("/outbox/retry"),
             "drop",
@@ -245,10 +250,10 @@ final class OutboxPages {
     return model;
   }
 
-  Plan.Request retryRequest(Parameters given) {
-    OutboxRepair repair = openRepair(given);
-    String token = given.required("parked");
-    String source = given.optional("source");
+  Plan.Request retryRequest(Parameters parameters) {
+    OutboxRepair repair = openRepair(parameters);
+    String token = parameters.required("parked");
+    String source = parameters.optional("source");
     return changeRequest(
         who -> {
           Parked key = repair.parked(token);
@@ -274,17 +279,17 @@ final class OutboxPages {
         });
   }
 
-  Plan.Request dropRequest(Parameters given) {
-    OutboxRepair repair = openRepair(given);
-    String token = given.required("parked");
-    String id = given.requiredAllowingBlank("id");
+  Plan.Request dropRequest(Parameters parameters) {
+    OutboxRepair repair = openRepair(parameters);
+    String token = parameters.required("parked");
+    String id = parameters.requiredAllowingBlank("id");
     String effect =
         "Message %s is deleted: no group receives it, although its change is committed. The later messages of its key are sent."
             .formatted(Shown.formatName(id));
     return changeRequest(
         who -> {
           Parked key = repair.refused(token, id);
-          OutboxStore outbox = repair.numberedStore(key, given.optional("source"));
+          OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
           return Plan.of(
                   "Drop",
                   1,
@@ -297,18 +302,18 @@ final class OutboxPages {
         });
   }
 
-  Plan.Request correctRequest(Parameters given) {
-    OutboxRepair repair = openRepair(given);
-    String token = given.required("parked");
-    String id = given.requiredAllowingBlank("id");
-    byte[] body = given.editedBody();
+  Plan.Request correctRequest(Parameters parameters) {
+    OutboxRepair repair = openRepair(parameters);
+    String token = parameters.required("parked");
+    String id = parameters.requiredAllowingBlank("id");
+    byte[] body = parameters.editedBody();
     String effect =
         "Message %s is sent with this body, and then the later messages of its key."
             .formatted(Shown.formatName(id));
     return changeRequest(
         who -> {
           Parked key = repair.refused(token, id);
-          OutboxStore outbox = repair.numberedStore(key, given.optional("source"));
+          OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
           Message corrected = repair.messages(key).withId(id).body(body);
           return Plan.of(
                   "Correct and send",
@@ -332,8 +337,8 @@ final class OutboxPages {
     return new Plan.Request(new Link("/outbox"), dryRun);
   }
 
-  private static Plan.Result resultOrFail(boolean done, String summary) {
-    if (!done) {
+  private static Plan.Result resultOrFail(boolean succeeded, String summary) {
+    if (!succeeded) {
       throw new IllegalStateException("The key has changed since the dry run: look at it again");
     }
     return Plan.Result.of(summary);

@@ -21,11 +21,11 @@ final class OverviewPage {
 
   View view(Page page) {
     page.enableAutoRefresh();
-    int doubts = page.omissionCount();
-    var unused = monitor.topology(page);
-    boolean listed = page.omissionCount() == doubts;
+    int doubts = page.incompleteAnswerCount();
+    var unused = monitor.awaitTopology(page);
+    boolean listed = page.incompleteAnswerCount() == doubts;
     List<Map<String, Object>> groups =
-        monitor.histories().entrySet().stream()
+        monitor.backlogHistories().entrySet().stream()
             .map(one -> groupModel(page, one.getKey(), one.getValue()))
             .toList();
     return new View(
@@ -42,14 +42,17 @@ final class OverviewPage {
 
   private static Map<String, Object> groupModel(Page page, Group group, History history) {
     Optional<Backlog> now =
-        Optional.ofNullable(history.backlog()).filter(last -> history.isCurrent());
+        Optional.ofNullable(history.lastKnownBacklog())
+            .filter(last -> history.hasLastCountSucceeded());
     double rate = history.growthPerSecond();
     return group.toModel(
         "messages", now.map(OverviewPage::formatMessageCount).orElse("–"),
         "rate", Math.abs(rate) < 0.05 ? null : String.format(Locale.ROOT, "%+,.1f/s", rate),
         "growing", rate >= 0.05,
         "age", now.flatMap(Backlog::age).map(Spans::shown).orElse(null),
-        "problem", page.formatter.formatLine(now.map(Backlog::heldBack).orElse(history.problem())),
+        "problem",
+            page.formatter.formatLine(
+                now.map(Backlog::heldBack).orElse(history.lastRefusalReason())),
         "chart", Chart.toModel(history.samples()));
   }
 

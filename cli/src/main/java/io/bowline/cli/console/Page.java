@@ -26,7 +26,7 @@ final class Page {
   static final Duration DEFAULT_CACHE_TIME = Duration.ofSeconds(3);
 
   /** How long a page waits for all its answers together: 1 s. Then it is sent as loading. */
-  private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+  private static final Duration MAX_WAIT_FOR_ANSWERS = Duration.ofSeconds(1);
 
   /** The wait after which a page says that a backend has not answered: 15 s. */
   private static final Duration SLOW_BACKEND_THRESHOLD = Duration.ofSeconds(15);
@@ -34,12 +34,12 @@ final class Page {
   final Parameters parameters;
   final Shown formatter;
 
-  private final long deadlineNanos = System.nanoTime() + MAX_WAIT.toNanos();
+  private final long deadlineNanos = System.nanoTime() + MAX_WAIT_FOR_ANSWERS.toNanos();
   private final Map<Object, Map<String, Object>> notices = new LinkedHashMap<>();
-  private final Set<String> remarks = new LinkedHashSet<>();
-  private int omissionCount;
+  private final Set<String> missingTableRemarks = new LinkedHashSet<>();
+  private int incompleteAnswerCount;
   private boolean loading;
-  private boolean outdated;
+  private boolean showsStaleAnswer;
   private boolean autoRefresh;
 
   Page(Parameters parameters, Shown formatter) {
@@ -55,20 +55,21 @@ final class Page {
   /**
    * The answer of a backend; empty, with a notice on the page, if there is none yet or it failed.
    */
-  <T> Optional<T> read(Backend backend, Object key, Duration cacheTime, Supplier<T> question) {
-    Backend.Question<T> asked = backend.queryUnlessCached(key, cacheTime, question);
-    Backend.Answer<T> answer = await(asked.newestAnswer()).orElse(null);
+  <T> Optional<T> queryWithCache(
+      Backend backend, Object cacheKey, Duration cacheTime, Supplier<T> query) {
+    Backend.Question<T> asked = backend.queryUnlessCached(cacheKey, cacheTime, query);
+    Backend.Answer<T> answer = awaitUntilDeadline(asked.newestAnswer()).orElse(null);
     if (answer == null) {
       Duration waited = Duration.between(asked.askedAt(), Instant.now());
       if (waited.compareTo(SLOW_BACKEND_THRESHOLD) > 0) {
         addNotice(
             backend,
             "warn",
-            "Still waiting for " + backend.name(),
+            "Still waiting for " + backend.displayAddress(),
             "No complete answer for " + Spans.shown(waited) + ".");
       }
       answer = asked.earlierAnswer();
-      outdated = true;
+      showsStaleAnswer = true;
     }
     if (answer == null) {
       markLoading();
@@ -84,7 +85,7 @@ final class Page {
    * Waits for a result until this page's deadline; empty if it comes too late. The future must not
    * complete exceptionally.
    */
-  <T> Optional<T> await(CompletableFuture<T> result) {
+  <T> Optional<T> awaitUntilDeadline(CompletableFuture<T> result) {
     try {
       return Optional.of(result.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS));
     } catch (TimeoutException notYet) {
@@ -99,11 +100,15 @@ final class Page {
 
   private void reportReadFailure(Backend backend, Throwable failure) {
     if (failure instanceof UnreadableTable table && table.isMissing()) {
-      remarks.add(backend.name() + ": " + formatter.formatLine(table.summary()));
+      missingTableRemarks.add(
+          backend.displayAddress() + ": " + formatter.formatLine(table.summary()));
     } else {
-      omissionCount++;
+      incompleteAnswerCount++;
       addNotice(
-          backend, "bad", "Cannot read from " + backend.name(), formatter.formatFailure(failure));
+          backend,
+          "bad",
+          "Cannot read from " + backend.displayAddress(),
+          formatter.formatFailure(failure));
     }
   }
 
@@ -112,19 +117,20 @@ final class Page {
    * notice.
    */
   void reportBrokerUnreachable(Backend broker, String detail) {
-    addNotice(broker, "bad", "Cut off from " + broker.name(), formatter.formatLine(detail));
+    addNotice(
+        broker, "bad", "Cut off from " + broker.displayAddress(), formatter.formatLine(detail));
   }
 
   /** Marks the page as loading, because an answer that it needs has not arrived yet. */
   void markLoading() {
-    omissionCount++;
+    incompleteAnswerCount++;
     loading = true;
   }
 
   /** Says why the page may lack something. */
-  void reportIncomplete(String why) {
-    omissionCount++;
-    addNotice(why, "warn", "Incomplete", formatter.formatLine(why));
+  void reportIncomplete(String reason) {
+    incompleteAnswerCount++;
+    addNotice(reason, "warn", "Incomplete", formatter.formatLine(reason));
   }
 
   /** Reports dead letters that the broker has removed. */
@@ -137,22 +143,22 @@ final class Page {
   }
 
   /** How many answers for this page were missing or incomplete so far. */
-  int omissionCount() {
-    return omissionCount;
+  int incompleteAnswerCount() {
+    return incompleteAnswerCount;
   }
 
   /** The values for the frame of every page. */
-  Map<String, Object> frameModel() {
+  Map<String, Object> layoutModel() {
     return View.model(
         "notices",
         List.copyOf(notices.values()),
         "remarks",
-        List.copyOf(remarks),
+        List.copyOf(missingTableRemarks),
         "loading",
         loading,
         "certain",
-        omissionCount == 0,
+        incompleteAnswerCount == 0,
         "refresh",
-        loading || outdated ? "1" : autoRefresh ? "5" : "");
+        loading || showsStaleAnswer ? "1" : autoRefresh ? "5" : "");
   }
 }

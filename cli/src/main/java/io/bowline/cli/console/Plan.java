@@ -8,18 +8,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of a dry run: what a change would do, and the change itself, limited to that.
  *
- * @param action the verb with the number of messages, such as {@code Replay 40 messages}
- * @param effect what follows from it
+ * @param actionLabel the verb with the number of messages, such as {@code Replay 40 messages}
+ * @param effectDescription what follows from it
  * @param warnings what the operator should know first
- * @param body the new body, if there is one
+ * @param correctedBody the new body, if there is one
  * @param irreversible whether it cannot be undone
  * @param change makes the change; null if there is nothing to change
  */
 record Plan(
-    String action,
-    String effect,
+    String actionLabel,
+    String effectDescription,
     List<String> warnings,
-    byte @Nullable [] body,
+    byte @Nullable [] correctedBody,
     boolean irreversible,
     @Nullable Supplier<Result> change) {
 
@@ -32,7 +32,7 @@ record Plan(
 
   /** Runs a dry run. Its failure, and that of the change, is shown to the operator. */
   interface DryRun {
-    Plan run(String who);
+    Plan run(String operatorName);
   }
 
   /**
@@ -47,15 +47,16 @@ record Plan(
     return new Plan(action, effect, List.of(), null, false, messages == 0 ? null : change);
   }
 
-  Plan withWarnings(List<String> all) {
-    return new Plan(action, effect, all, body, irreversible, change);
+  Plan withWarnings(List<String> newWarnings) {
+    return new Plan(
+        actionLabel, effectDescription, newWarnings, correctedBody, irreversible, change);
   }
 
   Plan withBody(byte @Nullable [] corrected) {
-    return new Plan(action, effect, warnings, corrected, irreversible, change);
+    return new Plan(actionLabel, effectDescription, warnings, corrected, irreversible, change);
   }
 
   Plan asIrreversible() {
-    return new Plan(action, effect, warnings, body, true, change);
+    return new Plan(actionLabel, effectDescription, warnings, correctedBody, true, change);
   }
 }

@@ -15,7 +15,7 @@ final class ProxyGuard extends Guard {
   static final String SECRET_HEADER = "Bowline-Proxy-Secret";
 
   private static final String HEALTH_PATH = "/health";
-  private static final int MAX_NAME_CHARS = 255;
+  private static final int MAX_USER_NAME_CHARS = 255;
 
   private final String origin;
   private final String rootPath;
@@ -37,7 +37,7 @@ final class ProxyGuard extends Guard {
   }
 
   @Override
-  String link() {
+  String consoleUrl() {
     return origin + rootPath + "/";
   }
 
@@ -47,7 +47,7 @@ final class ProxyGuard extends Guard {
   }
 
   @Override
-  Optional<Response> admit(HttpExchange exchange) {
+  Optional<Response> admitOrRespond(HttpExchange exchange) {
     String path = exchange.getRequestURI().getRawPath();
     if (path.equals(HEALTH_PATH) || path.equals(rootPath + HEALTH_PATH)) {
       return Optional.of(Response.of(200, "text/plain", "ok\n"));
@@ -58,24 +58,24 @@ final class ProxyGuard extends Guard {
     }
     String user = userName(exchange);
     if (user.isBlank()
-        || user.length() > MAX_NAME_CHARS
+        || user.length() > MAX_USER_NAME_CHARS
         || user.chars().anyMatch(Character::isISOControl)) {
       throw new Refusal(
           403,
           "The proxy must authenticate the user, and send one name of up to %d characters in the header %s."
-              .formatted(MAX_NAME_CHARS, userHeader));
+              .formatted(MAX_USER_NAME_CHARS, userHeader));
     }
     if (!hasOrigin(exchange, origin)) {
       throw new Refusal(
           403,
           "The header Origin shows that the request did not come from a page of "
-              + link()
+              + consoleUrl()
               + ", the --public-url.");
     }
     // A login page redirects to the console, and colleagues share links to it.
     boolean opensPage =
         isGetRequest(exchange) && singleHeaderValue(exchange, "Sec-Fetch-Dest").equals("document");
-    if (isFromOtherPage(exchange) && !opensPage) {
+    if (isFromOtherOrigin(exchange) && !opensPage) {
       throw foreignOriginRefusal();
     }
     if (path.equals(rootPath)) {
@@ -88,7 +88,10 @@ final class ProxyGuard extends Guard {
     return Optional.empty();
   }
 
-  /** The JDK's server reads each byte of a header as one character. */
+  /**
+   * Decodes the user's name as UTF-8, because the JDK's server reads each byte of a header as one
+   * character.
+   */
   @Override
   String userName(HttpExchange exchange) {
     return new String(singleHeaderValue(exchange, userHeader).getBytes(ISO_8859_1), UTF_8);

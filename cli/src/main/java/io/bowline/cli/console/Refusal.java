@@ -5,14 +5,14 @@ package io.bowline.cli.console;
 final class Refusal extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  private final int status;
+  private final int httpStatus;
 
-  Refusal(int status, String message) {
+  Refusal(int httpStatus, String message) {
     super(message);
-    this.status = status;
+    this.httpStatus = httpStatus;
   }
 
-  int status() {
-    return status;
+  int httpStatus() {
+    return httpStatus;
   }
 }

@@ -26,16 +26,19 @@ final class Shown {
 
   private static final int MAX_NAME_CHARS = 255;
   private static final int MAX_TEXT_CHARS = 2_500;
-  private static final int MAX_LINES_CHARS = 10_000;
+  private static final int MAX_MULTILINE_CHARS = 10_000;
   private static final int MAX_HEADERS = 200;
 
-  private final UnaryOperator<String> withoutSecrets;
+  private final UnaryOperator<String> secretMasker;
 
-  Shown(UnaryOperator<String> withoutSecrets) {
-    this.withoutSecrets = withoutSecrets;
+  Shown(UnaryOperator<String> secretMasker) {
+    this.secretMasker = secretMasker;
   }
 
-  /** A topic, group, key or id. It is not masked, since links have it anyway. */
+  /**
+   * Shortens and escapes a topic, group, key or id. Secrets in it are not masked, since links
+   * contain the name anyway.
+   */
   static String formatName(@Nullable String name) {
     return name == null ? "" : UserText.truncateAndEscape(name, MAX_NAME_CHARS);
   }
@@ -60,18 +63,18 @@ final class Shown {
         ago.isNegative() ? "in " + span : span + " ago");
   }
 
-  /** A reason or an error, on one line. */
+  /** Formats a reason or an error as one line of limited length, without secrets. */
   String formatLine(@Nullable String text) {
-    return text == null
-        ? ""
-        : UserText.truncateAndEscape(withoutSecrets.apply(text), MAX_TEXT_CHARS);
+    return text == null ? "" : UserText.truncateAndEscape(secretMasker.apply(text), MAX_TEXT_CHARS);
   }
 
   /** A text that may have several lines, such as a stack trace. */
   String formatMultiline(String text) {
-    String masked = withoutSecrets.apply(text);
+    String masked = secretMasker.apply(text);
     String cut =
-        masked.length() > MAX_LINES_CHARS ? masked.substring(0, MAX_LINES_CHARS) + "…" : masked;
+        masked.length() > MAX_MULTILINE_CHARS
+            ? masked.substring(0, MAX_MULTILINE_CHARS) + "…"
+            : masked;
     return cut.replace("\t", "  ").lines().map(UserText::escape).collect(Collectors.joining("\n"));
   }
 
@@ -86,13 +89,13 @@ final class Shown {
   /** An address without its login and its settings. */
   String formatAddress(String address) {
     return formatLine(
-        withoutSecrets.apply(address).replaceFirst("//.*@", "//").replaceFirst("[?;].*", ""));
+        secretMasker.apply(address).replaceFirst("//.*@", "//").replaceFirst("[?;].*", ""));
   }
 
   /** Returns the values with which the template {@code message} shows headers and a body. */
-  Map<String, Object> messageModel(Map<String, String> headers, byte[] whole) {
-    BodyText body = BodyText.of(whole, MAX_BODY_BYTES);
-    String text = withoutSecrets.apply(body.shown());
+  Map<String, Object> messageModel(Map<String, String> headers, byte[] fullBody) {
+    BodyText body = BodyText.of(fullBody, MAX_BODY_BYTES);
+    String text = secretMasker.apply(body.shown());
     // A form would store the mask, the cut or other line ends as the new body.
     boolean editable =
         body.isText() && !body.isCut() && text.equals(body.shown()) && !text.contains("\r");

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The pages and changes of a console by their paths, in a common frame. Thread-safe. */
 final class Site implements AutoCloseable {
-  private static final List<Map.Entry<String, String>> SECTIONS =
+  private static final List<Map.Entry<String, String>> NAVIGATION_LINKS =
       List.of(
           Map.entry("/", "Overview"),
           Map.entry("/dead-letters", "Dead letters"),
@@ -20,8 +20,9 @@ final class Site implements AutoCloseable {
           Map.entry("/audit", "Audit"));
 
   private final Templates templates = new Templates();
-  private final Map<String, Function<Page, View>> pages = new HashMap<>();
-  private final Map<String, Function<Parameters, Plan.Request>> actions = new HashMap<>();
+  private final Map<String, Function<Page, View>> pagesByPath = new HashMap<>();
+  private final Map<String, Function<Parameters, Plan.Request>> changeActionsByPath =
+      new HashMap<>();
   private final String rootPath;
   private final Shown formatter;
   private final Broker broker;
@@ -44,36 +45,36 @@ final class Site implements AutoCloseable {
         new DeadLetters(broker, new GroupSearch(broker, settings.named().deadLetters()));
     LetterPages letters = new LetterPages(dead, monitor);
     LetterChanges letterChanges = new LetterChanges(dead);
-    pages.put("/dead-letters", letters::indexView);
-    pages.put("/dead-letters/causes", letters::causesView);
-    pages.put("/dead-letters/list", letters::listView);
-    pages.put("/dead-letters/letter", letters::letterView);
-    actions.put("/dead-letters/replay", letterChanges::replayRequest);
-    actions.put("/dead-letters/correct", letterChanges::correctRequest);
-    actions.put("/dead-letters/discard", letterChanges::discardRequest);
+    pagesByPath.put("/dead-letters", letters::indexView);
+    pagesByPath.put("/dead-letters/causes", letters::causesView);
+    pagesByPath.put("/dead-letters/list", letters::listView);
+    pagesByPath.put("/dead-letters/letter", letters::letterView);
+    changeActionsByPath.put("/dead-letters/replay", letterChanges::replayRequest);
+    changeActionsByPath.put("/dead-letters/correct", letterChanges::correctRequest);
+    changeActionsByPath.put("/dead-letters/discard", letterChanges::discardRequest);
 
     KeyPages keys = new KeyPages(stores, monitor);
-    pages.put("/keys", keys::indexView);
-    pages.put("/keys/key", keys::keyView);
-    actions.put("/keys/retry", keys::retryRequest);
-    actions.put("/keys/skip", keys::skipRequest);
-    actions.put("/keys/edit", keys::editRequest);
+    pagesByPath.put("/keys", keys::indexView);
+    pagesByPath.put("/keys/key", keys::keyView);
+    changeActionsByPath.put("/keys/retry", keys::retryRequest);
+    changeActionsByPath.put("/keys/skip", keys::skipRequest);
+    changeActionsByPath.put("/keys/edit", keys::editRequest);
 
     OutboxPages outboxes = new OutboxPages(stores, settings.named().keySequences());
-    pages.put("/outbox", outboxes::indexView);
-    pages.put("/outbox/key", outboxes::keyView);
-    actions.put("/outbox/retry", outboxes::retryRequest);
-    actions.put("/outbox/correct", outboxes::correctRequest);
-    actions.put("/outbox/drop", outboxes::dropRequest);
+    pagesByPath.put("/outbox", outboxes::indexView);
+    pagesByPath.put("/outbox/key", outboxes::keyView);
+    changeActionsByPath.put("/outbox/retry", outboxes::retryRequest);
+    changeActionsByPath.put("/outbox/correct", outboxes::correctRequest);
+    changeActionsByPath.put("/outbox/drop", outboxes::dropRequest);
 
     GapPages gaps = new GapPages(stores, monitor, outboxes);
-    pages.put("/gaps", gaps::indexView);
-    actions.put("/gaps/resend", gaps::resendRequest);
-    actions.put("/gaps/dismiss", gaps::dismissRequest);
+    pagesByPath.put("/gaps", gaps::indexView);
+    changeActionsByPath.put("/gaps/resend", gaps::resendRequest);
+    changeActionsByPath.put("/gaps/dismiss", gaps::dismissRequest);
 
     AuditPage audit = new AuditPage(broker, monitor);
-    pages.put("/audit", audit::view);
-    pages.put(
+    pagesByPath.put("/audit", audit::view);
+    pagesByPath.put(
         "/",
         new OverviewPage(
                 monitor,
@@ -84,12 +85,12 @@ final class Site implements AutoCloseable {
                     gaps::overviewTile,
                     audit::overviewTile))
             ::view);
-    pages.put("/change", page -> requireChangesAllowed().view(page));
+    pagesByPath.put("/change", page -> requireChangesAllowed().view(page));
     monitor.start(settings.every());
   }
 
   private void clearCaches() {
-    broker.backend.clearCache();
+    broker.queryCache.clearCache();
     stores.all().forEach(store -> store.backend().clearCache());
   }
 
@@ -107,7 +108,7 @@ final class Site implements AutoCloseable {
     int status = 200;
     View view;
     try {
-      boolean changing = path.equals("/confirm") || actions.containsKey(path);
+      boolean changing = path.equals("/confirm") || changeActionsByPath.containsKey(path);
       if (!method.equals(changing ? "POST" : "GET")) {
         throw new Refusal(405, "Pages are read by GET, and changes are made by POST.");
       }
@@ -118,23 +119,23 @@ final class Site implements AutoCloseable {
       if (direct.isPresent()) {
         return direct.get();
       }
-      view = pages.getOrDefault(path, Site::refuseUnknownPage).apply(page);
+      view = pagesByPath.getOrDefault(path, Site::refuseUnknownPage).apply(page);
     } catch (Refusal | IllegalArgumentException refused) {
-      status = refused instanceof Refusal refusal ? refusal.status() : 400;
+      status = refused instanceof Refusal refusal ? refusal.httpStatus() : 400;
       view =
           new View(
               "refused", "Not possible", View.model("reason", formatter.formatFailure(refused)));
     }
-    return Response.of(status, "text/html", renderInFrame(view, page, path, state));
+    return Response.of(status, "text/html", renderInLayout(view, page, path, state));
   }
 
   private Response proposeOrConfirm(String path, Parameters parameters, String user) {
     Changes allowed = requireChangesAllowed();
-    Function<Parameters, Plan.Request> action = actions.get(path);
+    Function<Parameters, Plan.Request> action = changeActionsByPath.get(path);
     return Response.redirect(
         rootPath,
         action == null
-            ? allowed.confirm(parameters, user)
+            ? allowed.startConfirmedChange(parameters, user)
             : allowed.startDryRun(action.apply(parameters), user));
   }
 
@@ -142,8 +143,8 @@ final class Site implements AutoCloseable {
     throw new Refusal(404, "There is no such page.");
   }
 
-  private String renderInFrame(View view, Page page, String path, String state) {
-    Map<String, Object> model = page.frameModel();
+  private String renderInLayout(View view, Page page, String path, String connectionState) {
+    Map<String, Object> model = page.layoutModel();
     model.putAll(
         View.model(
             "root",
@@ -151,15 +152,17 @@ final class Site implements AutoCloseable {
             "title",
             view.title(),
             "broker",
-            broker.backend.name(),
+            broker.queryCache.displayAddress(),
             "state",
-            state,
+            connectionState,
             "stateLevel",
-            state.equals("connected") ? "good" : state.equals("cut off") ? "bad" : "none",
+            connectionState.equals("connected")
+                ? "good"
+                : connectionState.equals("cut off") ? "bad" : "none",
             "changes",
             changes != null,
             "sections",
-            SECTIONS.stream()
+            NAVIGATION_LINKS.stream()
                 .map(
                     one ->
                         View.model(

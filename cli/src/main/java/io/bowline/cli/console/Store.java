@@ -39,5 +39,5 @@ public interface Store {
   DataSource database();
 
   /** Runs a query on the gap store at this address. */
-  <T> T gaps(Function<GapStore, T> question);
+  <T> T gaps(Function<GapStore, T> query);
 }

@@ -34,12 +34,12 @@ final class Stores implements AutoCloseable {
     return all;
   }
 
-  List<Opened> databases() {
+  List<Opened> sqlAndMongoStores() {
     return all.stream().filter(one -> one.store.kind() != Store.Kind.REDIS).toList();
   }
 
-  Opened selectedBy(Parameters given) {
-    return all.get(given.parseIndex("store", all.size()));
+  Opened selectedBy(Parameters parameters) {
+    return all.get(parameters.parseIndex("store", all.size()));
   }
 
   @Override

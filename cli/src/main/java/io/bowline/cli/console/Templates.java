@@ -46,7 +46,7 @@ public final class Templates {
   }
 
   /** Renders a template that is a whole page, without the frame. */
-  public String renderAlone(String name, Map<String, ?> model) {
+  public String renderWithoutLayout(String name, Map<String, ?> model) {
     return templates.compile(name + ".mustache").execute(new StringWriter(), model).toString();
   }
 

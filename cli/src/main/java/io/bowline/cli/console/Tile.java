@@ -8,19 +8,22 @@ import java.util.Map;
  */
 final class Tile {
   private final Page page;
-  private final int omissionsBefore;
+  private final int incompleteAnswersAtStart;
 
   /**
    * Creates a tile. This must happen before its number is read, so that failed reads are noticed.
    */
   Tile(Page page) {
     this.page = page;
-    this.omissionsBefore = page.omissionCount();
+    this.incompleteAnswersAtStart = page.incompleteAnswerCount();
   }
 
-  /** The count of something that needs an operator. */
+  /**
+   * Builds the tile for a count of problems. The count shows as a lower bound or as unknown if an
+   * answer was missing.
+   */
   Map<String, Object> problemCountModel(String label, String link, long count, String detail) {
-    if (page.omissionCount() == omissionsBefore) {
+    if (page.incompleteAnswerCount() == incompleteAnswersAtStart) {
       return of(label, link, Shown.formatNumber(count), detail, count == 0 ? "good" : "bad");
     }
     return count == 0
@@ -28,10 +31,17 @@ final class Tile {
         : of(label, link, "≥ " + Shown.formatNumber(count), "incomplete", "bad");
   }
 
-  /** A tile without a number, with the reason if nothing was missing. */
-  Map<String, Object> unknownCountModel(String label, String link, String why) {
+  /**
+   * Builds a tile without a number. It shows the given reason, or "not known" if an answer was
+   * missing.
+   */
+  Map<String, Object> unknownCountModel(String label, String link, String reason) {
     return of(
-        label, link, "–", page.omissionCount() == omissionsBefore ? why : "not known", "none");
+        label,
+        link,
+        "–",
+        page.incompleteAnswerCount() == incompleteAnswersAtStart ? reason : "not known",
+        "none");
   }
 
   static Map<String, Object> of(

@@ -15,11 +15,14 @@ import java.util.function.Supplier;
  *
  * @param topics without duplicates
  * @param groups those of services, sorted
- * @param deadLetters the dead letters that are known by their replay group or by name, sorted
- * @param omissions why something may be missing
+ * @param deadLetterGroups the dead letters that are known by their replay group or by name, sorted
+ * @param omissionWarnings why something may be missing
  */
 record Topology(
-    List<String> topics, List<Group> groups, List<Group> deadLetters, List<String> omissions) {
+    List<String> topics,
+    List<Group> groups,
+    List<Group> deadLetterGroups,
+    List<String> omissionWarnings) {
   /** The most topics, the most groups, and the most groups with dead letters. */
   static final int MAX_ENTRIES = 100;
 
@@ -113,11 +116,11 @@ record Topology(
     }
   }
 
-  static <T> List<T> truncateToLimit(Set<T> all, String what, List<String> omissions) {
+  static <T> List<T> truncateToLimit(Set<T> all, String pluralNoun, List<String> omissions) {
     if (all.size() > MAX_ENTRIES) {
       omissions.add(
           "Only %d of %d %s are shown. Name the topics after the address."
-              .formatted(MAX_ENTRIES, all.size(), what));
+              .formatted(MAX_ENTRIES, all.size(), pluralNoun));
     }
     return all.stream().limit(MAX_ENTRIES).toList();
   }

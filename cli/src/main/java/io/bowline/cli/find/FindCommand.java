@@ -90,7 +90,7 @@ public final class FindCommand extends Subcommand.OnBroker {
       paramLabel = "TOPIC",
       description =
           "A dead-letter topic; may be repeated. By default those like TOPIC.dead or TOPIC-dlq.")
-  private List<String> deadLetters = new ArrayList<>();
+  private List<String> namedDeadLetterTopics = new ArrayList<>();
 
   @Option(names = "--no-dead-letters", description = "Searches no dead-letter topic.")
   private boolean noDeadLetters;
@@ -149,14 +149,14 @@ public final class FindCommand extends Subcommand.OnBroker {
         searches.forEach(StoreSearch::searchRetryStore);
         readTopics(bowline, messages, findings);
         known.addAll(messages.groups());
-        topicWasRead = messages.isComplete();
+        topicWasRead = messages.isTopicFullyRead();
       }
     }
     searchInboxesAndDedupeStores(findings, searches, known, topicWasRead);
-    if (searches.isEmpty() && findings.places().isEmpty()) {
+    if (searches.isEmpty() && findings.sortedLocations().isEmpty()) {
       findings.recordUnchecked("outboxes, retry stores and inboxes", "give --store");
     }
-    output.printResult(toJson(findings), () -> printPlaces(findings));
+    output.printResult(toJson(findings), () -> printMessageLocations(findings));
     output.printUnchecked(findings.uncheckedParts());
     return findings.exitStatus();
   }
@@ -165,7 +165,7 @@ public final class FindCommand extends Subcommand.OnBroker {
     if (id == null && key == null) {
       throw new WrongUsage("Give --id, --key or both");
     }
-    if (noDeadLetters && (joinReplayGroup || !deadLetters.isEmpty())) {
+    if (noDeadLetters && (joinReplayGroup || !namedDeadLetterTopics.isEmpty())) {
       throw new WrongUsage("--no-dead-letters excludes --dead-letters and --join");
     }
     WrongUsage.requireWithin("--limit", limit, 1, MAX_LIMIT);
@@ -208,8 +208,8 @@ public final class FindCommand extends Subcommand.OnBroker {
   }
 
   private List<String> deadLetterTopics(Bowline bowline, Whereabouts findings) {
-    if (noDeadLetters || !deadLetters.isEmpty()) {
-      return deadLetters.stream().distinct().toList();
+    if (noDeadLetters || !namedDeadLetterTopics.isEmpty()) {
+      return namedDeadLetterTopics.stream().distinct().toList();
     }
     Pattern usual =
         Pattern.compile(Pattern.quote(topic) + "(?i)[._-]+(dead([._-]?letters?)?|dlq|dlt)");
@@ -233,9 +233,12 @@ public final class FindCommand extends Subcommand.OnBroker {
       List<StoreSearch> searches,
       Set<String> knownGroups,
       boolean topicWasRead) {
-    findings.places().stream().map(Place::group).filter(Objects::nonNull).forEach(knownGroups::add);
-    Set<String> ids = findings.candidateStoreIds();
-    searches.forEach(search -> search.searchApplied(knownGroups, ids));
+    findings.sortedLocations().stream()
+        .map(Place::group)
+        .filter(Objects::nonNull)
+        .forEach(knownGroups::add);
+    Set<String> ids = findings.idsToLookUpInStores();
+    searches.forEach(search -> search.searchProcessedIds(knownGroups, ids));
     if (!searches.isEmpty() && knownGroups.isEmpty() && !ids.isEmpty()) {
       findings.recordUnchecked(
           "inboxes and dedupe stores", "no group of the topic is known. Give --group");
@@ -247,8 +250,8 @@ public final class FindCommand extends Subcommand.OnBroker {
     }
   }
 
-  private void printPlaces(Whereabouts findings) {
-    List<Place> places = findings.places();
+  private void printMessageLocations(Whereabouts findings) {
+    List<Place> places = findings.sortedLocations();
     Table table = new Table("ID", "KEY", "GROUP", "STATE", "AT", "WHERE", "REASON");
     for (Place place : places) {
       table.addRow(
@@ -274,7 +277,7 @@ public final class FindCommand extends Subcommand.OnBroker {
     if (storeOptions.isEmpty() && !places.isEmpty()) {
       output.print("Outboxes, retry stores and inboxes are searched with --store");
     }
-    if (!storeOptions.isEmpty() && findings.lacksHeaders()) {
+    if (!storeOptions.isEmpty() && findings.hasMessageWithUnreadHeaders()) {
       output.print(
           "Groups with an idHeader are checked only for messages that the broker shows."
               + " For others, give --id HEADER=VALUE");
@@ -285,7 +288,7 @@ public final class FindCommand extends Subcommand.OnBroker {
     return Output.fields(
         "topic", topic,
         "complete", findings.uncheckedParts().isEmpty(),
-        "places", findings.places().stream().map(this::toJson).toList(),
+        "places", findings.sortedLocations().stream().map(this::toJson).toList(),
         "checked", findings.checkedParts(),
         "unchecked", output.uncheckedToJson(findings.uncheckedParts()));
   }

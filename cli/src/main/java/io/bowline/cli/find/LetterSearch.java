@@ -29,16 +29,16 @@ final class LetterSearch {
   private final String deadLetterTopic;
 
   /** The letters that match, each as if its group still had it. */
-  private final Map<Failure, Place> letters = new LinkedHashMap<>();
+  private final Map<Failure, Place> matchingLetters = new LinkedHashMap<>();
 
   /** The matching letters that their groups have neither replayed nor discarded. */
-  private final Set<Failure> presentLetters = new HashSet<>();
+  private final Set<Failure> unsettledLetters = new HashSet<>();
 
-  /** The groups whose present letters are all known. */
+  /** The groups whose unsettled dead letters have all been read. */
   private final Set<String> fullyReadGroups = new HashSet<>();
 
-  private boolean hasCursor = true;
-  private boolean hasMore;
+  private boolean canBrowseTopic = true;
+  private boolean exceededLimit;
 
   /** Identifies a dead letter, also among the copies that replays have written back. */
   private record Failure(String id, String group, int replays, String failedAt) {}
@@ -53,29 +53,29 @@ final class LetterSearch {
   /**
    * Finds all letters that the broker retains, and then asks which of them their groups still have.
    *
-   * @param known the groups of the original topic
-   * @param join whether to read as a member where the broker has no cursor
+   * @param knownGroups the groups of the original topic
+   * @param mayJoinReplayGroup whether to read as a member where the broker has no cursor
    */
-  void read(Set<String> known, boolean join) {
+  void read(Set<String> knownGroups, boolean mayJoinReplayGroup) {
     Set<String> groups = new TreeSet<>();
-    findings.trySearchPart("dead letters in " + deadLetterTopic, () -> readRetained(known));
-    if (hasCursor) {
-      letters.keySet().forEach(letter -> groups.add(letter.group));
-    } else if (known.isEmpty()) {
+    findings.trySearchPart("dead letters in " + deadLetterTopic, () -> readRetained(knownGroups));
+    if (canBrowseTopic) {
+      matchingLetters.keySet().forEach(letter -> groups.add(letter.group));
+    } else if (knownGroups.isEmpty()) {
       findings.recordUnchecked(
           "dead letters in " + deadLetterTopic,
           "this broker needs a group to read them: give --group");
     } else {
-      groups.addAll(known);
+      groups.addAll(knownGroups);
     }
     for (String group : groups) {
       if (findings.trySearchPart(
           "dead letters of %s in %s".formatted(group, deadLetterTopic),
-          () -> readPresent(group, join))) {
+          () -> readUnsettledLetters(group, mayJoinReplayGroup))) {
         fullyReadGroups.add(group);
       }
     }
-    if (hasMore) {
+    if (exceededLimit) {
       findings.recordLimitExceeded("dead letters in " + deadLetterTopic, "first");
     }
   }
@@ -90,8 +90,8 @@ final class LetterSearch {
       opened =
           opened.or(() -> bowline.admin().browse(deadLetterTopic, ReplayBuilder.reader(group)));
     }
-    hasCursor = opened.isPresent();
-    if (!hasCursor) {
+    canBrowseTopic = opened.isPresent();
+    if (!canBrowseTopic) {
       return false;
     }
     try (BacklogCursor cursor = opened.get()) {
@@ -101,12 +101,12 @@ final class LetterSearch {
     return true;
   }
 
-  private boolean readPresent(String group, boolean join) {
+  private boolean readUnsettledLetters(String group, boolean mayJoinReplayGroup) {
     String reader = ReplayBuilder.reader(group);
     Optional<BacklogCursor> cursor = bowline.admin().browse(deadLetterTopic, reader);
     cursor.ifPresent(BacklogCursor::close);
-    if (cursor.isEmpty() && !join) {
-      TopicSearch.requireEmpty(
+    if (cursor.isEmpty() && !mayJoinReplayGroup) {
+      TopicSearch.requireEmptyBacklog(
           bowline.admin(),
           deadLetterTopic,
           reader,
@@ -120,7 +120,7 @@ final class LetterSearch {
             .onProgress(now -> scan.showProgress(deadLetterTopic, now.done(), now.total()))
             .read(
                 scan.timeLeft(),
-                letter -> recordIfMatching(letter, group).ifPresent(presentLetters::add));
+                letter -> recordIfMatching(letter, group).ifPresent(unsettledLetters::add));
     read.losses().forEach(loss -> findings.recordLoss(deadLetterTopic, group, loss));
     if (!read.complete()) {
       throw read.end() == End.TIMEOUT
@@ -135,21 +135,22 @@ final class LetterSearch {
     Map<String, String> headers = letter.headers();
     String group = headers.getOrDefault(DeadLetterHeaders.GROUP, defaultGroup);
     if (group.isBlank()
-        || !findings.topic.equals(headers.get(DeadLetterHeaders.TOPIC))
+        || !findings.searchedTopic.equals(headers.get(DeadLetterHeaders.TOPIC))
         || !findings.matches(letter)) {
       return Optional.empty();
     }
     String at = headers.getOrDefault(DeadLetterHeaders.AT, "");
     Failure failure = new Failure(letter.id(), group, LetterFacts.replayCount(letter), at);
-    if (letters.size() >= findings.limit && !letters.containsKey(failure)) {
-      hasMore = true;
+    if (matchingLetters.size() >= findings.maxMatchesPerLocation
+        && !matchingLetters.containsKey(failure)) {
+      exceededLimit = true;
       return Optional.empty();
     }
     String reason =
         UserText.truncateAndEscape(
             headers.getOrDefault(DeadLetterHeaders.REASON, ""), MAX_REASON_CHARS);
-    findings.addHeaderIds(letter.id(), Whereabouts.headerIds(letter));
-    letters.put(
+    findings.addHeaderIds(letter.id(), Whereabouts.candidateIdsFromHeaders(letter));
+    matchingLetters.put(
         failure,
         new Place(
             State.DEAD_LETTER,
@@ -164,11 +165,12 @@ final class LetterSearch {
 
   /** Reports the letters, after the original topic was read. */
   void reportLetters(TopicSearch topic) {
-    letters.forEach(
+    matchingLetters.forEach(
         (letter, place) -> {
-          // Where its group could not be asked, it is only known to have been dead-lettered.
+          // If a letter's group could not be read, it is unknown whether the letter was settled
+          // since.
           boolean removed =
-              fullyReadGroups.contains(letter.group) && !presentLetters.contains(letter);
+              fullyReadGroups.contains(letter.group) && !unsettledLetters.contains(letter);
           findings.add(
               removed
                   ? place.withState(

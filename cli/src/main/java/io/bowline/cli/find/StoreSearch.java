@@ -22,17 +22,18 @@ abstract class StoreSearch {
   final Whereabouts findings;
 
   /** Names the store by its position among the arguments, since its address may contain secrets. */
-  final String name;
+  final String storeLabel;
 
-  private StoreSearch(Whereabouts findings, String name) {
+  private StoreSearch(Whereabouts findings, String storeLabel) {
     this.findings = findings;
-    this.name = name;
+    this.storeLabel = storeLabel;
   }
 
   static StoreSearch of(Whereabouts findings, String name, StoreLogin store) {
     return switch (store.kind()) {
       case SQL ->
-          new InDatabase(findings, name, JdbcMessageSearch.in(store.database(), findings.topic));
+          new InDatabase(
+              findings, name, JdbcMessageSearch.in(store.database(), findings.searchedTopic));
       case MONGODB -> new InMongo(findings, name);
       case REDIS -> new InRedis(findings, name, store.redisAddress());
     };
@@ -45,11 +46,11 @@ abstract class StoreSearch {
   void searchRetryStore() {}
 
   /** Looks up whether groups have processed the messages that were found. */
-  abstract void searchApplied(Set<String> groups, Set<String> ids);
+  abstract void searchProcessedIds(Set<String> groups, Set<String> ids);
 
   private static final class InDatabase extends StoreSearch {
     private final JdbcMessageSearch search;
-    private boolean hasTable;
+    private boolean mayHaveBowlineTables;
     private boolean unreachable;
 
     InDatabase(Whereabouts findings, String name, JdbcMessageSearch search) {
@@ -60,30 +61,38 @@ abstract class StoreSearch {
     @Override
     void searchUnsent() {
       searchUpToLimit(
-          "scheduled messages", most -> search.scheduled(findings.id, findings.key, most));
-      searchUpToLimit("outboxes", most -> search.outbox(findings.id, findings.key, most));
+          "scheduled messages",
+          most -> search.scheduled(findings.searchedId, findings.searchedKey, most));
+      searchUpToLimit(
+          "outboxes", most -> search.outbox(findings.searchedId, findings.searchedKey, most));
     }
 
     @Override
     void searchRetryStore() {
-      searchUpToLimit("retry store", most -> search.retries(findings.id, findings.key, most));
+      searchUpToLimit(
+          "retry store", most -> search.retries(findings.searchedId, findings.searchedKey, most));
     }
 
     @Override
-    void searchApplied(Set<String> groups, Set<String> ids) {
+    void searchProcessedIds(Set<String> groups, Set<String> ids) {
       searchTable("inbox", Integer.MAX_VALUE, () -> search.inbox(groups, ids));
       searchTable("dedupe store", Integer.MAX_VALUE, () -> search.dedupe(groups, ids));
-      if (!hasTable) {
-        findings.recordUnchecked(name, "it has none of Bowline's tables: check its address");
+      if (!mayHaveBowlineTables) {
+        findings.recordUnchecked(storeLabel, "it has none of Bowline's tables: check its address");
       }
     }
 
-    private void searchUpToLimit(String part, Function<Integer, Optional<List<Found>>> query) {
-      searchTable(part, findings.limit, () -> query.apply(findings.limit + 1));
+    private void searchUpToLimit(
+        String tableLabel, Function<Integer, Optional<List<Found>>> query) {
+      searchTable(
+          tableLabel,
+          findings.maxMatchesPerLocation,
+          () -> query.apply(findings.maxMatchesPerLocation + 1));
     }
 
-    private void searchTable(String part, int maxMessages, Supplier<Optional<List<Found>>> query) {
-      String where = part + " in " + name;
+    private void searchTable(
+        String tableLabel, int maxMessages, Supplier<Optional<List<Found>>> query) {
+      String where = tableLabel + " in " + storeLabel;
       if (unreachable) {
         findings.recordUnchecked(where, "the database was not reached");
         return;
@@ -104,27 +113,28 @@ abstract class StoreSearch {
     private Optional<List<Found>> runQuery(Supplier<Optional<List<Found>>> query) {
       try {
         Optional<List<Found>> found = query.get();
-        hasTable |= found.isPresent();
+        mayHaveBowlineTables |= found.isPresent();
         return found;
       } catch (RuntimeException failed) {
-        hasTable = true; // a failed query does not show that the tables are missing
+        mayHaveBowlineTables = true; // a failed query does not show that the tables are missing
         unreachable = Exit.of(failed) == Exit.UNREACHABLE;
         throw failed;
       }
     }
 
-    private Place toPlace(Found one, String where) {
-      State state = State.valueOf(one.place().name());
+    private Place toPlace(Found found, String location) {
+      State state = State.valueOf(found.place().name());
       return state.compareTo(State.STORED) < 0
           ? new Place(
               state,
-              one.id(),
-              one.key(),
+              found.id(),
+              found.key(),
               null,
-              one.at(),
-              "outbox " + one.holder() + " in " + name,
-              one.reason())
-          : new Place(state, one.id(), one.key(), one.holder(), one.at(), where, one.reason());
+              found.at(),
+              "outbox " + found.holder() + " in " + storeLabel,
+              found.reason())
+          : new Place(
+              state, found.id(), found.key(), found.holder(), found.at(), location, found.reason());
     }
   }
 
@@ -134,9 +144,9 @@ abstract class StoreSearch {
     }
 
     @Override
-    void searchApplied(Set<String> groups, Set<String> ids) {
+    void searchProcessedIds(Set<String> groups, Set<String> ids) {
       findings.recordUnchecked(
-          "outboxes and inbox in " + name, "this command does not search MongoDB");
+          "outboxes and inbox in " + storeLabel, "this command does not search MongoDB");
     }
   }
 
@@ -149,8 +159,8 @@ abstract class StoreSearch {
     }
 
     @Override
-    void searchApplied(Set<String> groups, Set<String> ids) {
-      String where = "dedupe store in " + name;
+    void searchProcessedIds(Set<String> groups, Set<String> ids) {
+      String where = "dedupe store in " + storeLabel;
       findings.trySearchPart(
           where,
           () -> {
@@ -159,7 +169,7 @@ abstract class StoreSearch {
               RedisDedupeStore store = RedisDedupeStore.in(redis);
               for (String group : groups) {
                 ids.stream()
-                    .filter(id -> store.isDone(new DedupeKey(findings.topic, group, id)))
+                    .filter(id -> store.isDone(new DedupeKey(findings.searchedTopic, group, id)))
                     .forEach(
                         id ->
                             findings.add(

@@ -35,21 +35,22 @@ final class TopicSearch {
   /** The newest messages that match. When a topic grows, keys move to higher lanes. */
   private final NavigableSet<Copy> newestMatches =
       new TreeSet<>(
-          Comparator.<Copy>comparingInt(copy -> copy.origin.lane()).thenComparing(Copy::number));
+          Comparator.<Copy>comparingInt(copy -> copy.origin.lane())
+              .thenComparing(Copy::matchIndex));
 
   private long matchCount;
-  private boolean complete;
+  private boolean topicFullyRead;
 
   /**
    * A message without its body.
    *
-   * @param number counts the matches as they are read
+   * @param matchIndex counts the matches as they are read
    * @param replays how often it was replayed
    * @param source of its producer, which is the reading group for a replay
    * @param onlyForOneGroup whether it was replayed to one group only
    */
   private record Copy(
-      long number,
+      long matchIndex,
       String id,
       Optional<String> key,
       Origin origin,
@@ -66,7 +67,7 @@ final class TopicSearch {
   TopicSearch(BrokerAdmin admin, Whereabouts findings) {
     this.admin = admin;
     this.findings = findings;
-    this.topic = findings.topic;
+    this.topic = findings.searchedTopic;
   }
 
   Set<String> groups() {
@@ -74,9 +75,9 @@ final class TopicSearch {
   }
 
   /** Reads the positions of these groups, or of all that the broker lists. */
-  void readPositions(List<String> named) {
-    groups.addAll(named);
-    if (named.isEmpty()) {
+  void readPositions(List<String> namedGroups) {
+    groups.addAll(namedGroups);
+    if (namedGroups.isEmpty()) {
       findings.trySearchPart(
           "the list of groups",
           () -> {
@@ -87,17 +88,17 @@ final class TopicSearch {
           });
     }
     for (String group : groups) {
-      findings.trySearchPart("group " + group, () -> readPosition(group, !named.isEmpty()));
+      findings.trySearchPart("group " + group, () -> readPosition(group, !namedGroups.isEmpty()));
     }
   }
 
-  private boolean readPosition(String group, boolean typed) {
-    if (typed && !admin.knowsGroup(topic, group)) {
+  private boolean readPosition(String group, boolean isNamedByUser) {
+    if (isNamedByUser && !admin.knowsGroup(topic, group)) {
       throw new IllegalStateException("the broker does not know it: check the name");
     }
     Optional<BacklogCursor> opened = admin.browse(topic, group);
     if (opened.isEmpty()) {
-      requireEmpty(admin, topic, group, "");
+      requireEmptyBacklog(admin, topic, group, "");
     } else {
       try (BacklogCursor cursor = opened.get()) {
         unacknowledgedByGroup.put(group, cursor.unacknowledged());
@@ -108,7 +109,7 @@ final class TopicSearch {
   }
 
   /** Without a cursor, only an empty backlog shows that a message does not wait for a group. */
-  static void requireEmpty(BrokerAdmin admin, String topic, String group, String advice) {
+  static void requireEmptyBacklog(BrokerAdmin admin, String topic, String group, String advice) {
     long messages = admin.backlog(topic, group).messages();
     if (messages > 0 || admin.holdsUncounted(topic, group)) {
       throw new IllegalStateException(
@@ -125,8 +126,8 @@ final class TopicSearch {
   /** Reads what the broker retains of the topic. */
   void readMessages(TopicScan scan, boolean allLanes) {
     Optional<String> reader = unacknowledgedByGroup.keySet().stream().findFirst();
-    String key = allLanes ? null : findings.key;
-    complete =
+    String key = allLanes ? null : findings.searchedKey;
+    topicFullyRead =
         findings.trySearchPart(
             key == null ? "topic " + topic : "the key's lanes of topic " + topic,
             () -> {
@@ -145,15 +146,15 @@ final class TopicSearch {
               }
               return true;
             });
-    if (matchCount > findings.limit) {
+    if (matchCount > findings.maxMatchesPerLocation) {
       findings.recordLimitExceeded("topic " + topic, "newest");
     }
-    newestMatches.forEach(this::reportCopy);
+    newestMatches.forEach(this::addMatchToFindings);
   }
 
   /** Whether all messages that the topic retains were read. */
-  boolean isComplete() {
-    return complete;
+  boolean isTopicFullyRead() {
+    return topicFullyRead;
   }
 
   private void recordIfMatching(Received message) {
@@ -168,14 +169,14 @@ final class TopicSearch {
               message.stamp().map(Stamp::source).orElse(""),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR),
-              Whereabouts.headerIds(message)));
-      if (matchCount > findings.limit) {
+              Whereabouts.candidateIdsFromHeaders(message)));
+      if (matchCount > findings.maxMatchesPerLocation) {
         newestMatches.pollFirst();
       }
     }
   }
 
-  private void reportCopy(Copy copy) {
+  private void addMatchToFindings(Copy copy) {
     findings.addHeaderIds(copy.id, copy.headerIds);
     String where =
         "lane %d, position %s%s"
@@ -204,7 +205,7 @@ final class TopicSearch {
     if (same.stream().anyMatch(copy -> copy.isReplayOf(group) && copy.replays == replays + 1)) {
       return State.REPLAYED;
     }
-    return complete && same.stream().anyMatch(copy -> copy.replays == replays)
+    return topicFullyRead && same.stream().anyMatch(copy -> copy.replays == replays)
         ? State.DISCARDED
         : State.REPLAYED_OR_DISCARDED;
   }

@@ -58,62 +58,66 @@ final class Whereabouts {
       @Nullable Instant at,
       String location,
       String reason) {
-    Place withKey(@Nullable String known) {
-      return new Place(state, id, Optional.ofNullable(known), group, at, location, reason);
+    Place withKey(@Nullable String messageKey) {
+      return new Place(state, id, Optional.ofNullable(messageKey), group, at, location, reason);
     }
 
     /** The message in a later state, which it entered at an unknown time. */
-    Place withState(State later) {
-      return new Place(later, id, key, group, null, location, reason);
+    Place withState(State newState) {
+      return new Place(newState, id, key, group, null, location, reason);
     }
   }
 
-  final String topic;
-  final @Nullable String id;
-  final @Nullable String key;
+  final String searchedTopic;
+  final @Nullable String searchedId;
+  final @Nullable String searchedKey;
 
   /** The most messages that are kept of one topic or table. */
-  final int limit;
+  final int maxMatchesPerLocation;
 
-  private final List<Place> places = new ArrayList<>();
+  private final List<Place> foundLocations = new ArrayList<>();
   private final List<String> checkedParts = new ArrayList<>();
   private final List<Unchecked> uncheckedParts = new ArrayList<>();
 
   /** By message id: the ids under which a group with an {@code idHeader} would record it. */
-  private final Map<String, Set<String>> headerIds = new LinkedHashMap<>();
+  private final Map<String, Set<String>> headerIdsByMessageId = new LinkedHashMap<>();
 
-  private int failureStatus = Exit.FINE;
+  private int failureExitStatus = Exit.FINE;
 
-  Whereabouts(String topic, @Nullable String id, @Nullable String key, int limit) {
-    this.topic = topic;
-    this.id = id;
-    this.key = key;
-    this.limit = limit;
+  Whereabouts(
+      String searchedTopic,
+      @Nullable String searchedId,
+      @Nullable String searchedKey,
+      int maxMatchesPerLocation) {
+    this.searchedTopic = searchedTopic;
+    this.searchedId = searchedId;
+    this.searchedKey = searchedKey;
+    this.maxMatchesPerLocation = maxMatchesPerLocation;
   }
 
   boolean matches(Received message) {
-    return (key == null || message.key().filter(key::equals).isPresent())
-        && (id == null || message.id().equals(id));
+    return (searchedKey == null || message.key().filter(searchedKey::equals).isPresent())
+        && (searchedId == null || message.id().equals(searchedId));
   }
 
   void add(Place place) {
     if (place.state == State.APPLIED) {
-      addApplied(place);
+      addProcessedRecord(place);
     } else {
-      places.add(place);
+      foundLocations.add(place);
     }
   }
 
   /** Adds the record of an inbox or dedupe store, for each message that has its id. */
-  private void addApplied(Place record) {
+  private void addProcessedRecord(Place record) {
     if (messageIds().contains(record.id)) {
-      places.add(record);
+      foundLocations.add(record);
     }
-    headerIds.forEach(
+    headerIdsByMessageId.forEach(
         (message, ids) -> {
           if (ids.contains(record.id)) {
             String reason = "recorded as " + record.id;
-            places.add(
+            foundLocations.add(
                 new Place(
                     record.state,
                     message,
@@ -130,94 +134,100 @@ final class Whereabouts {
    * Returns the ids under which a group with an {@code idHeader} may have recorded a message. No
    * store names the header that its group uses, so each header is a candidate.
    */
-  static Set<String> headerIds(Received message) {
+  static Set<String> candidateIdsFromHeaders(Received message) {
     return message.headers().keySet().stream()
         .filter(header -> !header.startsWith("bowline"))
-        .map(header -> new MessageIdentity(header).of(message))
+        .map(header -> new MessageIdentity(header).dedupeIdOf(message))
         .filter(recorded -> !recorded.equals(message.id()))
         .collect(Collectors.toSet());
   }
 
-  void addHeaderIds(String message, Set<String> ids) {
-    headerIds.computeIfAbsent(message, first -> new HashSet<>()).addAll(ids);
+  void addHeaderIds(String messageId, Set<String> ids) {
+    headerIdsByMessageId.computeIfAbsent(messageId, first -> new HashSet<>()).addAll(ids);
   }
 
   /** Whether a message is searched for whose headers were not read. */
-  boolean lacksHeaders() {
-    return !headerIds.keySet().containsAll(messageIds());
+  boolean hasMessageWithUnreadHeaders() {
+    return !headerIdsByMessageId.keySet().containsAll(messageIds());
   }
 
   /**
    * Runs one part of the search. If it fails, that is noted, so that the other parts still answer.
    *
-   * @param part returns whether there was such a thing to search
+   * @param search returns whether there was such a thing to search
    * @return whether it found the thing and searched it completely
    */
-  boolean trySearchPart(String what, BooleanSupplier part) {
+  boolean trySearchPart(String partName, BooleanSupplier search) {
     try {
-      boolean exists = part.getAsBoolean();
+      boolean exists = search.getAsBoolean();
       if (exists) {
-        checkedParts.add(what);
+        checkedParts.add(partName);
       }
       return exists;
     } catch (WrongUsage wrong) {
       throw wrong;
     } catch (RuntimeException failed) {
-      recordFailure(what, failed);
+      recordFailure(partName, failed);
       return false;
     }
   }
 
-  void recordFailure(String what, RuntimeException failed) {
+  void recordFailure(String partName, RuntimeException failed) {
     Failures.logStackTrace(failed);
-    recordUnchecked(what, failed.getMessage() == null ? failed.toString() : failed.getMessage());
-    failureStatus = Math.max(failureStatus, Exit.of(failed));
+    recordUnchecked(
+        partName, failed.getMessage() == null ? failed.toString() : failed.getMessage());
+    failureExitStatus = Math.max(failureExitStatus, Exit.of(failed));
   }
 
   /** Notes what could not be searched. */
-  void recordUnchecked(String what, String why) {
-    uncheckedParts.add(new Unchecked(what, why));
+  void recordUnchecked(String partName, String reason) {
+    uncheckedParts.add(new Unchecked(partName, reason));
   }
 
   /** Notes messages that the broker removed before a group read them: any may be the wanted one. */
-  void recordLoss(String where, String group, Loss loss) {
+  void recordLoss(String topicName, String group, Loss loss) {
     recordUnchecked(
-        "messages of group %s that were lost in lane %d of %s".formatted(group, loss.lane(), where),
+        "messages of group %s that were lost in lane %d of %s"
+            .formatted(group, loss.lane(), topicName),
         loss.detail());
   }
 
   /** Notes that there were more messages than the limit. */
-  void recordLimitExceeded(String where, String kept) {
+  void recordLimitExceeded(String partName, String firstOrNewest) {
     recordUnchecked(
-        where,
+        partName,
         "only the %s %s shown: raise --limit"
-            .formatted(kept, Plural.of(limit, "message is", "messages are")));
+            .formatted(
+                firstOrNewest, Plural.of(maxMatchesPerLocation, "message is", "messages are")));
   }
 
   /** The ids under which stores may have recorded the messages. */
-  Set<String> candidateStoreIds() {
+  Set<String> idsToLookUpInStores() {
     Set<String> ids = new LinkedHashSet<>(messageIds());
-    headerIds.values().forEach(ids::addAll);
+    headerIdsByMessageId.values().forEach(ids::addAll);
     return ids;
   }
 
   /** The id that is searched for, or else those that were found so far. */
   private Set<String> messageIds() {
     Set<String> ids = new LinkedHashSet<>();
-    places.forEach(place -> ids.add(place.id));
-    return id == null ? ids : Set.of(id);
+    foundLocations.forEach(place -> ids.add(place.id));
+    return searchedId == null ? ids : Set.of(searchedId);
   }
 
-  /** The places by message: first those that are in the topic, in its order. */
-  List<Place> places() {
+  /**
+   * Returns where each message was found, grouped by message. Messages that are in the topic come
+   * first, in the topic's order.
+   */
+  List<Place> sortedLocations() {
     Set<State> inTopic = Set.of(State.STORED, State.WAITING, State.ACKNOWLEDGED);
     Map<String, Integer> ranks = new LinkedHashMap<>();
-    places.stream()
+    foundLocations.stream()
         .sorted(Comparator.comparing(place -> !inTopic.contains(place.state)))
         .forEach(place -> ranks.putIfAbsent(place.id, ranks.size()));
-    Map<String, String> keys = new HashMap<>(); // inboxes do not record them
-    places.forEach(place -> place.key.ifPresent(known -> keys.put(place.id, known)));
-    return places.stream()
+    Map<String, String> keys = new HashMap<>(); // Inboxes do not record the keys.
+    foundLocations.forEach(place -> place.key.ifPresent(known -> keys.put(place.id, known)));
+    return foundLocations.stream()
         .map(place -> place.state == State.APPLIED ? place.withKey(keys.get(place.id)) : place)
         .sorted(
             Comparator.comparing((Place place) -> ranks.getOrDefault(place.id, 0))
@@ -235,6 +245,7 @@ final class Whereabouts {
   }
 
   int exitStatus() {
-    return Math.max(failureStatus, Exit.of(uncheckedParts.isEmpty() && !places.isEmpty()));
+    return Math.max(
+        failureExitStatus, Exit.of(uncheckedParts.isEmpty() && !foundLocations.isEmpty()));
   }
 }

@@ -32,9 +32,9 @@ abstract class GapCommand extends Subcommand.OnStore {
   private String group = "";
 
   @ArgGroup(multiplicity = "1")
-  private Choice choice = new Choice();
+  private Choice gapSelection = new Choice();
 
-  @Mixin final Change change = new Change();
+  @Mixin final Change changeOptions = new Change();
 
   /** The options that select gaps, of which exactly one must be given. */
   private static final class Choice {
@@ -57,14 +57,15 @@ abstract class GapCommand extends Subcommand.OnStore {
   }
 
   /** Applies an action to each chosen gap, and returns the exit status. */
-  int applyToChosen(BiFunction<GapStore, Gap, Outcome> action) {
+  int applyToSelectedGaps(BiFunction<GapStore, Gap, Outcome> action) {
     return store.queryGapStore(gaps -> applyAndPrint(action, gaps));
   }
 
   private int applyAndPrint(BiFunction<GapStore, Gap, Outcome> action, GapStore gaps) {
     List<Map<String, @Nullable Object>> results = new ArrayList<>();
     boolean fine = true;
-    for (Gap gap : ReportedGaps.chosen(gaps, topic, group, choice.all ? List.of() : choice.ids)) {
+    for (Gap gap :
+        ReportedGaps.chosen(gaps, topic, group, gapSelection.all ? List.of() : gapSelection.ids)) {
       Outcome outcome = action.apply(gaps, gap);
       String id = ReportedGaps.id(gap);
       fine &= outcome.done;
@@ -74,7 +75,8 @@ abstract class GapCommand extends Subcommand.OnStore {
       }
     }
     output.printResult(
-        Output.fields("topic", topic, "group", group, "dryRun", change.isDryRun(), "gaps", results),
+        Output.fields(
+            "topic", topic, "group", group, "dryRun", changeOptions.isDryRun(), "gaps", results),
         () -> output.print(Plural.of(results.size(), "gap")));
     return Exit.of(fine);
   }

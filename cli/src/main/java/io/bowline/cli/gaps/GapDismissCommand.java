@@ -37,12 +37,17 @@ public final class GapDismissCommand extends GapCommand {
     if (reason.isBlank()) {
       throw new WrongUsage("--reason must not be empty");
     }
-    return applyToChosen(this::dismissGap);
+    return applyToSelectedGaps(this::dismissGap);
   }
 
   private Outcome dismissGap(GapStore gaps, Gap gap) {
-    boolean done = change.isDryRun() || gaps.dismiss(gap, change.operatorName(), reason);
+    boolean done =
+        changeOptions.isDryRun() || gaps.dismiss(gap, changeOptions.operatorName(), reason);
     return new Outcome(
-        done, gap + (done ? " " + change.isOrWouldBe() + " dismissed" : " has changed meanwhile"));
+        done,
+        gap
+            + (done
+                ? " " + changeOptions.verbIsOrWouldBe() + " dismissed"
+                : " has changed meanwhile"));
   }
 }

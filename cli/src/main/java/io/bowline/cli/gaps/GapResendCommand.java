@@ -50,7 +50,7 @@ public final class GapResendCommand extends GapCommand {
    * How long after a gap was noticed the default time range ends. A relay records a message only
    * after its confirm, and by another clock than the consumer's.
    */
-  private static final Duration UNTIL_MARGIN = Duration.ofMinutes(1);
+  private static final Duration DEFAULT_UNTIL_AFTER_DETECTION = Duration.ofMinutes(1);
 
   @Option(
       names = "--outbox",
@@ -63,7 +63,7 @@ public final class GapResendCommand extends GapCommand {
       names = "--key-sequences",
       paramLabel = "SOURCE",
       description = "The source of its key numbers; gaps of other sources are refused.")
-  private @Nullable String source;
+  private @Nullable String keySequenceSource;
 
   @Option(
       names = "--outbox-store",
@@ -75,7 +75,7 @@ public final class GapResendCommand extends GapCommand {
       names = "--outbox-password-file",
       paramLabel = "FILE",
       description = "A file with the password for --outbox-store.")
-  private @Nullable Path passwordFile;
+  private @Nullable Path outboxPasswordFile;
 
   @Option(
       names = "--since",
@@ -101,7 +101,7 @@ public final class GapResendCommand extends GapCommand {
 
   @Override
   public Integer call() {
-    if (outboxAddress == null && passwordFile != null) {
+    if (outboxAddress == null && outboxPasswordFile != null) {
       throw new WrongUsage("--outbox-password-file needs --outbox-store");
     }
     if (until != null && (since == null || !since.isBefore(until))) {
@@ -110,16 +110,16 @@ public final class GapResendCommand extends GapCommand {
     StoreLogin sender =
         outboxAddress == null
             ? store.login()
-            : store.loginForOtherStore(outboxAddress, passwordFile);
+            : store.loginForOtherStore(outboxAddress, outboxPasswordFile);
     sender.database("kept sent messages");
     Outboxes outboxes = sender.outboxes();
-    var unused = WrongUsage.wrapIllegalArgument(() -> outboxes.open(outboxName, source));
+    var unused = WrongUsage.wrapIllegalArgument(() -> outboxes.open(outboxName, keySequenceSource));
     OutboxRepair repair = new OutboxRepair(outboxes, outboxName);
     repair.store();
-    return applyToChosen((gaps, gap) -> resendOnce(repair, gaps, gap));
+    return applyToSelectedGaps((gaps, gap) -> resendUnlessAlreadyResent(repair, gaps, gap));
   }
 
-  private Outcome resendOnce(OutboxRepair repair, GapStore gaps, Gap gap) {
+  private Outcome resendUnlessAlreadyResent(OutboxRepair repair, GapStore gaps, Gap gap) {
     Optional<Instant> before = ResentGaps.read(gaps, gap.topic(), gap.group()).lastResentAt(gap);
     if (before.isPresent() && !resendAgain) {
       return new Outcome(
@@ -128,10 +128,10 @@ public final class GapResendCommand extends GapCommand {
               .formatted(before.get()));
     }
     Outcome outcome = resendGap(repair, gap);
-    if (!outcome.done() || change.isDryRun()) {
+    if (!outcome.done() || changeOptions.isDryRun()) {
       return outcome;
     }
-    return GapFacts.recordResent(gaps, gap)
+    return GapFacts.recordResendOrReturnWarning(gaps, gap)
         .map(warning -> new Outcome(true, outcome.detail() + ". " + warning))
         .orElse(outcome);
   }
@@ -139,19 +139,24 @@ public final class GapResendCommand extends GapCommand {
   private Outcome resendGap(OutboxRepair repair, Gap gap) {
     try {
       return since == null || ReportedGaps.namesAll(gap)
-          ? resendExactly(repair, gap)
-          : resendCandidates(repair, gap, since);
+          ? resendByKeyNumbers(repair, gap)
+          : resendTimeRange(repair, gap, since);
     } catch (IllegalArgumentException refused) {
       boolean byTime = since == null && !ReportedGaps.namesAll(gap);
       return new Outcome(false, refused.getMessage() + (byTime ? ". See --since" : ""));
     }
   }
 
-  private Outcome resendCandidates(OutboxRepair repair, Gap gap, Instant from) {
-    Instant end = until == null ? gap.since().plus(UNTIL_MARGIN) : until;
+  private Outcome resendTimeRange(OutboxRepair repair, Gap gap, Instant from) {
+    Instant end = until == null ? gap.since().plus(DEFAULT_UNTIL_AFTER_DETECTION) : until;
     Resent<String> result =
         repair.resendCandidates(
-            gap, sourceOf(gap), from, end, ids -> findProcessedIds(gap, ids), change.operator());
+            gap,
+            sourceOf(gap),
+            from,
+            end,
+            ids -> findProcessedIds(gap, ids),
+            changeOptions.operator());
     int resent = result.resent().size();
     long lost = gap.cause() == Gap.Cause.UNKNOWN ? gap.to() - gap.from() + 1 : 1;
     return new Outcome(
@@ -161,7 +166,7 @@ public final class GapResendCommand extends GapCommand {
                 Plural.of(resent, "message"),
                 from,
                 end,
-                change.isDryRun() ? "would be" : resent == 1 ? "is" : "are",
+                changeOptions.isDryRun() ? "would be" : resent == 1 ? "is" : "are",
                 resent >= lost
                     ? "Whether they include all lost ones cannot be known"
                     : "More were lost: they were sent at another time, or are not kept"));
@@ -178,20 +183,20 @@ public final class GapResendCommand extends GapCommand {
         : List.of();
   }
 
-  private Outcome resendExactly(OutboxRepair repair, Gap gap) {
-    Resent<KeyNumbers> result = repair.resend(gap, sourceOf(gap), change.operator());
+  private Outcome resendByKeyNumbers(OutboxRepair repair, Gap gap) {
+    Resent<KeyNumbers> result = repair.resend(gap, sourceOf(gap), changeOptions.operator());
     int resent = result.resent().size();
     String detail =
         "%s %s sent again, and %s in the outbox"
             .formatted(
                 Plural.of(resent, "message"),
-                change.isDryRun() ? "would be" : resent == 1 ? "is" : "are",
+                changeOptions.isDryRun() ? "would be" : resent == 1 ? "is" : "are",
                 Plural.of(result.waiting().size(), "still waits", "still wait"));
     boolean complete = result.missing().isEmpty();
     return new Outcome(complete, complete ? detail : detail + "; not kept: " + result.missing());
   }
 
   private String sourceOf(Gap gap) {
-    return source == null ? gap.source() : source;
+    return keySequenceSource == null ? gap.source() : keySequenceSource;
   }
 }

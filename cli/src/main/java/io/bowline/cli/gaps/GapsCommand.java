@@ -69,25 +69,27 @@ public final class GapsCommand extends Subcommand.OnStore {
   @Override
   public Integer call() {
     GapFacts facts = store.queryGapStore(all -> GapFacts.read(all, topic, group));
-    boolean fine = facts.isKnown() && facts.missing().stream().noneMatch(GapsCommand::isReported);
+    boolean fine =
+        facts.isGroupInStore()
+            && facts.openGaps().stream().noneMatch(GapsCommand::isReportedAsLost);
     if (output.isJson()) {
       output.printJsonDocument(toJson(facts, fine));
-    } else if (facts.isKnown()) {
+    } else if (facts.isGroupInStore()) {
       printGaps(facts);
     } else {
       output.print(ReportedGaps.unknown(topic, group));
     }
-    output.printUnchecked(facts.unchecked());
+    output.printUnchecked(facts.lossDetectionCaveats());
     return Exit.of(fine);
   }
 
-  private static boolean isReported(Gap gap) {
+  private static boolean isReportedAsLost(Gap gap) {
     return gap.state() == Gap.State.GAP;
   }
 
   private void printGaps(GapFacts facts) {
-    Map<Integer, List<ChainState>> lanes = facts.lanes();
-    List<Gap> missed = facts.missing();
+    Map<Integer, List<ChainState>> lanes = facts.chainsByLane();
+    List<Gap> missed = facts.openGaps();
     if (!missed.isEmpty()) {
       Table table = new Table("STATE", "LANE", "SOURCE", "EPOCH", "NUMBERS", "FOR", "ID", "KEYS");
       missed.forEach(one -> addGapRow(table, one));
@@ -103,10 +105,10 @@ public final class GapsCommand extends Subcommand.OnStore {
                             .formatted(ReportedGaps.id(one), at)));
       }
       if (missed.stream().anyMatch(one -> one.cause() == Gap.Cause.TRUNCATION)) {
-        output.printRemark("The gaps of a truncated lane may include messages that were handled");
+        output.printToStderr("The gaps of a truncated lane may include messages that were handled");
       }
-      if (missed.stream().anyMatch(one -> isReported(one) && !ReportedGaps.namesAll(one))) {
-        output.printRemark("KEYS are incomplete: " + ReportedGaps.UNNAMED);
+      if (missed.stream().anyMatch(one -> isReportedAsLost(one) && !ReportedGaps.namesAll(one))) {
+        output.printToStderr("KEYS are incomplete: " + ReportedGaps.UNNAMED);
       }
     }
     if (showChains) {
@@ -114,7 +116,7 @@ public final class GapsCommand extends Subcommand.OnStore {
       lanes.forEach((lane, all) -> all.forEach(chain -> addChainRow(table, lane, chain)));
       output.print(table);
     }
-    long gaps = missed.stream().filter(GapsCommand::isReported).count();
+    long gaps = missed.stream().filter(GapsCommand::isReportedAsLost).count();
     String line =
         "%s, %s, %s in %s"
             .formatted(
@@ -122,27 +124,27 @@ public final class GapsCommand extends Subcommand.OnStore {
                 Plural.of(missed.size() - gaps, "suspect"),
                 Plural.of(facts.chains().size(), "chain"),
                 Plural.of(lanes.size(), "lane"));
-    boolean certain = missed.isEmpty() && facts.unchecked().isEmpty();
+    boolean certain = missed.isEmpty() && facts.lossDetectionCaveats().isEmpty();
     output.print(GapFacts.COVERAGE_NOTICE);
     output.print(
         gaps > 0 ? Output.Colour.RED : certain ? Output.Colour.GREEN : Output.Colour.YELLOW, line);
   }
 
-  private void addGapRow(Table table, Gap one) {
-    boolean numbered = one.cause() == Gap.Cause.UNKNOWN;
+  private void addGapRow(Table table, Gap gap) {
+    boolean numbered = gap.cause() == Gap.Cause.UNKNOWN;
     String messages =
-        one.to() == 0 ? "(count unknown)" : "(up to " + Plural.of(one.to(), "message") + ")";
+        gap.to() == 0 ? "(count unknown)" : "(up to " + Plural.of(gap.to(), "message") + ")";
     table.addRow(
-        one.state().name(),
-        one.lane(),
-        one.source(),
-        numbered ? Long.toHexString(one.epoch()) : "-",
-        numbered ? formatRange(one.from(), one.to()) : messages,
-        Spans.shown(Duration.between(one.since(), clock.instant())),
-        ReportedGaps.id(one),
-        one.keys().isEmpty()
+        gap.state().name(),
+        gap.lane(),
+        gap.source(),
+        numbered ? Long.toHexString(gap.epoch()) : "-",
+        numbered ? formatRange(gap.from(), gap.to()) : messages,
+        Spans.shown(Duration.between(gap.since(), clock.instant())),
+        ReportedGaps.id(gap),
+        gap.keys().isEmpty()
             ? "(unknown)"
-            : one.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(" ")));
+            : gap.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(" ")));
   }
 
   private static void addChainRow(Table table, int lane, ChainState chain) {
@@ -161,7 +163,9 @@ public final class GapsCommand extends Subcommand.OnStore {
 
   private Map<String, @Nullable Object> toJson(GapFacts facts, boolean fine) {
     List<Map<String, @Nullable Object>> all = new ArrayList<>();
-    facts.lanes().forEach((lane, chains) -> chains.forEach(chain -> all.add(toJson(lane, chain))));
+    facts
+        .chainsByLane()
+        .forEach((lane, chains) -> chains.forEach(chain -> all.add(toJson(lane, chain))));
     return Output.fields(
         "topic",
         topic,
@@ -170,9 +174,9 @@ public final class GapsCommand extends Subcommand.OnStore {
         "fine",
         fine,
         "missing",
-        facts.missing().stream().map(one -> toJson(one, facts)).toList(),
+        facts.openGaps().stream().map(one -> toJson(one, facts)).toList(),
         "unchecked",
-        output.uncheckedToJson(facts.unchecked()),
+        output.uncheckedToJson(facts.lossDetectionCaveats()),
         "chains",
         all);
   }
@@ -193,30 +197,30 @@ public final class GapsCommand extends Subcommand.OnStore {
         chain.counts().duplicates());
   }
 
-  private static Map<String, @Nullable Object> toJson(Gap one, GapFacts facts) {
+  private static Map<String, @Nullable Object> toJson(Gap gap, GapFacts facts) {
     return Output.fields(
         "id",
-        ReportedGaps.id(one),
+        ReportedGaps.id(gap),
         "state",
-        one.state().name(),
+        gap.state().name(),
         "lane",
-        one.lane(),
+        gap.lane(),
         "source",
-        one.source(),
+        gap.source(),
         "epoch",
-        Long.toHexString(one.epoch()),
+        Long.toHexString(gap.epoch()),
         "from",
-        one.from(),
+        gap.from(),
         "to",
-        one.to(),
+        gap.to(),
         "count",
-        one.to() - one.from() + 1,
+        gap.to() - gap.from() + 1,
         "since",
-        one.since().toString(),
+        gap.since().toString(),
         "resentAt",
-        facts.resent().lastResentAt(one).map(Instant::toString).orElse(null),
+        facts.resent().lastResentAt(gap).map(Instant::toString).orElse(null),
         "keys",
-        one.keys().stream()
+        gap.keys().stream()
             .map(key -> Output.fields("key", key.key(), "from", key.from(), "to", key.to()))
             .toList());
   }

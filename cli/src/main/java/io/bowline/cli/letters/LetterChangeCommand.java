@@ -31,7 +31,7 @@ abstract class LetterChangeCommand<R> extends Subcommand {
   }
 
   /** Makes the change, and passes the id of each selected letter to a listener. */
-  abstract R applyChange(ReplayBuilder selected, Consumer<String> found);
+  abstract R applyChange(ReplayBuilder selected, Consumer<String> onLetterId);
 
   abstract boolean isComplete(R report);
 
@@ -41,11 +41,11 @@ abstract class LetterChangeCommand<R> extends Subcommand {
   /**
    * Runs the change, prints its report and returns the exit status.
    *
-   * @param ids the ids that must be found
+   * @param requiredIds the ids that must be found
    */
-  final int runChange(Set<String> ids, UnaryOperator<ReplayBuilder> settings) {
-    Set<String> missing = new LinkedHashSet<>(ids);
-    try (Stop stop = Stop.interrupting(Thread.currentThread(), letters.timeLimit());
+  final int runChange(Set<String> requiredIds, UnaryOperator<ReplayBuilder> settings) {
+    Set<String> missing = new LinkedHashSet<>(requiredIds);
+    try (Stop stop = Stop.interruptOnCtrlC(Thread.currentThread(), letters.timeLimit());
         Bowline bowline = letters.connect()) {
       R report = applyWithProgress(bowline, settings, missing::remove);
       if (stop.isRequested()) {
@@ -57,18 +57,18 @@ abstract class LetterChangeCommand<R> extends Subcommand {
           isComplete(report)
               ? "No selected dead letter of this group has the id "
               : "The run ended before it found the id ";
-      missing.forEach(id -> output.printRemark(absent + id));
+      missing.forEach(id -> output.printToStderr(absent + id));
       return Exit.of(done && missing.isEmpty());
     }
   }
 
   private R applyWithProgress(
-      Bowline bowline, UnaryOperator<ReplayBuilder> settings, Consumer<String> found) {
+      Bowline bowline, UnaryOperator<ReplayBuilder> settings, Consumer<String> onLetterId) {
     try (ProgressLine line = letters.newProgressLine()) {
       ReplayBuilder all = letters.newReplayBuilder(bowline, line);
       ReplayBuilder selected =
           WrongUsage.wrapIllegalArgument(() -> settings.apply(all.by(options.operatorName())));
-      return applyChange(options.isDryRun() ? selected.dryRun() : selected, found);
+      return applyChange(options.isDryRun() ? selected.dryRun() : selected, onLetterId);
     }
   }
 }

@@ -36,7 +36,7 @@ public final class LetterCorrectCommand extends LetterResendCommand {
       index = "4",
       paramLabel = "FILE",
       description = "The new body, byte for byte; - for standard input.")
-  private String file = "";
+  private String bodyFile = "";
 
   @Option(names = "--all-groups", description = "Sends it to every group of its topic.")
   private boolean allGroups;
@@ -60,16 +60,17 @@ public final class LetterCorrectCommand extends LetterResendCommand {
 
   /** An empty body is refused, since a failed step of a pipe would replace the only copy by it. */
   private byte[] readNewBody() {
-    try (InputStream in = file.equals("-") ? terminal.in() : Files.newInputStream(Path.of(file))) {
+    try (InputStream in =
+        bodyFile.equals("-") ? terminal.in() : Files.newInputStream(Path.of(bodyFile))) {
       byte[] body = in.readNBytes((MAX_BODY_MIB << 20) + 1);
       if (body.length == 0 || body.length > MAX_BODY_MIB << 20) {
         throw new WrongUsage(
             "The body in %s is %s: give 1 byte to %d MiB"
-                .formatted(file, body.length == 0 ? "empty" : "too large", MAX_BODY_MIB));
+                .formatted(bodyFile, body.length == 0 ? "empty" : "too large", MAX_BODY_MIB));
       }
       return body;
     } catch (IOException unreadable) {
-      throw new WrongUsage("The body cannot be read from %s: %s".formatted(file, unreadable));
+      throw new WrongUsage("The body cannot be read from %s: %s".formatted(bodyFile, unreadable));
     }
   }
 }

@@ -24,7 +24,7 @@ import picocli.CommandLine.Option;
           + " --cause 5f1c09a2be47"
     })
 public final class LetterDiscardCommand extends LetterChangeCommand<DiscardReport> {
-  @Mixin private final LetterChoice choice = new LetterChoice();
+  @Mixin private final LetterChoice letterFilter = new LetterChoice();
 
   @Option(names = "--all", description = "Discards all dead letters of the group.")
   private boolean all;
@@ -38,14 +38,15 @@ public final class LetterDiscardCommand extends LetterChangeCommand<DiscardRepor
 
   @Override
   public Integer call() {
-    choice.requireSelectionOrAll(all);
+    letterFilter.requireSelectionOrAll(all);
     return runChange(
-        choice.ids(), letters -> choice.applyTo(all ? letters.all() : letters).limit(limit));
+        letterFilter.ids(),
+        letters -> letterFilter.applyTo(all ? letters.all() : letters).limit(limit));
   }
 
   @Override
-  DiscardReport applyChange(ReplayBuilder selected, Consumer<String> found) {
-    return selected.discard(letters.timeLimit(), found);
+  DiscardReport applyChange(ReplayBuilder selected, Consumer<String> onLetterId) {
+    return selected.discard(letters.timeLimit(), onLetterId);
   }
 
   @Override
@@ -67,8 +68,8 @@ public final class LetterDiscardCommand extends LetterChangeCommand<DiscardRepor
             "losses", Letters.lossesToJson(report.losses()),
             "trouble", output.hideSecrets(report.trouble())),
         () -> printReport(report));
-    boolean intact = letters.isIntact(report.losses());
-    return letters.isDone(report.end(), report.complete(), report.trouble()) && intact;
+    boolean intact = letters.checkNoLossOrWarn(report.losses());
+    return letters.checkDoneOrWarn(report.end(), report.complete(), report.trouble()) && intact;
   }
 
   private void printReport(DiscardReport report) {

@@ -27,13 +27,13 @@ import picocli.CommandLine.Option;
     footer = {"", "  bowline dead-letters list kafka://localhost:9092 beans.dead bean-service"})
 public final class LetterListCommand extends Subcommand {
   /** A table is printed, and the next begun, at about so many characters. */
-  private static final int MAX_TABLE_CHARS = 256 << 10;
+  private static final int TABLE_FLUSH_THRESHOLD_CHARS = 256 << 10;
 
   /** A longer key or reason is cut in the table, since it would widen all rows. */
   private static final int MAX_CELL_CHARS = 200;
 
   @Mixin private final Letters letters;
-  @Mixin private final LetterChoice choice = new LetterChoice();
+  @Mixin private final LetterChoice letterFilter = new LetterChoice();
 
   @Option(
       names = "--limit",
@@ -43,7 +43,7 @@ public final class LetterListCommand extends Subcommand {
   private int limit;
 
   private Table table = newTable();
-  private long tableChars;
+  private long bufferedTableChars;
   private long listedCount;
 
   public LetterListCommand(Terminal terminal) {
@@ -60,7 +60,7 @@ public final class LetterListCommand extends Subcommand {
     ProgressLine line = letters.newProgressLine();
     DeadLetterSummary read =
         letters.read(
-            all -> choice.applyTo(all).limit(limit), line, letter -> addLetter(letter, line));
+            all -> letterFilter.applyTo(all).limit(limit), line, letter -> addLetter(letter, line));
     if (output.isJson()) {
       output.printVerbatim(
           "%s],\"complete\":%b,\"unchecked\":%s,\"losses\":%s}"
@@ -71,19 +71,20 @@ public final class LetterListCommand extends Subcommand {
                       letters.uncheckedToJson(read.end(), read.complete(), read.trouble())),
                   output.toJsonLine(Letters.lossesToJson(read.losses()))));
     } else {
-      printTable();
+      flushTable();
       output.print(
           read.end() == End.LIMIT
               ? letters.describeCount(listedCount, true)
                   + ", perhaps more: see --limit, or the summary"
               : letters.describeCount(listedCount, read.complete()));
     }
-    return Exit.of(letters.isDoneAndIntact(read));
+    return Exit.of(letters.checkDoneAndIntactOrWarn(read));
   }
 
   private String jsonOpening() {
     return "{\"deadLetters\":%s,\"group\":%s,\"letters\":["
-        .formatted(output.toJsonLine(letters.topic()), output.toJsonLine(letters.group()));
+        .formatted(
+            output.toJsonLine(letters.deadLetterTopic()), output.toJsonLine(letters.group()));
   }
 
   private void addLetter(Received letter, ProgressLine line) {
@@ -100,21 +101,21 @@ public final class LetterListCommand extends Subcommand {
               formatCell(Letters.header(letter, DeadLetterHeaders.ATTEMPTS)),
               formatCell(Letters.header(letter, DeadLetterHeaders.REASON)));
       table.addRow(cells.toArray());
-      tableChars += cells.stream().mapToInt(cell -> cell.toString().length()).sum();
-      if (tableChars >= MAX_TABLE_CHARS) {
+      bufferedTableChars += cells.stream().mapToInt(cell -> cell.toString().length()).sum();
+      if (bufferedTableChars >= TABLE_FLUSH_THRESHOLD_CHARS) {
         line.erase();
-        printTable();
+        flushTable();
       }
     }
     listedCount++;
   }
 
-  private void printTable() {
+  private void flushTable() {
     if (table.lineCount() > 1) {
       output.print(table);
     }
     table = newTable();
-    tableChars = 0;
+    bufferedTableChars = 0;
   }
 
   private static String formatCell(@Nullable String value) {

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
           + " --only-group"
     })
 public final class LetterReplayCommand extends LetterResendCommand {
-  @Mixin private final LetterChoice choice = new LetterChoice();
+  @Mixin private final LetterChoice letterFilter = new LetterChoice();
 
   @Option(names = "--all", description = "Replays all dead letters of the group.")
   private boolean all;
@@ -49,11 +49,11 @@ public final class LetterReplayCommand extends LetterResendCommand {
 
   @Override
   public Integer call() {
-    choice.requireSelectionOrAll(all);
+    letterFilter.requireSelectionOrAll(all);
     return runChange(
-        choice.ids(),
+        letterFilter.ids(),
         letters -> {
-          choice.applyTo(all ? letters.all() : letters).limit(limit).maxReplays(maxReplays);
+          letterFilter.applyTo(all ? letters.all() : letters).limit(limit).maxReplays(maxReplays);
           return onlyGroup ? letters.onlyToGroup() : letters;
         });
   }

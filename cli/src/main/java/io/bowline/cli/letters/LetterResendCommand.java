@@ -19,8 +19,8 @@ abstract class LetterResendCommand extends LetterChangeCommand<ReplayReport> {
   }
 
   @Override
-  final ReplayReport applyChange(ReplayBuilder selected, Consumer<String> found) {
-    return selected.onResult(entry -> found.accept(entry.id())).run(letters.timeLimit());
+  final ReplayReport applyChange(ReplayBuilder selected, Consumer<String> onLetterId) {
+    return selected.onResult(entry -> onLetterId.accept(entry.id())).run(letters.timeLimit());
   }
 
   @Override
@@ -31,9 +31,9 @@ abstract class LetterResendCommand extends LetterChangeCommand<ReplayReport> {
   @Override
   final boolean printAndCheckReport(ReplayReport report) {
     output.printResult(toJson(report), () -> printReport(report));
-    report.warnings().forEach(warning -> output.printRemark("WARNING: " + warning));
-    boolean intact = letters.isIntact(report);
-    boolean done = letters.isDone(report.end(), report.complete(), report.trouble());
+    report.warnings().forEach(warning -> output.printToStderr("WARNING: " + warning));
+    boolean intact = letters.checkIntactOrWarn(report);
+    boolean done = letters.checkDoneOrWarn(report.end(), report.complete(), report.trouble());
     return done && intact && !hasUnreplayedSelection(report);
   }
 

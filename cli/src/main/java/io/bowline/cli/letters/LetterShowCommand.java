@@ -35,7 +35,7 @@ public final class LetterShowCommand extends Subcommand {
   @Option(
       names = "--bytes",
       paramLabel = "N",
-      defaultValue = MessageView.DEFAULT_BODY_BYTES,
+      defaultValue = MessageView.DEFAULT_SHOWN_BODY_BYTES,
       description = "Shows up to N bytes of the body, ${DEFAULT-VALUE} by default.")
   private int maxBodyBytes;
 
@@ -49,13 +49,13 @@ public final class LetterShowCommand extends Subcommand {
     List<Received> found = new ArrayList<>();
     DeadLetterSummary read =
         letters.read(all -> all.ids(Set.of(id)).limit(1), letters.newProgressLine(), found::add);
-    boolean fine = letters.isDoneAndIntact(read);
+    boolean fine = letters.checkDoneAndIntactOrWarn(read);
     if (found.isEmpty()) {
-      output.printRemark(
+      output.printToStderr(
           "No dead letter of %s in %s%s has the id %s"
               .formatted(
                   letters.group(),
-                  letters.topic(),
+                  letters.deadLetterTopic(),
                   read.complete() ? "" : " that was read",
                   Output.escapeControls(id)));
       return Exit.FINDINGS;
@@ -64,7 +64,7 @@ public final class LetterShowCommand extends Subcommand {
     if (output.isJson()) {
       output.printMessageJson(view, true);
     } else {
-      output.printVerbatim(view.formatPage());
+      output.printVerbatim(view.formatMultiline());
     }
     return Exit.of(fine);
   }

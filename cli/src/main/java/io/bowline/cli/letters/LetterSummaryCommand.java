@@ -30,7 +30,7 @@ import picocli.CommandLine.Mixin;
     })
 public final class LetterSummaryCommand extends Subcommand {
   @Mixin private final Letters letters;
-  @Mixin private final LetterChoice choice = new LetterChoice();
+  @Mixin private final LetterChoice letterFilter = new LetterChoice();
 
   public LetterSummaryCommand(Terminal terminal) {
     super(terminal);
@@ -39,10 +39,10 @@ public final class LetterSummaryCommand extends Subcommand {
 
   @Override
   public Integer call() {
-    DeadLetterSummary summary = letters.readSummary(choice::applyTo);
+    DeadLetterSummary summary = letters.readSummary(letterFilter::applyTo);
     output.printResult(
         Output.fields(
-            "deadLetters", letters.topic(),
+            "deadLetters", letters.deadLetterTopic(),
             "group", letters.group(),
             "complete", summary.complete(),
             "unchecked",
@@ -52,7 +52,7 @@ public final class LetterSummaryCommand extends Subcommand {
             "losses", Letters.lossesToJson(summary.losses()),
             "causes", summary.causes().stream().map(LetterSummaryCommand::toJson).toList()),
         () -> printSummary(summary));
-    return Exit.of(letters.isDoneAndIntact(summary));
+    return Exit.of(letters.checkDoneAndIntactOrWarn(summary));
   }
 
   private void printSummary(DeadLetterSummary summary) {

@@ -36,7 +36,7 @@ final class Letters {
   @Mixin private final Access access;
 
   @Parameters(index = "1", paramLabel = "DEAD-LETTERS", description = "The dead-letter topic.")
-  private String topic = "";
+  private String deadLetterTopic = "";
 
   @Parameters(index = "2", paramLabel = "GROUP", description = "The group whose handler failed.")
   private String group = "";
@@ -70,8 +70,8 @@ final class Letters {
     this.output = output;
   }
 
-  String topic() {
-    return topic;
+  String deadLetterTopic() {
+    return deadLetterTopic;
   }
 
   String group() {
@@ -91,7 +91,8 @@ final class Letters {
   }
 
   ReplayBuilder newReplayBuilder(Bowline bowline, ProgressLine line) {
-    ReplayBuilder letters = WrongUsage.wrapIllegalArgument(() -> bowline.replay(topic, group));
+    ReplayBuilder letters =
+        WrongUsage.wrapIllegalArgument(() -> bowline.replay(deadLetterTopic, group));
     requireReplayGroup(bowline);
     letters
         .quiet(quietPeriod)
@@ -114,11 +115,11 @@ final class Letters {
   private DeadLetterSummary connectAndQuery(
       UnaryOperator<ReplayBuilder> selection,
       ProgressLine line,
-      Function<ReplayBuilder, DeadLetterSummary> question) {
+      Function<ReplayBuilder, DeadLetterSummary> query) {
     try (line;
         Bowline bowline = connect()) {
       ReplayBuilder letters = newReplayBuilder(bowline, line);
-      return question.apply(WrongUsage.wrapIllegalArgument(() -> selection.apply(letters)));
+      return query.apply(WrongUsage.wrapIllegalArgument(() -> selection.apply(letters)));
     }
   }
 
@@ -130,7 +131,7 @@ final class Letters {
   private void requireReplayGroup(Bowline bowline) {
     String reader = ReplayBuilder.reader(group);
     try {
-      var unused = bowline.admin().backlog(topic, reader);
+      var unused = bowline.admin().backlog(deadLetterTopic, reader);
     } catch (TransportException refused) {
       if (!joinUnknownGroup && refused.verdict() == Verdict.REFUSED) {
         throw new TransportException(
@@ -143,20 +144,20 @@ final class Letters {
   }
 
   /** Whether no dead letter is known to be lost or out of order; otherwise that is printed. */
-  boolean isIntact(ReplayReport report) {
-    boolean intact = isIntact(report.losses());
+  boolean checkIntactOrWarn(ReplayReport report) {
+    boolean intact = checkNoLossOrWarn(report.losses());
     if (report.outOfOrder() > 0) {
-      output.printRemark(
+      output.printToStderr(
           "%s came after newer ones of their keys: check the state of these keys"
               .formatted(Plural.of(report.outOfOrder(), "dead letter")));
     }
     return intact && report.outOfOrder() == 0;
   }
 
-  /** Whether there is no loss; otherwise each is printed. */
-  boolean isIntact(List<Loss> losses) {
+  /** Prints each loss of dead letters, and returns true if there is none. */
+  boolean checkNoLossOrWarn(List<Loss> losses) {
     for (Loss loss : losses) {
-      output.printRemark(
+      output.printToStderr(
           "LOST: %s in lane %d, by %s: %s"
               .formatted(
                   loss.messages() == 0
@@ -183,20 +184,20 @@ final class Letters {
   }
 
   /** Whether all that was asked for was read, and nothing is lost; otherwise that is printed. */
-  boolean isDoneAndIntact(DeadLetterSummary read) {
-    boolean intact = isIntact(read.losses());
-    return isDone(read.end(), read.complete(), read.trouble()) && intact;
+  boolean checkDoneAndIntactOrWarn(DeadLetterSummary read) {
+    boolean intact = checkNoLossOrWarn(read.losses());
+    return checkDoneOrWarn(read.end(), read.complete(), read.trouble()) && intact;
   }
 
   /** Whether a run reached its limit or the certain end; otherwise the reason is printed. */
-  boolean isDone(End end, boolean complete, @Nullable String trouble) {
+  boolean checkDoneOrWarn(End end, boolean complete, @Nullable String trouble) {
     if (end == End.TIMEOUT) {
-      output.printRemark(
+      output.printToStderr(
           "INCOMPLETE: the time ended; allow more with --within, now " + Spans.shown(timeLimit));
     } else if (end != End.LIMIT && !complete) {
-      output.printRemark("INCOMPLETE" + (trouble == null ? "" : ": " + trouble));
+      output.printToStderr("INCOMPLETE" + (trouble == null ? "" : ": " + trouble));
     } else if (trouble != null) {
-      output.printRemark("NOTE: " + trouble);
+      output.printToStderr("NOTE: " + trouble);
     }
     return complete || end == End.LIMIT;
   }
@@ -208,13 +209,15 @@ final class Letters {
     return output.uncheckedToJson(
         complete && trouble == null
             ? List.of()
-            : List.of(new Unchecked("the dead letters of " + group + " in " + topic, why)));
+            : List.of(
+                new Unchecked("the dead letters of " + group + " in " + deadLetterTopic, why)));
   }
 
   /** The last line of a list or summary. */
   String describeCount(long letters, boolean complete) {
     return "%s%s of %s in %s"
-        .formatted(complete ? "" : "at least ", Plural.of(letters, "dead letter"), group, topic);
+        .formatted(
+            complete ? "" : "at least ", Plural.of(letters, "dead letter"), group, deadLetterTopic);
   }
 
   /** The numbers of letters in a report, by the name of their fate. */

@@ -19,12 +19,12 @@ import java.util.OptionalInt;
 /** The old or the new broker of a move. */
 record Broker(Bowline bowline, Transport transport, BrokerIdentity identity) {
   /** The source of the command's own messages, and the beginning of its groups' names. */
-  static final String MOVE_SOURCE = "bowline.move";
+  static final String MOVE_PRODUCER_SOURCE = "bowline.move";
 
   static Broker of(Bowline bowline) {
-    Connected connected = bowline.producer(MOVE_SOURCE).broker();
+    Connected connected = bowline.producer(MOVE_PRODUCER_SOURCE).broker();
     BrokerIdentity identity =
-        BrokerIdentity.of(connected)
+        BrokerIdentity.fetchFrom(connected)
             .orElseThrow(
                 () ->
                     new WrongUsage(
@@ -43,7 +43,7 @@ record Broker(Bowline bowline, Transport transport, BrokerIdentity identity) {
   }
 
   /** Gives a new group its position: at a time, or else after the newest message. */
-  void startGroup(String topic, String group, Optional<Instant> time) {
+  void setInitialGroupPosition(String topic, String group, Optional<Instant> time) {
     transport
         .capability(GroupStarting.class)
         .orElseThrow(

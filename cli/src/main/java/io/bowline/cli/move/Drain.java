@@ -25,34 +25,35 @@ final class Drain {
   private static final long REPORT_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
   private final Broker oldBroker;
-  private final List<DrainProof> proofs;
+  private final List<DrainProof> topicDrainChecks;
   private final Services services;
   private final Consumer<String> progress;
-  private final Map<String, Long> reportedNanosByObstacle = new HashMap<>();
+  private final Map<String, Long> lastReportNanosByObstacle = new HashMap<>();
   private final Set<Owner> groupsThatMustLeave = new HashSet<>();
-  private final Optional<Duration> maxWait;
+  private final Optional<Duration> maxTotalWait;
   private long waitedNanos;
 
   /**
-   * @param maxWait the time limit for all waits together
+   * @param maxTotalWait the time limit for all waits together
    */
   Drain(
       Broker oldBroker,
       MovePlan plan,
       Services services,
-      Optional<Duration> maxWait,
+      Optional<Duration> maxTotalWait,
       Consumer<String> progress) {
     this.oldBroker = oldBroker;
-    this.maxWait = maxWait;
-    this.proofs = plan.topics().stream().map(topic -> new DrainProof(oldBroker, topic)).toList();
+    this.maxTotalWait = maxTotalWait;
+    this.topicDrainChecks =
+        plan.topics().stream().map(topic -> new DrainProof(oldBroker, topic)).toList();
     this.services = services;
     this.progress = progress;
-    proofs.forEach(DrainProof::watchArrivals);
+    topicDrainChecks.forEach(DrainProof::watchArrivals);
   }
 
   /** Returns an obstacle for each group that has not finished its messages on the old broker. */
   List<Obstacle> findUnfinishedGroups(boolean finalCheck) {
-    return proofs.stream()
+    return topicDrainChecks.stream()
         .flatMap(proof -> proof.findUnfinishedGroups(finalCheck).stream())
         .toList();
   }
@@ -65,21 +66,24 @@ final class Drain {
    */
   void awaitConsumers() throws InterruptedException {
     awaitNoObstacles(
-        () -> proofs.stream().flatMap(proof -> proof.findStoppedGroups().stream()).toList());
+        () ->
+            topicDrainChecks.stream()
+                .flatMap(proof -> proof.findStoppedGroups().stream())
+                .toList());
   }
 
   /**
    * Waits until every group has finished, and no message has arrived for the quiet period.
    *
-   * @param leaving groups that must also be seen without members
+   * @param groupsToLeave groups that must also be seen without members
    * @throws IllegalStateException if something is still in the way after the longest wait
    */
-  void awaitDrained(Duration quiet, Set<Owner> leaving) throws InterruptedException {
-    groupsThatMustLeave.addAll(leaving);
+  void awaitDrained(Duration quietPeriod, Set<Owner> groupsToLeave) throws InterruptedException {
+    groupsThatMustLeave.addAll(groupsToLeave);
     awaitNoObstacles(
         () -> {
           List<Obstacle> found = holdRelaysAndFindObstacles();
-          return found.isEmpty() ? watchQuietPeriod(quiet) : found;
+          return found.isEmpty() ? watchQuietPeriod(quietPeriod) : found;
         });
   }
 
@@ -87,15 +91,15 @@ final class Drain {
     List<Obstacle> findObstacles() throws InterruptedException;
   }
 
-  private void awaitNoObstacles(Look look) throws InterruptedException {
+  private void awaitNoObstacles(Look check) throws InterruptedException {
     long begun = System.nanoTime() - waitedNanos;
     while (true) {
-      List<Obstacle> found = look.findObstacles();
+      List<Obstacle> found = check.findObstacles();
       waitedNanos = System.nanoTime() - begun;
       if (found.isEmpty()) {
         return;
       }
-      if (maxWait.isPresent() && waitedNanos > maxWait.get().toNanos()) {
+      if (maxTotalWait.isPresent() && waitedNanos > maxTotalWait.get().toNanos()) {
         throw new IllegalStateException(
             found.stream()
                 .map(one -> "Still waiting for " + one.text())
@@ -144,31 +148,33 @@ final class Drain {
         : unfinished;
   }
 
-  private List<Obstacle> watchQuietPeriod(Duration quiet) throws InterruptedException {
+  private List<Obstacle> watchQuietPeriod(Duration quietPeriod) throws InterruptedException {
     reportObstacle(
-        new Obstacle(Durations.format(quiet) + " without a new message on the old broker", 0));
+        new Obstacle(
+            Durations.format(quietPeriod) + " without a new message on the old broker", 0));
     var unused = findNewArrivals();
     long begun = System.nanoTime();
     do {
-      Threads.pause(Machine.REAL, quiet.compareTo(POLL_INTERVAL) < 0 ? quiet : POLL_INTERVAL);
+      Threads.pause(
+          Machine.REAL, quietPeriod.compareTo(POLL_INTERVAL) < 0 ? quietPeriod : POLL_INTERVAL);
       List<Obstacle> found = holdRelaysAndFindObstacles();
       if (!found.isEmpty()) {
         return Stream.concat(findNewArrivals().stream(), found.stream()).toList();
       }
-    } while (System.nanoTime() - begun < quiet.toNanos());
+    } while (System.nanoTime() - begun < quietPeriod.toNanos());
     return Stream.concat(findUnfinishedGroups(true).stream(), findNewArrivals().stream()).toList();
   }
 
   private List<Obstacle> findNewArrivals() {
-    return proofs.stream().flatMap(proof -> proof.findNewArrivals().stream()).toList();
+    return topicDrainChecks.stream().flatMap(proof -> proof.findNewArrivals().stream()).toList();
   }
 
   private void reportObstacle(Obstacle obstacle) {
     long now = System.nanoTime();
-    Long last = reportedNanosByObstacle.get(obstacle.text());
+    Long last = lastReportNanosByObstacle.get(obstacle.text());
     boolean counts = obstacle.messages() > 0;
     if (last == null || (counts && now - last > REPORT_INTERVAL_NANOS)) {
-      reportedNanosByObstacle.put(obstacle.text(), now);
+      lastReportNanosByObstacle.put(obstacle.text(), now);
       progress.accept(
           "Waiting for " + obstacle.text() + (counts ? " (" + obstacle.messages() + " left)" : ""));
     }

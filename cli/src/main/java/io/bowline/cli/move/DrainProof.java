@@ -31,9 +31,9 @@ final class DrainProof {
   private final String topic;
 
   /** A group without members, whose backlog shows arrivals that the others finish at once. */
-  private final String witnessGroup = Broker.MOVE_SOURCE + "." + UUID.randomUUID();
+  private final String arrivalCountingGroup = Broker.MOVE_PRODUCER_SOURCE + "." + UUID.randomUUID();
 
-  private long witnessedMessages;
+  private long arrivalsAtLastCheck;
 
   /** The groups whose queues were seen to have a message, and have had no member since. */
   private final Set<String> groupsWithUnreadMessages = new HashSet<>();
@@ -54,7 +54,7 @@ final class DrainProof {
    */
   void watchArrivals() {
     if (broker.hasSharedLog()) {
-      broker.startGroup(topic, witnessGroup, Optional.empty());
+      broker.setInitialGroupPosition(topic, arrivalCountingGroup, Optional.empty());
     }
   }
 
@@ -122,7 +122,7 @@ final class DrainProof {
     boolean waits =
         broker.hasSharedLog()
             ? left.messages() > 0 && hasBacklogInLog(group, left)
-            : held || ((finalCheck || left.messages() > 0) && hasMessageInQueues(group));
+            : held || ((finalCheck || left.messages() > 0) && drainWatermarksAndFindMessage(group));
     if (!waits && !broker.hasSharedLog()) {
       emptiedGroups.add(group);
     }
@@ -136,8 +136,8 @@ final class DrainProof {
         : Optional.empty();
   }
 
-  private boolean hasBacklogInLog(String group, Backlog left) {
-    return !left.heldBack().isEmpty() || hasMessageInLog(group, left);
+  private boolean hasBacklogInLog(String group, Backlog backlog) {
+    return !backlog.heldBack().isEmpty() || hasMessageInLog(group, backlog);
   }
 
   private boolean hasMessageInLog(String group, Backlog counted) {
@@ -158,7 +158,7 @@ final class DrainProof {
   }
 
   /** Joins the group and removes watermarks. Other messages return to their queues. */
-  private boolean hasMessageInQueues(String group) {
+  private boolean drainWatermarksAndFindMessage(String group) {
     if (groupsWithUnreadMessages.contains(group)) {
       return true;
     }
@@ -189,14 +189,14 @@ final class DrainProof {
     boolean arrived = emptiedQueueRefilled;
     emptiedQueueRefilled = false;
     if (broker.hasSharedLog()) {
-      long before = witnessedMessages;
-      witnessedMessages = 0;
-      try (BacklogCursor cursor = openCursor(witnessGroup)) {
+      long before = arrivalsAtLastCheck;
+      arrivalsAtLastCheck = 0;
+      try (BacklogCursor cursor = openCursor(arrivalCountingGroup)) {
         while (!cursor.isAtEnd()) {
-          witnessedMessages += readNextMessages(cursor).size();
+          arrivalsAtLastCheck += readNextMessages(cursor).size();
         }
       }
-      arrived = witnessedMessages != before;
+      arrived = arrivalsAtLastCheck != before;
     }
     return !arrived
         ? Optional.empty()

@@ -19,12 +19,12 @@ final class Leftovers {
 
   /** How many messages a group has at most. On queues, watermarks are among them. */
   private record Left(String topic, String group, long messages) {
-    String describeLocation(Broker on) {
-      return "group %s of %s on %s".formatted(group, topic, on);
+    String describeLocation(Broker broker) {
+      return "group %s of %s on %s".formatted(group, topic, broker);
     }
 
-    Check toCheck(Broker on) {
-      return Check.critical(CHECK_NAME, describeLocation(on));
+    Check toCheck(Broker broker) {
+      return Check.critical(CHECK_NAME, describeLocation(broker));
     }
 
     String describeCount() {
@@ -50,21 +50,21 @@ final class Leftovers {
    * Reports the groups that have messages but no known consumer, for which a move would wait
    * without end.
    */
-  static List<Finding> checkBeforeMove(Broker from, MovePlan plan) {
-    return findLeftovers(from, plan.topics()).stream()
-        .flatMap(left -> checkForConsumer(from, left).stream())
+  static List<Finding> checkBeforeMove(Broker oldBroker, MovePlan plan) {
+    return findLeftovers(oldBroker, plan.topics()).stream()
+        .flatMap(left -> checkForConsumer(oldBroker, left).stream())
         .toList();
   }
 
-  private static Optional<Finding> checkForConsumer(Broker from, Left left) {
-    Fact<Boolean> members = from.admin().hasMembers(left.topic, left.group);
+  private static Optional<Finding> checkForConsumer(Broker oldBroker, Left left) {
+    Fact<Boolean> members = oldBroker.admin().hasMembers(left.topic, left.group);
     if (members.value().orElse(false)) {
       return Optional.empty();
     }
     boolean known = members.value().isPresent();
     return Optional.of(
         new Finding(
-            Check.warning("consumers", left.describeLocation(from)),
+            Check.warning("consumers", left.describeLocation(oldBroker)),
             known ? Status.FAIL : Status.UNVERIFIABLE,
             left.describeCount() + ", and " + (known ? "no consumer" : members.why()),
             "The move cannot end before the group has finished them.",
@@ -72,19 +72,19 @@ final class Leftovers {
   }
 
   /** What has arrived on the old broker since a move. */
-  static List<Finding> checkAfterMove(Broker from, MovePlan plan) {
-    return findLeftovers(from, plan.topics()).stream()
+  static List<Finding> checkAfterMove(Broker oldBroker, MovePlan plan) {
+    return findLeftovers(oldBroker, plan.topics()).stream()
         .map(
             left ->
-                from.hasSharedLog()
-                    ? left.toCheck(from)
+                oldBroker.hasSharedLog()
+                    ? left.toCheck(oldBroker)
                         .fail(
                             left.describeCount(),
                             "They have arrived since the move.",
                             "Find their sender with bowline tail. To have them processed, move"
                                 + " back, and then move again")
                     : new Finding(
-                        left.toCheck(from),
+                        left.toCheck(oldBroker),
                         Status.UNVERIFIABLE,
                         left.describeCount() + ", which may be watermarks",
                         "A dry run does not read queues.",
@@ -96,11 +96,11 @@ final class Leftovers {
    * Reports the messages on the new broker from senders that got its address before the move was
    * cancelled.
    */
-  static List<Finding> checkAfterCancel(Broker to, List<TopicSpec> topics) {
-    return findLeftovers(to, topics).stream()
+  static List<Finding> checkAfterCancel(Broker newBroker, List<TopicSpec> topics) {
+    return findLeftovers(newBroker, topics).stream()
         .map(
             left ->
-                left.toCheck(to)
+                left.toCheck(newBroker)
                     .fail(
                         left.describeCount(),
                         "They were sent to the new broker, where no consumer reads them.",
@@ -114,11 +114,11 @@ final class Leftovers {
    * The finding that the new broker could not be asked for leftover messages after a cancelled
    * move.
    */
-  static Finding unknownAfterCancel(String why) {
+  static Finding uncheckedNewBrokerFinding(String reason) {
     return new Finding(
         Check.critical(CHECK_NAME, "the new broker"),
         Status.UNVERIFIABLE,
-        why,
+        reason,
         "It may hold messages of senders that have its address already.",
         "Repeat the command when it answers");
   }

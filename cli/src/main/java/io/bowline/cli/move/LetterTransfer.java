@@ -31,39 +31,43 @@ import java.util.stream.Stream;
  * and none is removed before its copy is confirmed.
  */
 final class LetterTransfer {
-  private static final Duration NO_LIMIT = Duration.ofDays(365);
+  private static final Duration NO_TIMEOUT = Duration.ofDays(365);
 
   /** The most letters that are recognised as copied; further ones may be copied twice. */
   private static final int MAX_FINGERPRINTS = 1_000_000;
 
   /** The most topics that are named because their letters stay. */
-  private static final int MAX_STAYING_TOPICS = 100;
+  private static final int MAX_UNMOVED_TOPICS_LISTED = 100;
 
   /** A header that is left out of copies, since it refers to a queue of the old broker. */
   private static final String KEPT_FOR_HEADER = DeadLetterHeaders.PREFIX + "kept-for";
 
   private final Broker oldBroker;
   private final Broker newBroker;
-  private final String topic;
+  private final String deadLetterTopic;
   private final String group;
   private final Set<String> movingTopics;
-  private final Set<String> stayingTopics = new TreeSet<>();
+  private final Set<String> unmovedOriginTopics = new TreeSet<>();
   private final Set<UUID> copiedFingerprints = new HashSet<>();
 
   /**
    * @param movingTopics the topics that move
    */
   LetterTransfer(
-      Broker oldBroker, Broker newBroker, String topic, String group, Set<String> movingTopics) {
+      Broker oldBroker,
+      Broker newBroker,
+      String deadLetterTopic,
+      String group,
+      Set<String> movingTopics) {
     this.movingTopics = movingTopics;
     this.oldBroker = oldBroker;
     this.newBroker = newBroker;
-    this.topic = topic;
+    this.deadLetterTopic = deadLetterTopic;
     this.group = group;
   }
 
-  String topic() {
-    return topic;
+  String deadLetterTopic() {
+    return deadLetterTopic;
   }
 
   String group() {
@@ -71,8 +75,8 @@ final class LetterTransfer {
   }
 
   /** The topics whose letters were seen and left on the old broker. */
-  Set<String> stayingTopics() {
-    return stayingTopics;
+  Set<String> unmovedOriginTopics() {
+    return unmovedOriginTopics;
   }
 
   private boolean isOfMovingTopic(Received letter) {
@@ -80,17 +84,18 @@ final class LetterTransfer {
     return origin == null || movingTopics.contains(origin);
   }
 
-  private boolean selectOrRecordStaying(Received letter) {
+  private boolean selectOrRecordUnmovedTopic(Received letter) {
     boolean moves = isOfMovingTopic(letter);
-    if (!moves && stayingTopics.size() < MAX_STAYING_TOPICS) {
-      stayingTopics.add(letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, ""));
+    if (!moves && unmovedOriginTopics.size() < MAX_UNMOVED_TOPICS_LISTED) {
+      unmovedOriginTopics.add(letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, ""));
     }
     return moves;
   }
 
   /** Passes the letters on the old broker to a reader, and changes nothing. */
   DeadLetterSummary readFromOldBroker(Consumer<Received> reader) {
-    return readOrRethrow(lettersOn(oldBroker).where(this::selectOrRecordStaying), reader);
+    return readOrRethrow(
+        replayBuilderOn(oldBroker).where(this::selectOrRecordUnmovedTopic), reader);
   }
 
   /**
@@ -100,7 +105,7 @@ final class LetterTransfer {
     List<RuntimeException> failures = new ArrayList<>();
     DeadLetterSummary summary =
         letters.read(
-            NO_LIMIT,
+            NO_TIMEOUT,
             letter -> {
               try {
                 reader.accept(letter);
@@ -115,8 +120,8 @@ final class LetterTransfer {
     return summary;
   }
 
-  private ReplayBuilder lettersOn(Broker on) {
-    return on.bowline().replay(topic, group).join();
+  private ReplayBuilder replayBuilderOn(Broker broker) {
+    return broker.bowline().replay(deadLetterTopic, group).join();
   }
 
   /** Copies what can be read without changing the old broker. */
@@ -124,12 +129,12 @@ final class LetterTransfer {
     newBroker
         .transport()
         .capability(LetterQueues.class)
-        .ifPresent(queues -> queues.keepLetters(topic, group));
+        .ifPresent(queues -> queues.keepLetters(deadLetterTopic, group));
     boolean mayBeOne =
         oldBroker.identity().match(newBroker.identity()) == BrokerIdentity.Match.UNKNOWN;
     Set<UUID> stamped = new HashSet<>();
     readOrRethrow(
-        lettersOn(newBroker).where(this::isOfMovingTopic),
+        replayBuilderOn(newBroker).where(this::isOfMovingTopic),
         letter -> {
           rememberAsCopied(letter);
           if (mayBeOne && stamped.size() < MAX_FINGERPRINTS) {
@@ -159,23 +164,23 @@ final class LetterTransfer {
    * Copies the remaining letters, and removes all copied ones from the old broker, so that no
    * replay sends them there.
    */
-  long copyRestAndDiscard(ReliableProducer producer, String who) {
+  long copyRestAndDiscardOriginals(ReliableProducer producer, String operatorName) {
     DeadLetterSummary left = readFromOldBroker(letter -> {});
     if (left.complete() && left.letters() == 0) {
       return 0; // a discard would write the letters that stay back, for nothing
     }
     DiscardReport report =
-        lettersOn(oldBroker)
-            .by(who)
+        replayBuilderOn(oldBroker)
+            .by(operatorName)
             .where(
                 letter -> {
-                  if (!selectOrRecordStaying(letter)) {
+                  if (!selectOrRecordUnmovedTopic(letter)) {
                     return false;
                   }
                   copyLetter(letter, producer);
                   return true;
                 })
-            .discard(NO_LIMIT);
+            .discard(NO_TIMEOUT);
     if (!report.complete()) {
       throw new IllegalStateException(
           "Some dead letters of %s are still on %s: %s"
@@ -190,12 +195,14 @@ final class LetterTransfer {
       return;
     }
     try {
-      producer.send(Message.copyOf(letter, topic).withoutHeaders(KEPT_FOR_HEADER::equals)).join();
+      producer
+          .send(Message.copyOf(letter, deadLetterTopic).withoutHeaders(KEPT_FOR_HEADER::equals))
+          .join();
     } catch (CompletionException failed) {
       Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
       throw new IllegalStateException(
           "Dead letter %s of group %s in %s was not copied to %s: %s. Fix the cause, or replay or discard that letter"
-              .formatted(letter.id(), group, topic, newBroker, cause.getMessage()),
+              .formatted(letter.id(), group, deadLetterTopic, newBroker, cause.getMessage()),
           cause);
     }
     rememberAsCopied(letter);
@@ -229,6 +236,6 @@ final class LetterTransfer {
 
   @Override
   public String toString() {
-    return "group " + group + " in " + topic;
+    return "group " + group + " in " + deadLetterTopic;
   }
 }

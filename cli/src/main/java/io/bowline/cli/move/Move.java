@@ -29,7 +29,7 @@ final class Move {
   private final Consumer<String> progress;
   private final MovePlan.Request request;
   private final boolean alreadyMoved;
-  private final List<LetterTransfer> transfers = new ArrayList<>();
+  private final List<LetterTransfer> deadLetterTransfers = new ArrayList<>();
   private final List<Finding> findings = new ArrayList<>();
   private final List<Finding> incompleteReadFindings = new ArrayList<>();
   private final Set<String> groupsWithLetters = new HashSet<>();
@@ -54,7 +54,7 @@ final class Move {
             (topic, groups) ->
                 groups.forEach(
                     group ->
-                        transfers.add(
+                        deadLetterTransfers.add(
                             new LetterTransfer(
                                 oldBroker, newBroker, topic, group, request.topics()))));
   }
@@ -64,7 +64,7 @@ final class Move {
   }
 
   /** Whether an earlier run has moved everything, so that this one checks what is left. */
-  boolean isRepeated() {
+  boolean wasAlreadyMoved() {
     return alreadyMoved;
   }
 
@@ -74,17 +74,17 @@ final class Move {
   }
 
   /** The other topics that the stores or the dead letters show to be on the old broker. */
-  Set<String> stayingTopics() {
+  Set<String> topicsStayingOnOldBroker() {
     Set<String> topics = new TreeSet<>();
     services.placementsOnOldBroker().forEach(one -> topics.add(one.topic()));
-    transfers.forEach(transfer -> topics.addAll(transfer.stayingTopics()));
+    deadLetterTransfers.forEach(transfer -> topics.addAll(transfer.unmovedOriginTopics()));
     topics.removeAll(request.topics());
     return topics;
   }
 
   /** Shows what is to be moved, and changes nothing; returns the number of dead letters. */
-  long reportWhatMoves() {
-    List<Placement> recorded = services.placementsOfTopics();
+  long reportPlanAndCountLetters() {
+    List<Placement> recorded = services.placementsOfMovingTopics();
     for (TopicSpec topic : plan.topics()) {
       progress.accept(
           "Topic %s: %s on %s, %s on %s"
@@ -94,7 +94,7 @@ final class Move {
                   oldBroker,
                   topic.lanes(),
                   newBroker));
-      long limit = maxMessageBytes(topic.topic());
+      long limit = newBrokerMaxMessageBytes(topic.topic());
       if (limit == Long.MAX_VALUE && !alreadyMoved) {
         findings.add(
             Check.notice("message-size", "topic " + topic.topic() + " on " + newBroker)
@@ -112,7 +112,7 @@ final class Move {
             recorded.stream()
                 .map(Placement::owner)
                 .anyMatch(Placement.Owner.group(group, topic.topic())::equals);
-        if (!stored && request.letterTopics().isEmpty()) {
+        if (!stored && request.deadLetterTopics().isEmpty()) {
           findings.add(
               new Finding(
                   Check.warning("dead-letters", "group " + group + " of " + topic.topic()),
@@ -133,14 +133,14 @@ final class Move {
       }
     }
     long letters = 0;
-    for (LetterTransfer transfer : transfers) {
-      long limit = maxMessageBytes(transfer.topic());
+    for (LetterTransfer transfer : deadLetterTransfers) {
+      long limit = newBrokerMaxMessageBytes(transfer.deadLetterTopic());
       DeadLetterSummary found =
           transfer.readFromOldBroker(
               letter -> {
                 if (letter.body().length > limit) {
                   throw tooLargeFailure(
-                      "Dead letter " + letter.id() + " in " + transfer.topic(),
+                      "Dead letter " + letter.id() + " in " + transfer.deadLetterTopic(),
                       limit,
                       "replay or discard it");
                 }
@@ -150,8 +150,9 @@ final class Move {
               + Plural.of(found.letters(), "dead letter")
               + " of "
               + transfer);
-      if (!transfer.stayingTopics().isEmpty()) {
-        progress.accept("  those of %s stay with their topics".formatted(transfer.stayingTopics()));
+      if (!transfer.unmovedOriginTopics().isEmpty()) {
+        progress.accept(
+            "  those of %s stay with their topics".formatted(transfer.unmovedOriginTopics()));
       }
       if (found.letters() > 0 || !found.complete()) {
         groupsWithLetters.add(transfer.group());
@@ -177,17 +178,17 @@ final class Move {
                 progress.accept(
                     "Topic %s stays on the old broker, where %s uses it"
                         .formatted(one.topic(), one.owner())));
-    requireOutboxesFit();
+    requireOutboxMessagesWithinSizeLimit();
     return letters;
   }
 
-  private long maxMessageBytes(String topic) {
+  private long newBrokerMaxMessageBytes(String topic) {
     return newBroker.admin().maxMessageBytes(topic).orElse(Long.MAX_VALUE);
   }
 
-  private void requireOutboxesFit() {
+  private void requireOutboxMessagesWithinSizeLimit() {
     for (TopicSpec topic : plan.topics()) {
-      long limit = maxMessageBytes(topic.topic());
+      long limit = newBrokerMaxMessageBytes(topic.topic());
       Optional<String> message = services.findMessageLargerThan(topic.topic(), limit);
       if (message.isPresent()) {
         throw tooLargeFailure(message.get(), limit, "let it go to the old broker first");
@@ -195,10 +196,11 @@ final class Move {
     }
   }
 
-  private IllegalStateException tooLargeFailure(String message, long limit, String otherwise) {
+  private IllegalStateException tooLargeFailure(
+      String message, long limit, String alternativeAdvice) {
     return new IllegalStateException(
         "%s is larger than the %s bytes that %s takes. Raise that limit, on the broker and in the address, or %s"
-            .formatted(message, limit, newBroker, otherwise));
+            .formatted(message, limit, newBroker, alternativeAdvice));
   }
 
   /** Makes the checks of a dry run that the real run makes by acting. Changes nothing. */
@@ -214,42 +216,46 @@ final class Move {
   /**
    * Makes the move, and returns the number of dead letters that have left the old broker.
    *
-   * @param timeout of the stores
+   * @param storeTimeout of the stores
    */
-  long run(Duration quiet, Optional<Duration> maxWait, Duration timeout, String who)
+  long run(
+      Duration quietPeriod, Optional<Duration> maxWait, Duration storeTimeout, String operatorName)
       throws InterruptedException {
     StoreProof stores = new StoreProof(oldBroker, plan, services);
-    findings.addAll(stores.confirmStoresInUse(groupsWithLetters, timeout, progress));
+    findings.addAll(stores.confirmStoresInUse(groupsWithLetters, storeTimeout, progress));
     Set<Owner> leaving = stores.groupsThatMustLeave();
     Drain drain = new Drain(oldBroker, plan, services, maxWait, progress);
     if (alreadyMoved) {
       requireNothingLeftBehind(drain);
     }
     plan.createTopicsAndGroups(newBroker);
-    try (ReliableProducer producer = newBroker.bowline().producer(Broker.MOVE_SOURCE).open()) {
+    try (ReliableProducer producer =
+        newBroker.bowline().producer(Broker.MOVE_PRODUCER_SOURCE).open()) {
       // The dead letters are copied first, so that a refusal comes before any service is held.
       // That is put off while a store may still be a copy.
       progress.accept(
           "The new broker has the topics"
               + (leaving.isEmpty() ? ". Copying the dead letters" : ""));
       if (leaving.isEmpty()) {
-        transfers.forEach(transfer -> transfer.copyLetters(producer));
+        deadLetterTransfers.forEach(transfer -> transfer.copyLetters(producer));
       }
-      if (services.placementsOfTopics().stream().noneMatch(one -> one.state() == State.MOVING)) {
+      if (services.placementsOfMovingTopics().stream()
+          .noneMatch(one -> one.state() == State.MOVING)) {
         drain.awaitConsumers();
       }
       services.addOutboxPlacements(request.outboxes(), oldBroker.transport()::lanes);
-      drain.awaitDrained(quiet, leaving);
+      drain.awaitDrained(quietPeriod, leaving);
       progress.accept("The old broker has nothing left for the groups " + plan.groups());
-      transfers.forEach(transfer -> transfer.copyLetters(producer));
-      MovePlan.requireWholeOutboxes(request, oldBroker, services); // rows have been added meanwhile
-      requireOutboxesFit();
-      services.moveDeletedTopics(request.outboxes());
+      deadLetterTransfers.forEach(transfer -> transfer.copyLetters(producer));
+      MovePlan.requireAllOutboxTopicsMove(
+          request, oldBroker, services); // rows have been added meanwhile
+      requireOutboxMessagesWithinSizeLimit();
+      services.movePlacementsOfDeletedTopics(request.outboxes());
       services.changePlacements(
           one -> one.movedTo(newBroker.identity(), newBroker.transport().lanes(one.topic())));
       progress.accept("Removing the copied dead letters from the old broker");
-      return transfers.stream()
-          .mapToLong(transfer -> transfer.copyRestAndDiscard(producer, who))
+      return deadLetterTransfers.stream()
+          .mapToLong(transfer -> transfer.copyRestAndDiscardOriginals(producer, operatorName))
           .sum();
     }
   }

@@ -86,7 +86,7 @@ public final class MoveCommand extends Subcommand {
       names = "--dead-letters",
       paramLabel = "TOPIC",
       description = "A dead-letter topic of groups without a store; may be repeated.")
-  private Set<String> letterTopics = new LinkedHashSet<>();
+  private Set<String> deadLetterTopics = new LinkedHashSet<>();
 
   @Option(
       names = "--outbox",
@@ -126,9 +126,9 @@ public final class MoveCommand extends Subcommand {
   @Option(
       names = "--keep-both",
       description = "Moves nothing, and lets the services use the topics on any broker.")
-  private boolean keepBoth;
+  private boolean keepBothBrokers;
 
-  @Mixin private final Change change = new Change();
+  @Mixin private final Change changeOptions = new Change();
 
   public MoveCommand(Terminal terminal) {
     super(terminal);
@@ -141,16 +141,16 @@ public final class MoveCommand extends Subcommand {
     checkOptions();
     List<PlacementStore> records =
         stores.logins(terminal, brokers.oldBroker().timeout()).stream()
-            .map(StoreLogin::placements)
+            .map(StoreLogin::openPlacementStore)
             .toList();
     if (oldIsGone) {
       return abandonOldBroker(records);
     }
-    return cancel || keepBoth ? cancelOrKeepBoth(records) : runMove(records);
+    return cancel || keepBothBrokers ? cancelOrKeepBoth(records) : runMove(records);
   }
 
   private void checkOptions() {
-    long modes = Stream.of(cancel, oldIsGone, keepBoth).filter(set -> set).count();
+    long modes = Stream.of(cancel, oldIsGone, keepBothBrokers).filter(set -> set).count();
     if (modes > 1 || (modes == 1 && stores.isEmpty())) {
       throw new WrongUsage(
           "Give only one of --cancel, --old-is-gone and --keep-both, and a --store with it");
@@ -165,27 +165,27 @@ public final class MoveCommand extends Subcommand {
         topics,
         groups,
         skippedGroups,
-        letterTopics,
+        deadLetterTopics,
         outboxes,
         lanes == null ? OptionalInt.empty() : OptionalInt.of(lanes));
   }
 
   private Services servicesBetween(
-      List<PlacementStore> records, BrokerIdentity from, BrokerIdentity to) {
-    if (!keepBoth && from.match(to).isSame()) {
+      List<PlacementStore> placementStores, BrokerIdentity from, BrokerIdentity to) {
+    if (!keepBothBrokers && from.match(to).isSame()) {
       throw new WrongUsage(
           "%s and %s are the same broker, by their hosts or their cluster's id. A new host name needs no move"
               .formatted(from, to));
     }
-    return new Services(records, topics, from, to);
+    return new Services(placementStores, topics, from, to);
   }
 
-  private int runMove(List<PlacementStore> records) throws InterruptedException {
+  private int runMove(List<PlacementStore> placementStores) throws InterruptedException {
     try (Bowline old = brokers.oldBroker().connect();
         Bowline fresh = brokers.newBroker().connect()) {
       Broker from = Broker.of(old);
       Broker to = Broker.of(fresh);
-      Services services = servicesBetween(records, from.identity(), to.identity());
+      Services services = servicesBetween(placementStores, from.identity(), to.identity());
       try {
         Move move =
             new Move(
@@ -193,9 +193,9 @@ public final class MoveCommand extends Subcommand {
                 from,
                 to,
                 services,
-                output.isJson() ? output::printRemark : output::print);
-        long letters = move.reportWhatMoves();
-        if (change.isDryRun()) {
+                output.isJson() ? output::printToStderr : output::print);
+        long letters = move.reportPlanAndCountLetters();
+        if (changeOptions.isDryRun()) {
           move.runDryRunChecks();
         } else {
           logChange("moves %s from %s to %s".formatted(topics, from, to));
@@ -204,17 +204,20 @@ public final class MoveCommand extends Subcommand {
                   quietPeriod,
                   Optional.ofNullable(maxWait),
                   brokers.oldBroker().timeout(),
-                  change.operatorName());
+                  changeOptions.operatorName());
         }
         return reportMove(move, letters, from, to);
       } catch (RuntimeException failure) {
-        output.printRemark(describeStateAfterFailure(services, failure));
+        output.printToStderr(describeStateAfterFailure(services, failure));
         throw failure;
       }
     }
   }
 
-  /** The store may be what has failed, and its second failure must not hide the first. */
+  /**
+   * Describes the state of a failed move. The store may be what has failed, so its second failure
+   * must not hide the first.
+   */
   private static String describeStateAfterFailure(Services services, RuntimeException failure) {
     try {
       return describeState(services);
@@ -232,7 +235,7 @@ public final class MoveCommand extends Subcommand {
     if (services.anyHasMoved()) {
       return "Services may work on the new broker already. Repeat the command to finish the move.";
     }
-    return services.placementsOfTopics().stream().anyMatch(one -> one.state() == State.MOVING)
+    return services.placementsOfMovingTopics().stream().anyMatch(one -> one.state() == State.MOVING)
         ? "Nothing has been moved, and the relays stay held. Repeat the command, or"
             + " run it with --cancel."
         : "Nothing has been moved.";
@@ -241,7 +244,7 @@ public final class MoveCommand extends Subcommand {
   private int reportMove(Move move, long letters, Broker from, Broker to) {
     MovePlan plan = move.plan();
     List<Finding> findings = move.findings();
-    Set<String> staying = move.stayingTopics();
+    Set<String> staying = move.topicsStayingOnOldBroker();
     List<String> deploy =
         Stream.concat(
                 plan.groups().stream().map(group -> "the consumers of group " + group),
@@ -258,9 +261,9 @@ public final class MoveCommand extends Subcommand {
             "deadLetters",
             letters,
             "dryRun",
-            change.isDryRun(),
+            changeOptions.isDryRun(),
             "repeated",
-            move.isRepeated(),
+            move.wasAlreadyMoved(),
             "staying",
             staying,
             "fine",
@@ -269,7 +272,7 @@ public final class MoveCommand extends Subcommand {
             findings.stream().map(FindingView::toJson).toList()),
         () -> {
           findings.forEach(finding -> FindingView.print(output, finding));
-          if (change.isDryRun()) {
+          if (changeOptions.isDryRun()) {
             output.print(describeVerdict(findings) + "; nothing was changed");
             return;
           }
@@ -286,7 +289,7 @@ public final class MoveCommand extends Subcommand {
     if (hasFailed(findings)) {
       return Exit.FINDINGS;
     }
-    return move.isRepeated() && unsure ? Exit.INCONCLUSIVE : Exit.FINE;
+    return move.wasAlreadyMoved() && unsure ? Exit.INCONCLUSIVE : Exit.FINE;
   }
 
   private static boolean isFine(List<Finding> findings) {
@@ -307,9 +310,9 @@ public final class MoveCommand extends Subcommand {
   private String adviceOnOldBroker(Move move, Broker from, Set<String> staying) {
     if (!isFine(move.findings())) {
       return "Before you switch the old broker off, check what is UNVERIFIABLE above"
-          + (move.isRepeated() ? "" : ", and repeat this command");
+          + (move.wasAlreadyMoved() ? "" : ", and repeat this command");
     }
-    if (!move.isRepeated()) {
+    if (!move.wasAlreadyMoved()) {
       return "Before you switch the old broker off, repeat this command to check that it has"
           + " stayed empty";
     }
@@ -322,16 +325,18 @@ public final class MoveCommand extends Subcommand {
                 : "Keep it running for " + String.join(", ", staying));
   }
 
-  private int abandonOldBroker(List<PlacementStore> records) {
+  private int abandonOldBroker(List<PlacementStore> placementStores) {
     try (Bowline fresh = brokers.newBroker().connect()) {
       Broker to = Broker.of(fresh);
       Stream<BrokerIdentity> others =
-          recordedBrokers(records).filter(known -> !known.match(to.identity()).isSame());
+          recordedBrokers(placementStores).filter(known -> !known.match(to.identity()).isSame());
       Services services =
           servicesBetween(
-              records, identifyWithoutConnecting(brokers.oldBroker(), others), to.identity());
-      MovePlan plan = MovePlan.ofStores(buildRequest(), to, services);
-      if (!change.isDryRun()) {
+              placementStores,
+              identifyWithoutConnecting(brokers.oldBroker(), others),
+              to.identity());
+      MovePlan plan = MovePlan.fromStoresOnly(buildRequest(), to, services);
+      if (!changeOptions.isDryRun()) {
         plan.createTopicsAndGroups(to);
       }
       List<Placement> changed =
@@ -340,8 +345,8 @@ public final class MoveCommand extends Subcommand {
               one ->
                   one.movedTo(
                       to.identity(),
-                      MovePlan.chooseLaneCount(buildRequest(), one.topic(), one.lanes(), to)));
-      requireRecord(services, changed);
+                      MovePlan.chooseLaneCount(buildRequest(), one.topic(), one.laneCount(), to)));
+      requireAnyPlacement(services, changed);
       return reportChanged(changed, "on " + to + ", without what the old broker had", List.of());
     }
   }
@@ -350,22 +355,22 @@ public final class MoveCommand extends Subcommand {
    * Runs {@code --cancel} or {@code --keep-both}. This works without either broker, since a move is
    * often cancelled because one of them fails.
    */
-  private int cancelOrKeepBoth(List<PlacementStore> records) {
+  private int cancelOrKeepBoth(List<PlacementStore> placementStores) {
     // The targets of unfinished moves are matched first, since the address of the new broker
     // may once have led to the old one.
     Stream<BrokerIdentity> targets =
-        readPlacements(records)
+        readPlacements(placementStores)
             .filter(one -> one.state() == State.MOVING)
-            .flatMap(one -> Stream.ofNullable(one.other()));
+            .flatMap(one -> Stream.ofNullable(one.otherBrokerOfMove()));
     Services services =
         servicesBetween(
-            records,
-            identifyWithoutConnecting(brokers.oldBroker(), recordedBrokers(records)),
+            placementStores,
+            identifyWithoutConnecting(brokers.oldBroker(), recordedBrokers(placementStores)),
             identifyWithoutConnecting(
-                brokers.newBroker(), Stream.concat(targets, recordedBrokers(records))));
-    if (keepBoth) {
-      List<Placement> changed = services.allowAnywhere(groups, change.isDryRun());
-      requireRecord(services, changed);
+                brokers.newBroker(), Stream.concat(targets, recordedBrokers(placementStores))));
+    if (keepBothBrokers) {
+      List<Placement> changed = services.allowTopicsOnAnyBroker(groups, changeOptions.isDryRun());
+      requireAnyPlacement(services, changed);
       return reportChanged(changed, "on any broker", List.of());
     }
     if (services.anyHasMoved()) {
@@ -377,9 +382,11 @@ public final class MoveCommand extends Subcommand {
         changePlacementsUnlessDryRun(
             services,
             one -> one.state() == State.MOVING ? one.withState(State.SETTLED, null) : one);
-    requireRecord(services, changed);
+    requireAnyPlacement(services, changed);
     return reportChanged(
-        changed, "on the old broker", findLeftoversOnNewBroker(services.placementsOfTopics()));
+        changed,
+        "on the old broker",
+        findLeftoversOnNewBroker(services.placementsOfMovingTopics()));
   }
 
   /**
@@ -393,16 +400,17 @@ public final class MoveCommand extends Subcommand {
           to, MovePlan.findCreatedTopics(buildRequest(), to, recorded));
     } catch (RuntimeException failure) {
       return List.of(
-          Leftovers.unknownAfterCancel(String.valueOf(output.hideSecrets(failure.getMessage()))));
+          Leftovers.uncheckedNewBrokerFinding(
+              String.valueOf(output.hideSecrets(failure.getMessage()))));
     }
   }
 
-  private static Stream<Placement> readPlacements(List<PlacementStore> records) {
-    return records.stream().flatMap(store -> store.readAll().stream());
+  private static Stream<Placement> readPlacements(List<PlacementStore> placementStores) {
+    return placementStores.stream().flatMap(store -> store.readAll().stream());
   }
 
-  private static Stream<BrokerIdentity> recordedBrokers(List<PlacementStore> records) {
-    return readPlacements(records).map(Placement::broker);
+  private static Stream<BrokerIdentity> recordedBrokers(List<PlacementStore> placementStores) {
+    return readPlacements(placementStores).map(Placement::broker);
   }
 
   /**
@@ -421,12 +429,14 @@ public final class MoveCommand extends Subcommand {
   }
 
   private List<Placement> changePlacementsUnlessDryRun(
-      Services services, UnaryOperator<Placement> next) {
-    return change.isDryRun() ? services.placementsChangedBy(next) : services.changePlacements(next);
+      Services services, UnaryOperator<Placement> update) {
+    return changeOptions.isDryRun()
+        ? services.placementsChangedBy(update)
+        : services.changePlacements(update);
   }
 
-  private void requireRecord(Services services, List<Placement> changed) {
-    if (changed.isEmpty() && services.placementsOfTopics().isEmpty()) {
+  private void requireAnyPlacement(Services services, List<Placement> changed) {
+    if (changed.isEmpty() && services.placementsOfMovingTopics().isEmpty()) {
       throw new IllegalStateException(
           "No --store has a record of %s on these brokers: check the names and addresses"
               .formatted(topics));
@@ -436,10 +446,10 @@ public final class MoveCommand extends Subcommand {
   private int reportChanged(List<Placement> changed, String where, List<Finding> findings) {
     List<String> owners =
         changed.stream().map(one -> one.owner().toString()).distinct().sorted().toList();
-    if (!change.isDryRun() && !owners.isEmpty()) {
+    if (!changeOptions.isDryRun() && !owners.isEmpty()) {
       logChange("lets %s use %s %s".formatted(owners, topics, where));
     }
-    String verb = change.isDryRun() ? "would continue" : "continues";
+    String verb = changeOptions.isDryRun() ? "would continue" : "continues";
     output.printResult(
         Output.fields(
             "topics",
@@ -447,7 +457,7 @@ public final class MoveCommand extends Subcommand {
             "changed",
             owners,
             "dryRun",
-            change.isDryRun(),
+            changeOptions.isDryRun(),
             "fine",
             isFine(findings),
             "findings",
@@ -462,7 +472,7 @@ public final class MoveCommand extends Subcommand {
     return Exit.of(!hasFailed(findings));
   }
 
-  private void logChange(String what) {
-    ChangeLog.record(change.operatorName(), Instant.now(), what);
+  private void logChange(String description) {
+    ChangeLog.logOperatorAction(changeOptions.operatorName(), Instant.now(), description);
   }
 }

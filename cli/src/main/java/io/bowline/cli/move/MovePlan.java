@@ -35,12 +35,12 @@ record MovePlan(
     Map<String, Set<String>> groupsByLetterTopic,
     Set<String> outboxes,
     List<Finding> findings) {
-  /** What the operator has named. */
+  /** The topics, groups, outboxes and lane count that the operator gave on the command line. */
   record Request(
       Set<String> topics,
       Set<String> groups,
       Set<String> skippedGroups,
-      Set<String> letterTopics,
+      Set<String> deadLetterTopics,
       Set<String> outboxes,
       OptionalInt lanes) {}
 
@@ -68,19 +68,19 @@ record MovePlan(
     request.skippedGroups.forEach(group -> findings.add(skippedGroupFinding(group)));
     MovePlan plan =
         new MovePlan(topics, letters, services.affectedOutboxes(request.outboxes), findings);
-    plan.findGroupsOfLetters(request, from);
-    requireKnown("No topic has the group", request.groups, plan.groups());
-    requireKnown("No --store has the outbox", request.outboxes, plan.outboxes);
-    requireWholeOutboxes(request, from, services);
+    plan.addGroupsOfDeadLetterTopics(request, from);
+    requireAllFound("No topic has the group", request.groups, plan.groups());
+    requireAllFound("No --store has the outbox", request.outboxes, plan.outboxes);
+    requireAllOutboxTopicsMove(request, from, services);
     plan.requiredTopicSpecs().forEach(to.admin()::plan);
     return plan;
   }
 
   /** A plan for which the old broker is not asked. */
-  static MovePlan ofStores(Request request, Broker to, Services services) {
+  static MovePlan fromStoresOnly(Request request, Broker to, Services services) {
     List<Placement> readers = groupPlacements(request, services);
     Map<String, TopicSpec> topics = new TreeMap<>();
-    for (Placement placed : services.placementsOfTopics()) {
+    for (Placement placed : services.placementsOfMovingTopics()) {
       String topic = placed.topic();
       Set<String> groups = new TreeSet<>(request.groups);
       readers.stream()
@@ -89,7 +89,7 @@ record MovePlan(
       topics.put(
           topic,
           new TopicSpec(
-              topic, chooseLaneCount(request, topic, placed.lanes(), to), List.copyOf(groups)));
+              topic, chooseLaneCount(request, topic, placed.laneCount(), to), List.copyOf(groups)));
     }
     return new MovePlan(
         List.copyOf(topics.values()),
@@ -112,7 +112,7 @@ record MovePlan(
         // Each group gets every message, so any group shows the leftovers.
         if (groups.isEmpty()) {
           to.admin().groups(topic).stream()
-              .filter(group -> !isCommandLineGroup(group))
+              .filter(group -> !isCreatedByMoveOrTail(group))
               .forEach(groups::add);
         }
         topics.add(new TopicSpec(topic, lanes.getAsInt(), List.copyOf(groups)));
@@ -149,18 +149,18 @@ record MovePlan(
   }
 
   private static List<Placement> groupPlacements(Request request, Services services) {
-    return services.placementsOfTopics().stream()
+    return services.placementsOfMovingTopics().stream()
         .filter(
             one -> !one.owner().isOutbox() && !request.skippedGroups.contains(one.owner().name()))
         .toList();
   }
 
   private static Map<String, Set<String>> collectLetterTopics(
-      Request request, List<Placement> readers, Set<String> ofNamedTopics) {
+      Request request, List<Placement> readers, Set<String> groupsOfNamedTopics) {
     Map<String, Set<String>> letters = new TreeMap<>();
-    request.letterTopics.forEach(dead -> letters.put(dead, new TreeSet<>(ofNamedTopics)));
+    request.deadLetterTopics.forEach(dead -> letters.put(dead, new TreeSet<>(groupsOfNamedTopics)));
     for (Placement one : readers) {
-      one.letterTopics()
+      one.deadLetterAndShedTopics()
           .forEach(
               dead ->
                   letters.computeIfAbsent(dead, first -> new TreeSet<>()).add(one.owner().name()));
@@ -172,8 +172,8 @@ record MovePlan(
    * Returns a topic's lanes on the new broker: as many as it has there already, or else as were
    * asked for, or else as before.
    */
-  static int chooseLaneCount(Request request, String topic, int before, Broker to) {
-    int lanes = to.laneCount(topic).orElse(request.lanes.orElse(before));
+  static int chooseLaneCount(Request request, String topic, int oldLaneCount, Broker to) {
+    int lanes = to.laneCount(topic).orElse(request.lanes.orElse(oldLaneCount));
     if (lanes != request.lanes.orElse(lanes)) {
       throw new IllegalStateException(
           "Topic %s exists on %s with %s: leave out --lanes, or delete it there"
@@ -204,15 +204,18 @@ record MovePlan(
               "Let the command list the groups, or compare them with the broker's own tools"));
     }
     request.groups.stream().filter(group -> hasGroup(from, topic, group)).forEach(groups::add);
-    groups.removeIf(group -> request.skippedGroups.contains(group) || isCommandLineGroup(group));
+    groups.removeIf(group -> request.skippedGroups.contains(group) || isCreatedByMoveOrTail(group));
     return groups;
   }
 
-  private static boolean isCommandLineGroup(String group) {
-    return group.startsWith(Broker.MOVE_SOURCE + ".") || TailCommand.isTailGroup(group);
+  private static boolean isCreatedByMoveOrTail(String group) {
+    return group.startsWith(Broker.MOVE_PRODUCER_SOURCE + ".") || TailCommand.isTailGroup(group);
   }
 
-  /** Brokers refuse a missing group as they refuse a missing right; a plan distinguishes them. */
+  /**
+   * Whether the broker has the group. Brokers refuse a missing group just as they refuse a missing
+   * permission, so a provisioning plan distinguishes the two.
+   */
   private static boolean hasGroup(Broker broker, String topic, String group) {
     try {
       return broker.admin().knowsGroup(topic, group);
@@ -232,8 +235,8 @@ record MovePlan(
    * Adds the groups of the named dead-letter topics. A log may have letters of a group that has
    * never replayed, whereas a group's queues exist before its first letter.
    */
-  private void findGroupsOfLetters(Request request, Broker from) {
-    for (String dead : request.letterTopics) {
+  private void addGroupsOfDeadLetterTopics(Request request, Broker from) {
+    for (String dead : request.deadLetterTopics) {
       groups().stream()
           .filter(
               group -> from.hasSharedLog() || hasGroup(from, dead, TopicSpec.replayGroup(group)))
@@ -241,10 +244,10 @@ record MovePlan(
     }
   }
 
-  private static void requireKnown(String none, Set<String> named, Set<String> found) {
+  private static void requireAllFound(String errorPrefix, Set<String> named, Set<String> found) {
     for (String name : named) {
       if (!found.contains(name)) {
-        throw new IllegalStateException("%s %s: check its name".formatted(none, name));
+        throw new IllegalStateException("%s %s: check its name".formatted(errorPrefix, name));
       }
     }
   }
@@ -253,9 +256,9 @@ record MovePlan(
    * Fails if an outbox also sends to a topic that does not move. A topic that the old broker lacks
    * is ignored, since it has no consumers there.
    */
-  static void requireWholeOutboxes(Request request, Broker from, Services services) {
+  static void requireAllOutboxTopicsMove(Request request, Broker from, Services services) {
     services
-        .otherTopicsByOutbox(request.outboxes)
+        .unmovedTopicsByOutbox(request.outboxes)
         .forEach(
             (outbox, others) -> {
               List<String> left =
@@ -272,9 +275,9 @@ record MovePlan(
    * Whether a broker has a topic of an outbox. A failure names the outbox, since an outbox accepts
    * any topic name, and the operator may not know this one.
    */
-  private static boolean hasTopic(Broker on, String outbox, String topic) {
+  private static boolean hasTopic(Broker broker, String outbox, String topic) {
     try {
-      return on.laneCount(topic).isPresent();
+      return broker.laneCount(topic).isPresent();
     } catch (TransportException failure) {
       throw new TransportException(
           failure.verdict(),
@@ -290,7 +293,7 @@ record MovePlan(
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Everything that the new broker needs. */
+  /** The topics, groups and dead-letter topics that must exist on the new broker. */
   List<TopicSpec> requiredTopicSpecs() {
     List<TopicSpec> specs = new ArrayList<>(topics);
     for (TopicSpec topic : topics) {
@@ -306,11 +309,11 @@ record MovePlan(
   }
 
   /** A group gets its position now, or fromNewest() would skip what is sent before it starts. */
-  void createTopicsAndGroups(Broker on) {
-    requiredTopicSpecs().forEach(on.admin()::ensure);
-    for (TopicSpec topic : on.hasSharedLog() ? topics : List.<TopicSpec>of()) {
+  void createTopicsAndGroups(Broker broker) {
+    requiredTopicSpecs().forEach(broker.admin()::ensure);
+    for (TopicSpec topic : broker.hasSharedLog() ? topics : List.<TopicSpec>of()) {
       for (String group : topic.groups()) {
-        on.startGroup(topic.topic(), group, Optional.of(Instant.EPOCH));
+        broker.setInitialGroupPosition(topic.topic(), group, Optional.of(Instant.EPOCH));
       }
     }
   }

@@ -26,25 +26,26 @@ import java.util.stream.Stream;
  */
 final class Services {
   private final List<PlacementStore> stores;
-  private final Set<String> topics;
+  private final Set<String> movingTopics;
   private final BrokerIdentity oldBroker;
   private final BrokerIdentity newBroker;
 
   Services(
       List<PlacementStore> stores,
-      Set<String> topics,
+      Set<String> movingTopics,
       BrokerIdentity oldBroker,
       BrokerIdentity newBroker) {
     this.stores = stores;
-    this.topics = topics;
+    this.movingTopics = movingTopics;
     this.oldBroker = oldBroker;
     this.newBroker = newBroker;
   }
 
   /** Returns the placements of the moving topics, on either broker. */
-  List<Placement> placementsOfTopics() {
+  List<Placement> placementsOfMovingTopics() {
     return readAllPlacements()
-        .filter(one -> topics.contains(one.topic()) && (isOnOldBroker(one) || isOnNewBroker(one)))
+        .filter(
+            one -> movingTopics.contains(one.topic()) && (isOnOldBroker(one) || isOnNewBroker(one)))
         .toList();
   }
 
@@ -64,8 +65,9 @@ final class Services {
         .filter(
             number -> {
               Services alone =
-                  new Services(stores.subList(number - 1, number), topics, oldBroker, newBroker);
-              return alone.placementsOfTopics().isEmpty()
+                  new Services(
+                      stores.subList(number - 1, number), movingTopics, oldBroker, newBroker);
+              return alone.placementsOfMovingTopics().isEmpty()
                   && alone.affectedOutboxes(namedOutboxes).isEmpty();
             })
         .boxed()
@@ -80,28 +82,29 @@ final class Services {
     return stores.stream().flatMap(store -> store.readAll().stream());
   }
 
-  private boolean isOnOldBroker(Placement one) {
-    return one.isOn(oldBroker) && !isOnNewBroker(one);
+  private boolean isOnOldBroker(Placement placement) {
+    return placement.isOn(oldBroker) && !isOnNewBroker(placement);
   }
 
-  private boolean isOnNewBroker(Placement one) {
-    BrokerIdentity.Match match = newBroker.match(one.broker());
-    return match.isSame() && match.compareTo(oldBroker.match(one.broker())) > 0;
+  private boolean isOnNewBroker(Placement placement) {
+    BrokerIdentity.Match match = newBroker.match(placement.broker());
+    return match.isSame() && match.compareTo(oldBroker.match(placement.broker())) > 0;
   }
 
   /** Whether an earlier run has let some of the services work on the new broker. */
   boolean anyHasMoved() {
-    return placementsOfTopics().stream().anyMatch(one -> isOnNewBroker(one) && one.other() != null);
+    return placementsOfMovingTopics().stream()
+        .anyMatch(one -> isOnNewBroker(one) && one.otherBrokerOfMove() != null);
   }
 
   boolean allHaveMoved() {
-    return anyHasMoved() && placementsOfTopics().stream().noneMatch(this::isOnOldBroker);
+    return anyHasMoved() && placementsOfMovingTopics().stream().noneMatch(this::isOnOldBroker);
   }
 
   /** Two moves of one topic would release each other's relays. */
   void requireNoOtherMove() {
-    for (Placement one : placementsOfTopics()) {
-      BrokerIdentity target = one.other();
+    for (Placement one : placementsOfMovingTopics()) {
+      BrokerIdentity target = one.otherBrokerOfMove();
       if (one.state() == State.MOVING && target != null && !newBroker.match(target).isSame()) {
         throw new IllegalStateException(
             "Topic %s is being moved from %s to %s: finish that move, or run it with --cancel"
@@ -114,23 +117,23 @@ final class Services {
    * The outboxes that send one of the topics to the old broker, or have their first message for it,
    * or may do so because they have recorded none.
    *
-   * @param named further outboxes that the operator has named
+   * @param namedOutboxes further outboxes that the operator has named
    */
-  Set<String> affectedOutboxes(Set<String> named) {
+  Set<String> affectedOutboxes(Set<String> namedOutboxes) {
     Set<String> names = new TreeSet<>();
-    stores.forEach(store -> names.addAll(affectedOutboxes(store, named)));
+    stores.forEach(store -> names.addAll(affectedOutboxes(store, namedOutboxes)));
     return names;
   }
 
-  private Set<String> affectedOutboxes(PlacementStore store, Set<String> named) {
+  private Set<String> affectedOutboxes(PlacementStore store, Set<String> namedOutboxes) {
     Set<String> names = new TreeSet<>();
     for (String name : store.countRelaysByOutbox().keySet()) {
       List<Placement> own = store.read(Owner.outbox(name));
       if (own.isEmpty()
-          || named.contains(name)
+          || namedOutboxes.contains(name)
           || own.stream().anyMatch(this::isToMove)
           || (own.stream().allMatch(this::isOnOldBroker)
-              && !Collections.disjoint(store.topics(name), topics))) {
+              && !Collections.disjoint(store.readOutboxTopics(name), movingTopics))) {
         names.add(name);
       }
     }
@@ -141,11 +144,11 @@ final class Services {
    * By outbox that is to move, the other topics that it has sent to the old broker, or has its
    * first messages for.
    */
-  Map<String, Set<String>> otherTopicsByOutbox(Set<String> named) {
+  Map<String, Set<String>> unmovedTopicsByOutbox(Set<String> namedOutboxes) {
     Map<String, Set<String>> found = new TreeMap<>();
     for (PlacementStore store : stores) {
-      for (String name : affectedOutboxes(store, named)) {
-        Set<String> others = new TreeSet<>(store.topics(name));
+      for (String name : affectedOutboxes(store, namedOutboxes)) {
+        Set<String> others = new TreeSet<>(store.readOutboxTopics(name));
         for (Placement one : store.read(Owner.outbox(name))) {
           if (isOnOldBroker(one)) {
             others.add(one.topic());
@@ -153,29 +156,29 @@ final class Services {
             others.remove(one.topic());
           }
         }
-        others.removeAll(topics);
+        others.removeAll(movingTopics);
         found.computeIfAbsent(name, first -> new TreeSet<>()).addAll(others);
       }
     }
     return found;
   }
 
-  private boolean isToMove(Placement one) {
-    return topics.contains(one.topic()) && isOnOldBroker(one);
+  private boolean isToMove(Placement placement) {
+    return movingTopics.contains(placement.topic()) && isOnOldBroker(placement);
   }
 
   /**
    * Gives the affected outboxes a placement for each moving topic, through which their relays can
    * be held.
    */
-  void addOutboxPlacements(Set<String> named, ToIntFunction<String> lanes) {
+  void addOutboxPlacements(Set<String> namedOutboxes, ToIntFunction<String> lanes) {
     for (PlacementStore store : stores) {
-      for (String name : affectedOutboxes(store, named)) {
+      for (String name : affectedOutboxes(store, namedOutboxes)) {
         Owner outbox = Owner.outbox(name);
-        if (store.read(outbox).stream().noneMatch(one -> topics.contains(one.topic()))) {
-          topics.forEach(
+        if (store.read(outbox).stream().noneMatch(one -> movingTopics.contains(one.topic()))) {
+          movingTopics.forEach(
               topic ->
-                  store.replace(
+                  store.compareAndSet(
                       null,
                       new Placement(
                           outbox,
@@ -194,13 +197,13 @@ final class Services {
    * Moves the placements that the affected outboxes have of other topics, which the caller has
    * found deleted. A placement that stayed would give lanes to relays on the old broker.
    */
-  void moveDeletedTopics(Set<String> named) {
+  void movePlacementsOfDeletedTopics(Set<String> namedOutboxes) {
     for (PlacementStore store : stores) {
-      for (String name : affectedOutboxes(store, named)) {
+      for (String name : affectedOutboxes(store, namedOutboxes)) {
         store.read(Owner.outbox(name)).stream()
-            .filter(one -> isOnOldBroker(one) && !topics.contains(one.topic()))
+            .filter(one -> isOnOldBroker(one) && !movingTopics.contains(one.topic()))
             .filter(one -> one.state() == State.SETTLED)
-            .forEach(one -> store.replace(one, one.movedTo(newBroker, one.lanes())));
+            .forEach(one -> store.compareAndSet(one, one.movedTo(newBroker, one.laneCount())));
       }
     }
   }
@@ -210,16 +213,16 @@ final class Services {
    *
    * @param groups further groups to allow, which need not have a placement yet
    */
-  List<Placement> allowAnywhere(Set<String> groups, boolean dryRun) {
+  List<Placement> allowTopicsOnAnyBroker(Set<String> groups, boolean dryRun) {
     List<Placement> changed = new ArrayList<>();
     for (PlacementStore store : stores) {
-      for (String topic : topics) {
+      for (String topic : movingTopics) {
         for (String group : groups) {
           Owner owner = Owner.group(group, topic);
           Placement first =
               new Placement(
                   owner, topic, State.ANYWHERE, oldBroker, TopicSpec.DEFAULT_LANES, null, Set.of());
-          if (dryRun ? store.read(owner).isEmpty() : store.replace(null, first)) {
+          if (dryRun ? store.read(owner).isEmpty() : store.compareAndSet(null, first)) {
             changed.add(first);
           }
         }
@@ -270,9 +273,9 @@ final class Services {
   }
 
   /** Returns the placements that {@link #changePlacements} would change. */
-  List<Placement> placementsChangedBy(UnaryOperator<Placement> next) {
+  List<Placement> placementsChangedBy(UnaryOperator<Placement> update) {
     return readAllPlacements()
-        .filter(one -> isToMove(one) && !next.apply(one).equals(one))
+        .filter(one -> isToMove(one) && !update.apply(one).equals(one))
         .toList();
   }
 
@@ -280,17 +283,17 @@ final class Services {
    * Changes the placements of the moving topics on the old broker, and returns their earlier
    * values.
    */
-  List<Placement> changePlacements(UnaryOperator<Placement> next) {
+  List<Placement> changePlacements(UnaryOperator<Placement> update) {
     List<Placement> changed = new ArrayList<>();
     for (boolean raced = true; raced; ) {
       raced = false;
       for (PlacementStore store : stores) {
         for (Placement one : store.readAll().stream().filter(this::isToMove).toList()) {
-          Placement after = next.apply(one);
+          Placement after = update.apply(one);
           if (after.equals(one)) {
             continue;
           }
-          if (store.replace(one, after)) {
+          if (store.compareAndSet(one, after)) {
             changed.add(one);
           } else {
             raced = true;

@@ -30,7 +30,7 @@ final class StoreProof {
    * How long consumers have to answer a roll call: twice the interval at which they read their
    * placements.
    */
-  private static final Duration ANSWER_TIME = Duration.ofSeconds(10);
+  private static final Duration ROLL_CALL_TIMEOUT = Duration.ofSeconds(10);
 
   private final Broker oldBroker;
   private final Services services;
@@ -55,9 +55,9 @@ final class StoreProof {
     return oldBroker.admin().hasMembers(group.topic().orElseThrow(), group.name());
   }
 
-  private Set<Owner> groupsMatching(Predicate<Placement> which) {
+  private Set<Owner> groupsMatching(Predicate<Placement> filter) {
     return groupPlacements.stream()
-        .filter(which)
+        .filter(filter)
         .map(Placement::owner)
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
@@ -86,12 +86,12 @@ final class StoreProof {
   /**
    * Confirms that the consumers use these stores, by a roll call through their placements.
    *
-   * @param withLetters the groups that have dead letters to move
+   * @param groupsWithDeadLetters the groups that have dead letters to move
    * @return what could not be confirmed, but does not forbid the move
    * @throws IllegalStateException if a store may be a copy; it is then left as it was
    */
   List<Finding> confirmStoresInUse(
-      Set<String> withLetters, Duration timeout, Consumer<String> progress)
+      Set<String> groupsWithDeadLetters, Duration timeout, Consumer<String> progress)
       throws InterruptedException {
     Set<Owner> asked =
         groupsMatching(
@@ -102,12 +102,12 @@ final class StoreProof {
     unproven.removeAll(groupsThatMustLeave());
     if (!asked.isEmpty()) {
       progress.accept("Asking the consumers on the old broker whether they use these stores");
-      unproven.removeAll(runRollCall(asked, ANSWER_TIME.plus(timeout)));
+      unproven.removeAll(runRollCall(asked, ROLL_CALL_TIMEOUT.plus(timeout)));
     }
     List<Finding> findings = new ArrayList<>();
     for (Owner group : unproven) {
       Fact<Boolean> running = hasMembers(group);
-      if (running.value().orElse(withLetters.contains(group.name()))) {
+      if (running.value().orElse(groupsWithDeadLetters.contains(group.name()))) {
         throw new IllegalStateException(describeRefusal(group, running));
       }
       findings.add(
@@ -128,11 +128,11 @@ final class StoreProof {
         .formatted(group, seen.formatted(oldBroker));
   }
 
-  private static Finding unconfirmedFinding(Owner group, String why, String remedy) {
+  private static Finding unconfirmedFinding(Owner group, String reason, String remedy) {
     return new Finding(
         Finding.Check.notice("store", group.toString()),
         Finding.Status.UNVERIFIABLE,
-        why,
+        reason,
         "The --store may be a copy of the one that the group uses.",
         remedy);
   }

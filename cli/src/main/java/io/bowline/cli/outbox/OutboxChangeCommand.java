@@ -30,21 +30,21 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
       "Exit status 1 unless the key is parked for this message. JSON: outbox, messageId, dryRun.";
 
   @Parameters(index = "2", paramLabel = "TOKEN", description = "The parked key, as list shows it.")
-  private String token = "";
+  private String parkedKeyToken = "";
 
   @Parameters(
       index = "3",
       paramLabel = "ID",
       description = "The id of its refused message, so that a repeated command changes no other.")
-  String id = "";
+  String refusedMessageId = "";
 
   @Option(
       names = "--key-sequences",
       paramLabel = "SOURCE",
       description = "The source of the key numbers, if the outbox has them.")
-  @Nullable String source;
+  @Nullable String keySequenceSource;
 
-  @Mixin final Change change = new Change();
+  @Mixin final Change changeOptions = new Change();
 
   OutboxChangeCommand(Terminal terminal) {
     super(terminal);
@@ -52,24 +52,31 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
 
   /** Fails unless the key is parked for the message. */
   Parked requireParkedKey() {
-    return openRepair().refused(parseToken(token), id);
+    return openRepair().refused(parseParkedKeyToken(parkedKeyToken), refusedMessageId);
   }
 
-  OutboxStore openNumberedOutbox(Parked key) {
-    return WrongUsage.wrapIllegalArgument(() -> openRepair().numberedStore(key, source));
+  OutboxStore openOutboxWithKeySequences(Parked key) {
+    return WrongUsage.wrapIllegalArgument(() -> openRepair().numberedStore(key, keySequenceSource));
   }
 
   /** Makes the change unless this is a dry run, and returns the exit status. */
   int applyAndPrint(Parked key, String effect, BooleanSupplier action) {
-    if (!change.isDryRun() && !action.getAsBoolean()) {
-      throw OutboxRepair.gone(id);
+    if (!changeOptions.isDryRun() && !action.getAsBoolean()) {
+      throw OutboxRepair.gone(refusedMessageId);
     }
     output.printResult(
-        Output.fields("outbox", outboxName, "messageId", id, "dryRun", change.isDryRun()),
+        Output.fields(
+            "outbox",
+            outboxName,
+            "messageId",
+            refusedMessageId,
+            "dryRun",
+            changeOptions.isDryRun()),
         () ->
             output.print(
                 "Message %s to %s %s %s, and its key released"
-                    .formatted(id, key.topic(), change.isOrWouldBe(), effect)));
+                    .formatted(
+                        refusedMessageId, key.topic(), changeOptions.verbIsOrWouldBe(), effect)));
     return Exit.FINE;
   }
 
@@ -93,9 +100,11 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
     @Override
     public Integer call() {
       Parked key = requireParkedKey();
-      OutboxStore outbox = openNumberedOutbox(key);
+      OutboxStore outbox = openOutboxWithKeySequences(key);
       return applyAndPrint(
-          key, "dropped", () -> outbox.drop(key.token(), id, change.operatorName()));
+          key,
+          "dropped",
+          () -> outbox.drop(key.token(), refusedMessageId, changeOptions.operatorName()));
     }
   }
 
@@ -115,7 +124,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
         names = "--file",
         paramLabel = "FILE",
         description = "The new body, byte for byte and up to 16 MiB; - for standard input.")
-    private @Nullable Path file;
+    private @Nullable Path bodyFile;
 
     @Option(
         names = "--header",
@@ -138,17 +147,17 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
 
     @Override
     public Integer call() {
-      if (file == null && headers.isEmpty() && headersToRemove.isEmpty()) {
+      if (bodyFile == null && headers.isEmpty() && headersToRemove.isEmpty()) {
         throw new WrongUsage("Say what to change: --file, --header or --without-header");
       }
       Parked key = requireParkedKey();
-      OutboxStore outbox = openNumberedOutbox(key);
-      Message corrected = applyCorrections(openRepair().messages(key).withId(id));
+      OutboxStore outbox = openOutboxWithKeySequences(key);
+      Message corrected = applyCorrections(openRepair().messages(key).withId(refusedMessageId));
       String effect =
           "corrected to %s and the headers %s"
               .formatted(Plural.of(corrected.body().length, "byte"), corrected.headers().keySet());
       return applyAndPrint(
-          key, effect, () -> outbox.correct(key.token(), corrected, change.operatorName()));
+          key, effect, () -> outbox.correct(key.token(), corrected, changeOptions.operatorName()));
     }
 
     private Message applyCorrections(Message old) {
@@ -158,9 +167,9 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
       Message next =
           WrongUsage.wrapIllegalArgument(
               () -> old.withoutHeaders(headersToRemove::contains).headers(headers));
-      return file == null
+      return bodyFile == null
           ? next
-          : next.body(input.readReplacement(file.toString().equals("-") ? null : file));
+          : next.body(input.readReplacement(bodyFile.toString().equals("-") ? null : bodyFile));
     }
   }
 }

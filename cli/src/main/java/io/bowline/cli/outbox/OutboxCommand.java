@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 /** A command of {@code bowline outbox}. */
 abstract class OutboxCommand extends Subcommand.OnStore {
   /** The most parked keys that one command reads. */
-  static final int MAX_PARKED_KEYS = 10_000;
+  static final int MAX_PARKED_KEYS_READ = 10_000;
 
   @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
   String outboxName = "";
@@ -31,7 +31,7 @@ abstract class OutboxCommand extends Subcommand.OnStore {
   }
 
   /** Refuses what cannot be a token, before the database is used. */
-  static String parseToken(String text) {
+  static String parseParkedKeyToken(String text) {
     if (!text.matches("(\\p{XDigit}{2})+")) {
       throw new WrongUsage("'" + text + "' is not a token: copy it from list");
     }

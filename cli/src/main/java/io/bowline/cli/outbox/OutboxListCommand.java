@@ -112,12 +112,12 @@ public final class OutboxListCommand extends OutboxCommand {
   }
 
   private Map<String, @Nullable Object> toJson(
-      boolean known, Pending pending, List<Parked> parked) {
+      boolean outboxExists, Pending pending, List<Parked> parked) {
     return Output.fields(
         "outbox",
         outboxName,
         "known",
-        known,
+        outboxExists,
         "messages",
         pending.rows(),
         "oldestSeconds",
@@ -130,21 +130,21 @@ public final class OutboxListCommand extends OutboxCommand {
         parked.stream().map(OutboxListCommand::toJson).toList());
   }
 
-  private static Map<String, @Nullable Object> toJson(Parked one) {
+  private static Map<String, @Nullable Object> toJson(Parked parkedKey) {
     return Output.fields(
         "token",
-        one.token(),
+        parkedKey.token(),
         "topic",
-        one.topic(),
+        parkedKey.topic(),
         "key",
-        one.key().isEmpty() ? null : one.key(),
+        parkedKey.key().isEmpty() ? null : parkedKey.key(),
         "messageId",
-        one.messageId(),
+        parkedKey.messageId(),
         "held",
-        one.held(),
+        parkedKey.held(),
         "since",
-        one.since().toString(),
+        parkedKey.since().toString(),
         "reason",
-        one.reason());
+        parkedKey.reason());
   }
 }

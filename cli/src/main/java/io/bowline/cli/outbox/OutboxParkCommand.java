@@ -40,7 +40,7 @@ public final class OutboxParkCommand extends OutboxCommand {
       description = "Who parks it and why; shown by list.")
   private String reason = "";
 
-  @Mixin private final Change change = new Change();
+  @Mixin private final Change changeOptions = new Change();
 
   public OutboxParkCommand(Terminal terminal) {
     super(terminal);
@@ -53,23 +53,23 @@ public final class OutboxParkCommand extends OutboxCommand {
     }
     OutboxStore outbox = openRepair().store();
     Outboxes outboxes = store.outboxes();
-    String token = outboxes.token(outboxName, topic, key);
+    String token = outboxes.parkedKeyToken(outboxName, topic, key);
     boolean parked =
-        change.isDryRun()
+        changeOptions.isDryRun()
             ? outbox.findParked(token).isEmpty()
             : outboxes.park(outboxName, topic, key, reason);
     if (parked) {
-      change
+      changeOptions
           .operator()
           .log(
               "parked key %s of topic %s in outbox %s: %s"
                   .formatted(key, topic, outboxName, reason));
-      if (!change.isDryRun() && outbox.parkedRows(token, 1, 1).isEmpty()) {
-        output.printRemark(
+      if (!changeOptions.isDryRun() && outbox.parkedRows(token, 1, 1).isEmpty()) {
+        output.printToStderr(
             "No message of this key waits now: check topic and key if you expected one");
       }
     }
-    String how = parked ? change.isOrWouldBe() + " parked" : "was parked before";
+    String how = parked ? changeOptions.verbIsOrWouldBe() + " parked" : "was parked before";
     output.printResult(
         Output.fields(
             "outbox",
@@ -83,7 +83,7 @@ public final class OutboxParkCommand extends OutboxCommand {
             "token",
             token,
             "dryRun",
-            change.isDryRun()),
+            changeOptions.isDryRun()),
         () -> output.print("Key %s of %s %s, with the token %s".formatted(key, topic, how, token)));
     return Exit.of(parked);
   }

@@ -33,15 +33,15 @@ import picocli.CommandLine.Option;
     })
 public final class OutboxRetryCommand extends OutboxCommand {
   @ArgGroup(multiplicity = "1")
-  private Choice choice = new Choice();
+  private Choice keySelection = new Choice();
 
   @Option(
       names = "--key-sequences",
       paramLabel = "SOURCE",
       description = "The source of the key numbers, if the outbox has them.")
-  private @Nullable String source;
+  private @Nullable String keySequenceSource;
 
-  @Mixin private final Change change = new Change();
+  @Mixin private final Change changeOptions = new Change();
 
   /** The options that select parked keys, of which exactly one must be given. */
   private static final class Choice {
@@ -66,21 +66,21 @@ public final class OutboxRetryCommand extends OutboxCommand {
   @Override
   public Integer call() {
     List<String> named =
-        choice.tokens == null
+        keySelection.tokens == null
             ? List.of()
-            : choice.tokens.stream().map(OutboxCommand::parseToken).toList();
+            : keySelection.tokens.stream().map(OutboxCommand::parseParkedKeyToken).toList();
     OutboxStore outbox = openRepair().store();
-    List<Parked> all = choice.all ? outbox.parked(MAX_PARKED_KEYS + 1) : List.of();
+    List<Parked> all = keySelection.all ? outbox.parked(MAX_PARKED_KEYS_READ + 1) : List.of();
     Map<String, Boolean> done = new LinkedHashMap<>();
     for (String token : named) {
       done.computeIfAbsent(
           token, same -> outbox.findParked(token).filter(this::retryKey).isPresent());
     }
-    boolean complete = all.size() <= MAX_PARKED_KEYS;
+    boolean complete = all.size() <= MAX_PARKED_KEYS_READ;
     boolean fine = complete && !done.containsValue(false);
-    for (Parked one : complete ? all : all.subList(0, MAX_PARKED_KEYS)) {
+    for (Parked one : complete ? all : all.subList(0, MAX_PARKED_KEYS_READ)) {
       if (one.held()) {
-        output.printRemark(
+        output.printToStderr(
             "Key %s stays parked, since it was parked by hand (%s). Release it with --token %s"
                 .formatted(one.key(), one.reason(), one.token()));
         done.put(one.token(), false);
@@ -89,16 +89,16 @@ public final class OutboxRetryCommand extends OutboxCommand {
       }
     }
     if (!complete) {
-      output.printRemark(
+      output.printToStderr(
           "More than %d keys were parked: repeat the command for the others"
-              .formatted(MAX_PARKED_KEYS));
+              .formatted(MAX_PARKED_KEYS_READ));
     }
     output.printResult(
         Output.fields(
             "outbox",
             outboxName,
             "dryRun",
-            change.isDryRun(),
+            changeOptions.isDryRun(),
             "complete",
             complete,
             "tokens",
@@ -107,15 +107,20 @@ public final class OutboxRetryCommand extends OutboxCommand {
     return Exit.of(fine);
   }
 
-  private void printResults(Map<String, Boolean> done) {
-    String not = choice.all ? " is not retried" : ": nothing is parked under it";
-    done.forEach(
+  private void printResults(Map<String, Boolean> releasedByToken) {
+    String not = keySelection.all ? " is not retried" : ": nothing is parked under it";
+    releasedByToken.forEach(
         (token, was) ->
-            output.print(token + (was ? " " + change.isOrWouldBe() + " sent again" : not)));
-    output.print(done.values().stream().filter(was -> was).count() + " of " + done.size());
+            output.print(
+                token + (was ? " " + changeOptions.verbIsOrWouldBe() + " sent again" : not)));
+    output.print(
+        releasedByToken.values().stream().filter(was -> was).count()
+            + " of "
+            + releasedByToken.size());
   }
 
   private boolean retryKey(Parked key) {
-    return WrongUsage.wrapIllegalArgument(() -> openRepair().retry(key, source, change.operator()));
+    return WrongUsage.wrapIllegalArgument(
+        () -> openRepair().retry(key, keySequenceSource, changeOptions.operator()));
   }
 }

@@ -29,7 +29,7 @@ public final class OutboxShowCommand extends OutboxCommand {
   private static final long MAX_TOTAL_BODY_BYTES = 8 << 20;
 
   @Parameters(index = "2", paramLabel = "TOKEN", description = "As list shows it.")
-  private String token = "";
+  private String parkedKeyToken = "";
 
   @Option(
       names = "--limit",
@@ -41,7 +41,7 @@ public final class OutboxShowCommand extends OutboxCommand {
   @Option(
       names = "--bytes",
       paramLabel = "N",
-      defaultValue = MessageView.DEFAULT_BODY_BYTES,
+      defaultValue = MessageView.DEFAULT_SHOWN_BODY_BYTES,
       description = "Prints up to N bytes of a body, ${DEFAULT-VALUE} by default.")
   private int maxBodyBytes;
 
@@ -51,8 +51,8 @@ public final class OutboxShowCommand extends OutboxCommand {
 
   @Override
   public Integer call() {
-    WrongUsage.requireWithin("--limit", limit, 1, MAX_PARKED_KEYS);
-    Parked key = openRepair().parked(parseToken(token));
+    WrongUsage.requireWithin("--limit", limit, 1, MAX_PARKED_KEYS_READ);
+    Parked key = openRepair().parked(parseParkedKeyToken(parkedKeyToken));
     List<OutboxRow> rows = openOutbox().parkedRows(key.token(), limit + 1, MAX_TOTAL_BODY_BYTES);
     long size = rows.stream().mapToLong(row -> row.message().body().length).sum();
     boolean complete = rows.size() <= limit && size < MAX_TOTAL_BODY_BYTES;
@@ -73,7 +73,7 @@ public final class OutboxShowCommand extends OutboxCommand {
         () -> {
           output.print(
               "Parked since %s: %s".formatted(key.since(), output.hideSecrets(key.reason())));
-          shown.forEach(message -> output.printVerbatim("\n" + message.formatPage()));
+          shown.forEach(message -> output.printVerbatim("\n" + message.formatMultiline()));
           output.print("");
           output.print(shown.size() + (complete ? " messages" : " messages; more may follow"));
         });

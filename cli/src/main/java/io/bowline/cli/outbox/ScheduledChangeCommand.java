@@ -40,7 +40,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
     boolean changed =
         outbox.inTransaction(connection -> changeInTransaction(outbox, connection, due));
     if (!changed && outbox.countScheduled(1) == 0 && !store.outboxes().has(outboxName)) {
-      output.printRemark(OutboxRepair.unknown(outboxName));
+      output.printToStderr(OutboxRepair.unknown(outboxName));
     }
     String effect = due == null ? "cancelled" : "due at " + due;
     if (changed) {
@@ -48,7 +48,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
           .operator()
           .log("scheduled message %s of outbox %s is %s".formatted(id, outboxName, effect));
     }
-    String how = options.isOrWouldBe() + " " + effect;
+    String how = options.verbIsOrWouldBe() + " " + effect;
     output.printResult(
         Output.fields(
             "outbox",

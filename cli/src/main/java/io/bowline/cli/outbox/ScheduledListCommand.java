@@ -34,8 +34,8 @@ import picocli.CommandLine.Option;
       "  bowline outbox scheduled jdbc:postgresql://db/beans --store-user me trades"
     })
 public final class ScheduledListCommand extends OutboxCommand {
-  private static final int MAX_COUNTED = 1_000_000;
-  private static final Duration MAX_OVERDUE = Duration.ofMinutes(1);
+  private static final int MAX_MESSAGES_COUNTED = 1_000_000;
+  private static final Duration MAX_TOLERATED_OVERDUE = Duration.ofMinutes(1);
 
   @Option(
       names = "--limit",
@@ -52,10 +52,10 @@ public final class ScheduledListCommand extends OutboxCommand {
   public Integer call() {
     JdbcOutbox outbox = store.openSchedulingOutbox(outboxName);
     List<Scheduled> first = wrapIllegalArgument(() -> outbox.scheduled(limit));
-    long count = outbox.countScheduled(MAX_COUNTED);
+    long count = outbox.countScheduled(MAX_MESSAGES_COUNTED);
     Duration overdue = outbox.overdue();
     boolean known = count > 0 || store.outboxes().has(outboxName);
-    boolean fine = known && overdue.compareTo(MAX_OVERDUE) <= 0;
+    boolean fine = known && overdue.compareTo(MAX_TOLERATED_OVERDUE) <= 0;
     output.printResult(
         Output.fields(
             "outbox",
@@ -79,16 +79,16 @@ public final class ScheduledListCommand extends OutboxCommand {
   private String formatSummary(long count, Duration overdue) {
     return "%s%s scheduled in outbox %s%s"
         .formatted(
-            count == MAX_COUNTED ? "At least " : "",
+            count == MAX_MESSAGES_COUNTED ? "At least " : "",
             Plural.of(count, "message is", "messages are"),
             outboxName,
             overdue.isZero() ? "" : "; the first is overdue by " + Spans.shown(overdue));
   }
 
-  private void printScheduled(List<Scheduled> first, String summary, boolean fine) {
-    if (!first.isEmpty()) {
+  private void printScheduled(List<Scheduled> earliestMessages, String summary, boolean fine) {
+    if (!earliestMessages.isEmpty()) {
       Table table = new Table("DUE", "MESSAGE", "TOPIC", "KEY");
-      first.forEach(
+      earliestMessages.forEach(
           one ->
               table.addRow(
                   one.due(),
@@ -100,15 +100,15 @@ public final class ScheduledListCommand extends OutboxCommand {
     output.print(fine ? Output.Colour.GREEN : Output.Colour.RED, summary);
   }
 
-  private static Map<String, @Nullable Object> toJson(Scheduled one) {
+  private static Map<String, @Nullable Object> toJson(Scheduled message) {
     return Output.fields(
         "messageId",
-        one.messageId(),
+        message.messageId(),
         "topic",
-        one.topic(),
+        message.topic(),
         "key",
-        one.key().isEmpty() ? null : one.key(),
+        message.key().isEmpty() ? null : message.key(),
         "due",
-        one.due().toString());
+        message.due().toString());
   }
 }

@@ -32,24 +32,28 @@ final class Processes {
   private final List<String> arguments;
   private final String runId;
   private final RunFolder folder;
-  private final Checker checker;
+  private final Checker ledgerChecker;
   private final List<Child> children = new ArrayList<>();
   private boolean sending = true;
 
   private record Child(Role role, Process process, long startedAtNanos) {}
 
   Processes(
-      Class<?> mainClass, List<String> arguments, String runId, RunFolder folder, Checker checker) {
+      Class<?> mainClass,
+      List<String> arguments,
+      String runId,
+      RunFolder folder,
+      Checker ledgerChecker) {
     this.mainClass = mainClass;
     this.arguments = arguments;
     this.runId = runId;
     this.folder = folder;
-    this.checker = checker;
+    this.ledgerChecker = ledgerChecker;
   }
 
-  void start(boolean senders, int count) throws IOException {
+  void start(boolean areSenders, int count) throws IOException {
     for (int index = 0; index < count; index++) {
-      children.add(startChild(new Role(runId, senders, index, 0)));
+      children.add(startChild(new Role(runId, areSenders, index, 0)));
     }
   }
 
@@ -69,7 +73,7 @@ final class Processes {
         .command()
         .addAll(
             List.of("-Xmx512m", "-XX:+ExitOnOutOfMemoryError", mainClass.getName(), role.name()));
-    builder.command().addAll(0, ignoreCtrlCPrefix());
+    builder.command().addAll(0, commandPrefixToIgnoreCtrlC());
     builder.environment().put("CLASSPATH", System.getProperty("java.class.path"));
     Process process =
         builder
@@ -96,7 +100,7 @@ final class Processes {
    * Ctrl-C reaches all processes of a terminal, but the members must still finish the backlog. A
    * session of its own also gives a starting process its share of a busy processor.
    */
-  private static List<String> ignoreCtrlCPrefix() {
+  private static List<String> commandPrefixToIgnoreCtrlC() {
     return Stream.of(
             List.of("/usr/bin/setsid"), List.of("/bin/sh", "-c", "trap '' INT; exec \"$@\"", "sh"))
         .filter(command -> Files.isExecutable(Path.of(command.get(0))))
@@ -118,7 +122,7 @@ final class Processes {
   }
 
   boolean areReady() {
-    return children.stream().allMatch(child -> checker.isReady(child.role.name()));
+    return children.stream().allMatch(child -> ledgerChecker.isReady(child.role.name()));
   }
 
   /**
@@ -131,7 +135,7 @@ final class Processes {
       if (child.process.isAlive()) {
         continue;
       }
-      checker.readNewEntries();
+      ledgerChecker.readNewEntries();
       String name = child.role.name();
       int status = child.process.exitValue();
       if (status == LedgerWriter.UNWRITABLE_EXIT_STATUS) {
@@ -139,17 +143,22 @@ final class Processes {
             "%s could not write to %s. Free space on that disk, or choose another with --out"
                 .formatted(name, folder.ledgerFile()));
       }
-      if (!checker.isReady(name)) {
+      if (!ledgerChecker.isReady(name)) {
         throw new IOException(
-            "%s did not start (exit status %s): %s".formatted(name, status, folder.endOfLog(name)));
+            "%s did not start (exit status %s): %s"
+                .formatted(name, status, folder.errorOrLastLogLine(name)));
       }
       if (System.nanoTime() - child.startedAtNanos >= MIN_RESTART_INTERVAL.toNanos()) {
         events.accept("%s ended with exit status %s, and is restarted".formatted(name, status));
-        checker.onRestarted(name);
+        ledgerChecker.onRestarted(name);
         children.set(
             at,
             startChild(
-                new Role(runId, child.role.isSender(), child.role.index(), checker.nextNumber())));
+                new Role(
+                    runId,
+                    child.role.isSender(),
+                    child.role.index(),
+                    ledgerChecker.nextMessageNumber())));
       }
     }
   }
@@ -161,8 +170,8 @@ final class Processes {
   }
 
   /** Returns when these processes have ended; kills those that take too long. */
-  void stop(Predicate<Role> which, Consumer<String> events) {
-    List<Child> ending = children.stream().filter(child -> which.test(child.role)).toList();
+  void stopAndAwaitExit(Predicate<Role> roleFilter, Consumer<String> events) {
+    List<Child> ending = children.stream().filter(child -> roleFilter.test(child.role)).toList();
     children.removeAll(ending);
     ending.forEach(child -> writeToStdin(child.process, DataOutputStream::close));
     long end = System.nanoTime() + Role.SHUTDOWN_TIMEOUT.toNanos();

@@ -18,24 +18,24 @@ final class Progress {
   private static final Duration PRINT_INTERVAL = Duration.ofSeconds(10);
 
   private final Output output;
-  private final ProgressLine line;
+  private final ProgressLine progressLine;
   private final RunFolder folder;
   private final Report report;
-  private final GrowingFile notes;
-  private Duration nextPrint = PRINT_INTERVAL;
+  private final GrowingFile operatorNotesFile;
+  private Duration nextPrintAtElapsed = PRINT_INTERVAL;
 
-  Progress(Output output, ProgressLine line, RunFolder folder, Report report) {
+  Progress(Output output, ProgressLine progressLine, RunFolder folder, Report report) {
     this.output = output;
-    this.line = line;
+    this.progressLine = progressLine;
     this.folder = folder;
     this.report = report;
-    this.notes = new GrowingFile(folder.notesFile());
+    this.operatorNotesFile = new GrowingFile(folder.notesFile());
   }
 
   void printLine(String text) {
-    line.erase();
+    progressLine.erase();
     if (output.isJson()) {
-      output.printRemark(text);
+      output.printToStderr(text);
     } else {
       output.print(Report.formatElapsed(report.elapsed().toMillis()) + "  " + text);
     }
@@ -54,17 +54,18 @@ final class Progress {
 
   void showStatus(Checker checker) throws IOException {
     if (Files.exists(folder.notesFile())) {
-      notes.readNew(this::recordEvent);
+      operatorNotesFile.readNewLines(this::recordEvent);
     }
-    if (checker.nextNumber() == 0) {
+    if (checker.nextMessageNumber() == 0) {
       return;
     }
     Duration now = report.elapsed();
     String confirmed =
         String.format(Locale.ROOT, "confirmed %,d, not handled yet", checker.confirmedCount());
-    line.show(Report.formatElapsed(now.toMillis()) + "  " + confirmed, checker.backlog(), 0);
-    if (!output.isLive() && now.compareTo(nextPrint) >= 0) {
-      nextPrint = now.plus(PRINT_INTERVAL);
+    progressLine.show(
+        Report.formatElapsed(now.toMillis()) + "  " + confirmed, checker.backlog(), 0);
+    if (!output.isInteractiveText() && now.compareTo(nextPrintAtElapsed) >= 0) {
+      nextPrintAtElapsed = now.plus(PRINT_INTERVAL);
       printLine(String.format(Locale.ROOT, "%s %,d", confirmed, checker.backlog()));
     }
   }

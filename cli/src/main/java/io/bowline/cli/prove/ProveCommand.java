@@ -59,50 +59,51 @@ public final class ProveCommand extends Subcommand.OnBroker {
 
   private final Terminal terminal;
   private final Class<?> childMain;
-  private final IntConsumer halt;
+  private final IntConsumer haltWithStatus;
 
   @Mixin private final ProveOptions options = new ProveOptions();
   @Mixin private final StoreOptions stores = new StoreOptions();
   @Spec private @Nullable CommandSpec spec;
 
-  @Option(names = Role.OPTION, hidden = true)
-  private @Nullable String role;
+  @Option(names = Role.ROLE_OPTION_NAME, hidden = true)
+  private @Nullable String childProcessRole;
 
   /**
    * Creates the command. Its child processes run {@code childMain}, which reads the arguments of
    * this command from standard input.
    *
-   * @param halt ends this process at once, with an exit status
+   * @param haltWithStatus ends this process at once, with an exit status
    */
-  public ProveCommand(Terminal terminal, Class<?> childMain, IntConsumer halt) {
+  public ProveCommand(Terminal terminal, Class<?> childMain, IntConsumer haltWithStatus) {
     super(terminal);
-    this.halt = halt;
+    this.haltWithStatus = haltWithStatus;
     this.terminal = terminal;
     this.childMain = childMain;
   }
 
   @Override
   public Integer call() throws IOException {
-    if (role != null) {
-      Role own = Role.parse(role);
+    if (childProcessRole != null) {
+      Role own = Role.parse(childProcessRole);
       Workload workload = options.toWorkload(own.runId());
       try (LedgerWriter ledger =
-          new LedgerWriter(RunFolder.of(options, workload).ledgerFile(), own.name(), halt)) {
+          new LedgerWriter(
+              RunFolder.of(options, workload).ledgerFile(), own.name(), haltWithStatus)) {
         own.runSenderOrMember(workload, access, storesOfRun(own.runId()), ledger, terminal.in());
       }
       return Exit.FINE;
     }
     options.validate();
-    refusePipes();
+    requireRegularFiles();
     Workload workload = options.toWorkload(UUID.randomUUID().toString().substring(0, 8));
-    Optional<RunStores> database = storesOfRun(workload.id());
+    Optional<RunStores> database = storesOfRun(workload.runId());
     RunFolder folder = RunFolder.of(options, workload);
-    try (Stop stop = Stop.atInterrupt(SHUTDOWN_TIMEOUT)) {
+    try (Stop stop = Stop.listenForCtrlC(SHUTDOWN_TIMEOUT)) {
       int status = runProof(workload, database, folder, stop);
       if (stop.isRequested()) {
         terminal.out().flush();
         terminal.err().flush();
-        halt.accept(status); // otherwise the exit status would be that of the signal
+        haltWithStatus.accept(status); // otherwise the exit status would be that of the signal
       }
       return status;
     }
@@ -114,12 +115,15 @@ public final class ProveCommand extends Subcommand.OnBroker {
         Objects.requireNonNull(spec).root().commandLine().getParseResult().originalArgs();
     Report report =
         new Report(
-            terminal.secrets(), options.toReportFields(), access.kind(), database.isPresent());
-    database.ifPresent(own -> report.setStoreKinds(own.kinds()));
-    Checker checker = new Checker(folder.ledgerFile(), report.start(), database.isPresent());
+            terminal.secrets(),
+            options.toReportFields(),
+            access.brokerKind(),
+            database.isPresent());
+    database.ifPresent(own -> report.setStoreKinds(own.describeStoreKinds()));
+    Checker checker = new Checker(folder.ledgerFile(), report.startTime(), database.isPresent());
     try (Site site = new Site(access, workload, database, report)) {
       folder.create();
-      Processes processes = new Processes(childMain, arguments, workload.id(), folder, checker);
+      Processes processes = new Processes(childMain, arguments, workload.runId(), folder, checker);
       try (ProgressLine line = new ProgressLine(terminal, output)) {
         new Run(
                 options,
@@ -144,7 +148,7 @@ public final class ProveCommand extends Subcommand.OnBroker {
     return report.exitStatus();
   }
 
-  private Optional<RunStores> storesOfRun(String run) {
+  private Optional<RunStores> storesOfRun(String runId) {
     List<StoreLogin> logins =
         WrongUsage.wrapIllegalArgument(() -> stores.logins(terminal, access.timeout()));
     if (logins.size() > 1
@@ -160,11 +164,11 @@ public final class ProveCommand extends Subcommand.OnBroker {
         .map(
             login ->
                 login.kind() == Store.Kind.MONGODB
-                    ? new RunCollections(login.mongoClient(), run)
-                    : new RunTables(login.database(), run));
+                    ? new RunCollections(login.mongoClient(), runId)
+                    : new RunTables(login.database(), runId));
   }
 
-  private void refusePipes() {
+  private void requireRegularFiles() {
     for (OptionSpec option : Objects.requireNonNull(spec).options()) {
       if (option.paramLabel().equals("FILE")
           && option.stringValues().stream()

@@ -62,7 +62,7 @@ final class ProveOptions {
       names = "--prefix",
       paramLabel = "NAME",
       description = "What the names of its topics and groups begin with, bowline-prove by default.")
-  String prefix = "bowline-prove";
+  String topicAndGroupPrefix = "bowline-prove";
 
   @Option(
       names = "--patience",
@@ -70,7 +70,7 @@ final class ProveOptions {
       description =
           "After sending: how long to wait without progress, or for a server; 2m by default, and"
               + " 20s after Ctrl-C.")
-  private @Nullable Duration patience;
+  private @Nullable Duration progressTimeout;
 
   @Option(
       names = "--out",
@@ -80,12 +80,13 @@ final class ProveOptions {
               + " topic.")
   @Nullable Path outputFolder;
 
-  Duration patience(boolean interrupted) {
-    return Objects.requireNonNullElse(patience, Duration.ofSeconds(interrupted ? 20 : 120));
+  Duration progressTimeout(boolean interrupted) {
+    return Objects.requireNonNullElse(progressTimeout, Duration.ofSeconds(interrupted ? 20 : 120));
   }
 
-  Workload toWorkload(String id) {
-    return new Workload(prefix, id, messagesPerSecond, keyCount, bodyBytes, lanes, batchSize);
+  Workload toWorkload(String runId) {
+    return new Workload(
+        topicAndGroupPrefix, runId, messagesPerSecond, keyCount, bodyBytes, lanes, batchSize);
   }
 
   void validate() {
@@ -98,13 +99,13 @@ final class ProveOptions {
     WrongUsage.requireWithin(
         "--duration in seconds", duration.toSeconds(), 1, MAX_DURATION.toSeconds());
     WrongUsage.requireWithin(
-        "--patience in seconds", patience(false).toSeconds(), 1, MAX_DURATION.toSeconds());
-    if (!prefix.matches("[A-Za-z0-9][\\w.-]{0,39}")) {
+        "--patience in seconds", progressTimeout(false).toSeconds(), 1, MAX_DURATION.toSeconds());
+    if (!topicAndGroupPrefix.matches("[A-Za-z0-9][\\w.-]{0,39}")) {
       throw new WrongUsage(
           "--prefix takes up to 40 letters, digits, dots, hyphens and underscores, and begins with"
               + " a letter or digit");
     }
-    long most = Runtime.getRuntime().maxMemory() / 2 / Checker.BYTES_PER_MESSAGE;
+    long most = Runtime.getRuntime().maxMemory() / 2 / Checker.HEAP_BYTES_PER_MESSAGE;
     if (messagesPerSecond * duration.toSeconds() > most) {
       throw new WrongUsage(
           "This heap can check %s messages, but %s would be sent. Lower --rate or --duration, or raise -Xmx in JDK_JAVA_OPTIONS"
@@ -129,6 +130,6 @@ final class ProveOptions {
         "batch",
         batchSize,
         "patience",
-        Spans.shown(patience(false)));
+        Spans.shown(progressTimeout(false)));
   }
 }

@@ -20,10 +20,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * its input, so also if the parent is killed.
  *
  * @param index from 0, among the senders or the members
- * @param firstNumber the lowest number that a sender may give a message
+ * @param firstMessageNumber the lowest number that a sender may give a message
  */
-record Role(String runId, boolean isSender, int index, long firstNumber) {
-  static final String OPTION = "--role";
+record Role(String runId, boolean isSender, int index, long firstMessageNumber) {
+  static final String ROLE_OPTION_NAME = "--role";
 
   /** The longest time that a child process gets to shut down in order. */
   static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(45);
@@ -38,7 +38,7 @@ record Role(String runId, boolean isSender, int index, long firstNumber) {
   }
 
   String toArgument() {
-    return OPTION + "=" + runId + "," + isSender + "," + index + "," + firstNumber;
+    return ROLE_OPTION_NAME + "=" + runId + "," + isSender + "," + index + "," + firstMessageNumber;
   }
 
   String name() {
@@ -51,7 +51,7 @@ record Role(String runId, boolean isSender, int index, long firstNumber) {
       Optional<RunStores> stores,
       LedgerWriter writer,
       InputStream parent) {
-    try (Stop stop = Stop.atInterrupt(SHUTDOWN_TIMEOUT)) {
+    try (Stop stop = Stop.listenForCtrlC(SHUTDOWN_TIMEOUT)) {
       AtomicBoolean sending = new AtomicBoolean(true);
       Thread listener =
           new Thread(() -> listenToParent(parent, sending, stop), "bowline-prove-parent");
@@ -59,7 +59,8 @@ record Role(String runId, boolean isSender, int index, long firstNumber) {
       listener.start();
       try (Bowline bowline = access.connect()) {
         if (isSender) {
-          new Sender(workload, writer, stop, index, firstNumber).run(bowline, stores, sending::get);
+          new Sender(workload, writer, stop, index, firstMessageNumber)
+              .run(bowline, stores, sending::get);
         } else {
           new Member(workload, writer, stop).run(bowline, stores);
         }

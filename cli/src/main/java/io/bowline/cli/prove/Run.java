@@ -22,7 +22,7 @@ final class Run {
   private final Checker checker;
   private final Report report;
   private final Progress progress;
-  private final Stop stop;
+  private final Stop stopSignal;
 
   Run(
       ProveOptions options,
@@ -30,13 +30,13 @@ final class Run {
       Checker checker,
       Report report,
       Progress progress,
-      Stop stop) {
+      Stop stopSignal) {
     this.options = options;
     this.processes = processes;
     this.checker = checker;
     this.report = report;
     this.progress = progress;
-    this.stop = stop;
+    this.stopSignal = stopSignal;
   }
 
   void executeOn(Site site) throws IOException {
@@ -57,15 +57,15 @@ final class Run {
       startAndAwaitReady(false, options.memberCount);
       startAndAwaitReady(true, Workload.SENDERS);
       progress.announceSending(options.duration);
-      superviseUntil(stop::isRequested, () -> options.duration);
+      superviseUntil(stopSignal::isRequested, () -> options.duration);
       processes.endSending();
       progress.recordEvent(
-          stop.isRequested()
+          stopSignal.isRequested()
               ? "Sending was stopped; finishing the backlog"
               : "Sending has ended; finishing the backlog");
       if (awaitEmptyBacklog()) {
         // The senders' last sends are confirmed only now.
-        processes.stop(Role::isSender, progress::recordEvent);
+        processes.stopAndAwaitExit(Role::isSender, progress::recordEvent);
         awaitEmptyBacklog();
       }
     } catch (IOException failure) {
@@ -73,18 +73,19 @@ final class Run {
     } finally {
       progress.printLine(
           "Stopping the processes, which may take " + Spans.shown(Role.SHUTDOWN_TIMEOUT));
-      processes.stop(role -> true, progress::recordEvent);
+      processes.stopAndAwaitExit(role -> true, progress::recordEvent);
     }
     checker.readNewEntries();
   }
 
-  private void startAndAwaitReady(boolean senders, int count) throws IOException {
-    processes.start(senders, count);
-    if (!superviseUntil(() -> stop.isRequested() || processes.areReady(), () -> START_TIMEOUT)) {
+  private void startAndAwaitReady(boolean areSenders, int count) throws IOException {
+    processes.start(areSenders, count);
+    if (!superviseUntil(
+        () -> stopSignal.isRequested() || processes.areReady(), () -> START_TIMEOUT)) {
       throw new IOException(
           "its processes did not start within " + Spans.shown(START_TIMEOUT) + "; see their logs");
     }
-    if (stop.isRequested()) {
+    if (stopSignal.isRequested()) {
       throw new IOException("it was interrupted during its start");
     }
   }
@@ -98,7 +99,7 @@ final class Run {
     while (checker.backlog() > 0) {
       long before = checker.backlog();
       if (!superviseUntil(
-          () -> stop.isRequested() ? checker.backlog() == 0 : checker.backlog() != before,
+          () -> stopSignal.isRequested() ? checker.backlog() == 0 : checker.backlog() != before,
           this::progressTimeout)) {
         progress.recordEvent(
             "Stopped waiting for the backlog after " + Spans.shown(progressTimeout()));
@@ -109,7 +110,7 @@ final class Run {
   }
 
   private Duration progressTimeout() {
-    return options.patience(stop.isRequested());
+    return options.progressTimeout(stopSignal.isRequested());
   }
 
   private boolean superviseUntil(BooleanSupplier condition, Supplier<Duration> limit)

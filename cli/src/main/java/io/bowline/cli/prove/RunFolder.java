@@ -23,7 +23,7 @@ record RunFolder(Path path) {
   private static final Logger log = LoggerFactory.getLogger(RunFolder.class);
 
   /** The disk space that is reserved for the report, in case the ledger fills the disk. */
-  private static final int RESERVED_BYTES = 2 << 20;
+  private static final int BYTES_RESERVED_FOR_REPORT = 2 << 20;
 
   static RunFolder of(ProveOptions options, Workload workload) {
     return new RunFolder(
@@ -50,7 +50,7 @@ record RunFolder(Path path) {
     return path.resolve("contradictions.txt");
   }
 
-  private Path reserveFile() {
+  private Path diskReservationFile() {
     return path.resolve(".reserved");
   }
 
@@ -60,9 +60,9 @@ record RunFolder(Path path) {
         throw new WrongUsage("The folder %s is not empty. Give --out a new one".formatted(path));
       }
       try {
-        Files.write(reserveFile(), new byte[RESERVED_BYTES]);
+        Files.write(diskReservationFile(), new byte[BYTES_RESERVED_FOR_REPORT]);
       } catch (IOException full) {
-        Files.deleteIfExists(reserveFile());
+        Files.deleteIfExists(diskReservationFile());
         throw full;
       }
       Files.createFile(ledgerFile());
@@ -75,17 +75,18 @@ record RunFolder(Path path) {
   }
 
   /** The error with which a process ended, or else its last line. */
-  String endOfLog(String process) throws IOException {
+  String errorOrLastLogLine(String process) throws IOException {
     AtomicReference<String> last = new AtomicReference<>("it logged nothing");
     new GrowingFile(logFile(process))
-        .readNew(line -> last.updateAndGet(before -> before.startsWith("bowline") ? before : line));
+        .readNewLines(
+            line -> last.updateAndGet(before -> before.startsWith("bowline") ? before : line));
     return last.get() + " (" + logFile(process) + ")";
   }
 
   /** Completes the report. It names only the first contradictions, so all go into a file. */
   void judgeAndSaveContradictions(Checker checker, Report report) throws IOException {
     try (PrintWriter all = new PrintWriter(contradictionsFile().toFile(), UTF_8)) {
-      report.judge(checker, all::println);
+      report.recordCheckerResults(checker, all::println);
       if (all.checkError()) {
         log.warn("contradictions.txt is incomplete, since it could not be written");
       }
@@ -95,12 +96,12 @@ record RunFolder(Path path) {
   /** Returns false, after a remark, if the report cannot be written. */
   boolean tryWriteReport(Report report, Output output) {
     try {
-      Files.deleteIfExists(reserveFile());
+      Files.deleteIfExists(diskReservationFile());
       Files.writeString(path.resolve("report.json"), output.toJsonLine(report.toJson()) + "\n");
       Files.writeString(htmlReportFile(), report.toHtml());
       return true;
     } catch (IOException full) {
-      output.printRemark("The report cannot be written to %s: %s".formatted(path, full));
+      output.printToStderr("The report cannot be written to %s: %s".formatted(path, full));
       return false;
     }
   }

@@ -74,14 +74,17 @@ final class Site implements AutoCloseable {
         "Creating the topics %s and %s%s"
             .formatted(
                 workload.topic(),
-                workload.deadLetters(),
-                stores.map(own -> ", and " + own.name()).orElse("")));
+                workload.deadLetterTopic(),
+                stores.map(own -> ", and " + own.description()).orElse("")));
     Optional<String> failure =
         stores
             .flatMap(
                 own ->
                     runWithRetries(() -> createStores(own))
-                        .map(why -> "The %s could not be created: %s".formatted(own.name(), why)))
+                        .map(
+                            why ->
+                                "The %s could not be created: %s"
+                                    .formatted(own.description(), why)))
             .or(
                 () ->
                     runWithRetries(() -> createTopics(bowline))
@@ -96,7 +99,7 @@ final class Site implements AutoCloseable {
           .ifPresent(
               why -> {
                 report.addVersion("broker", "not readable");
-                report.addUnchecked("the broker's version", why);
+                report.addUnreadableSetting("the broker's version", why);
               });
     }
     return failure.isEmpty();
@@ -111,17 +114,17 @@ final class Site implements AutoCloseable {
             })
         .ifPresent(
             why -> {
-              report.addUnchecked(
+              report.addUnreadableSetting(
                   "the broker's settings at " + Report.formatElapsed(report.elapsed().toMillis()),
                   why);
               limits.onAuditFailed(why);
             });
   }
 
-  private void createStores(RunStores own) throws SQLException {
-    report.addVersion("database", own.readServerVersion());
-    cleanupSteps.put("the " + own.name(), own::drop);
-    own.create();
+  private void createStores(RunStores runStores) throws SQLException {
+    report.addVersion("database", runStores.readServerVersion());
+    cleanupSteps.put("the " + runStores.description(), runStores::drop);
+    runStores.create();
   }
 
   private static Transport transportOf(Bowline bowline) {
@@ -173,10 +176,10 @@ final class Site implements AutoCloseable {
    * Gives the checker what the servers hold. No process may run, so that no message moves
    * meanwhile.
    */
-  void collectEvidence(Checker checker, Duration patience) {
-    retryTimeLeft = patience;
+  void collectEvidence(Checker checker, Duration timeout) {
+    retryTimeLeft = timeout;
     Bowline bowline = Objects.requireNonNull(connection);
-    TopicReader reader = new TopicReader(bowline, transportOf(bowline), patience);
+    TopicReader reader = new TopicReader(bowline, transportOf(bowline), timeout);
     AtomicLong row = new AtomicLong();
     stores
         .flatMap(
@@ -204,7 +207,7 @@ final class Site implements AutoCloseable {
             () -> {
               reader.read(workload.topic(), workload.group(), checker::recordWaiting);
               reader.read(
-                  workload.deadLetters(),
+                  workload.deadLetterTopic(),
                   TopicSpec.replayGroup(workload.group()),
                   checker::recordDeadLetter);
             })
@@ -214,7 +217,9 @@ final class Site implements AutoCloseable {
                     "The broker could not be read: " + why,
                     Promise.NOT_LOST,
                     Promise.REJECTED_ABSENT));
-    runWithRetries(() -> reader.read(workload.topic(), workload.lateGroup(), checker::recordStored))
+    runWithRetries(
+            () ->
+                reader.read(workload.topic(), workload.groupReadingAtEnd(), checker::recordStored))
         .ifPresent(
             why ->
                 checker.recordMissingEvidence(

@@ -19,25 +19,25 @@ final class StorageLimits {
   private static final Set<String> LIMIT_CHECK_NAMES =
       Set.of("retention-bytes", "cleanup-policy", "overflow", "expires");
 
-  private final Set<String> limits = new LinkedHashSet<>();
-  private Duration retention = TopicAudit.FOR_EVER;
+  private final Set<String> limitDescriptions = new LinkedHashSet<>();
+  private Duration shortestRetention = TopicAudit.FOR_EVER;
   private String unreadableReason = "";
 
   void add(TopicAudit audit) {
     audit
         .retention()
         .value()
-        .filter(kept -> kept.compareTo(retention) < 0)
-        .ifPresent(kept -> retention = kept);
-    limitsWithStatus(audit, Finding.Status.FAIL).forEach(limits::add);
+        .filter(kept -> kept.compareTo(shortestRetention) < 0)
+        .ifPresent(kept -> shortestRetention = kept);
+    limitsWithStatus(audit, Finding.Status.FAIL).forEach(limitDescriptions::add);
     unreadableReason =
         audit.retention().value().isEmpty()
             ? audit.retention().why()
             : limitsWithStatus(audit, Finding.Status.UNVERIFIABLE).findFirst().orElse("");
   }
 
-  void onAuditFailed(String why) {
-    unreadableReason = why;
+  void onAuditFailed(String reason) {
+    unreadableReason = reason;
   }
 
   private static Stream<String> limitsWithStatus(TopicAudit audit, Finding.Status status) {
@@ -50,22 +50,22 @@ final class StorageLimits {
    * Notifies the checker of the messages that the broker may have removed on purpose, by the given
    * time after the start.
    */
-  void reportRemovableMessages(Checker checker, Duration readAt) {
-    if (!limits.isEmpty()) {
-      checker.recordRemovable(
+  void reportRemovableMessages(Checker checker, Duration elapsedAtRead) {
+    if (!limitDescriptions.isEmpty()) {
+      checker.recordPossibleBrokerRemoval(
           Long.MAX_VALUE,
           "a limit of the topic may have removed them (%s). Lift it for the topics of a proof"
-              .formatted(String.join("; ", limits)));
+              .formatted(String.join("; ", limitDescriptions)));
     } else if (!unreadableReason.isEmpty()) {
-      checker.recordRemovable(
+      checker.recordPossibleBrokerRemoval(
           Long.MAX_VALUE,
           "a limit may have removed them, and the topic's limits could not be read (%s)"
               .formatted(unreadableReason));
-    } else if (retention.compareTo(readAt) < 0) {
-      checker.recordRemovable(
-          readAt.minus(retention).toMillis(),
+    } else if (shortestRetention.compareTo(elapsedAtRead) < 0) {
+      checker.recordPossibleBrokerRemoval(
+          elapsedAtRead.minus(shortestRetention).toMillis(),
           "the topic's retention of %s may have removed them. Raise it, or shorten --duration"
-              .formatted(Spans.shown(retention)));
+              .formatted(Spans.shown(shortestRetention)));
     }
   }
 }

@@ -28,7 +28,7 @@ import java.util.function.LongConsumer;
  * never silence.
  */
 final class TopicReader {
-  private static final String END_MARK_HEADER = "prove-end";
+  private static final String END_OF_LANE_HEADER = "prove-end";
   private static final Duration MIN_STALL_TIMEOUT = Duration.ofSeconds(30);
 
   private final Bowline bowline;
@@ -43,16 +43,18 @@ final class TopicReader {
   }
 
   /** Passes on the numbers of the messages, one at a time and perhaps repeatedly. */
-  void read(String topic, String group, LongConsumer numbers) {
+  void read(String topic, String group, LongConsumer onMessageNumber) {
     lastProgressNanos = System.nanoTime();
     Optional<BacklogCursor> browsed = bowline.admin().browse(topic, group);
     if (browsed.isEmpty()) {
-      readAsMember(topic, group, numbers);
+      readAsMember(topic, group, onMessageNumber);
       return;
     }
     try (BacklogCursor cursor = browsed.get()) {
       while (!cursor.isAtEnd()) {
-        cursor.next(Polling.INTERVAL).forEach(delivery -> onMessage(delivery.headers(), numbers));
+        cursor
+            .next(Polling.INTERVAL)
+            .forEach(delivery -> onMessage(delivery.headers(), onMessageNumber));
         if (isStalled()) {
           throw stallFailure(topic);
         }
@@ -64,9 +66,9 @@ final class TopicReader {
    * Reads as a member of the group, for a broker that delivers only to members. What a member holds
    * is counted only after it has left.
    */
-  private void readAsMember(String topic, String group, LongConsumer numbers) {
+  private void readAsMember(String topic, String group, LongConsumer onMessageNumber) {
     BrokerAdmin admin = bowline.admin();
-    Set<String> unread = sendEndMarks(topic);
+    Set<String> unread = sendEndOfLaneMessages(topic);
     BooleanSupplier empty = () -> unread.isEmpty() && admin.backlog(topic, group).messages() == 0;
     do {
       if (isStalled()) {
@@ -77,8 +79,8 @@ final class TopicReader {
               .consumer(topic, group)
               .start(
                   message -> {
-                    onMessage(message.headers(), numbers);
-                    unread.remove(message.headers().getOrDefault(END_MARK_HEADER, ""));
+                    onMessage(message.headers(), onMessageNumber);
+                    unread.remove(message.headers().getOrDefault(END_OF_LANE_HEADER, ""));
                   });
       try (member) {
         awaitUnlessStalled(topic, empty);
@@ -88,14 +90,16 @@ final class TopicReader {
   }
 
   /** Sends a last message to each lane, since a queue without a leader is counted as empty. */
-  private Set<String> sendEndMarks(String topic) {
+  private Set<String> sendEndOfLaneMessages(String topic) {
     Set<String> marks = ConcurrentHashMap.newKeySet();
     for (int lane = transport.lanes(topic) - 1; lane >= 0; lane--) {
       String mark = UUID.randomUUID().toString();
       marks.add(mark);
       try {
         transport
-            .send(new Outgoing(mark, topic, lane, null, Map.of(END_MARK_HEADER, mark), new byte[0]))
+            .send(
+                new Outgoing(
+                    mark, topic, lane, null, Map.of(END_OF_LANE_HEADER, mark), new byte[0]))
             .join();
       } catch (CompletionException failed) {
         throw TransportException.of(failed);
@@ -104,9 +108,9 @@ final class TopicReader {
     return marks;
   }
 
-  private synchronized void onMessage(Map<String, String> headers, LongConsumer numbers) {
+  private synchronized void onMessage(Map<String, String> headers, LongConsumer onMessageNumber) {
     lastProgressNanos = System.nanoTime();
-    Workload.number(headers).ifPresent(numbers);
+    Workload.parseMessageNumber(headers).ifPresent(onMessageNumber);
   }
 
   private void awaitUnlessStalled(String topic, BooleanSupplier condition) {

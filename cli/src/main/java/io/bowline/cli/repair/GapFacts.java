@@ -18,10 +18,11 @@ import java.util.TreeMap;
 /**
  * What a gap store has of one group.
  *
- * @param lanes the progress of each producer's run, by lane
- * @param missing reported gaps before suspected ones
+ * @param chainsByLane the progress of each producer's run, by lane
+ * @param openGaps reported gaps before suspected ones
  */
-public record GapFacts(Map<Integer, List<ChainState>> lanes, List<Gap> missing, ResentGaps resent) {
+public record GapFacts(
+    Map<Integer, List<ChainState>> chainsByLane, List<Gap> openGaps, ResentGaps resent) {
   /** The notice that says up to where a gap store can detect losses. */
   public static final String COVERAGE_NOTICE =
       "Checked up to the last message or watermark that the group has received from each of"
@@ -35,16 +36,16 @@ public record GapFacts(Map<Integer, List<ChainState>> lanes, List<Gap> missing, 
   }
 
   /** Whether the group uses this store. */
-  public boolean isKnown() {
-    return !missing.isEmpty() || !chains().isEmpty();
+  public boolean isGroupInStore() {
+    return !openGaps.isEmpty() || !chains().isEmpty();
   }
 
   public List<ChainState> chains() {
-    return lanes.values().stream().flatMap(List::stream).toList();
+    return chainsByLane.values().stream().flatMap(List::stream).toList();
   }
 
   /** The messages whose loss would not show as a gap, although later ones have arrived. */
-  public List<Unchecked> unchecked() {
+  public List<Unchecked> lossDetectionCaveats() {
     List<Unchecked> all = new ArrayList<>();
     long unsure = chains().stream().filter(chain -> !chain.extent().firm()).count();
     if (unsure > 0) {
@@ -71,7 +72,7 @@ public record GapFacts(Map<Integer, List<ChainState>> lanes, List<Gap> missing, 
    *
    * @return a warning if that failed
    */
-  public static Optional<String> recordResent(GapStore store, Gap gap) {
+  public static Optional<String> recordResendOrReturnWarning(GapStore store, Gap gap) {
     String why = "another resend was recorded at the same moment";
     try {
       if (ResentGaps.tryRecordResend(store, gap, Clock.systemUTC().instant())) {

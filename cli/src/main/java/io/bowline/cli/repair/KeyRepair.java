@@ -16,7 +16,7 @@ public final class KeyRepair {
   private final StoredKeys keys;
   private final String groupDescription;
   private final Operator operator;
-  private final UnaryOperator<String> absentKeyRefusal;
+  private final UnaryOperator<String> absentKeyErrorText;
 
   /**
    * What became of a key.
@@ -30,18 +30,18 @@ public final class KeyRepair {
   /**
    * Works on the keys of this topic and group.
    *
-   * @param absentKeyRefusal gives the refusal for a key without stored messages
+   * @param absentKeyErrorText gives the refusal for a key without stored messages
    */
   public KeyRepair(
       StoredKeys keys,
       String topic,
       String group,
       Operator operator,
-      UnaryOperator<String> absentKeyRefusal) {
+      UnaryOperator<String> absentKeyErrorText) {
     this.keys = keys;
     this.groupDescription = "group %s of topic %s".formatted(group, topic);
     this.operator = operator;
-    this.absentKeyRefusal = absentKeyRefusal;
+    this.absentKeyErrorText = absentKeyErrorText;
   }
 
   /** Makes a key due now; see {@link StoredKeys#retry}. */
@@ -74,12 +74,14 @@ public final class KeyRepair {
       String key,
       String effect,
       BooleanSupplier change,
-      Function<StoredKey, Optional<String>> obstacle) {
+      Function<StoredKey, Optional<String>> findRefusal) {
     boolean dryRun = operator.dryRun();
     String refusal = null;
     if (dryRun || !change.getAsBoolean()) {
       Optional<String> why =
-          keys.find(key).map(obstacle).orElseGet(() -> Optional.of(absentKeyRefusal.apply(key)));
+          keys.find(key)
+              .map(findRefusal)
+              .orElseGet(() -> Optional.of(absentKeyErrorText.apply(key)));
       refusal =
           why.orElse(
               dryRun ? null : "Key %s has changed meanwhile: look at it again".formatted(key));

@@ -13,9 +13,9 @@ import java.time.Instant;
 public record Operator(String who, boolean dryRun) {
 
   /** Logs a change that was made; nothing in a dry run. */
-  public void log(String what) {
+  public void log(String description) {
     if (!dryRun) {
-      ChangeLog.record(who, Instant.now(), what);
+      ChangeLog.logOperatorAction(who, Instant.now(), description);
     }
   }
 }

@@ -33,7 +33,7 @@ public final class OutboxRepair {
   private static final long MAX_SEARCHED_BYTES = 16 << 20;
 
   /** The most sent messages that are compared with an inbox. */
-  private static final int MAX_CANDIDATES = 100_000;
+  private static final int MAX_RESEND_CANDIDATES = 100_000;
 
   private final Outboxes outboxes;
   private final OutboxStore outbox;
@@ -131,7 +131,7 @@ public final class OutboxRepair {
 
   /** Whether the key can be released only with the source of its sequence numbers. */
   public boolean needsSource(Parked key) {
-    return !outboxes.isNumberedBy(name, key.token(), null);
+    return !outboxes.canContinueKeyNumbers(name, key.token(), null);
   }
 
   /**
@@ -141,7 +141,7 @@ public final class OutboxRepair {
    * @throws IllegalArgumentException if the source is invalid
    */
   public OutboxStore numberedStore(Parked key, @Nullable String source) {
-    if (!outboxes.isNumberedBy(name, key.token(), source)) {
+    if (!outboxes.canContinueKeyNumbers(name, key.token(), source)) {
       throw new IllegalStateException(
           "The messages of key %s have sequence numbers%s: pass the source of the outbox's relays as --key-sequences"
               .formatted(
@@ -183,7 +183,7 @@ public final class OutboxRepair {
   /**
    * Resends all messages that may be those of a gap, and logs that.
    *
-   * @param processed those of some ids that the group is known to have processed
+   * @param findProcessedIds those of some ids that the group is known to have processed
    * @throws IllegalArgumentException if they are too many, or the gap is of another source
    */
   public Resent<String> resendCandidates(
@@ -191,7 +191,7 @@ public final class OutboxRepair {
       String source,
       Instant from,
       Instant until,
-      UnaryOperator<List<String>> processed,
+      UnaryOperator<List<String>> findProcessedIds,
       Operator operator) {
     if (gap.cause() == Gap.Cause.UNKNOWN && !gap.source().equals(source)) {
       throw new IllegalArgumentException(
@@ -199,10 +199,12 @@ public final class OutboxRepair {
     }
     OutboxLedger kept = outboxes.sentLedger(name, null);
     OutboxLedger ledger = operator.dryRun() ? kept.dryRun() : kept;
-    List<String> sent = ledger.ids(gap.topic(), from, until, MAX_CANDIDATES + 1);
+    List<String> sent = ledger.ids(gap.topic(), from, until, MAX_RESEND_CANDIDATES + 1);
     Set<String> ids = new LinkedHashSet<>(sent);
-    for (int at = 0; at < sent.size() && sent.size() <= MAX_CANDIDATES; at += MAX_SEARCHED_ROWS) {
-      processed
+    for (int at = 0;
+        at < sent.size() && sent.size() <= MAX_RESEND_CANDIDATES;
+        at += MAX_SEARCHED_ROWS) {
+      findProcessedIds
           .apply(sent.subList(at, Math.min(sent.size(), at + MAX_SEARCHED_ROWS)))
           .forEach(ids::remove);
     }

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Outboxes {
   /** The first names of the outboxes that {@linkplain #has exist}, sorted. */
-  List<String> names(int most);
+  List<String> names(int limit);
 
   /** Whether an outbox has a message or a parked key, or a relay has used it. */
-  boolean has(String name);
+  boolean has(String outboxName);
 
   /**
    * Opens an outbox, without using it yet.
@@ -25,14 +25,14 @@ public interface Outboxes {
   OutboxStore open(String name, @Nullable String source);
 
   /** The token under which a key is listed while it is parked. */
-  String token(String name, String topic, String key);
+  String parkedKeyToken(String outboxName, String topic, String key);
 
   /** Parks a key by hand; false if it is parked already. */
-  boolean park(String name, String topic, String key, String reason);
+  boolean park(String outboxName, String topic, String key, String reason);
 
   /** Whether the messages of a parked key have no numbers, or the source has a counter for it. */
-  boolean isNumberedBy(String name, String token, @Nullable String source);
+  boolean canContinueKeyNumbers(String outboxName, String keyToken, @Nullable String source);
 
   /** The sent messages that an outbox keeps; an IllegalArgumentException if it cannot keep any. */
-  OutboxLedger sentLedger(String name, @Nullable String source);
+  OutboxLedger sentLedger(String outboxName, @Nullable String source);
 }

@@ -20,7 +20,10 @@ public final class ReportedGaps {
 
   private ReportedGaps() {}
 
-  /** Names a gap. The id changes with the numbers, so that no other gap is meant. */
+  /**
+   * Returns a short id for a gap. The id changes with the gap's sequence numbers, so that a command
+   * never acts on a gap that has changed.
+   */
   public static String id(Gap gap) {
     CRC32 hash = new CRC32();
     hash.update(

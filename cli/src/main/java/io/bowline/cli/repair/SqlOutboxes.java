@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
 /** The outboxes of a SQL database. */
 public record SqlOutboxes(DataSource database) implements Outboxes {
   @Override
-  public List<String> names(int most) {
-    return OutboxKeys.outboxes(database, most);
+  public List<String> names(int limit) {
+    return OutboxKeys.outboxes(database, limit);
   }
 
   @Override
-  public boolean has(String name) {
-    return OutboxKeys.in(database, name).known();
+  public boolean has(String outboxName) {
+    return OutboxKeys.in(database, outboxName).known();
   }
 
   @Override
@@ -27,22 +27,23 @@ public record SqlOutboxes(DataSource database) implements Outboxes {
   }
 
   @Override
-  public String token(String name, String topic, String key) {
-    return OutboxKeys.in(database, name).token(topic, key);
+  public String parkedKeyToken(String outboxName, String topic, String key) {
+    return OutboxKeys.in(database, outboxName).token(topic, key);
   }
 
   @Override
-  public boolean park(String name, String topic, String key, String reason) {
-    return OutboxKeys.in(database, name).park(topic, key, reason);
+  public boolean park(String outboxName, String topic, String key, String reason) {
+    return OutboxKeys.in(database, outboxName).park(topic, key, reason);
   }
 
   @Override
-  public boolean isNumberedBy(String name, String token, @Nullable String source) {
-    return OutboxKeys.in(database, name).isNumberedBy(token, source);
+  public boolean canContinueKeyNumbers(
+      String outboxName, String keyToken, @Nullable String source) {
+    return OutboxKeys.in(database, outboxName).isNumberedBy(keyToken, source);
   }
 
   @Override
-  public OutboxLedger sentLedger(String name, @Nullable String source) {
-    return open(name, source).sent();
+  public OutboxLedger sentLedger(String outboxName, @Nullable String source) {
+    return open(outboxName, source).sent();
   }
 }

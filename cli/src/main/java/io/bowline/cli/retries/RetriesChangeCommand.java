@@ -32,10 +32,10 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
   /** Prints a refusal, or else the effect unless the output is JSON. */
   Outcome printOutcome(Outcome outcome) {
     if (outcome.refusal() != null) {
-      output.printRemark(outcome.refusal());
+      output.printToStderr(outcome.refusal());
     } else if (!output.isJson()) {
       output.print(
-          "Key %s %s %s".formatted(outcome.key(), options.isOrWouldBe(), outcome.effect()));
+          "Key %s %s %s".formatted(outcome.key(), options.verbIsOrWouldBe(), outcome.effect()));
     }
     return outcome;
   }

@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
 /** A command of {@code bowline retries}: on the stored keys of one topic. */
 abstract class RetriesCommand extends Subcommand.OnStore {
   /** The highest {@code --limit}, and the most keys that one command changes. */
-  static final int MAX_LIMIT = 10_000;
+  static final int MAX_LIMIT_OPTION = 10_000;
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   String topic = "";
@@ -47,7 +47,7 @@ abstract class RetriesCommand extends Subcommand.OnStore {
     /** Says that a key has nothing in the store. */
     String describeAbsentKey(String key) {
       return "Key %s has no stored message in group %s of %s".formatted(key, group, topic)
-          + Escapes.HINT;
+          + Escapes.ESCAPED_OPTION_HINT;
     }
   }
 
@@ -56,9 +56,10 @@ abstract class RetriesCommand extends Subcommand.OnStore {
    *
    * @throws IllegalStateException if there is none, or one of those asked for is not among them
    */
-  List<String> requireKnownGroups(RetryStore retries, List<String> asked) {
+  List<String> requireKnownGroups(RetryStore retries, List<String> requestedGroups) {
     List<String> known = retries.groups(topic).stream().sorted().toList();
-    List<String> unknown = asked.stream().filter(group -> !known.contains(group)).toList();
+    List<String> unknown =
+        requestedGroups.stream().filter(group -> !known.contains(group)).toList();
     if (known.isEmpty() || !unknown.isEmpty()) {
       String seen =
           known.isEmpty()
@@ -73,8 +74,8 @@ abstract class RetriesCommand extends Subcommand.OnStore {
     return known;
   }
 
-  static void requireLimit(int limit) {
-    WrongUsage.requireWithin("--limit", limit, 1, MAX_LIMIT);
+  static void requireValidLimit(int limit) {
+    WrongUsage.requireWithin("--limit", limit, 1, MAX_LIMIT_OPTION);
   }
 
   static String formatState(StoredKey key) {
@@ -107,7 +108,7 @@ abstract class RetriesCommand extends Subcommand.OnStore {
     return table;
   }
 
-  Map<String, @Nullable Object> json(StoredKey key) {
+  Map<String, @Nullable Object> keyToJson(StoredKey key) {
     return Output.fields(
         "state", formatState(key),
         "key", key.key().orElse(null),

@@ -29,7 +29,7 @@ public final class RetriesEditCommand extends RetriesChangeCommand.OnMessage {
       names = "--file",
       paramLabel = "FILE",
       description = "The new body; read from standard input if omitted.")
-  private @Nullable Path file;
+  private @Nullable Path bodyFile;
 
   private final BodyInput input;
 
@@ -41,6 +41,6 @@ public final class RetriesEditCommand extends RetriesChangeCommand.OnMessage {
   @Override
   public Integer call() {
     KeyRepair repair = newKeyRepair(openStoredKeys());
-    return reportOutcome(repair.edit(key(), id(), input.readReplacement(file)));
+    return reportOutcome(repair.edit(key(), id(), input.readReplacement(bodyFile)));
   }
 }

@@ -41,7 +41,8 @@ public final class RetriesListCommand extends RetriesCommand.OnGroup {
       names = "--limit",
       paramLabel = "N",
       defaultValue = "100",
-      description = "Lists up to N keys, ${DEFAULT-VALUE} by default, at most " + MAX_LIMIT + ".")
+      description =
+          "Lists up to N keys, ${DEFAULT-VALUE} by default, at most " + MAX_LIMIT_OPTION + ".")
   private int limit;
 
   public RetriesListCommand(Terminal terminal) {
@@ -50,7 +51,7 @@ public final class RetriesListCommand extends RetriesCommand.OnGroup {
 
   @Override
   public Integer call() {
-    requireLimit(limit);
+    requireValidLimit(limit);
     if (onlyParked && onlyWaiting) {
       throw new WrongUsage("--parked and --waiting exclude each other: omit both to list all keys");
     }
@@ -70,7 +71,7 @@ public final class RetriesListCommand extends RetriesCommand.OnGroup {
             "complete",
             complete,
             "keys",
-            listed.stream().map(this::json).toList()),
+            listed.stream().map(this::keyToJson).toList()),
         () -> printKeys(listed, complete));
     return Exit.of(listed.stream().noneMatch(StoredKey::isParked));
   }

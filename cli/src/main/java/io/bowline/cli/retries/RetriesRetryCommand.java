@@ -32,12 +32,13 @@ import picocli.CommandLine.Option;
     })
 public final class RetriesRetryCommand extends RetriesChangeCommand {
   @ArgGroup(multiplicity = "1")
-  private Choice choice = new Choice();
+  private Choice keySelection = new Choice();
 
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "With --all: the N oldest keys; " + MAX_LIMIT + " by default, and at most.")
+      description =
+          "With --all: the N oldest keys; " + MAX_LIMIT_OPTION + " by default, and at most.")
   private @Nullable Integer limit;
 
   @Mixin private final Escapes escapes = new Escapes();
@@ -61,28 +62,28 @@ public final class RetriesRetryCommand extends RetriesChangeCommand {
 
   @Override
   public Integer call() {
-    if (limit != null && !choice.all) {
+    if (limit != null && !keySelection.all) {
       throw new WrongUsage("--limit needs --all");
     }
-    if (escapes.isWanted() && choice.all) {
+    if (escapes.isEnabled() && keySelection.all) {
       throw new WrongUsage("--escaped needs --key");
     }
-    int most = limit == null ? MAX_LIMIT : limit;
-    requireLimit(most);
+    int most = limit == null ? MAX_LIMIT_OPTION : limit;
+    requireValidLimit(most);
     StoredKeys keys = openStoredKeys();
-    if (!choice.all) {
+    if (!keySelection.all) {
       return reportOutcomes(
-          retryKeys(keys, choice.keys.stream().map(escapes::unescape).toList()), true);
+          retryKeys(keys, keySelection.keys.stream().map(escapes::unescape).toList()), true);
     }
     List<StoredKey> parked = keys.parked(most + 1);
     List<Outcome> outcomes =
         retryKeys(keys, parked.stream().limit(most).flatMap(one -> one.key().stream()).toList());
     if (parked.size() > most) {
-      output.printRemark(
+      output.printToStderr(
           "More than %s parked: repeat the command for the others"
               .formatted(Plural.of(most, "key was", "keys were")));
     } else if (parked.isEmpty()) {
-      output.printRemark("No key is parked. A waiting key is retried by its --key");
+      output.printToStderr("No key is parked. A waiting key is retried by its --key");
     }
     return reportOutcomes(outcomes, parked.size() <= most);
   }

@@ -39,7 +39,7 @@ import picocli.CommandLine.Option;
     })
 public final class RetriesShowCommand extends RetriesCommand.OnGroup {
   @Option(names = "--key", required = true, paramLabel = "KEY", description = "The key.")
-  private String typedKey = "";
+  private String keyArgument = "";
 
   @Mixin private final Escapes escapes = new Escapes();
 
@@ -48,7 +48,7 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
       paramLabel = "N",
       defaultValue = "10",
       description =
-          "Shows up to N messages, ${DEFAULT-VALUE} by default, at most " + MAX_LIMIT + ".")
+          "Shows up to N messages, ${DEFAULT-VALUE} by default, at most " + MAX_LIMIT_OPTION + ".")
   private int limit;
 
   @Option(names = "--bodies", description = "Also shows headers and bodies.")
@@ -59,7 +59,7 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
       paramLabel = "N",
       description =
           "With --bodies: up to N bytes of each, "
-              + MessageView.DEFAULT_BODY_BYTES
+              + MessageView.DEFAULT_SHOWN_BODY_BYTES
               + " by default.")
   private @Nullable Integer maxBodyBytes;
 
@@ -69,11 +69,11 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
 
   @Override
   public Integer call() {
-    requireLimit(limit);
+    requireValidLimit(limit);
     if (maxBodyBytes != null && (!showBodies || maxBodyBytes < 0)) {
       throw new WrongUsage("--bytes needs --bodies, and must not be negative");
     }
-    String key = escapes.unescape(typedKey);
+    String key = escapes.unescape(keyArgument);
     StoredKeys keys = openStoredKeys();
     Optional<StoredKey> state = keys.find(key);
     List<StoredMessage> found = keys.messages(key, limit + 1);
@@ -90,7 +90,7 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
               "group",
               group,
               "key",
-              json(state.get()),
+              keyToJson(state.get()),
               "complete",
               complete,
               "messages",
@@ -118,7 +118,7 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
         (complete ? "%s" : "Only the first %s: --limit shows more")
             .formatted(Plural.of(shown.size(), "message")));
     for (StoredMessage one : showBodies ? shown : List.<StoredMessage>of()) {
-      output.printVerbatim("\n" + toView(one.message()).formatPage());
+      output.printVerbatim("\n" + toView(one.message()).formatMultiline());
       editedView(one).ifPresent(edited -> output.printVerbatim("edited " + edited.formatBody()));
     }
   }
@@ -126,25 +126,27 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
   private MessageView toView(Received message) {
     return new MessageView(
         message,
-        maxBodyBytes == null ? Integer.parseInt(MessageView.DEFAULT_BODY_BYTES) : maxBodyBytes);
+        maxBodyBytes == null
+            ? Integer.parseInt(MessageView.DEFAULT_SHOWN_BODY_BYTES)
+            : maxBodyBytes);
   }
 
-  private Optional<MessageView> editedView(StoredMessage one) {
-    return one.editedBody().map(body -> toView(one.message().withBody(body)));
+  private Optional<MessageView> editedView(StoredMessage stored) {
+    return stored.editedBody().map(body -> toView(stored.message().withBody(body)));
   }
 
-  private Map<String, @Nullable Object> toJson(StoredMessage one) {
+  private Map<String, @Nullable Object> toJson(StoredMessage stored) {
     Map<String, @Nullable Object> fields =
         Output.fields(
-            "id", one.content().id(),
-            "storedAt", one.storedAt().toString(),
-            "attempts", one.content().attempts(),
-            "bytes", one.content().body().length,
-            "skipped", one.skipped(),
-            "edited", one.editedBody().isPresent());
+            "id", stored.content().id(),
+            "storedAt", stored.storedAt().toString(),
+            "attempts", stored.content().attempts(),
+            "bytes", stored.content().body().length,
+            "skipped", stored.skipped(),
+            "edited", stored.editedBody().isPresent());
     if (showBodies) {
-      fields.put("original", toView(one.message()));
-      editedView(one).ifPresent(edited -> fields.put("replacement", edited));
+      fields.put("original", toView(stored.message()));
+      editedView(stored).ifPresent(edited -> fields.put("replacement", edited));
     }
     return fields;
   }

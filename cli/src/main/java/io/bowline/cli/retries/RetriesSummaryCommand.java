@@ -55,9 +55,9 @@ public final class RetriesSummaryCommand extends RetriesCommand {
     return Exit.of(all.values().stream().allMatch(one -> one.parked() == 0));
   }
 
-  private void printSummaries(Map<String, Summary> all) {
+  private void printSummaries(Map<String, Summary> summariesByGroup) {
     Table table = new Table("GROUP", "KEYS", "PARKED", "MESSAGES", "OLDEST", "OVERDUE");
-    all.forEach(
+    summariesByGroup.forEach(
         (group, one) ->
             table.addRow(
                 group,
@@ -69,13 +69,13 @@ public final class RetriesSummaryCommand extends RetriesCommand {
     output.print(table);
   }
 
-  private static Map<String, @Nullable Object> toJson(String group, Summary one) {
+  private static Map<String, @Nullable Object> toJson(String group, Summary summary) {
     return Output.fields(
         "group", group,
-        "keys", one.keys(),
-        "parked", one.parked(),
-        "messages", one.messages(),
-        "oldestSeconds", Spans.seconds(one.oldest()),
-        "overdueSeconds", Spans.seconds(one.overdue()));
+        "keys", summary.keys(),
+        "parked", summary.parked(),
+        "messages", summary.messages(),
+        "oldestSeconds", Spans.seconds(summary.oldest()),
+        "overdueSeconds", Spans.seconds(summary.overdue()));
   }
 }

@@ -28,12 +28,12 @@ final class Removal {
   @Option(
       names = "--unused",
       description = "States that no running service uses these rows, where that cannot be checked.")
-  private boolean statedUnused;
+  private boolean operatorConfirmedUnused;
 
-  @Mixin private final Change change = new Change();
+  @Mixin private final Change changeOptions = new Change();
 
-  boolean isStatedUnused() {
-    return statedUnused;
+  boolean hasOperatorConfirmedUnused() {
+    return operatorConfirmedUnused;
   }
 
   /**
@@ -53,8 +53,8 @@ final class Removal {
                 .formatted(owner, rows.table(), rows.newest(), Spans.shown(minIdleTime)));
       }
     }
-    if (!found.isEmpty() && !change.isDryRun()) {
-      change
+    if (!found.isEmpty() && !changeOptions.isDryRun()) {
+      changeOptions
           .operator()
           .log(
               "began to remove the rows of %s from %s"
@@ -64,7 +64,7 @@ final class Removal {
     output.printResult(
         Output.fields(
             "dryRun",
-            change.isDryRun(),
+            changeOptions.isDryRun(),
             "tables",
             found.stream()
                 .map(rows -> Output.fields("table", rows.table(), "rows", rows.count()))
@@ -81,7 +81,7 @@ final class Removal {
       output.print(
           "%s %s of %s from %s"
               .formatted(
-                  change.isDryRun() ? "Would remove" : "Removed",
+                  changeOptions.isDryRun() ? "Would remove" : "Removed",
                   Plural.of(rows.count(), "row", "rows"),
                   owner,
                   rows.table()));

@@ -86,23 +86,24 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
             now,
             idle -> found.forEach(rows -> tables.deleteUpTo(rows, now.minus(idle))));
     if (selectedTables.isEmpty()) {
-      output.printRemark("What the group has in a retry store and gap store is not removed");
+      output.printToStderr("What the group has in a retry store and gap store is not removed");
     }
     return status;
   }
 
-  private void refuseIfRunning(String whose) {
+  private void refuseIfRunning(String groupDescription) {
     Fact<Boolean> running = hasMembers();
-    if (running.value().isEmpty() && !removal.isStatedUnused()) {
+    if (running.value().isEmpty() && !removal.hasOperatorConfirmedUnused()) {
       throw new IllegalStateException(
           "Nothing is removed: whether %s has a consumer is unknown (%s). If it has none, add --unused"
-              .formatted(whose, running.why()));
+              .formatted(groupDescription, running.why()));
     }
-    if (running.value().orElse(false) && (selectedTables.isEmpty() || !removal.isStatedUnused())) {
+    if (running.value().orElse(false)
+        && (selectedTables.isEmpty() || !removal.hasOperatorConfirmedUnused())) {
       throw new IllegalStateException(
           ("Nothing is removed: %s has a running consumer. If it no longer uses one of its stores,"
                   + " name that by --table, and add --unused")
-              .formatted(whose));
+              .formatted(groupDescription));
     }
   }
 

@@ -41,7 +41,9 @@ public final class RemoveSentCommand extends Subcommand.OnStore {
     JdbcOutbox outbox = WrongUsage.wrapIllegalArgument(() -> JdbcOutbox.in(database, outboxName));
     StoreTables tables = new StoreTables(database);
     List<Rows> kept = tables.summarizeSent(outboxName);
-    if (!kept.isEmpty() && !removal.isStatedUnused() && tables.hasRunningRelay(outboxName)) {
+    if (!kept.isEmpty()
+        && !removal.hasOperatorConfirmedUnused()
+        && tables.hasRunningRelay(outboxName)) {
       throw new IllegalStateException(
           "Nothing is removed: outbox %s has a running relay. If that has no keepSent, add --unused"
               .formatted(outboxName));

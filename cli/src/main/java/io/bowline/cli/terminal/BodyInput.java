@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads a body from a file or from standard input, byte for byte and up to a limit. */
 public final class BodyInput {
   /** The default limit: 16 MiB, of which a heap of 128 MiB holds the copies. */
-  public static final int MAX_MIB = 16;
+  public static final int DEFAULT_MAX_BODY_MIB = 16;
 
   /**
    * A body may be as large as the heap divided by this number, since reading and sending copy it.
@@ -23,9 +23,12 @@ public final class BodyInput {
     this.terminal = terminal;
   }
 
-  /** Reads a body that replaces another. A failed step of a pipe must not make that empty. */
+  /**
+   * Reads a body that replaces another. Empty standard input is refused, since it may come from a
+   * failed step of a pipe.
+   */
   public byte[] readReplacement(@Nullable Path file) {
-    byte[] body = read(file, MAX_MIB, "check the file");
+    byte[] body = read(file, DEFAULT_MAX_BODY_MIB, "check the file");
     if (body.length == 0 && file == null) {
       throw new WrongUsage("Standard input is empty. For an empty body, give an empty --file");
     }
@@ -35,10 +38,10 @@ public final class BodyInput {
   /**
    * Reads a file, or standard input for null.
    *
-   * @param advice what to do if the body is too large
+   * @param tooLargeAdvice what to do if the body is too large
    */
-  public byte[] read(@Nullable Path file, int maxMib, String advice) {
-    if (file == null && terminal.live()) {
+  public byte[] read(@Nullable Path file, int maxMib, String tooLargeAdvice) {
+    if (file == null && terminal.interactive()) {
       terminal.err().println("Enter the body, and end it with Ctrl-D");
     }
     try (InputStream in = file == null ? terminal.in() : Files.newInputStream(file)) {
@@ -52,7 +55,7 @@ public final class BodyInput {
                     fitting,
                     fitting < maxMib
                         ? "check the input, or give Java a larger heap with -Xmx"
-                        : advice));
+                        : tooLargeAdvice));
       }
       return body;
     } catch (IOException unreadable) {

@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
 /** Reads the escapes of {@link Output#escapeControls} in arguments, if the user asks for that. */
 public final class Escapes {
   /** The hint that is appended to the error for an unknown key. */
-  public static final String HINT =
+  public static final String ESCAPED_OPTION_HINT =
       ". For a key that is listed with escapes like \\x0a, add --escaped";
 
   private static final Pattern ESCAPE = Pattern.compile("\\\\x(\\p{XDigit}{2})");
@@ -19,7 +19,7 @@ public final class Escapes {
           "Reads \\xNN in keys and ids as that character, as list prints it; \\x5c is a backslash.")
   private boolean enabled;
 
-  public boolean isWanted() {
+  public boolean isEnabled() {
     return enabled;
   }
 

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The exit statuses, for scripts. They are stable. */
 public final class Exit {
-  /** Success, and nothing was found. */
+  /** The exit status of a command that succeeded and found no problem. */
   public static final int FINE = 0;
 
-  /** Something was found, refused or not done. */
+  /** The exit status of a command that found a problem, was refused, or did not do everything. */
   public static final int FINDINGS = 1;
 
   /** Invalid arguments; nothing was done. */

@@ -18,7 +18,7 @@ public final class FindingView {
         };
     Finding alone =
         new Finding(finding.check(), finding.status(), finding.read(), finding.meaning(), "");
-    output.printStatus(colour, "  " + alone);
+    output.printWithColouredFirstWord(colour, "  " + alone);
     if (!finding.remedy().isEmpty()) {
       output.print("      Remedy: " + finding.remedy());
     }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** Formats a message, with its body as text if possible, otherwise as hexadecimal digits. */
 public final class MessageView {
   /** The default number of bytes shown of a body: 4,096. */
-  public static final String DEFAULT_BODY_BYTES = "4096";
+  public static final String DEFAULT_SHOWN_BODY_BYTES = "4096";
 
   private final BodyText body;
   private final String id;
@@ -26,14 +26,14 @@ public final class MessageView {
 
   private final Map<String, String> locationLines = new LinkedHashMap<>();
 
-  public MessageView(Received message, int bytes) {
+  public MessageView(Received message, int maxShownBytes) {
     this(
         message.id(),
         message.key().orElse(null),
         message.topic(),
         message.headers(),
         message.body(),
-        bytes);
+        maxShownBytes);
     Received.Origin origin = message.origin();
     locationFields.put("lane", origin.lane());
     locationFields.put("position", origin.position());
@@ -43,14 +43,14 @@ public final class MessageView {
   }
 
   /** A message that waits in an outbox. */
-  public MessageView(OutboxRow row, int bytes) {
+  public MessageView(OutboxRow row, int maxShownBytes) {
     this(
         row.message().id().orElseThrow(),
         row.message().key().orElse(null),
         row.message().topic(),
         row.message().headers(),
         row.message().body(),
-        bytes);
+        maxShownBytes);
     locationFields.put("number", row.number() == 0 ? null : row.number());
     locationLines.put("number", row.number() == 0 ? "-" : Long.toString(row.number()));
   }
@@ -60,14 +60,14 @@ public final class MessageView {
       @Nullable String key,
       String topic,
       Map<String, String> headers,
-      byte[] whole,
-      int bytes) {
-    WrongUsage.requireWithin("--bytes", bytes, 0, Integer.MAX_VALUE);
+      byte[] fullBody,
+      int maxShownBytes) {
+    WrongUsage.requireWithin("--bytes", maxShownBytes, 0, Integer.MAX_VALUE);
     this.id = id;
     this.key = key;
     this.topic = topic;
     this.headers = headers;
-    this.body = BodyText.of(whole, bytes);
+    this.body = BodyText.of(fullBody, maxShownBytes);
   }
 
   /**
@@ -86,7 +86,7 @@ public final class MessageView {
   }
 
   /** Formats the whole message on several lines. */
-  public String formatPage() {
+  public String formatMultiline() {
     StringBuilder page = new StringBuilder();
     appendField(page, "id", id);
     appendField(page, "key", formatKey());

@@ -61,16 +61,16 @@ public final class Output {
   }
 
   /** Whether the output is a terminal and not JSON. */
-  public boolean isLive() {
-    return terminal.live() && !json;
+  public boolean isInteractiveText() {
+    return terminal.interactive() && !json;
   }
 
   /** Prints the only result: as JSON if that was asked for, otherwise by {@code text}. */
-  public void printResult(Map<String, ?> fields, Runnable text) {
+  public void printResult(Map<String, ?> fields, Runnable printAsText) {
     if (json) {
       printJsonDocument(fields);
     } else {
-      text.run();
+      printAsText.run();
     }
   }
 
@@ -90,8 +90,8 @@ public final class Output {
   }
 
   /** Prints a message as it is, whatever it contains: as the only result, or as one of several. */
-  public void printMessageJson(MessageView message, boolean only) {
-    printVerbatim(toJsonText(message.toJson(), only));
+  public void printMessageJson(MessageView message, boolean isOnlyResult) {
+    printVerbatim(toJsonText(message.toJson(), isOnlyResult));
   }
 
   /**
@@ -113,7 +113,7 @@ public final class Output {
     return value instanceof String text ? terminal.secrets().hideInAddresses(text) : value;
   }
 
-  /** The text of a failure, for a field of a result. */
+  /** Masks the secrets in the text of a failure, so that it can be a field of a result. */
   public @Nullable String hideSecrets(@Nullable String text) {
     return text == null ? null : terminal.secrets().hideIn(text);
   }
@@ -143,16 +143,16 @@ public final class Output {
   }
 
   public void print(Table table) {
-    printEscaped(table.toString());
+    printAlreadyEscaped(table.toString());
   }
 
   /** Prints lines in which the caller has escaped all text of users. */
-  public void printEscaped(String lines) {
+  public void printAlreadyEscaped(String lines) {
     printVerbatim(terminal.secrets().hideInAddresses(lines));
   }
 
   /** Prints a line whose first word is in a colour, if the output is a terminal. */
-  public void printStatus(Colour colour, String text) {
+  public void printWithColouredFirstWord(Colour colour, String text) {
     printVerbatim(maskAndEscape(text).replaceFirst("\\S+", withColour(colour, "$0")));
   }
 
@@ -161,7 +161,7 @@ public final class Output {
   }
 
   /** Whether output was lost, as in a closed pipe. A command without an end must stop then. */
-  public boolean isBroken() {
+  public boolean hasWriteFailed() {
     return terminal.out().checkError();
   }
 
@@ -172,14 +172,14 @@ public final class Output {
   }
 
   /** Prints a remark that is not part of the result. */
-  public void printRemark(String text) {
+  public void printToStderr(String text) {
     terminal.err().println(escapeControls(terminal.secrets().hideIn(text)));
     terminal.err().flush();
   }
 
   /** Prints what a result does not cover. */
   public void printUnchecked(List<Unchecked> all) {
-    all.forEach(one -> printRemark("NOT CHECKED: " + one));
+    all.forEach(one -> printToStderr("NOT CHECKED: " + one));
   }
 
   /** The field {@code unchecked} of a result. */
@@ -190,7 +190,7 @@ public final class Output {
   }
 
   private String withColour(Colour colour, String text) {
-    return isLive() ? "\u001b[" + colour.code + "m" + text + "\u001b[0m" : text;
+    return isInteractiveText() ? "\u001b[" + colour.code + "m" + text + "\u001b[0m" : text;
   }
 
   /** Creates fields in this order from alternating names and values. */

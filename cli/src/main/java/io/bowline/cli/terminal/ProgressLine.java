@@ -19,7 +19,7 @@ public final class ProgressLine implements AutoCloseable {
 
   public ProgressLine(Terminal terminal, Output output) {
     this.terminal = terminal;
-    this.canRedraw = output.isLive();
+    this.canRedraw = output.isInteractiveText();
   }
 
   /**

@@ -50,10 +50,11 @@ final class SecretSyntax {
   private static final String HOSTS = "(?:[\\w.,-]|\\[[\\w:.%]*+\\]|:\\d++(?![\\w.-]))++";
 
   /** An address up to its first setting, after which an {@code @} ends no password. */
-  private static final Pattern BEFORE_SETTINGS =
+  private static final Pattern ADDRESS_BEFORE_SETTINGS =
       Pattern.compile("(?:[^/?@]*@)?" + HOSTS + "(?:/[^?;@]*)?(?=[?;&][\\w.-]+=)");
 
-  private static final Pattern WITHOUT_LOGIN = Pattern.compile("(?s)" + HOSTS + "(?:[/?;&#].*)?");
+  private static final Pattern ADDRESS_WITHOUT_LOGIN =
+      Pattern.compile("(?s)" + HOSTS + "(?:[/?;&#].*)?");
   private static final Pattern QUERY = Pattern.compile("(?s)[?;&]([\\w.-]+=.+)");
 
   /** Where a parser may cut a secret, to quote only a part of it. */
@@ -80,13 +81,13 @@ final class SecretSyntax {
     return syntax.foundSecrets;
   }
 
-  private static boolean isFollowedBySecret(List<String> arguments, int at) {
-    if (at < 0) {
+  private static boolean isFollowedBySecret(List<String> arguments, int index) {
+    if (index < 0) {
       return false;
     }
-    boolean isProperty = at > 0 && arguments.get(at - 1).equals("--property");
+    boolean isProperty = index > 0 && arguments.get(index - 1).equals("--property");
     return (isProperty ? SECRET_NAME_WITHOUT_VALUE : PASSWORD_OPTION)
-        .matcher(arguments.get(at))
+        .matcher(arguments.get(index))
         .matches();
   }
 
@@ -124,7 +125,7 @@ final class SecretSyntax {
       return;
     }
     String rest = hasScheme ? text.substring(scheme.end()) : text;
-    Matcher place = BEFORE_SETTINGS.matcher(rest);
+    Matcher place = ADDRESS_BEFORE_SETTINGS.matcher(rest);
     int end = place.lookingAt() ? place.end() : rest.length();
     int at = rest.lastIndexOf('@', end);
     int colon = rest.indexOf(':');
@@ -148,7 +149,7 @@ final class SecretSyntax {
   }
 
   private static boolean isWithoutLogin(String afterScheme) {
-    return WITHOUT_LOGIN.matcher(afterScheme).matches();
+    return ADDRESS_WITHOUT_LOGIN.matcher(afterScheme).matches();
   }
 
   private void addSecretAndParts(String secret) {

@@ -23,16 +23,20 @@ public final class Secrets {
   /** A secret with fewer characters is hidden only as a whole word, or no text would be legible. */
   private static final int MIN_SUBSTRING_MATCH_CHARS = 6;
 
-  private static final Pattern ADDRESS = Pattern.compile(":/|jdbc:");
+  private static final Pattern ADDRESS_INDICATOR = Pattern.compile(":/|jdbc:");
 
   private final Map<String, Pattern> patternsBySecret = new ConcurrentHashMap<>();
 
   /** Adds a secret, also in the forms that it takes in addresses and quotations. */
   public void add(String secret) {
-    secret.lines().map(String::strip).filter(line -> !line.isEmpty()).forEach(this::addForms);
+    secret
+        .lines()
+        .map(String::strip)
+        .filter(line -> !line.isEmpty())
+        .forEach(this::addWithEncodedVariants);
   }
 
-  private void addForms(String secret) {
+  private void addWithEncodedVariants(String secret) {
     String encoded = URLEncoder.encode(secret, UTF_8);
     List<String> forms =
         List.of(
@@ -58,15 +62,16 @@ public final class Secrets {
   }
 
   /** Adds the secrets in the arguments of a command, which need not be valid. */
-  public void addArguments(List<String> arguments) {
+  public void addSecretsInArguments(List<String> arguments) {
     SecretSyntax.findInArguments(arguments).forEach(this::add);
   }
 
   /** Adds the secrets in a setting of a client. */
-  public void addSetting(String name, String value) {
+  public void addSecretsInSetting(String name, String value) {
     SecretSyntax.findInText(name + "=" + value).forEach(this::add);
     if (value.isEmpty() && !name.contains(".")) {
-      add(name); // a password file that was read as settings
+      // A name without a value may be the content of a password file that was read as settings.
+      add(name);
     }
   }
 
@@ -80,7 +85,9 @@ public final class Secrets {
    * stays, since scripts read it.
    */
   String hideInAddresses(String result) {
-    return ADDRESS.matcher(result).find() ? maskMatches(result, Secrets::isCredential) : result;
+    return ADDRESS_INDICATOR.matcher(result).find()
+        ? maskMatches(result, Secrets::isCredential)
+        : result;
   }
 
   private static boolean isCredential(String text, MatchResult found) {

@@ -10,35 +10,39 @@ import java.util.concurrent.TimeUnit;
  * the command has cleaned up. Thread-safe.
  */
 public final class Stop implements AutoCloseable {
-  /** The longest wait after Ctrl-C: 10 s. */
-  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
+  /**
+   * How long the process waits for a command after Ctrl-C, in addition to the time that the command
+   * asks for: 10 s.
+   */
+  private static final Duration BASE_SHUTDOWN_TIMEOUT = Duration.ofSeconds(10);
 
   private final CountDownLatch stopRequested = new CountDownLatch(1);
   private final CountDownLatch commandEnded = new CountDownLatch(1);
   private final Thread shutdownHook = new Thread(this::requestStopAndWait, "bowline-stop");
-  private final Runnable signal;
+  private final Runnable ctrlCAction;
   private final Duration shutdownTimeout;
 
-  private Stop(Runnable signal, Duration shutdownTimeout) {
-    this.signal = signal;
+  private Stop(Runnable ctrlCAction, Duration shutdownTimeout) {
+    this.ctrlCAction = ctrlCAction;
     this.shutdownTimeout = shutdownTimeout;
   }
 
-  public static Stop atInterrupt() {
-    return atInterrupt(Duration.ZERO);
+  public static Stop listenForCtrlC() {
+    return listenForCtrlC(Duration.ZERO);
   }
 
   /** Creates a stop that reacts to Ctrl-C, for a command that may need this long to end. */
-  public static Stop atInterrupt(Duration longest) {
-    return new Stop(() -> {}, DRAIN_TIMEOUT.plus(longest)).registerShutdownHook();
+  public static Stop listenForCtrlC(Duration extraShutdownTime) {
+    return new Stop(() -> {}, BASE_SHUTDOWN_TIMEOUT.plus(extraShutdownTime)).registerShutdownHook();
   }
 
   /**
    * Creates a stop that interrupts the command's thread on Ctrl-C, for a command that may need this
    * long to end.
    */
-  public static Stop interrupting(Thread command, Duration longest) {
-    return new Stop(command::interrupt, DRAIN_TIMEOUT.plus(longest)).registerShutdownHook();
+  public static Stop interruptOnCtrlC(Thread command, Duration extraShutdownTime) {
+    return new Stop(command::interrupt, BASE_SHUTDOWN_TIMEOUT.plus(extraShutdownTime))
+        .registerShutdownHook();
   }
 
   private Stop registerShutdownHook() {
@@ -48,7 +52,7 @@ public final class Stop implements AutoCloseable {
 
   private void requestStopAndWait() {
     request();
-    signal.run();
+    ctrlCAction.run();
     try {
       commandEnded.await(shutdownTimeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
@@ -67,9 +71,9 @@ public final class Stop implements AutoCloseable {
   }
 
   /** Waits at most this long; returns true if the command must end. */
-  public boolean awaitRequest(Duration within) {
+  public boolean awaitRequest(Duration timeout) {
     try {
-      return stopRequested.await(within.toNanos(), TimeUnit.NANOSECONDS);
+      return stopRequested.await(timeout.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return true;

@@ -10,15 +10,18 @@ import java.util.stream.Collectors;
 /** Formats rows with aligned columns. In the column KEY, quotes show spaces at the ends. */
 public final class Table {
   /** A longer cell shifts the rest of its own row, and does not widen its column. */
-  private static final int MAX_WIDTH = 100;
+  private static final int MAX_COLUMN_WIDTH = 100;
 
-  /** A key with an end that cannot be seen, or one that would look like none or a quoted key. */
+  /**
+   * Matches keys that are printed in quotes: those that are empty, are a hyphen, begin with a
+   * quote, or begin or end with a space.
+   */
   private static final Pattern NEEDS_QUOTES = Pattern.compile("^-?$|^[\\p{Z}\"]|\\p{Z}$");
 
   private final List<List<String>> rows = new ArrayList<>();
 
-  public Table(String... heads) {
-    rows.add(List.of(heads));
+  public Table(String... columnHeadings) {
+    rows.add(List.of(columnHeadings));
   }
 
   /** A key as it is printed; a hyphen stands for none. */
@@ -42,7 +45,7 @@ public final class Table {
     return this;
   }
 
-  /** The number of lines. */
+  /** The number of lines of the table, including its heading. */
   public int lineCount() {
     return rows.size();
   }
@@ -59,7 +62,7 @@ public final class Table {
     for (List<String> row : rows) {
       for (int i = 0; i < row.size(); i++) {
         int length = row.get(i).length();
-        widths[i] = Math.max(widths[i], length > MAX_WIDTH ? 0 : length);
+        widths[i] = Math.max(widths[i], length > MAX_COLUMN_WIDTH ? 0 : length);
       }
     }
     return rows.stream().map(row -> formatRow(row, widths)).collect(Collectors.joining("\n"));

@@ -17,7 +17,7 @@ import picocli.CommandLine.Help.Ansi;
  * @param out standard output, for results
  * @param err standard error, for errors and remarks; it hides the secrets
  * @param in standard input
- * @param live whether it is a terminal, so that colours and redrawing are possible
+ * @param interactive whether it is a terminal, so that colours and redrawing are possible
  * @param environment the environment variables
  * @param secrets what must not be printed
  */
@@ -25,26 +25,26 @@ public record Terminal(
     PrintWriter out,
     PrintWriter err,
     InputStream in,
-    boolean live,
+    boolean interactive,
     Map<String, String> environment,
     Secrets secrets) {
   /** The environment variables with the passwords of the broker and of a store. */
-  public static final String PASSWORD = "BOWLINE_PASSWORD";
+  public static final String BROKER_PASSWORD_VARIABLE = "BOWLINE_PASSWORD";
 
-  public static final String STORE_PASSWORD = "BOWLINE_STORE_PASSWORD";
+  public static final String STORE_PASSWORD_VARIABLE = "BOWLINE_STORE_PASSWORD";
 
   /** A terminal that knows the secrets of the environment, and hides all that it learns. */
   public static Terminal of(
       PrintWriter out,
       PrintWriter err,
       InputStream in,
-      boolean live,
+      boolean interactive,
       Map<String, String> environment) {
     Secrets secrets = new Secrets();
-    secrets.add(environment.getOrDefault(PASSWORD, ""));
-    secrets.add(environment.getOrDefault(STORE_PASSWORD, ""));
+    secrets.add(environment.getOrDefault(BROKER_PASSWORD_VARIABLE, ""));
+    secrets.add(environment.getOrDefault(STORE_PASSWORD_VARIABLE, ""));
     PrintWriter hiding = new PrintWriter(new Diagnostics(err, secrets), true, UTF_8);
-    return new Terminal(out, hiding, in, live, environment, secrets);
+    return new Terminal(out, hiding, in, interactive, environment, secrets);
   }
 
   public static Terminal system() {

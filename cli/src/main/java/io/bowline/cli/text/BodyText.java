@@ -21,16 +21,17 @@ import java.util.Optional;
 public record BodyText(String shown, boolean isText, int shownBytes, int size) {
 
   /** Formats up to this many bytes. */
-  public static BodyText of(byte[] whole, int bytes) {
-    byte[] body = whole.length <= bytes ? whole : Arrays.copyOf(whole, bytes);
-    Optional<String> text = decodeIfReadable(body, whole.length > bytes);
+  public static BodyText of(byte[] fullBody, int maxShownBytes) {
+    byte[] body =
+        fullBody.length <= maxShownBytes ? fullBody : Arrays.copyOf(fullBody, maxShownBytes);
+    Optional<String> text = decodeIfReadable(body, fullBody.length > maxShownBytes);
     String shown = text.orElseGet(() -> HexFormat.of().formatHex(body));
-    return new BodyText(shown, text.isPresent(), body.length, whole.length);
+    return new BodyText(shown, text.isPresent(), body.length, fullBody.length);
   }
 
   /** A shortened body may end within a character. */
-  private static Optional<String> decodeIfReadable(byte[] bytes, boolean cut) {
-    for (int less = 0; less <= (cut ? 3 : 0) && less <= bytes.length; less++) {
+  private static Optional<String> decodeIfReadable(byte[] bytes, boolean truncated) {
+    for (int less = 0; less <= (truncated ? 3 : 0) && less <= bytes.length; less++) {
       try {
         String text =
             UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes, 0, bytes.length - less)).toString();

@@ -60,7 +60,7 @@ public final class AuditCommand extends Subcommand.OnBroker {
     try (Bowline bowline = access.connect()) {
       List<String> all = topics.isEmpty() ? bowline.admin().topics() : topics;
       if (all.isEmpty()) {
-        output.printRemark("The broker has no topics");
+        output.printToStderr("The broker has no topics");
       }
       AuditReport report = bowline.audit(all.stream().map(usageOptions::toAudited).toList());
       output.printResult(toJson(report), () -> printReport(report));

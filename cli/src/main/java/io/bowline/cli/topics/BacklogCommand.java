@@ -66,7 +66,7 @@ public final class BacklogCommand extends Subcommand.OnBroker {
       names = "--most",
       paramLabel = "N",
       description = "Exit status 1 if a group has more than N messages left.")
-  private @Nullable Long maxMessages;
+  private @Nullable Long maxAllowedBacklog;
 
   public BacklogCommand(Terminal terminal) {
     super(terminal);
@@ -108,12 +108,12 @@ public final class BacklogCommand extends Subcommand.OnBroker {
   }
 
   private int watchBacklogs(
-      Bowline bowline, BacklogTable table, Duration every, boolean firstWithin) {
-    boolean within = firstWithin;
+      Bowline bowline, BacklogTable table, Duration interval, boolean wasFirstWithinLimit) {
+    boolean within = wasFirstWithinLimit;
     boolean allCounted = true;
     long before = System.nanoTime();
-    try (Stop stop = Stop.atInterrupt()) {
-      while (!output.isBroken() && !stop.awaitRequest(every)) {
+    try (Stop stop = Stop.listenForCtrlC()) {
+      while (!output.hasWriteFailed() && !stop.awaitRequest(interval)) {
         try {
           List<Backlog> next = readBacklogs(bowline);
           long now = System.nanoTime();
@@ -121,18 +121,18 @@ public final class BacklogCommand extends Subcommand.OnBroker {
           before = now;
           within &= isWithinLimit(next);
         } catch (TransportException passing) {
-          output.printRemark(String.valueOf(passing.getMessage()));
+          output.printToStderr(String.valueOf(passing.getMessage()));
           table.onOtherOutput();
           allCounted = false;
         }
       }
     }
-    return within && maxMessages != null && !allCounted ? Exit.UNREACHABLE : Exit.of(within);
+    return within && maxAllowedBacklog != null && !allCounted ? Exit.UNREACHABLE : Exit.of(within);
   }
 
   /** A lower bound or an estimate cannot show that a backlog is empty, or within a limit. */
   private List<Unchecked> findUncertainCounts(List<Backlog> all) {
-    long bound = maxMessages == null ? 0 : maxMessages;
+    long bound = maxAllowedBacklog == null ? 0 : maxAllowedBacklog;
     List<Unchecked> open = new ArrayList<>();
     for (Backlog backlog : all) {
       String what =
@@ -152,7 +152,7 @@ public final class BacklogCommand extends Subcommand.OnBroker {
   }
 
   private boolean isWithinLimit(List<Backlog> all) {
-    Long bound = maxMessages;
+    Long bound = maxAllowedBacklog;
     return bound == null || all.stream().allMatch(backlog -> backlog.messages() <= bound);
   }
 }

@@ -32,29 +32,33 @@ final class BacklogTable {
   /**
    * Shows the current backlogs.
    *
-   * @param since the time since the last output; zero for the first
-   * @param again whether this is one of several outputs
+   * @param sinceLastOutput the time since the last output; zero for the first
+   * @param isWatching whether this is one of several outputs
    */
-  void show(List<Backlog> now, List<Unchecked> unchecked, Duration since, boolean again) {
+  void show(
+      List<Backlog> backlogs,
+      List<Unchecked> unchecked,
+      Duration sinceLastOutput,
+      boolean isWatching) {
     if (output.isJson()) {
-      printJson(now, unchecked, since, again);
+      printJson(backlogs, unchecked, sinceLastOutput, isWatching);
     } else {
-      drawTable(now, since);
-      printNewRemarks(now, unchecked);
+      drawTable(backlogs, sinceLastOutput);
+      printNewRemarks(backlogs, unchecked);
     }
     previousCountsByGroup = new LinkedHashMap<>();
-    now.forEach(backlog -> previousCountsByGroup.put(backlog.group(), backlog.messages()));
+    backlogs.forEach(backlog -> previousCountsByGroup.put(backlog.group(), backlog.messages()));
   }
 
   /** Prints each remark once. */
-  private void printNewRemarks(List<Backlog> now, List<Unchecked> unchecked) {
+  private void printNewRemarks(List<Backlog> backlogs, List<Unchecked> unchecked) {
     List<Unchecked> news =
         unchecked.stream().filter(one -> printedRemarks.add(one.what())).toList();
     output.printUnchecked(news);
     boolean any = !news.isEmpty();
-    for (Backlog one : now) {
+    for (Backlog one : backlogs) {
       if (!one.heldBack().isEmpty() && printedRemarks.add(one.group())) {
-        output.printRemark("HELD BACK from group " + one.group() + ": " + one.heldBack());
+        output.printToStderr("HELD BACK from group " + one.group() + ": " + one.heldBack());
         any = true;
       }
     }
@@ -68,18 +72,22 @@ final class BacklogTable {
     drawnLines = 0;
   }
 
-  private @Nullable Double changePerSecond(Backlog backlog, Duration since) {
+  private @Nullable Double changePerSecond(Backlog backlog, Duration sinceLastOutput) {
     Long earlier = previousCountsByGroup.get(backlog.group());
-    return earlier == null || since.isZero()
+    return earlier == null || sinceLastOutput.isZero()
         ? null
-        : Math.round(10 * (backlog.messages() - earlier) / Spans.seconds(since)) / 10.0;
+        : Math.round(10 * (backlog.messages() - earlier) / Spans.seconds(sinceLastOutput)) / 10.0;
   }
 
-  private void drawTable(List<Backlog> now, Duration since) {
+  private void drawTable(List<Backlog> backlogs, Duration sinceLastOutput) {
     Table table = new Table("GROUP", "MESSAGES", "CHANGE", "QUALITY", "OLDEST");
-    for (Backlog one : now) {
+    for (Backlog one : backlogs) {
       table.addRow(
-          one.group(), one.messages(), formatChange(one, since), one.quality(), formatAge(one));
+          one.group(),
+          one.messages(),
+          formatChange(one, sinceLastOutput),
+          one.quality(),
+          formatAge(one));
       if (showLanes) {
         one.lanes().forEach((lane, left) -> table.addRow("  lane " + lane, left, "", "", ""));
       }
@@ -87,16 +95,16 @@ final class BacklogTable {
     if (drawnLines == 0) {
       output.print(table);
     } else {
-      output.printEscaped(
-          output.isLive()
+      output.printAlreadyEscaped(
+          output.isInteractiveText()
               ? "\u001b[" + drawnLines + "A\u001b[J" + table
               : table.formatWithoutHeading());
     }
     drawnLines = table.lineCount();
   }
 
-  private String formatChange(Backlog backlog, Duration since) {
-    Double rate = changePerSecond(backlog, since);
+  private String formatChange(Backlog backlog, Duration sinceLastOutput) {
+    Double rate = changePerSecond(backlog, sinceLastOutput);
     return rate == null ? "-" : String.format(Locale.ROOT, "%+.1f/s", rate);
   }
 
@@ -105,25 +113,28 @@ final class BacklogTable {
   }
 
   private void printJson(
-      List<Backlog> now, List<Unchecked> unchecked, Duration since, boolean again) {
+      List<Backlog> backlogs,
+      List<Unchecked> unchecked,
+      Duration sinceLastOutput,
+      boolean isWatching) {
     Map<String, @Nullable Object> all =
         Output.fields(
             "at",
             Instant.now().toString(),
             "topic",
-            now.get(0).topic(),
+            backlogs.get(0).topic(),
             "groups",
-            now.stream().map(backlog -> toJson(backlog, since)).toList(),
+            backlogs.stream().map(backlog -> toJson(backlog, sinceLastOutput)).toList(),
             "unchecked",
             output.uncheckedToJson(unchecked));
-    if (again) {
+    if (isWatching) {
       output.printJsonLine(all);
     } else {
       output.printJsonDocument(all);
     }
   }
 
-  private Map<String, @Nullable Object> toJson(Backlog backlog, Duration since) {
+  private Map<String, @Nullable Object> toJson(Backlog backlog, Duration sinceLastOutput) {
     return Output.fields(
         "group",
         backlog.group(),
@@ -134,7 +145,7 @@ final class BacklogTable {
         "ageSeconds",
         backlog.age().map(Spans::seconds).orElse(null),
         "changePerSecond",
-        changePerSecond(backlog, since),
+        changePerSecond(backlog, sinceLastOutput),
         "heldBack",
         backlog.heldBack().isEmpty() ? null : backlog.heldBack(),
         "lanes",

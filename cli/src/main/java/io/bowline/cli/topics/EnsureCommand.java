@@ -57,7 +57,7 @@ public final class EnsureCommand extends Subcommand.OnBroker {
       names = "--dead-letters",
       paramLabel = "TOPIC",
       description = "The dead-letter topic, created with a group GROUP.replay for each group.")
-  private @Nullable String deadLetters;
+  private @Nullable String deadLetterTopic;
 
   @Option(names = "--dry-run", description = "Creates nothing, and shows what would be created.")
   private boolean dryRun;
@@ -84,7 +84,7 @@ public final class EnsureCommand extends Subcommand.OnBroker {
 
   private TopicSpec requestedSpec() {
     TopicSpec wanted = TopicSpec.of(topic).lanes(lanes).groups(groups.toArray(String[]::new));
-    return deadLetters == null ? wanted : wanted.deadLetters(deadLetters);
+    return deadLetterTopic == null ? wanted : wanted.deadLetters(deadLetterTopic);
   }
 
   private void printPart(Part part) {
@@ -94,7 +94,7 @@ public final class EnsureCommand extends Subcommand.OnBroker {
           case MISSING, UNREAD -> Output.Colour.YELLOW;
           case DIFFERENT -> Output.Colour.RED;
         };
-    output.printStatus(colour, part.toString());
+    output.printWithColouredFirstWord(colour, part.toString());
   }
 
   private static String describeCounts(Provisioning provisioning) {

@@ -48,15 +48,15 @@ public final class GrowCommand extends Subcommand.OnBroker {
       paramLabel = "N",
       required = true,
       description = "The new number of lanes: a multiple of the present one.")
-  private int lanes;
+  private int newLaneCount;
 
   @Option(
       names = "--settle",
       paramLabel = "TIME",
       description = "How long producers get to move; 2m by default. They check every 30s.")
-  private @Nullable Duration settleTime;
+  private @Nullable Duration producerSwitchTime;
 
-  @Mixin private final Change change = new Change();
+  @Mixin private final Change changeOptions = new Change();
 
   private Growth.@Nullable State lastShownState;
 
@@ -69,35 +69,36 @@ public final class GrowCommand extends Subcommand.OnBroker {
   public Integer call() {
     try (Bowline bowline = access.connect()) {
       BrokerAdmin admin = bowline.admin();
-      Growth planned = admin.planGrowth(topic, lanes);
+      Growth planned = admin.planGrowth(topic, newLaneCount);
       Growable broker = admin.growable().orElseThrow();
-      Duration wait = settleTime == null ? broker.settleTime() : settleTime;
+      Duration wait = producerSwitchTime == null ? broker.settleTime() : producerSwitchTime;
       boolean needed = planned.state() != Growth.State.DONE;
       if (needed && wait.compareTo(broker.settleTime()) < 0) {
-        output.printRemark(
+        output.printToStderr(
             "A producer that does not move within %s can be overtaken by its successor."
                 .formatted(Durations.format(wait)));
       }
-      Growth result = needed && !change.isDryRun() ? growTopic(admin, planned, wait) : planned;
+      Growth result =
+          needed && !changeOptions.isDryRun() ? growTopic(admin, planned, wait) : planned;
       output.printResult(toJson(result, needed), () -> output.print(describeResult(planned, wait)));
       return Exit.FINE;
     }
   }
 
   private Growth growTopic(BrokerAdmin admin, Growth planned, Duration wait) {
-    ChangeLog.record(
-        change.operatorName(),
+    ChangeLog.logOperatorAction(
+        changeOptions.operatorName(),
         Instant.now(),
         "grows topic %s from %s to %s lanes".formatted(topic, planned.from(), planned.to()));
-    Stop stop = Stop.interrupting(Thread.currentThread(), Duration.ZERO);
+    Stop stop = Stop.interruptOnCtrlC(Thread.currentThread(), Duration.ZERO);
     try (stop;
         ProgressLine line = new ProgressLine(terminal, output)) {
       return admin.grow(
-          topic, lanes, wait, (growth, left) -> showProgress(line, growth, wait, left));
+          topic, newLaneCount, wait, (growth, left) -> showProgress(line, growth, wait, left));
     }
   }
 
-  private void showProgress(ProgressLine line, Growth growth, Duration wait, Duration left) {
+  private void showProgress(ProgressLine line, Growth growth, Duration wait, Duration timeLeft) {
     if (growth.state() != lastShownState && !output.isJson()) {
       lastShownState = growth.state();
       line.erase();
@@ -110,18 +111,18 @@ public final class GrowCommand extends Subcommand.OnBroker {
       }
     }
     if (growth.state() == Growth.State.MOVING) {
-      line.show("Seconds waited:", wait.minus(left).toSeconds(), wait.toSeconds());
+      line.show("Seconds waited:", wait.minus(timeLeft).toSeconds(), wait.toSeconds());
     }
   }
 
   private String describeResult(Growth planned, Duration wait) {
     if (planned.state() == Growth.State.DONE) {
-      return "Topic %s has %s already".formatted(topic, Plural.of(lanes, "lane"));
+      return "Topic %s has %s already".formatted(topic, Plural.of(newLaneCount, "lane"));
     }
     String what = "from %s to %s lanes".formatted(planned.from(), planned.to());
     String would =
         planned.state() == Growth.State.MOVING ? "would finish its growth" : "would grow";
-    return change.isDryRun()
+    return changeOptions.isDryRun()
         ? "Topic %s %s %s in about %s; nothing was changed"
             .formatted(topic, would, what, Durations.format(wait))
         : "Topic %s has grown %s. In each group, a new lane starts when the older messages of its"
@@ -129,13 +130,13 @@ public final class GrowCommand extends Subcommand.OnBroker {
             + " keys are finished";
   }
 
-  private Map<String, @Nullable Object> toJson(Growth growth, boolean needed) {
+  private Map<String, @Nullable Object> toJson(Growth growth, boolean wasGrowthNeeded) {
     return Output.fields(
         "topic", topic,
         "from", growth.from(),
         "to", growth.to(),
         "state", growth.state().name(),
-        "dryRun", change.isDryRun(),
-        "changed", needed && !change.isDryRun());
+        "dryRun", changeOptions.isDryRun(),
+        "changed", wasGrowthNeeded && !changeOptions.isDryRun());
   }
 }

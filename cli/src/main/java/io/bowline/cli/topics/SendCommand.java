@@ -79,9 +79,9 @@ public final class SendCommand extends Subcommand.OnBroker {
   @Option(
       names = "--max-mib",
       paramLabel = "N",
-      defaultValue = "" + BodyInput.MAX_MIB,
+      defaultValue = "" + BodyInput.DEFAULT_MAX_BODY_MIB,
       description = "Refuses more than N MiB of standard input, ${DEFAULT-VALUE} by default.")
-  private int maxMib;
+  private int maxStdinMib;
 
   private final BodyInput input;
 
@@ -117,8 +117,8 @@ public final class SendCommand extends Subcommand.OnBroker {
   }
 
   private byte[] readBodyFromStdin() {
-    WrongUsage.requireWithin("--max-mib", maxMib, 1, 1_024);
-    return input.read(null, maxMib, "check the input, or raise --max-mib");
+    WrongUsage.requireWithin("--max-mib", maxStdinMib, 1, 1_024);
+    return input.read(null, maxStdinMib, "check the input, or raise --max-mib");
   }
 
   private int reportConfirmed(Receipt receipt) {
@@ -137,7 +137,7 @@ public final class SendCommand extends Subcommand.OnBroker {
               receipt.position()));
     } else {
       String position = receipt.position().isEmpty() ? "" : ", position " + receipt.position();
-      output.printStatus(
+      output.printWithColouredFirstWord(
           Output.Colour.GREEN,
           "CONFIRMED id %s in lane %d%s".formatted(receipt.messageId(), receipt.lane(), position));
     }
@@ -159,8 +159,9 @@ public final class SendCommand extends Subcommand.OnBroker {
               "reason",
               output.hideSecrets(failure.getMessage())));
     } else {
-      output.printStatus(Output.Colour.RED, failure.outcome() + " id " + failure.messageId());
-      output.printRemark(String.valueOf(failure.getMessage()));
+      output.printWithColouredFirstWord(
+          Output.Colour.RED, failure.outcome() + " id " + failure.messageId());
+      output.printToStderr(String.valueOf(failure.getMessage()));
     }
     return Exit.FINDINGS;
   }

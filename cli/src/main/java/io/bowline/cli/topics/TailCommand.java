@@ -107,7 +107,7 @@ public final class TailCommand extends Subcommand.OnBroker {
   @Option(
       names = "--bytes",
       paramLabel = "N",
-      defaultValue = MessageView.DEFAULT_BODY_BYTES,
+      defaultValue = MessageView.DEFAULT_SHOWN_BODY_BYTES,
       description = "Prints up to N bytes of a body, ${DEFAULT-VALUE} by default.")
   private int maxBodyBytes;
 
@@ -126,40 +126,40 @@ public final class TailCommand extends Subcommand.OnBroker {
       throw new WrongUsage("Give either --newest or --since");
     }
     String[] patterns = tagPatterns();
-    if (group == null && access.kind().equals("rabbitmq")) {
+    if (group == null && access.brokerKind().equals("rabbitmq")) {
       access.setDefaultProperty("queues.expire", QUEUE_EXPIRY_MILLIS);
     }
     try (Bowline bowline = access.connect();
-        Stop stop = Stop.atInterrupt()) {
+        Stop stop = Stop.listenForCtrlC()) {
       String reader =
           group == null ? GROUP_PREFIX + UuidV7Ids.system().next() : toTailGroup(bowline, group);
       requireSafeBinding(bowline, reader);
       lastMessageNanos = System.nanoTime();
       ReliableConsumer consumer =
-          withStart(bowline.consumer(topic, reader))
+          withStartPosition(bowline.consumer(topic, reader))
               .tags(patterns)
               .concurrency(1)
-              .onGap(gap -> output.printRemark("LOST: " + gap))
+              .onGap(gap -> output.printToStderr("LOST: " + gap))
               .start(message -> onMessage(message, stop));
       boolean enough = awaitStopOrIdle(stop);
       consumer.close();
-      output.printRemark(describeRemainingGroup(reader));
+      output.printToStderr(describeHowToDeleteGroup(reader));
       return Exit.of(enough);
     }
   }
 
-  private void requireSafeBinding(Bowline bowline, String reader) {
+  private void requireSafeBinding(Bowline bowline, String tailGroup) {
     if (!bindToForeignExchange
         && bowline.admin() instanceof UnroutedMessages broker
         && broker.newGroupMayTakeUnrouted(topic)
-        && !isKnownGroup(bowline, reader)) {
+        && !isKnownGroup(bowline, tailGroup)) {
       throw new IllegalStateException(
           "Exchange %s may route by topic, and Bowline did not create it. A queue for this command would also take the messages that no other queue takes, so they would neither return to their senders nor reach an alternate exchange. If every message has a queue anyway, add --bind"
               .formatted(topic));
     }
   }
 
-  private ConsumerBuilder withStart(ConsumerBuilder consumer) {
+  private ConsumerBuilder withStartPosition(ConsumerBuilder consumer) {
     if (since != null) {
       return consumer.from(since);
     }
@@ -212,7 +212,7 @@ public final class TailCommand extends Subcommand.OnBroker {
   private boolean awaitStopOrIdle(Stop stop) {
     while (!stop.awaitRequest(CHECK_INTERVAL)) {
       if (idleTimeout != null && System.nanoTime() - lastMessageNanos > idleTimeout.toNanos()) {
-        output.printRemark("Nothing arrived for " + Spans.shown(idleTimeout));
+        output.printToStderr("Nothing arrived for " + Spans.shown(idleTimeout));
         return false;
       }
     }
@@ -228,7 +228,7 @@ public final class TailCommand extends Subcommand.OnBroker {
       return;
     }
     printMessage(message);
-    if (output.isBroken()) {
+    if (output.hasWriteFailed()) {
       stop.request();
       throw new Postponed("It could not be printed");
     }
@@ -242,25 +242,25 @@ public final class TailCommand extends Subcommand.OnBroker {
     if (output.isJson()) {
       output.printMessageJson(view, false);
     } else {
-      output.printVerbatim(printFullMessages ? view.formatPage() + "\n" : view.formatLine());
+      output.printVerbatim(printFullMessages ? view.formatMultiline() + "\n" : view.formatLine());
     }
   }
 
-  private String describeRemainingGroup(String reader) {
+  private String describeHowToDeleteGroup(String tailGroup) {
     String removal =
-        switch (access.kind()) {
+        switch (access.brokerKind()) {
           case "kafka" ->
               "Kafka deletes it after offsets.retention.minutes, or at once with"
                   + " kafka-consumer-groups.sh --delete --group "
-                  + Output.quoteForShell(reader);
+                  + Output.quoteForShell(tailGroup);
           case "rabbitmq" ->
               group == null
                   ? "RabbitMQ deletes its queues in 5 minutes"
                   : "Its queues store messages until you delete them: rabbitmqctl delete_queue";
           case "rocketmq" ->
-              "Delete it with mqadmin deleteSubGroup -g " + Output.quoteForShell(reader);
+              "Delete it with mqadmin deleteSubGroup -g " + Output.quoteForShell(tailGroup);
           default -> "No other program uses it";
         };
-    return "Group %s of topic %s remains. %s".formatted(reader, topic, removal);
+    return "Group %s of topic %s remains. %s".formatted(tailGroup, topic, removal);
   }
 }

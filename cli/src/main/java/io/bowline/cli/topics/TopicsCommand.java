@@ -45,7 +45,7 @@ public final class TopicsCommand extends Subcommand.OnBroker {
       description = "The topics; all that the broker lists by default.")
   private List<String> names = new ArrayList<>();
 
-  private final List<Unchecked> unchecked = new ArrayList<>();
+  private final List<Unchecked> refusedQueries = new ArrayList<>();
 
   /** A listed topic. Its lanes or groups are null if the broker has refused to name them. */
   private record Topic(String name, @Nullable Integer lanes, @Nullable List<String> groups) {
@@ -73,10 +73,10 @@ public final class TopicsCommand extends Subcommand.OnBroker {
     output.printResult(
         Output.fields(
             "topics", topics.stream().map(Topic::toJson).toList(),
-            "unchecked", output.uncheckedToJson(unchecked)),
+            "unchecked", output.uncheckedToJson(refusedQueries)),
         () -> printTopics(topics));
-    output.printUnchecked(unchecked);
-    return Exit.of(unchecked.isEmpty());
+    output.printUnchecked(refusedQueries);
+    return Exit.of(refusedQueries.isEmpty());
   }
 
   private Topic describeTopic(BrokerAdmin admin, String name) {
@@ -99,15 +99,15 @@ public final class TopicsCommand extends Subcommand.OnBroker {
    * Runs a query, and returns null if the broker refuses it. A broker that does not answer ends the
    * command, since otherwise each topic would wait for it.
    */
-  private <T> @Nullable T queryOrRecordRefusal(String what, Supplier<T> question) {
+  private <T> @Nullable T queryOrRecordRefusal(String subject, Supplier<T> query) {
     try {
-      return question.get();
+      return query.get();
     } catch (TransportException failure) {
       if (failure.verdict() != Verdict.REFUSED) {
         throw failure;
       }
       Failures.logStackTrace(failure);
-      unchecked.add(new Unchecked(what, String.valueOf(failure.getMessage())));
+      refusedQueries.add(new Unchecked(subject, String.valueOf(failure.getMessage())));
       return null;
     }
   }

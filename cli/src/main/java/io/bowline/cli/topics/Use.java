@@ -21,13 +21,13 @@ final class Use {
       names = "--dead-letters",
       paramLabel = "TOPIC",
       description = "Their dead-letter topic, which must be as safe.")
-  private @Nullable String deadLetters;
+  private @Nullable String deadLetterTopic;
 
   @Option(
       names = "--parking",
       paramLabel = "TOPIC",
       description = "The topic for parked messages, which must be as safe.")
-  private @Nullable String parking;
+  private @Nullable String parkingTopic;
 
   @Option(
       names = "--dedupe-window",
@@ -45,8 +45,8 @@ final class Use {
     return new Audited(
         topic,
         groups,
-        Optional.ofNullable(deadLetters),
-        Optional.ofNullable(parking),
+        Optional.ofNullable(deadLetterTopic),
+        Optional.ofNullable(parkingTopic),
         Optional.ofNullable(dedupeWindow),
         Optional.ofNullable(sentRetention));
   }

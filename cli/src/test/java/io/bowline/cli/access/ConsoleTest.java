@@ -443,7 +443,7 @@ final class ConsoleTest {
     JdbcSchema.of(database).create();
     try (ConsoleVisit console =
         new ConsoleVisit(
-            Map.of(Terminal.STORE_PASSWORD, secret),
+            Map.of(Terminal.STORE_PASSWORD_VARIABLE, secret),
             broker.address(),
             "--allow-changes",
             "--store",

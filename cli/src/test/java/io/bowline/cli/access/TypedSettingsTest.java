@@ -111,7 +111,7 @@ final class TypedSettingsTest {
   void theAddressOfAStoreMayBeQuotedAndItsSecretIsStillHidden(String form) {
     Result clean = Shell.run("gaps", "jdbc:h2:mem:", "orders", "billing");
     Secrets secrets = new Secrets();
-    secrets.addArguments(List.of(form.formatted("AMQP://me:s3cret@h")));
+    secrets.addSecretsInArguments(List.of(form.formatted("AMQP://me:s3cret@h")));
 
     assertEquals(clean, Shell.run("gaps", form.formatted("JDBC:H2:mem:"), "orders", "billing"));
     assertEquals("***", secrets.hideIn("s3cret"));

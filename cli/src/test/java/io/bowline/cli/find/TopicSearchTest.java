@@ -70,7 +70,7 @@ final class TopicSearchTest {
     Whereabouts findings = new Whereabouts(orders.topic, null, key, limit);
     new TopicSearch(admin, findings)
         .readMessages(new TopicScan(progress, Duration.ofDays(1)), false);
-    return findings.places().stream().map(Place::id).toList();
+    return findings.sortedLocations().stream().map(Place::id).toList();
   }
 
   private record HighestLaneFirst(BacklogCursor cursor) implements BacklogCursor {

@@ -36,7 +36,7 @@ final class LettersTest {
   @Test
   void lostDeadLettersAreAFinding() {
     ReplayReport report = report(List.of(new Loss(2, Gap.Cause.RETENTION, 7, 50, "why")), 0);
-    assertFalse(letters.isIntact(report));
+    assertFalse(letters.checkIntactOrWarn(report));
     assertEquals(
         "LOST: up to 50 dead letters in lane 2, by RETENTION: why", printed.toString().strip());
     assertEquals(
@@ -46,8 +46,8 @@ final class LettersTest {
 
   @Test
   void deadLettersOutOfOrderAreAFinding() {
-    assertTrue(letters.isIntact(report(List.of(), 0)));
-    assertFalse(letters.isIntact(report(List.of(), 3)));
+    assertTrue(letters.checkIntactOrWarn(report(List.of(), 0)));
+    assertFalse(letters.checkIntactOrWarn(report(List.of(), 3)));
     assertTrue(printed.toString().startsWith("3 dead letters came after newer"), printed::toString);
   }
 }

@@ -528,7 +528,7 @@ final class MoveCommandTest {
     JdbcSchema.of(copy).create();
     records(database)
         .readAll()
-        .forEach(one -> records(copy).replace(null, one.withRollCall(recorded)));
+        .forEach(one -> records(copy).compareAndSet(null, one.withRollCall(recorded)));
     return store + "-copy";
   }
 
@@ -557,7 +557,7 @@ final class MoveCommandTest {
   void consumersOfAnEarlierVersionShowTheirStoreByLeaving() {
     billing(old);
     Placement recorded = records(database).readAll().get(0);
-    records(database).replace(recorded, recorded.withRollCall(RollCall.UNSUPPORTED));
+    records(database).compareAndSet(recorded, recorded.withRollCall(RollCall.UNSUPPORTED));
     assertSays(Exit.FINE, "Moved orders", move());
   }
 
@@ -778,7 +778,7 @@ final class MoveCommandTest {
             8,
             null,
             Set.of());
-    records(database).replace(null, deleted);
+    records(database).compareAndSet(null, deleted);
     assertSays(Exit.FINE, "Moved", move());
 
     OutboxRelay late = relay(old);

@@ -77,7 +77,7 @@ final class ProveCommandTest {
   @Test
   void textsStayTextAndLoseTheirSecrets() {
     Secrets secrets = new Secrets();
-    secrets.addArguments(List.of(nowhere));
+    secrets.addSecretsInArguments(List.of(nowhere));
     Report report = new Report(secrets, Map.of(), "rabbitmq", false);
     String text = "<b>s3cret-word";
     report.addEvent(text);

@@ -69,7 +69,7 @@ final class VerdictTest {
   /** The verdict, and the promises that are not kept. */
   private String verdict() throws IOException {
     limits.reportRemovableMessages(checker, READ_AT);
-    report.judge(checker, sentence -> {});
+    report.recordCheckerResults(checker, sentence -> {});
     List<String> words = new ArrayList<>(List.of(json().get("verdict").asText()));
     for (JsonNode check : json().get("checks")) {
       if (!check.get("state").asText().equals("KEPT")) {
@@ -247,7 +247,7 @@ final class VerdictTest {
     effects(0, 1);
     stored(0, 1);
     limits.onAuditFailed("It timed out");
-    report.addUnchecked("the settings", "It timed out");
+    report.addUnreadableSetting("the settings", "It timed out");
     assertEquals("CLEAN", verdict());
     assertSays("unchecked", "It timed out");
   }

@@ -140,7 +140,7 @@ final class CommandLineHeapIT {
   void largeInputIsSentOrRefusedWithItsCause() throws IOException {
     Files.write(input, noise(LARGE));
     assertEquals("CONFIRMED", fine("send", address, topic, "--json").get("outcome").asText());
-    Files.write(input, noise(BodyInput.MAX_MIB << 20));
+    Files.write(input, noise(BodyInput.DEFAULT_MAX_BODY_MIB << 20));
     Result large = run("send", address, topic);
     assertTrue(large.out().startsWith("REJECTED"), large::toString);
     Files.write(input, noise(200 << 20));

@@ -25,7 +25,7 @@ final class MessageViewTest {
   /** A terminal would obey it. */
   @Test
   void noEscapeSequenceComesThrough() {
-    String page = view("\u001b[2J".getBytes(UTF_8), 100).formatPage();
+    String page = view("\u001b[2J".getBytes(UTF_8), 100).formatMultiline();
     assertFalse(page.contains("\u001b"), page);
     assertEquals("a\\x1bb", Output.escapeControls("a\u001bb"));
   }
@@ -43,7 +43,7 @@ final class MessageViewTest {
     assertEquals("user-7\tä…", cut.formatLine());
     assertEquals(true, cut.toJson().get("cut"));
     assertEquals(6, cut.toJson().get("bytes"));
-    assertTrue(cut.formatPage().contains("6 bytes, the first 3"), cut.formatPage());
+    assertTrue(cut.formatMultiline().contains("6 bytes, the first 3"), cut.formatMultiline());
   }
 
   private static MessageView view(byte[] body, int bytes) {

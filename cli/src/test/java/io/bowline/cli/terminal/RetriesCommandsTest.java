@@ -168,7 +168,7 @@ final class RetriesCommandsTest {
     ends(Exit.USAGE, "Standard input is empty", group.edit("", "--key=anna", "--id=anna-1"));
     String[] edit = {"--key=anna", "--id=anna-1", "--file=" + folder.resolve("body")};
     ends(Exit.USAGE, "NoSuchFileException", group.run("edit", edit));
-    Files.write(folder.resolve("body"), new byte[(BodyInput.MAX_MIB << 20) + 1]);
+    Files.write(folder.resolve("body"), new byte[(BodyInput.DEFAULT_MAX_BODY_MIB << 20) + 1]);
     ends(Exit.USAGE, "larger than 16 MiB", group.run("edit", edit));
     assertTrue(group.keys.messages("anna", 1).get(0).editedBody().isEmpty());
   }

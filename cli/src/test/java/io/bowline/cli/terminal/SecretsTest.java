@@ -84,7 +84,8 @@ final class SecretsTest {
 
   @Test
   void secretsOfTheEnvironmentAndOfFilesAreHidden() throws IOException {
-    for (String variable : List.of(Terminal.PASSWORD, Terminal.STORE_PASSWORD)) {
+    for (String variable :
+        List.of(Terminal.BROKER_PASSWORD_VARIABLE, Terminal.STORE_PASSWORD_VARIABLE)) {
       assertUsageHidden(new Shell().environment(variable, "Sekr/3t9").execute("Sekr%2F3t9"));
     }
     String arguments = file("dead-letters kafka://me:Sekr3t9@localhost orders.dead");
@@ -122,7 +123,7 @@ final class SecretsTest {
     try (Bowline bowline = Bowline.connect(address)) {
       bowline.admin().ensure(TopicSpec.of("orders").lanes(1));
     }
-    Shell shell = new Shell().environment(Terminal.PASSWORD, "orders");
+    Shell shell = new Shell().environment(Terminal.BROKER_PASSWORD_VARIABLE, "orders");
     String body = "kafka://me:orders@localhost";
     Result sent = shell.execute("send", address, "orders", body, "--json");
     assertEquals("orders", sent.json().get("topic").asText());

@@ -15,21 +15,21 @@ import java.util.OptionalInt;
 
 /** The text of an advice. Pure. */
 final class AdviceText {
-  private final Team team;
+  private final Team groupCapacity;
   private final Duration drainWithin;
   private final BacklogRates.Rates rates;
   private final String brokerHoldReason;
   private final Optional<String> growableTopic;
 
   AdviceText(
-      Team team,
+      Team groupCapacity,
       Duration drainWithin,
       BacklogRates.Rates rates,
       String brokerHoldReason,
       Optional<String> growableTopic) {
     this.growableTopic = growableTopic;
     this.brokerHoldReason = brokerHoldReason;
-    this.team = team;
+    this.groupCapacity = groupCapacity;
     this.drainWithin = drainWithin;
     this.rates = rates;
   }
@@ -79,29 +79,34 @@ final class AdviceText {
     return lanes.isEmpty() ? now : now + describeLaneShortage(members.orElse(0), lanes.getAsInt());
   }
 
-  private String describeLaneShortage(int moreMembers, int needed) {
+  private String describeLaneShortage(int moreMembers, int neededLanes) {
     return " It would take %s members, but the topic has %s lanes, and no more members get work."
-            .formatted(needed, team.lanes())
+            .formatted(neededLanes, groupCapacity.lanes())
         + (moreMembers > 0 ? " %s more members, batches".formatted(moreMembers) : " Batches")
         + " and shedding help now. More lanes do not drain what is stored; "
-        + describeHowToAddLanes(needed);
+        + describeHowToAddLanes(neededLanes);
   }
 
-  private String describeHowToAddLanes(int needed) {
-    int factor = Math.min((needed - 1) / team.lanes() + 1, TopicSpec.MAX_LANES / team.lanes());
+  private String describeHowToAddLanes(int neededLanes) {
+    int factor =
+        Math.min(
+            (neededLanes - 1) / groupCapacity.lanes() + 1,
+            TopicSpec.MAX_LANES / groupCapacity.lanes());
     return growableTopic.isEmpty() || factor < 2
         ? "for later messages they need a new topic."
         : "for later messages: bowline grow ADDRESS %s --lanes %s"
-            .formatted(growableTopic.get(), factor * team.lanes());
+            .formatted(growableTopic.get(), factor * groupCapacity.lanes());
   }
 
-  private String describeMoreWorkers(int more) {
-    if (team.members() == 0) {
-      return more + " more workers over all members (concurrency)";
+  private String describeMoreWorkers(int additionalWorkers) {
+    if (groupCapacity.members() == 0) {
+      return additionalWorkers + " more workers over all members (concurrency)";
     }
-    int each = team.concurrency() + (int) Math.ceil((double) more / team.members());
+    int each =
+        groupCapacity.concurrency()
+            + (int) Math.ceil((double) additionalWorkers / groupCapacity.members());
     return "concurrency %d instead of %d in each of %d members"
-        .formatted(each, team.concurrency(), team.members());
+        .formatted(each, groupCapacity.concurrency(), groupCapacity.members());
   }
 
   private String describeKeyBottleneck() {
@@ -119,11 +124,11 @@ final class AdviceText {
     if (!brokerHoldReason.isEmpty()) {
       return "The broker holds messages back: " + brokerHoldReason + ".";
     }
-    if (!team.heldBack().isEmpty()) {
-      return "No handler is called: " + team.heldBack() + ".";
+    if (!groupCapacity.heldBack().isEmpty()) {
+      return "No handler is called: " + groupCapacity.heldBack() + ".";
     }
-    return rates.served() >= BacklogAdvisor.BUSY_FRACTION * team.perSecond()
-        ? "The rate limit of " + team.perSecond() + " a second holds messages back."
+    return rates.served() >= BacklogAdvisor.BUSY_FRACTION * groupCapacity.perSecond()
+        ? "The rate limit of " + groupCapacity.perSecond() + " a second holds messages back."
         : "Messages wait in memory while few handlers are running: for a retry, if they failed.";
   }
 }

@@ -30,7 +30,7 @@ public final class BacklogAdvisor {
 
   private final long backlogMessages;
   private final BacklogRates.Rates rates;
-  private final Team team;
+  private final Team groupCapacity;
   private final Duration drainWithin;
   private final String brokerHoldReason;
   private final Optional<String> growableTopic;
@@ -38,14 +38,14 @@ public final class BacklogAdvisor {
   private BacklogAdvisor(
       long backlogMessages,
       BacklogRates.Rates rates,
-      Team team,
+      Team groupCapacity,
       Duration drainWithin,
       String brokerHoldReason,
       Optional<String> growableTopic) {
     this.growableTopic = growableTopic;
     this.backlogMessages = backlogMessages;
     this.rates = rates;
-    this.team = team;
+    this.groupCapacity = groupCapacity;
     this.drainWithin = drainWithin;
     this.brokerHoldReason = brokerHoldReason;
   }
@@ -78,11 +78,14 @@ public final class BacklogAdvisor {
     OptionalInt lanes = OptionalInt.empty();
     if (limit == Limit.WORKERS || limit == Limit.LANES) {
       int more = roundUpCapped(throughputShortfallPerSecond() / rates.served());
-      int free = team.lanes() == 0 ? more : Math.max(0, team.lanes() - team.members());
+      int free =
+          groupCapacity.lanes() == 0
+              ? more
+              : Math.max(0, groupCapacity.lanes() - groupCapacity.members());
       members = OptionalInt.of(Math.min(more, free));
-      lanes = more > free ? OptionalInt.of(team.members() + more) : OptionalInt.empty();
+      lanes = more > free ? OptionalInt.of(groupCapacity.members() + more) : OptionalInt.empty();
     }
-    double served = rates.served() * Math.max(1, team.members());
+    double served = rates.served() * Math.max(1, groupCapacity.members());
     return new BacklogAdvice(
         Math.max(0, rates.growth() + served),
         served,
@@ -91,7 +94,7 @@ public final class BacklogAdvisor {
         workers,
         members,
         lanes,
-        new AdviceText(team, drainWithin, rates, brokerHoldReason, growableTopic)
+        new AdviceText(groupCapacity, drainWithin, rates, brokerHoldReason, growableTopic)
             .describe(limit, workers, members, lanes));
   }
 
@@ -103,8 +106,8 @@ public final class BacklogAdvisor {
       return Limit.NONE;
     }
     if (!brokerHoldReason.isEmpty()
-        || !team.heldBack().isEmpty()
-        || rates.served() >= BUSY_FRACTION * team.perSecond()) {
+        || !groupCapacity.heldBack().isEmpty()
+        || rates.served() >= BUSY_FRACTION * groupCapacity.perSecond()) {
       return Limit.HELD_BACK;
     }
     if (rates.served() <= 0) {
@@ -117,7 +120,7 @@ public final class BacklogAdvisor {
   }
 
   private Limit findBottleneckOfRunningHandlers() {
-    double busy = BUSY_FRACTION * team.concurrency();
+    double busy = BUSY_FRACTION * groupCapacity.concurrency();
     if (rates.atWork() >= busy) {
       return Limit.WORKERS;
     }
@@ -126,7 +129,9 @@ public final class BacklogAdvisor {
     if (crowded && rates.lines() < busy) {
       return Limit.KEYS;
     }
-    return rates.lines() >= busy && rates.held() >= team.concurrency() && rates.atWork() > 0
+    return rates.lines() >= busy
+            && rates.held() >= groupCapacity.concurrency()
+            && rates.atWork() > 0
         ? findBottleneckOfWaitingMessages()
         : Limit.LANES;
   }
@@ -136,8 +141,8 @@ public final class BacklogAdvisor {
    * handlers are too fast to be seen.
    */
   private Limit findBottleneckOfWaitingMessages() {
-    return rates.atWork() < team.concurrency() / 4.0
-            && rates.held() > CROWDED_MESSAGES_PER_KEY * team.concurrency()
+    return rates.atWork() < groupCapacity.concurrency() / 4.0
+            && rates.held() > CROWDED_MESSAGES_PER_KEY * groupCapacity.concurrency()
         ? Limit.HELD_BACK
         : Limit.LANES;
   }

@@ -37,14 +37,14 @@ final class Arrival {
   private final Subscription subscription;
   private final PollWait pollWait;
   private final HeldMessages heldMessages;
-  private final GapTracker gaps;
+  private final GapTracker gapTracker;
   private final MisplacedMessages misplacedMessages;
   private final EarlierDeliveries earlierDeliveries;
   private final ConsumerMeters meters;
   private final KeyQueueRunner queueRunner;
   private final List<ArrivalListener> listeners;
   private final @Nullable WatermarkLog watermarkLog;
-  private final InFlightMessage.Source source;
+  private final InFlightMessage.Source deliverySource;
   private final boolean hasTagFilter;
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
@@ -61,11 +61,11 @@ final class Arrival {
       Subscribed subscribed,
       MisplacedMessages misplacedMessages,
       PollWait pollWait,
-      InFlightMessage.Source source) {
+      InFlightMessage.Source deliverySource) {
     this.settings = settings;
     this.subscription = subscribed.subscription();
     this.heldMessages = subscribed.heldMessages();
-    this.gaps = subscribed.gapTracker();
+    this.gapTracker = subscribed.gapTracker();
     this.misplacedMessages = misplacedMessages;
     this.pollWait = pollWait;
     this.earlierDeliveries = earlierDeliveries;
@@ -74,7 +74,7 @@ final class Arrival {
     this.listeners = listeners;
     SentLog sentLog = settings.sentLog();
     this.watermarkLog = sentLog == null ? null : new WatermarkLog(sentLog, threads::execute);
-    this.source = source;
+    this.deliverySource = deliverySource;
     this.hasTagFilter = !settings.subscription().tags().passesAll();
   }
 
@@ -94,7 +94,7 @@ final class Arrival {
 
   private void dispatchDeliveries(List<Delivery> deliveries) {
     List<InFlightMessage> messages = new ArrayList<>(deliveries.size());
-    gaps.beginArrivals();
+    gapTracker.beginArrivals();
     for (Delivery delivery : deliveries) {
       Received message = delivery.asReceived();
       if (Watermark.is(message)) {
@@ -102,8 +102,9 @@ final class Arrival {
         continue;
       }
       // The number of an unwanted message counts too, so that no gap is reported.
-      gaps.onMessageArrived(delivery, message, deliveries); // must run before the message is held
-      InFlightMessage inFlight = holdMessage(delivery, message);
+      gapTracker.onMessageArrived(
+          delivery, message, deliveries); // must run before the message is held
+      InFlightMessage inFlight = addToHeldMessages(delivery, message);
       if (ReplayRestriction.excludesGroup(settings.group(), message)) {
         log.debug("{} was replayed for another group than {}", message, settings.group());
         inFlight.finish(Ending.HANDLED);
@@ -127,7 +128,7 @@ final class Arrival {
     String value = message.headers().getOrDefault(Watermark.HEADER, "");
     Watermark mark = Watermark.read(value).orElse(null);
     if (mark != null) {
-      gaps.onWatermarkArrived(delivery, mark, batch);
+      gapTracker.onWatermarkArrived(delivery, mark, batch);
       if (watermarkLog != null) {
         watermarkLog.onWatermarkArrived(settings.topic(), mark);
       }
@@ -150,19 +151,20 @@ final class Arrival {
     }
     InFlightMessage inFlight =
         new InFlightMessage(
-            delivery, heldMessages.getOrCreateLane(delivery.lane()), message, source);
+            delivery, heldMessages.getOrCreateLane(delivery.lane()), message, deliverySource);
 
     heldMessages.addArrived(inFlight);
     inFlight.finish(Ending.CONTROL_RECORD);
   }
 
-  private InFlightMessage holdMessage(Delivery delivery, Received message) {
+  private InFlightMessage addToHeldMessages(Delivery delivery, Received message) {
 
     InFlightMessage inFlight =
         new InFlightMessage(
-            delivery, heldMessages.getOrCreateLane(delivery.lane()), message, source);
+            delivery, heldMessages.getOrCreateLane(delivery.lane()), message, deliverySource);
     misplacedMessages.reportIfMisplaced(delivery, message, subscription);
-    inFlight.attempts.setUnseenDeliveries(earlierDeliveries.takeUnseenDeliveryCount(delivery));
+    inFlight.attempts.setDeliveriesWithoutCall(
+        earlierDeliveries.takeDeliveriesWithoutCall(delivery));
     heldMessages.addArrived(inFlight);
     if (meters.isEnabled()) {
       inFlight.arrivalNanos = System.nanoTime();

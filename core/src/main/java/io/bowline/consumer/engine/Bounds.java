@@ -10,39 +10,41 @@ public final class Bounds {
 
   private Bounds() {}
 
-  public static int requirePositive(String what, int value) {
-    return (int) requirePositive(what, (long) value);
+  public static int requirePositive(String settingName, int value) {
+    return (int) requirePositive(settingName, (long) value);
   }
 
-  public static long requirePositive(String what, long value) {
+  public static long requirePositive(String settingName, long value) {
     if (value < 1) {
-      throw new IllegalArgumentException("A " + what + " is at least 1, but it was " + value);
+      throw new IllegalArgumentException(
+          "A " + settingName + " is at least 1, but it was " + value);
     }
     return value;
   }
 
-  public static Duration requirePositive(String what, Duration value) {
+  public static Duration requirePositive(String settingName, Duration value) {
     if (value.isNegative() || value.isZero()) {
-      throw new IllegalArgumentException(what + " is above 0, but it was " + value);
+      throw new IllegalArgumentException(settingName + " is above 0, but it was " + value);
     }
     return value;
   }
 
-  public static Duration requireNotNegative(String what, Duration value) {
+  public static Duration requireNotNegative(String settingName, Duration value) {
     if (value.isNegative()) {
-      throw new IllegalArgumentException(what + " is at least 0, but it was " + value);
+      throw new IllegalArgumentException(settingName + " is at least 0, but it was " + value);
     }
     return value;
   }
 
   /** Checks that a dead-letter or parking topic differs from the consumed topic. */
-  public static String requireOtherTopic(String what, String consumed, String named) {
-    if (Names.requireNonBlank(what, named).equals(consumed)) {
+  public static String requireOtherTopic(
+      String settingName, String consumedTopic, String targetTopic) {
+    if (Names.requireNonBlank(settingName, targetTopic).equals(consumedTopic)) {
       throw new IllegalArgumentException(
           "The %s of %s cannot be %s itself: what goes there would come back"
-              .formatted(what, consumed, consumed));
+              .formatted(settingName, consumedTopic, consumedTopic));
     }
-    return named;
+    return targetTopic;
   }
 
   public static double requireValidRate(double perSecond) {

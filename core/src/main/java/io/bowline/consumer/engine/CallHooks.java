@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 record CallHooks(
     Gate gate,
-    HealthMonitor monitor,
+    HealthMonitor healthMonitor,
     CallMeters meters,
     @Nullable AttemptCounter attemptCounter,
     @Nullable DedupeClaims dedupeClaims,
@@ -32,7 +32,7 @@ record CallHooks(
   /** The handler is about to be called, by this thread. */
   void onCallStarted(Call call) {
     meters.onCallStarted(call);
-    monitor.onCallStarted(call);
+    healthMonitor.onCallStarted(call);
   }
 
   /**
@@ -65,7 +65,9 @@ record CallHooks(
     // The broker may redeliver the messages of a closed lane at once, so they are remembered as
     // handled. Messages of another source are not: if the broker delivers a1 and a2 again, a1
     // runs again, and so a2 must too.
-    if (left == null && !call.firstMessage.lane.isOpen() && call.firstMessage.source.isBroker()) {
+    if (left == null
+        && !call.firstMessage.lane.isOpen()
+        && call.firstMessage.deliverySource.isBroker()) {
       call.messages().forEach(message -> earlierDeliveries.rememberHandled(message.delivery));
     }
     return left;
@@ -82,7 +84,7 @@ record CallHooks(
       meters.onCallEnded(call, failure == null);
     }
     boolean counts = gate.onCallEnded(call, failure);
-    monitor.onCallEnded(call, failure);
+    healthMonitor.onCallEnded(call, failure);
     if (attemptCounter != null) {
       attemptCounter.onCallEnded(call, failure, counts && call.firstMessage.lane.isOpen());
     }

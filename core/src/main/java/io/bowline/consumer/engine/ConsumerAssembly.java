@@ -113,7 +113,7 @@ public final class ConsumerAssembly {
             .withChecks(checks::checksForCall);
     requireNoBatchesWithDedupe(call);
     SteadyClock clock = broker.machine().clock();
-    StoreAssembly stored = createStoreAssembly(clock);
+    StoreAssembly stored = createRetryStoreAssembly(clock);
     HandlerThreads threads = createHandlerThreads(call.kind());
     cleanupActions.push(threads::stop);
     DeadLetterSender deadLetters = createDeadLetterSender(threads);
@@ -129,14 +129,14 @@ public final class ConsumerAssembly {
     MemoryBudget.Share memory = createMemoryShare();
     ConsumerMeters meters = createMeters(monitor, memory);
     cleanupActions.push(meters::close);
-    meters.registerAgeGauge(clock);
-    meters.registerGroupGauge(
+    meters.registerOldestMessageAgeGauge(clock);
+    meters.registerGroupWideGauge(
         "bowline.consumer.purge.lag",
         "seconds",
         "How far the purges of its stores are behind",
         checks::purgeLagSeconds);
     meters.registerOnHoldGauge(hold::isOnHold);
-    meters.registerWaitingLanesGauge(monitor::fencedLaneCount);
+    meters.registerFencedLanesGauge(monitor::fencedLaneCount);
     meters.registerParkedKeysGauge(() -> parked == null ? 0 : parked.size());
     LoadShedder shed = createLoadShedder(threads, checks);
     BacklogMonitor backlog = createBacklogMonitor(gate, shed);
@@ -202,14 +202,14 @@ public final class ConsumerAssembly {
         PlacementStore.of(retries == null ? null : retries.store())
             .or(() -> PlacementStore.of(settings.gapSettings().store()));
     Set<String> letterTopics =
-        Stream.of(settings.deadLetterTopic(), shedding == null ? null : shedding.topic())
+        Stream.of(settings.deadLetterTopic(), shedding == null ? null : shedding.parkingTopic())
             .flatMap(Stream::ofNullable)
             .collect(Collectors.toSet());
     return new ConsumerHold(
         broker, settings.subscription(), ofLanes, checks.placementStore(), letterTopics);
   }
 
-  private @Nullable StoreAssembly createStoreAssembly(SteadyClock clock) {
+  private @Nullable StoreAssembly createRetryStoreAssembly(SteadyClock clock) {
     StoreSettings said = settings.retryStore();
     return said == null
         ? null
@@ -229,7 +229,7 @@ public final class ConsumerAssembly {
       FailureRules rules,
       EarlyMessages early,
       @Nullable LongRetries retries,
-      @Nullable LoadShedder shed) {
+      @Nullable LoadShedder shedder) {
     DeadLettering deadLetters = new DeadLettering(steps, rules, hooks.gate());
     List<Diversion> diverting = new ArrayList<>();
     if (retries != null) {
@@ -239,10 +239,10 @@ public final class ConsumerAssembly {
       }
     }
     deadLetters
-        .parkedKeyDiversion(hooks.monitor()::countParkedKeyMessage)
+        .parkedKeyDiversion(hooks.healthMonitor()::countParkedKeyMessage)
         .ifPresent(diverting::add);
-    if (shed != null) {
-      diverting.add(new MessageDiverter(shed, hooks.gate(), steps));
+    if (shedder != null) {
+      diverting.add(new MessageDiverter(shedder, hooks.gate(), steps));
     }
     Diversions diversions = new Diversions(diverting);
     FailureHandler failures = new FailureHandler(steps, rules, deadLetters, early, retries);
@@ -270,7 +270,7 @@ public final class ConsumerAssembly {
     if (retries != null) {
       watch.add(retries.asNeededStore());
     }
-    checks.forEachDatabase(watch::add);
+    checks.registerDatabaseListener(watch::add);
   }
 
   private Gate createGate(SteadyClock clock, HandlerThreads threads) {
@@ -283,7 +283,7 @@ public final class ConsumerAssembly {
             ? null
             : new Circuit(
                 breaker,
-                settings.giveUpAfter(),
+                settings.breakerGiveUpAfter(),
                 settings.retry(),
                 settings.failureClasses(),
                 broker.machine().random());
@@ -299,7 +299,7 @@ public final class ConsumerAssembly {
   private HealthMonitor createHealthMonitor(
       SteadyClock clock,
       Gate gate,
-      @Nullable StoreAssembly stored,
+      @Nullable StoreAssembly retryStoreAssembly,
       Membership membership,
       HandlerChecks checks) {
     long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.maxCallsPerSecond())));
@@ -310,8 +310,9 @@ public final class ConsumerAssembly {
           reasons.addAll(membership.healthReasons());
           reasons.addAll(checks.healthRisks());
           reasons.addAll(AtRisk.of(broker.transport()));
-          if (stored != null) {
-            reasons.addAll(stored.healthReasons(HealthMonitor.standstillThreshold(stuck)));
+          if (retryStoreAssembly != null) {
+            reasons.addAll(
+                retryStoreAssembly.healthReasons(HealthMonitor.standstillThreshold(stuck)));
           }
           return reasons;
         };
@@ -329,22 +330,25 @@ public final class ConsumerAssembly {
   }
 
   private MemoryBudget.Share createMemoryShare() {
-    return settings.maxBytes().isPresent()
-        ? broker.state().memory().fixedShare(settings.maxBytes().getAsLong())
-        : broker.state().memory().share(ConsumerSettings.DEFAULT_MAX_BYTES, HEAP_SHARE_DIVISOR);
+    return settings.maxBytesInMemory().isPresent()
+        ? broker.state().memory().fixedShare(settings.maxBytesInMemory().getAsLong())
+        : broker
+            .state()
+            .memory()
+            .newMessageShare(ConsumerSettings.DEFAULT_MAX_BYTES, HEAP_SHARE_DIVISOR);
   }
 
   private ConsumerMeters createMeters(HealthMonitor monitor, MemoryBudget.Share memory) {
     ConsumerMeters meters =
         new ConsumerMeters(broker.telemetry(), settings.group(), settings.topic());
-    meters.registerHeldGauges(monitor::heldMessages, monitor::heldBytes);
+    meters.registerMemoryUsageGauges(monitor::heldMessageCount, monitor::heldBytes);
     meters.registerMemoryLimitGauges(
         settings.subscription().maxUnsettled(), memory::currentLimitBytes);
     meters.registerHealthGauges(monitor::health);
     return meters;
   }
 
-  private BacklogMonitor createBacklogMonitor(Gate gate, @Nullable LoadShedder shed) {
+  private BacklogMonitor createBacklogMonitor(Gate gate, @Nullable LoadShedder shedder) {
     Supplier<Backlog> question =
         () -> broker.transport().admin().backlog(settings.topic(), settings.group());
     BacklogMonitor.Question asked =
@@ -352,7 +356,7 @@ public final class ConsumerAssembly {
             describeConsumer(), settings.group(), question, settings.lagCheckInterval());
     ConsumerSettings.Alarm alarm = settings.backlogAlarm();
     if (alarm == null) {
-      return new BacklogMonitor(asked, broker.machine(), null, shed);
+      return new BacklogMonitor(asked, broker.machine(), null, shedder);
     }
     BacklogAlarm notifying =
         new BacklogAlarm(
@@ -363,21 +367,22 @@ public final class ConsumerAssembly {
             new BacklogNotifier(alarm.listener(), broker.machine()),
             (owned, lanes) -> estimateGroupCapacity(gate, owned, lanes),
             () -> broker.transport().capability(Growable.class).isPresent());
-    return new BacklogMonitor(asked, broker.machine(), notifying, shed);
+    return new BacklogMonitor(asked, broker.machine(), notifying, shedder);
   }
 
   /** Estimates the members of the group from the lanes that only this one has, if it has any. */
-  private Team estimateGroupCapacity(Gate gate, int owned, int lanes) {
+  private Team estimateGroupCapacity(Gate gate, int ownedLaneCount, int topicLaneCount) {
     Gate.State state = gate.state();
     String heldBack =
         state.pause() != null
             ? "it is paused"
             : state.openCircuit() != null ? "its circuit is open" : "";
-    int members = owned == 0 ? 0 : Math.max(1, Math.round((float) lanes / owned));
+    int members =
+        ownedLaneCount == 0 ? 0 : Math.max(1, Math.round((float) topicLaneCount / ownedLaneCount));
     return new Team(
         settings.concurrency(),
         members,
-        owned == 0 ? 0 : lanes,
+        ownedLaneCount == 0 ? 0 : topicLaneCount,
         settings.maxCallsPerSecond(),
         heldBack);
   }
@@ -389,7 +394,7 @@ public final class ConsumerAssembly {
         : new LoadShedder(
             describeConsumer(),
             message -> checks.mayShed(message) && said.shedPredicate().test(message),
-            openCopySender("parking", said.topic(), settings.group() + ".shed", threads),
+            openCopySender("parking", said.parkingTopic(), settings.group() + ".shed", threads),
             new BacklogLevel(said.policy()));
   }
 
@@ -403,10 +408,10 @@ public final class ConsumerAssembly {
     }
     StoreSettings stored = settings.retryStore();
     if (stored != null && stored.acceptsNewKeys()) {
-      requireDeadLetters("A parked message that is skipped goes to the dead letters");
+      requireDeadLetterTopic("A parked message that is skipped goes to the dead letters");
       return null;
     }
-    requireDeadLetters("parkKey sends the messages of a key after its dead letter");
+    requireDeadLetterTopic("parkKey sends the messages of a key after its dead letter");
     return new ParkedKeys(settings.maxParkedKeys());
   }
 
@@ -415,7 +420,7 @@ public final class ConsumerAssembly {
     if (store == null) {
       return null;
     }
-    requireDeadLetters("A message whose counted attempts are used up goes to the dead letters");
+    requireDeadLetterTopic("A message whose counted attempts are used up goes to the dead letters");
     return new AttemptCounter(store, settings.retry(), settings.group());
   }
 
@@ -451,7 +456,7 @@ public final class ConsumerAssembly {
     }
   }
 
-  private void requireDeadLetters(String why) {
+  private void requireDeadLetterTopic(String why) {
     if (settings.deadLetterTopic() == null) {
       throw new IllegalStateException(
           why

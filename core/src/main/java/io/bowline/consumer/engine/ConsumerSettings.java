@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param concurrency the most messages at work at once
  * @param sharedConcurrency null if no other consumer shares a limit on running calls
  * @param virtualThreads whether handlers run on virtual threads; null for the default of this JVM
- * @param maxBytes the most bytes of messages in memory; empty for a share of the heap
+ * @param maxBytesInMemory the most bytes of messages in memory; empty for a share of the heap
  * @param leaveWithin how long a revoked lane waits for its running handlers
  * @param failureClasses which failures are retried
  * @param deadLetterTopic null for none
@@ -44,7 +44,8 @@ import org.jspecify.annotations.Nullable;
  * @param sentLog null if watermarks are not recorded
  * @param maxCallsPerSecond the most calls of the handler in a second; infinite for no limit
  * @param breaker null for no circuit breaker
- * @param giveUpAfter when the breaker lets all messages use up their attempts; null for never
+ * @param breakerGiveUpAfter when the breaker lets all messages use up their attempts; null for
+ *     never
  * @param lagCheckInterval the interval between two checks of the backlog
  * @param backlogAlarm null for no alarm on a high backlog
  * @param shedding null if no message is ever diverted
@@ -57,7 +58,7 @@ public record ConsumerSettings(
     @Nullable SharedConcurrency sharedConcurrency,
     Bulkheads.@Nullable Rule bulkheads,
     @Nullable Boolean virtualThreads,
-    OptionalLong maxBytes,
+    OptionalLong maxBytesInMemory,
     Duration leaveWithin,
     Retry retry,
     FailureClasses failureClasses,
@@ -72,7 +73,7 @@ public record ConsumerSettings(
     @Nullable SentLog sentLog,
     double maxCallsPerSecond,
     @Nullable CircuitBreaker breaker,
-    @Nullable Duration giveUpAfter,
+    @Nullable Duration breakerGiveUpAfter,
     Duration stuckAfter,
     Duration lagCheckInterval,
     @Nullable Alarm backlogAlarm,
@@ -95,7 +96,8 @@ public record ConsumerSettings(
   }
 
   /** Which messages are diverted to which parking topic, and at what backlog. */
-  public record Shedding(BacklogPolicy policy, Predicate<Received> shedPredicate, String topic) {
+  public record Shedding(
+      BacklogPolicy policy, Predicate<Received> shedPredicate, String parkingTopic) {
     public Shedding {
       Objects.requireNonNull(policy);
       Objects.requireNonNull(shedPredicate);

@@ -88,9 +88,9 @@ final class Departure implements LaneAssignments.Leaving {
   }
 
   /** A store that this member is cut off from, if it should leave its lanes to others. */
-  Optional<NeededStore> findLostStore() {
+  Optional<NeededStore> findStoreForcingLeave() {
     return storeWatch
-        .findLostStore(this::currentStandstill)
+        .findUnreachableStore(this::currentStandstill)
         .filter(lost -> mayReturnMessages() && canStayOutOfGroup());
   }
 
@@ -101,7 +101,7 @@ final class Departure implements LaneAssignments.Leaving {
                 || subscribed.lanePausing().laneLimit(lane).isPresent();
     // A prefetch does not grow for finished messages, so a few of them stop their lane.
     boolean unsaved =
-        heldMessages.unsavedLanes().stream()
+        heldMessages.lanesAwaitingGapStore().stream()
             .anyMatch(lane -> subscribed.isPrefetching() || full.test(lane));
     return new NeededStore.Standstill(
         heldMessages.listMessages().stream().anyMatch(InFlightMessage::isRunning), unsaved, full);
@@ -128,21 +128,21 @@ final class Departure implements LaneAssignments.Leaving {
    * for handlers that are still running then. Other lanes are not polled meanwhile.
    */
   @Override
-  public Duration finishBeforeLeaving(IntPredicate leaving, Duration longest) {
-    if (closed || !(subscribed.isPrefetching() || wouldRedeliverMany(leaving))) {
-      return longest;
+  public Duration finishBeforeLeaving(IntPredicate isLaneLeaving, Duration timeout) {
+    if (closed || !(subscribed.isPrefetching() || wouldRedeliverMany(isLaneLeaving))) {
+      return timeout;
     }
     Instant start = clock.instant();
-    Instant deadline = deadlineAfter(longest.dividedBy(2));
+    Instant deadline = deadlineAfter(timeout.dividedBy(2));
     Instant graceEnds = deadlineAfter(RETRY_GRACE);
-    while (!gate.isHalted() && clock.instant().isBefore(deadline)) {
+    while (!gate.isPausedOrCircuitOpen() && clock.instant().isBefore(deadline)) {
       int room = subscribed.laneRooms().remainingCapacity();
       subscribed
           .prefetching()
           .ifPresent(ahead -> arrival.acceptDeliveries(ahead.takePrefetched(room)));
       List<LaneMessages> left =
           heldMessages.allLanes().stream()
-              .filter(lane -> leaving.test(lane.lane) && lane.messageCount > 0)
+              .filter(lane -> isLaneLeaving.test(lane.lane) && lane.messageCount > 0)
               .toList();
       if (left.stream().anyMatch(lane -> RunnableMessages.countInLane(lane) > 0)) {
         graceEnds = deadlineAfter(RETRY_GRACE);
@@ -152,7 +152,7 @@ final class Departure implements LaneAssignments.Leaving {
       int share = Math.max(1, left.stream().mapToInt(lane -> lane.messageCount).sum() / 2);
       settlement.awaitAndSettleAll(share);
     }
-    Duration rest = longest.minus(Duration.between(start, clock.instant()));
+    Duration rest = timeout.minus(Duration.between(start, clock.instant()));
     return rest.isNegative() ? Duration.ZERO : rest;
   }
 
@@ -160,11 +160,11 @@ final class Departure implements LaneAssignments.Leaving {
    * Whether many messages were handled ahead of unfinished ones that can be finished now, as with
    * runs of one key. A broker that keeps one position for each lane would deliver them all again.
    */
-  private boolean wouldRedeliverMany(IntPredicate leaving) {
+  private boolean wouldRedeliverMany(IntPredicate isLaneLeaving) {
     long ahead = 0;
     for (LaneMessages lane : heldMessages.allLanes()) {
       InFlightMessage oldest = lane.oldest();
-      if (oldest != null && !oldest.isFailing() && leaving.test(lane.lane)) {
+      if (oldest != null && !oldest.isFailing() && isLaneLeaving.test(lane.lane)) {
         ahead += lane.arrivalsAfter(oldest) + 1 - lane.messageCount;
       }
     }
@@ -172,9 +172,9 @@ final class Departure implements LaneAssignments.Leaving {
   }
 
   @Override
-  public void settleUntilIdle(List<LaneMessages> leaving, Duration longest) {
-    Instant deadline = deadlineAfter(longest);
-    while (LaneMessages.runningCount(leaving) > 0 && clock.instant().isBefore(deadline)) {
+  public void settleUntilIdle(List<LaneMessages> leavingLanes, Duration timeout) {
+    Instant deadline = deadlineAfter(timeout);
+    while (LaneMessages.runningCount(leavingLanes) > 0 && clock.instant().isBefore(deadline)) {
       settlement.awaitAndSettleAll(1);
     }
     settlement.settleAll();
@@ -192,19 +192,19 @@ final class Departure implements LaneAssignments.Leaving {
    *
    * @param settledEarlier how many messages earlier loops acknowledged
    */
-  DrainReport drain(Duration longest, long settledEarlier) {
-    leaveDeadline = deadlineAfter(longest);
+  DrainReport drainAndLeaveGroup(Duration timeout, long settledEarlier) {
+    leaveDeadline = deadlineAfter(timeout);
     // A transport that does not prefetch is not polled while messages are finished, so that may
     // take only as long as in a rebalance.
     Duration finishing =
         subscribed.isPrefetching()
-            ? longest
-            : Collections.min(List.of(longest, settings.leaveWithin()));
-    runClosingStep(() -> finishBeforeLeaving(lane -> true, finishing));
+            ? timeout
+            : Collections.min(List.of(timeout, settings.leaveWithin()));
+    runLoggingFailure(() -> finishBeforeLeaving(lane -> true, finishing));
     closed = true;
     List<InFlightMessage> arrived = heldMessages.listMessages();
     List<LaneMessages> leaving = heldMessages.closeAllLanes();
-    runClosingStep(() -> awaitRunningHandlers(leaving));
+    runLoggingFailure(() -> awaitRunningHandlers(leaving));
     List<InFlightMessage> inMemory = heldMessages.listMessages();
     heldMessages.removeLanes(heldMessages.laneNumbers());
     close(); // revokes the lanes, which acknowledges what has finished since
@@ -218,10 +218,11 @@ final class Departure implements LaneAssignments.Leaving {
         left.listForReport());
   }
 
-  private void awaitRunningHandlers(List<LaneMessages> leaving) {
-    while (LaneMessages.runningCount(leaving) > 0 && clock.instant().isBefore(leaveDeadline)) {
+  private void awaitRunningHandlers(List<LaneMessages> leavingLanes) {
+    while (LaneMessages.runningCount(leavingLanes) > 0 && clock.instant().isBefore(leaveDeadline)) {
       settlement.awaitAndSettleAll(1);
-      // An empty prefetch would refill.
+      // A prefetching subscription is not polled once no message is in memory, since it would
+      // fetch new ones.
       if (heldMessages.messageCount() > 0 || !subscribed.isPrefetching()) {
         subscribed.subscription().poll(0, Duration.ZERO);
       }
@@ -229,7 +230,7 @@ final class Departure implements LaneAssignments.Leaving {
     settlement.settleAll();
   }
 
-  private void runClosingStep(Runnable step) {
+  private void runLoggingFailure(Runnable step) {
     try {
       step.run();
     } catch (RuntimeException | Error broken) {
@@ -245,17 +246,18 @@ final class Departure implements LaneAssignments.Leaving {
   /**
    * Abandons the subscription after this failure.
    *
-   * @param rest waits a moment, and returns false if the consumer is being closed
+   * @param pauseUnlessClosing waits a moment, and returns false if the consumer is being closed
    */
-  void abandonSubscription(Throwable broken, BooleanSupplier rest) {
+  void abandonSubscription(Throwable failure, BooleanSupplier pauseUnlessClosing) {
     boolean mayReturn = mayReturnMessages();
     Optional<NeededStore> failed =
         NeededGapStore.of(settings.gapSettings())
             .filter(store -> subscribed.gapTracker().hasFailedClaim());
     failed.ifPresent(storeWatch::startWaitingFor);
     dropAllLanes();
-    monitor.onSubscriptionFailed(broken, heldMessages);
-    failed.ifPresent(store -> runClosingStep(() -> awaitLaneClaim(store, mayReturn, rest)));
+    monitor.onSubscriptionFailed(failure, heldMessages);
+    failed.ifPresent(
+        store -> runLoggingFailure(() -> awaitGapStoreClaim(store, mayReturn, pauseUnlessClosing)));
     close();
   }
 
@@ -263,25 +265,26 @@ final class Departure implements LaneAssignments.Leaving {
    * Stays in the group until the claim succeeds, or the store counts as lost. Joining anew before
    * that would only cost a rebalance and a delivery of each message.
    */
-  private void awaitLaneClaim(NeededStore store, boolean mayReturn, BooleanSupplier rest) {
+  private void awaitGapStoreClaim(
+      NeededStore store, boolean mayReturn, BooleanSupplier pauseUnlessClosing) {
     do {
       storeWatch.startWaitingFor(store);
       while (storeWatch.hasUnansweredProbe(store)) {
-        monitor.onStandby();
-        if ((storeWatch.isLost(store) && mayReturn && canStayOutOfGroup())
-            || !rest.getAsBoolean()) {
+        monitor.onStayingOutOfGroup();
+        if ((storeWatch.isUnreachable(store) && mayReturn && canStayOutOfGroup())
+            || !pauseUnlessClosing.getAsBoolean()) {
           return;
         }
         subscribed.subscription().poll(0, Duration.ZERO);
       }
-    } while (subscribed.gapTracker().retryOfClaimFails());
+    } while (subscribed.gapTracker().retryClaimAndCheckFailed());
   }
 
   /** Leaves the group at once, since nothing can be finished without this store. */
   void leaveForLostStore(NeededStore lost) {
     storeWatch.startWaitingFor(lost);
     dropAllLanes();
-    monitor.onStandby();
+    monitor.onStayingOutOfGroup();
     close();
   }
 
@@ -290,7 +293,7 @@ final class Departure implements LaneAssignments.Leaving {
     settlement.markAbandoned();
     subscribed.assignments().lost(Set.copyOf(heldMessages.laneNumbers()));
     meters.updateOldestMessageAge(heldMessages);
-    backlog.heldBacklog().update(heldMessages, 0, settlement.settledCount());
+    backlog.inMemoryBacklog().update(heldMessages, 0, settlement.settledCount());
   }
 
   void close() {

@@ -28,16 +28,16 @@ public record GroupStart(Optional<Instant> time) {
    * Stores the positions of the group, unless it has some. Call it only before the first join: if a
    * running group loses its positions, it must not skip messages.
    *
-   * @param progress null without a gap store
+   * @param gapStore null without a gap store
    */
   void storeInitialPositions(
-      Transport transport, SubscriptionSpec spec, @Nullable GapStore progress, Instant now) {
+      Transport transport, SubscriptionSpec spec, @Nullable GapStore gapStore, Instant now) {
     if (time.filter(now.plus(MAX_CLOCK_SKEW)::isBefore).isPresent()) {
       throw new IllegalStateException(
           "Consumer %s of %s is not started: it is to start at %s, which is in the future. Check the time and its zone"
               .formatted(spec.group(), spec.topic(), time.get()));
     }
-    if (time.isEmpty() && progress != null && hasSavedProgress(progress, spec)) {
+    if (time.isEmpty() && gapStore != null && hasSavedProgress(gapStore, spec)) {
       log.info(
           "Group {} does not start at the newest message of topic {}: its gap store shows that it"
               + " is not new",
@@ -75,9 +75,9 @@ public record GroupStart(Optional<Instant> time) {
    * Whether the gap store shows that the group has read the topic before. A broker may have
    * forgotten a group that was idle, whose backlog must not be skipped.
    */
-  private static boolean hasSavedProgress(GapStore progress, SubscriptionSpec spec) {
+  private static boolean hasSavedProgress(GapStore gapStore, SubscriptionSpec spec) {
     try {
-      return progress.read(spec.topic(), spec.group()).values().stream()
+      return gapStore.read(spec.topic(), spec.group()).values().stream()
           .anyMatch(chains -> !chains.isEmpty());
     } catch (RuntimeException failure) {
       log.warn(

@@ -60,7 +60,7 @@ public final class HandlerChecks {
   private Consumer<NeededStore> databaseListener = store -> {};
   private boolean closed;
   private volatile boolean hasVersionGuard;
-  private volatile @Nullable String versionGuardRisk;
+  private volatile @Nullable String versionGuardWarning;
 
   /**
    * Checks the handler and registers the consumer with it. Must be followed by {@link #close}.
@@ -101,7 +101,7 @@ public final class HandlerChecks {
   }
 
   /** Reports the database of each inbox or version guard, as soon as it is known. */
-  synchronized void forEachDatabase(Consumer<NeededStore> listener) {
+  synchronized void registerDatabaseListener(Consumer<NeededStore> listener) {
     databaseListener = listener;
     if (handler instanceof DeduplicatingHandler bound) {
       listener.accept(bound.database());
@@ -112,31 +112,31 @@ public final class HandlerChecks {
     return "Consumer " + settings.group() + " of " + settings.topic();
   }
 
-  private Optional<String> findRefusalReason(@Nullable Object part) {
-    return describeGuardStarvation(part)
+  private Optional<String> findRefusalReason(@Nullable Object handlerOrStore) {
+    return describeVersionGuardConflict(handlerOrStore)
         .or(
             () ->
-                part instanceof Remembers memory
+                handlerOrStore instanceof Remembers memory
                     ? describeTooShortRetention(memory)
                     : Optional.empty());
   }
 
   private Optional<String> describeUnusedIdHeader() {
     boolean used = handler instanceof Remembers || settings.dedupeStore() != null;
-    return used || settings.identity().header() == null
+    return used || settings.identity().idHeader() == null
         ? Optional.empty()
         : Optional.of(
             "idHeader is set, but it has no inbox or dedupe store. Pass the inbox's handler to"
                 + " start directly, add a dedupe store, or remove idHeader");
   }
 
-  private static boolean isVersionGuard(@Nullable Object part) {
-    return part instanceof DeduplicatingHandler bound && bound.canReorder();
+  private static boolean isVersionGuard(@Nullable Object handlerOrStore) {
+    return handlerOrStore instanceof DeduplicatingHandler bound && bound.canReorder();
   }
 
   /** Why a version guard would wait in vain for messages that the consumer keeps from it. */
-  private Optional<String> describeGuardStarvation(@Nullable Object part) {
-    if (!isVersionGuard(part)) {
+  private Optional<String> describeVersionGuardConflict(@Nullable Object handlerOrStore) {
+    if (!isVersionGuard(handlerOrStore)) {
       return Optional.empty();
     }
     if (settings.hasMessageFilter()) {
@@ -169,13 +169,13 @@ public final class HandlerChecks {
               + " version, so a shed one would stop its key",
           describeConsumer());
     }
-    versionGuardRisk = describeGuardStarvation(part).orElse(null);
-    if (versionGuardRisk == null && settings.dedupeStore() != null) {
-      versionGuardRisk =
+    versionGuardWarning = describeVersionGuardConflict(part).orElse(null);
+    if (versionGuardWarning == null && settings.dedupeStore() != null) {
+      versionGuardWarning =
           "a version guard waits for every version of a key, also for one that the dedupe store"
               + " skips because its id was used before. Remove the dedupe store, since the guard"
               + " skips duplicates itself";
-      log.warn("{} is DEGRADED: {}", describeConsumer(), versionGuardRisk);
+      log.warn("{} is DEGRADED: {}", describeConsumer(), versionGuardWarning);
     }
   }
 
@@ -187,7 +187,7 @@ public final class HandlerChecks {
   /** What may stop keys or lose data although the consumer runs, for its health. */
   List<String> healthRisks() {
     return Stream.concat(
-            Stream.ofNullable(versionGuardRisk),
+            Stream.ofNullable(versionGuardWarning),
             stores.stream().flatMap(store -> AtRisk.of(store).stream()))
         .distinct()
         .toList();
@@ -213,7 +213,7 @@ public final class HandlerChecks {
    * Checks an inbox or version guard that the user's handler calls. If it serves another group,
    * messages would be lost, so they are postponed. Other mismatches are only risks.
    */
-  private synchronized void checkNestedHandler(DeduplicatingHandler hidden, Object owner) {
+  private synchronized void checkNestedHandler(DeduplicatingHandler nestedHandler, Object owner) {
     if (closed
         || deregistrationsByOwner.containsKey(owner)
         || deregistrationsByOwner.size() >= MAX_NESTED_HANDLERS) {
@@ -221,7 +221,7 @@ public final class HandlerChecks {
     }
     try {
       deregistrationsByOwner.put(
-          owner, hidden.registerConsumer(settings.topic(), settings.group()));
+          owner, nestedHandler.registerConsumer(settings.topic(), settings.group()));
     } catch (IllegalStateException shared) {
       throw new Postponed(
           describeConsumer()
@@ -231,11 +231,11 @@ public final class HandlerChecks {
     }
     // A member must not leave its group because one of several resources is away.
     if (settings.bulkheads() == null) {
-      databaseListener.accept(hidden.database());
+      databaseListener.accept(nestedHandler.database());
     }
-    stores.addAll(List.of(hidden, hidden.database()));
-    recordIfVersionGuard(hidden);
-    findRefusalReason(hidden)
+    stores.addAll(List.of(nestedHandler, nestedHandler.database()));
+    recordIfVersionGuard(nestedHandler);
+    findRefusalReason(nestedHandler)
         .filter(why -> warningThrottle.allows("hidden"))
         .ifPresent(
             why ->
@@ -250,7 +250,7 @@ public final class HandlerChecks {
       private boolean isDeduplicated = settings.dedupeStore() != null;
 
       @Override
-      public void announceHandler(DeduplicatingHandler called, Object owner) {
+      public void registerDeduplicatingHandler(DeduplicatingHandler called, Object owner) {
         isDeduplicated |= called instanceof Remembers;
         if (!called.equals(handler) && !deregistrationsByOwner.containsKey(owner)) {
           checkNestedHandler(called, owner);
@@ -258,7 +258,7 @@ public final class HandlerChecks {
       }
 
       @Override
-      public void markSkipped() {
+      public void recordHandlerSkipped() {
         call.handlerSkipped = true;
       }
 
@@ -270,24 +270,24 @@ public final class HandlerChecks {
       }
 
       @Override
-      public boolean readsFrom(String address) {
+      public boolean readsFromBroker(String address) {
         return broker.config().address().toString().equals(address);
       }
 
       @Override
-      public @Nullable String idHeader() {
-        return settings.identity().header();
+      public @Nullable String dedupeIdHeader() {
+        return settings.identity().idHeader();
       }
 
       @Override
-      public boolean wouldSkip(
+      public boolean wouldSkipAsDuplicate(
           String topic, String id, Map<String, String> headers, @Nullable String tag) {
         return isDeduplicated
             && topic.equals(settings.topic())
             && settings.subscription().tags().passes(tag)
             && call.messages().stream()
-                .map(one -> settings.identity().of(one.message.id(), one.message.headers()))
-                .anyMatch(settings.identity().of(id, headers)::equals);
+                .map(one -> settings.identity().dedupeIdOf(one.message.id(), one.message.headers()))
+                .anyMatch(settings.identity().dedupeIdOf(id, headers)::equals);
       }
     };
   }

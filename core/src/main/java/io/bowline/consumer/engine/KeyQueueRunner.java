@@ -88,10 +88,10 @@ final class KeyQueueRunner {
   /**
    * Adds messages that arrived together; called in the order of arrival.
    *
-   * @param held how many messages are in memory, with these
+   * @param messagesInMemory how many messages are in memory, with these
    */
-  void addArrivedMessages(List<InFlightMessage> arrived, int held) {
-    heldMessageCount = held;
+  void addArrivedMessages(List<InFlightMessage> arrived, int messagesInMemory) {
+    heldMessageCount = messagesInMemory;
     List<KeyQueue> idle = scheduler.add(arrived);
     if (!idle.isEmpty()) {
       readyKeys.add(idle);
@@ -99,9 +99,11 @@ final class KeyQueueRunner {
   }
 
   /** Runs waiting queues on this thread, until there is none or another task needs the thread. */
-  private void runReadyQueues(boolean woken) {
-    for (KeyQueue queue = readyKeys.take(woken); queue != null; queue = readyKeys.take(false)) {
-      boolean asFailing = queue.takenAsFailing;
+  private void runReadyQueues(boolean wasJustWoken) {
+    for (KeyQueue queue = readyKeys.take(wasJustWoken);
+        queue != null;
+        queue = readyKeys.take(false)) {
+      boolean asFailing = queue.usesFailingKeySlot;
       if (runQueue(queue) != CallResult.ASYNC_PENDING) {
         readyKeys.onQueueRunEnded(asFailing);
       }
@@ -129,9 +131,11 @@ final class KeyQueueRunner {
   private CallResult runQueue(KeyQueue queue) {
     while (true) {
       try {
-        return bulkheads == null ? processMessages(queue) : advanceWithPermit(queue, bulkheads);
+        return bulkheads == null
+            ? processMessages(queue)
+            : processFrontWithinBulkhead(queue, bulkheads);
       } catch (Throwable broken) { // out of memory, for example: no other thread has this queue
-        if (!steps.recoverQueue(queue, broken)) {
+        if (!steps.resetQueueAndPause(queue, broken)) {
           return CallResult.OVER;
         }
       }
@@ -139,7 +143,7 @@ final class KeyQueueRunner {
   }
 
   /** Processes only the front, since the next message of the key may need another resource. */
-  private CallResult advanceWithPermit(KeyQueue queue, Bulkheads limits) {
+  private CallResult processFrontWithinBulkhead(KeyQueue queue, Bulkheads limits) {
     InFlightMessage front = scheduler.front(queue);
     Bulkheads.Resource resource = front == null ? null : limits.acquirePermit(queue, front);
     if (resource == null) {
@@ -189,8 +193,8 @@ final class KeyQueueRunner {
 
   private boolean shouldYieldToOtherQueues(KeyQueue queue, InFlightMessage next) {
     return mustYieldThread()
-        || queue.takenAsFailing
-        || (readyKeys.hasWaitingQueue() && (!next.source.isBroker() || !isHotKey(queue)));
+        || queue.usesFailingKeySlot
+        || (readyKeys.hasWaitingQueue() && (!next.deliverySource.isBroker() || !isHotKey(queue)));
   }
 
   /**
@@ -199,7 +203,7 @@ final class KeyQueueRunner {
    * handlers.
    */
   private boolean isHotKey(KeyQueue queue) {
-    return (long) queue.length * concurrency > 2L * heldMessageCount;
+    return (long) queue.lengthAtLastTake * concurrency > 2L * heldMessageCount;
   }
 
   private CallResult fillBatchAndInvoke(Call call) {
@@ -272,7 +276,7 @@ final class KeyQueueRunner {
       if (completionReceived.compareAndSet(false, true)) {
         threads.execute(
             () -> {
-              boolean asFailing = call.queue.takenAsFailing;
+              boolean asFailing = call.queue.usesFailingKeySlot;
               steps.runStep(call.queue, () -> resumeQueue(failure));
               readyKeys.onQueueRunEnded(asFailing);
               runReadyQueues(false);
@@ -308,7 +312,9 @@ final class KeyQueueRunner {
       if (batching != null && !call.handlerSkipped) {
         batching.onCallSucceeded();
       }
-    } else if (named != null && call.size() > 1 && call.finishBefore(named, counts)) {
+    } else if (named != null
+        && call.size() > 1
+        && call.finishMessagesBeforeFailedOne(named, counts)) {
       call.firstMessage.endWork();
       steps.releaseJoinedQueues(call);
       steps.schedule(call.queue);

@@ -23,21 +23,21 @@ final class LaneAssignments implements LaneListener {
 
   private final ConsumerSettings settings;
   private final HeldMessages heldMessages;
-  private final GapTracker gaps;
+  private final GapTracker gapTracker;
   private final MisplacedMessages misplacedMessages;
   private final ConsumerMeters meters;
-  private final StoreWatch stores;
-  private final HealthMonitor monitor;
+  private final StoreWatch storeWatch;
+  private final HealthMonitor healthMonitor;
   private final Supplier<Leaving> departure;
   private final Set<Integer> ownedLanes = new HashSet<>();
 
   /** Lets the handlers of revoked lanes finish. */
   interface Leaving {
     /** Finishes the messages of these lanes if returning them costs much; returns the time left. */
-    Duration finishBeforeLeaving(IntPredicate lanes, Duration longest);
+    Duration finishBeforeLeaving(IntPredicate isLaneLeaving, Duration timeout);
 
     /** Acknowledges finished messages until no handler of these lanes runs, or the time is over. */
-    void settleUntilIdle(List<LaneMessages> lanes, Duration longest);
+    void settleUntilIdle(List<LaneMessages> lanes, Duration timeout);
   }
 
   /**
@@ -48,19 +48,19 @@ final class LaneAssignments implements LaneListener {
   LaneAssignments(
       ConsumerSettings settings,
       ConsumerMeters meters,
-      StoreWatch stores,
-      HealthMonitor monitor,
+      StoreWatch storeWatch,
+      HealthMonitor healthMonitor,
       HeldMessages heldMessages,
-      GapTracker gaps,
+      GapTracker gapTracker,
       MisplacedMessages misplacedMessages,
       Supplier<Leaving> departure) {
     this.misplacedMessages = misplacedMessages;
     this.settings = settings;
     this.heldMessages = heldMessages;
-    this.gaps = gaps;
+    this.gapTracker = gapTracker;
     this.meters = meters;
-    this.stores = stores;
-    this.monitor = monitor;
+    this.storeWatch = storeWatch;
+    this.healthMonitor = healthMonitor;
     this.departure = departure;
   }
 
@@ -71,7 +71,7 @@ final class LaneAssignments implements LaneListener {
   @Override
   public void assigned(Set<Integer> lanes) {
     ownedLanes.addAll(lanes);
-    gaps.onLanesAssigned(lanes);
+    gapTracker.onLanesAssigned(lanes);
     misplacedMessages.forgetSeals(lanes);
     meters.countAssignedLanes(lanes.size());
     log.info("Group {} of {}: lanes {} assigned", settings.group(), settings.topic(), lanes);
@@ -83,7 +83,7 @@ final class LaneAssignments implements LaneListener {
     ownedLanes.removeAll(lanes);
     List<LaneMessages> leaving = heldMessages.removeLanes(lanes);
     departure.get().settleUntilIdle(leaving, rest);
-    gaps.forgetLanes(lanes);
+    gapTracker.forgetLanes(lanes);
     meters.countRevokedLanes(lanes.size());
     log.info("Group {} of {}: lanes {} revoked", settings.group(), settings.topic(), lanes);
   }
@@ -95,10 +95,10 @@ final class LaneAssignments implements LaneListener {
     }
     ownedLanes.removeAll(lanes);
     heldMessages.removeLanes(lanes);
-    gaps.forgetLanes(lanes);
+    gapTracker.forgetLanes(lanes);
     meters.countLostLanes(lanes.size());
-    if (stores.healthReason().isEmpty()) { // health reports a lost store itself
-      monitor.onLanesLost();
+    if (storeWatch.healthReason().isEmpty()) { // health reports a lost store itself
+      healthMonitor.onLanesLost();
     }
     log.warn(
         "Group {} of {}: lanes {} lost; their unfinished messages will be redelivered",
@@ -109,6 +109,6 @@ final class LaneAssignments implements LaneListener {
 
   @Override
   public void missed(Loss loss) {
-    gaps.onBrokerLoss(loss);
+    gapTracker.onBrokerLoss(loss);
   }
 }

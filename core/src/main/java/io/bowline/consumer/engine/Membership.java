@@ -10,33 +10,34 @@ import java.util.stream.Stream;
  * store, or while its topic is on another broker. Confined to the polling thread, except {@link
  * #healthReasons}.
  */
-record Membership(StoreWatch storeWatch, ConsumerHold hold) {
+record Membership(StoreWatch storeWatch, ConsumerHold brokerChangeHold) {
   /** Whether the consumer must not join at its start; waits for the broker and the store. */
   boolean mustStayOutAtStart() {
-    return hold.mustWaitAtStart();
+    return brokerChangeHold.mustWaitAtStart();
   }
 
   /** Whether a consumer that is out of its group must not join yet. */
   boolean mustStayOut() {
-    return storeWatch.checkStillWaiting() || hold.mustStayOutOfGroup(true);
+    return storeWatch.checkStillWaiting() || brokerChangeHold.mustStayOutOfGroup(true);
   }
 
   /**
    * Whether a member must finish its messages and leave.
    *
-   * @param idle whether it has no message in memory
+   * @param hasNoMessages whether it has no message in memory
    */
-  boolean mustLeave(boolean idle) {
-    return hold.mustStayOutOfGroup(idle);
+  boolean mustLeave(boolean hasNoMessages) {
+    return brokerChangeHold.mustStayOutOfGroup(hasNoMessages);
   }
 
   /** Why the consumer stays out of its group, or may have to, for its health. */
   List<String> healthReasons() {
-    return Stream.concat(hold.reason().stream(), storeWatch.healthReason().stream()).toList();
+    return Stream.concat(brokerChangeHold.reason().stream(), storeWatch.healthReason().stream())
+        .toList();
   }
 
   void close() {
-    hold.close();
+    brokerChangeHold.close();
     storeWatch.close();
   }
 }

@@ -32,8 +32,8 @@ final class MisplacedMessages {
     this.meters = meters;
   }
 
-  void onFinalSeal(int lane, int lanes) {
-    laneCountBySealedLane.put(lane, lanes);
+  void onFinalSeal(int lane, int grownLaneCount) {
+    laneCountBySealedLane.put(lane, grownLaneCount);
   }
 
   /** Forgets the seals of these lanes, since their next assignment may begin before the seal. */

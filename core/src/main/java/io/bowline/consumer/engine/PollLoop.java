@@ -32,13 +32,13 @@ final class PollLoop {
   private static final Logger log = LoggerFactory.getLogger(PollLoop.class);
 
   /** How often a subscription that prefetches learns what the handlers need. */
-  private static final Duration DEMAND_INTERVAL = Duration.ofMillis(50);
+  private static final Duration DEMAND_REPORT_INTERVAL = Duration.ofMillis(50);
 
   private final ConsumerSettings settings;
   private final ConsumerParts parts;
   private final HeldMessages heldMessages;
   private final LaneRooms laneRooms;
-  private final GapTracker gaps;
+  private final GapTracker gapTracker;
   private final Subscribed subscribed;
   private final PollWait pollWait;
   private final RunnableMessages runnableMessages;
@@ -61,7 +61,8 @@ final class PollLoop {
     this.parts = parts;
     this.clock = parts.machine().clock();
     // A limit that the user has set counts only the content of messages.
-    int overhead = settings.maxBytes().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;
+    int overhead =
+        settings.maxBytesInMemory().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;
     this.heldMessages =
         new HeldMessages(
             parts.earlierDeliveries(), settings.group(), settings.orderPerLane(), overhead);
@@ -73,7 +74,7 @@ final class PollLoop {
             settings.concurrency(),
             parts.queueRunner().maxBatchSize());
     Optional<NeededStore> gapStore = NeededGapStore.of(settings.gapSettings());
-    this.gaps =
+    this.gapTracker =
         new GapTracker(
             consumerGaps,
             heldMessages,
@@ -88,14 +89,14 @@ final class PollLoop {
             parts.storeWatch(),
             parts.healthMonitor(),
             heldMessages,
-            gaps,
+            gapTracker,
             misplaced,
             this::departure);
     Subscription subscription = transport.subscribe(settings.subscription(), lanes);
-    this.subscribed = new Subscribed(subscription, lanes, heldMessages, laneRooms, gaps);
+    this.subscribed = new Subscribed(subscription, lanes, heldMessages, laneRooms, gapTracker);
     this.pollWait = new PollWait(subscribed.lanePausing().deliversAfterSettling());
 
-    gaps.startTracking(subscription);
+    gapTracker.startTracking(subscription);
     this.settlement =
         new Settlement(
             settings.subscription(),
@@ -129,12 +130,12 @@ final class PollLoop {
             arrival,
             settlement);
     if (!subscribed.holdsLanesAlone()) {
-      checkSharedLanes();
+      checkSettingsSuitSharedLanes();
     }
     parts.memoryShare().trackUsage(heldMessages::bytes);
   }
 
-  private void checkSharedLanes() {
+  private void checkSettingsSuitSharedLanes() {
     if (settings.needsExclusiveLanes()) {
       departure.close();
       throw new IllegalStateException(
@@ -158,25 +159,28 @@ final class PollLoop {
    */
   Optional<NeededStore> pollOnce() {
     settlement.settleBeforePoll();
-    int room = updateRoomForPoll();
+    int room = recomputePollCapacity();
     boolean allPaused =
         room == 0 || laneRooms.areAllPaused(subscribed.assignments().ownedLaneCount());
     handlersAreQuick |= laneRooms.hasPausedLaneRunEmpty();
     boolean awaits = allPaused || (handlersAreQuick && laneRooms.hasBusyPausedLane());
     if (awaits) {
-      Duration longest = allPaused ? PollWait.ALL_PAUSED_WAIT : PollWait.CATCH_UP_WAIT;
-      handlersAreQuick &= settlement.awaitRoom(laneRooms.messagesUntilRoom(), longest);
-      room = updateRoomForPoll();
+      Duration longest = allPaused ? PollWait.ALL_LANES_PAUSED_WAIT : PollWait.PAUSED_LANE_WAIT;
+      handlersAreQuick &=
+          settlement.awaitFinishedAndSettle(laneRooms.messagesToFinishBeforeResume(), longest);
+      room = recomputePollCapacity();
     }
-    subscribed.prefetching().ifPresent(this::reportDemand);
+    subscribed.prefetching().ifPresent(this::reportDemandIfDue);
     Duration wait = awaits ? Duration.ZERO : pollWait.nextWait(heldMessages.messageCount());
     List<Delivery> deliveries = subscribed.subscription().poll(room, laneRooms, wait);
     if (room > 0 && deliveries.isEmpty() && !awaits) {
-      gaps.onCaughtUp(this::takeLaneWasReadable);
+      gapTracker.onCaughtUp(this::getAndResetLaneWasReadable);
     }
     arrival.acceptDeliveries(deliveries);
-    gaps.reportGaps();
-    if (settlement.takeProgress() || heldMessages.messageCount() == 0 || parts.gate().isPaused()) {
+    gapTracker.reportGaps();
+    if (settlement.getAndResetProgress()
+        || heldMessages.messageCount() == 0
+        || parts.gate().isPaused()) {
       parts.storeWatch().recordProgress();
     }
     if (!parts
@@ -186,14 +190,14 @@ final class PollLoop {
     }
     parts.meters().updateOldestMessageAge(heldMessages);
     int ownLanes = subscribed.holdsLanesAlone() ? subscribed.assignments().ownedLaneCount() : 0;
-    parts.backlogMonitor().heldBacklog().update(heldMessages, ownLanes, settledCount());
-    return departure.findLostStore();
+    parts.backlogMonitor().inMemoryBacklog().update(heldMessages, ownLanes, settledCount());
+    return departure.findStoreForcingLeave();
   }
 
-  private int updateRoomForPoll() {
+  private int recomputePollCapacity() {
     laneRooms.limitBytes(parts.memoryShare().currentLimitBytes());
     laneRooms.setReadAheadForProbe(parts.gate().isCircuitOpen());
-    int room = laneRooms.recomputeRooms(subscribed.lanePausing().laneCount());
+    int room = laneRooms.recomputePollCapacity(subscribed.lanePausing().laneCount());
     return parts.gate().isPaused() ? 0 : room;
   }
 
@@ -201,18 +205,18 @@ final class PollLoop {
    * Whether the lane was neither paused, limited nor fenced, so that all that the broker had of it
    * could arrive.
    */
-  private boolean takeLaneWasReadable(int lane) {
-    return laneRooms.takeStayedUnpaused(lane)
+  private boolean getAndResetLaneWasReadable(int lane) {
+    return laneRooms.getAndResetStayedUnpaused(lane)
         && subscribed.lanePausing().laneLimit(lane).isEmpty()
         && !subscribed.lanePausing().fencedLanes().containsKey(lane);
   }
 
-  private void reportDemand(Prefetching ahead) {
+  private void reportDemandIfDue(Prefetching prefetching) {
     Instant now = clock.instant();
     if (now.isBefore(nextDemandReportAt)) {
       return;
     }
-    nextDemandReportAt = now.plus(DEMAND_INTERVAL);
+    nextDemandReportAt = now.plus(DEMAND_REPORT_INTERVAL);
     boolean wanted = laneRooms.remainingCapacity() > 0 && !parts.gate().isPaused();
     Set<Integer> starvedLanes = Set.of();
     if (wanted) {
@@ -221,7 +225,7 @@ final class PollLoop {
               ? Set.copyOf(heldMessages.laneNumbers())
               : runnableMessages.findStarvedLanes(heldMessages.allLanes(), now);
     }
-    ahead.reportDemand(
+    prefetching.reportDemand(
         wanted && LaneMessages.runningCount(heldMessages.allLanes()) < settings.concurrency(),
         starvedLanes);
   }

@@ -20,41 +20,44 @@ final class PollWait {
    * The wait of a poll while handlers run, if the broker delivers nothing more before the running
    * messages are acknowledged.
    */
-  static final Duration EAGER_WAIT = Duration.ofMillis(1);
+  static final Duration WAIT_AFTER_DELIVERY = Duration.ofMillis(1);
 
-  /** This many polls after a delivery are eager: quick handlers have finished by then. */
-  static final int EAGER_POLLS = 20;
+  /**
+   * This many polls after a delivery use the shortest wait, since quick handlers have finished by
+   * then.
+   */
+  static final int SHORT_POLLS_AFTER_DELIVERY = 20;
 
   /** The longest wait for quick handlers of a paused lane, during which no other lane is polled. */
-  static final Duration CATCH_UP_WAIT = Duration.ofMillis(5);
+  static final Duration PAUSED_LANE_WAIT = Duration.ofMillis(5);
 
   /** The longest wait for handlers while all lanes are paused; a poll keeps the membership. */
-  static final Duration ALL_PAUSED_WAIT = Duration.ofMillis(100);
+  static final Duration ALL_LANES_PAUSED_WAIT = Duration.ofMillis(100);
 
-  private final boolean deliversAfterSettling;
-  private int eagerPollsLeft;
+  private final boolean brokerAwaitsAcknowledgements;
+  private int shortPollsLeft;
 
-  PollWait(boolean deliversAfterSettling) {
-    this.deliversAfterSettling = deliversAfterSettling;
+  PollWait(boolean brokerAwaitsAcknowledgements) {
+    this.brokerAwaitsAcknowledgements = brokerAwaitsAcknowledgements;
   }
 
   /** The last poll returned deliveries. */
   void onDeliveries() {
-    eagerPollsLeft = deliversAfterSettling ? EAGER_POLLS : 0;
+    shortPollsLeft = brokerAwaitsAcknowledgements ? SHORT_POLLS_AFTER_DELIVERY : 0;
   }
 
   /**
    * The wait of the next poll.
    *
-   * @param held how many messages are in memory
+   * @param messagesInMemory how many messages are in memory
    */
-  Duration nextWait(int held) {
-    if (held == 0) {
+  Duration nextWait(int messagesInMemory) {
+    if (messagesInMemory == 0) {
       return IDLE_WAIT;
     }
-    if (eagerPollsLeft > 0) {
-      eagerPollsLeft--;
-      return EAGER_WAIT;
+    if (shortPollsLeft > 0) {
+      shortPollsLeft--;
+      return WAIT_AFTER_DELIVERY;
     }
     return BUSY_WAIT;
   }

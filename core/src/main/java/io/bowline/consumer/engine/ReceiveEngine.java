@@ -53,8 +53,8 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   private final Membership membership;
   private final ConsumerSettings settings;
   private final ConsumerParts parts;
-  private final List<DeadLetterSender> copySenders;
-  private final EarlyMessages earlyMessages;
+  private final List<DeadLetterSender> deadLetterAndParkingSenders;
+  private final EarlyMessages outOfTurnResender;
   private final CountDownLatch closeRequested = new CountDownLatch(1);
   private final CompletableFuture<Void> startResult = new CompletableFuture<>();
   private final CompletableFuture<DrainReport> drainResult = new CompletableFuture<>();
@@ -72,11 +72,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       ConsumerParts parts,
       @Nullable LongRetries longRetries,
       Membership membership,
-      List<DeadLetterSender> copySenders,
-      EarlyMessages earlyMessages) {
+      List<DeadLetterSender> deadLetterAndParkingSenders,
+      EarlyMessages outOfTurnResender) {
     this.membership = membership;
-    this.copySenders = copySenders;
-    this.earlyMessages = earlyMessages;
+    this.deadLetterAndParkingSenders = deadLetterAndParkingSenders;
+    this.outOfTurnResender = outOfTurnResender;
     this.transport = transport;
     this.settings = settings;
     this.parts = parts;
@@ -92,11 +92,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   /**
    * Joins the group, and returns once that is done.
    *
-   * @param atEnd runs when it has left the group, before {@link #close} returns
+   * @param onLeftGroup runs when it has left the group, before {@link #close} returns
    * @throws TransportException if it cannot be joined
    */
-  public void start(Runnable atEnd) {
-    parts.machine().start(() -> pollUntilClosed(atEnd), "bowline-poll-" + settings.group());
+  public void start(Runnable onLeftGroup) {
+    parts.machine().start(() -> pollUntilClosed(onLeftGroup), "bowline-poll-" + settings.group());
     try {
       parts.machine().join(startResult);
     } catch (CompletionException failure) {
@@ -107,21 +107,21 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     }
   }
 
-  private void pollUntilClosed(Runnable atEnd) {
+  private void pollUntilClosed(Runnable onLeftGroup) {
     PollLoop loop = null;
     try {
       loop = startFirstPollLoop();
       if (loop == null && !startResult.isCompletedExceptionally()) {
         loop = rejoinWithBackoff();
       }
-      while (loop != null && !awaitClosing(Duration.ZERO)) {
-        loop = pollOnce(loop);
+      while (loop != null && !awaitCloseRequest(Duration.ZERO)) {
+        loop = pollOnceOrRejoin(loop);
       }
     } catch (Throwable failure) { // nothing else would log this failure
       parts.healthMonitor().onPollingThreadDied(failure);
       log.error("Consumer {} of {} stopped", settings.group(), settings.topic(), failure);
     } finally {
-      drainAndClose(loop, atEnd);
+      drainAndClose(loop, onLeftGroup);
     }
   }
 
@@ -129,7 +129,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     try {
       PollLoop loop = membership.mustStayOutAtStart() ? null : joinGroup();
       if (loop == null) {
-        suspendRetries(true);
+        setStoredRetriesSuspended(true);
       }
       parts
           .threads()
@@ -155,7 +155,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   private PollLoop joinGroup() {
     if (!hasJoined) {
-      copySenders.forEach(this::requireTopic);
+      deadLetterAndParkingSenders.forEach(this::checkAndPrepareCopyTopic);
       GroupStart start = settings.groupStart();
       if (start != null) {
         start.storeInitialPositions(
@@ -176,13 +176,13 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
    */
   private boolean awaitPermissionToJoin() {
     while (membership.mustStayOut()) {
-      suspendRetries(true);
-      parts.healthMonitor().onStandby();
-      if (awaitClosing(STANDBY_CHECK_INTERVAL)) {
+      setStoredRetriesSuspended(true);
+      parts.healthMonitor().onStayingOutOfGroup();
+      if (awaitCloseRequest(STANDBY_CHECK_INTERVAL)) {
         return false;
       }
     }
-    suspendRetries(false);
+    setStoredRetriesSuspended(false);
     return true;
   }
 
@@ -190,18 +190,18 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
    * Suspends or resumes the retries of stored messages. They must wait while the consumer stays out
    * of its group, since their dead letters could go to the wrong broker.
    */
-  private void suspendRetries(boolean suspended) {
+  private void setStoredRetriesSuspended(boolean suspended) {
     if (longRetries != null) {
       longRetries.setSuspended(suspended);
     }
   }
 
-  private void requireTopic(DeadLetterSender copies) {
+  private void checkAndPrepareCopyTopic(DeadLetterSender copySender) {
     try {
-      transport.lanes(copies.topic());
+      transport.lanes(copySender.topic());
       transport
           .capability(LetterQueues.class)
-          .ifPresent(queues -> queues.keepLetters(copies.topic(), settings.group()));
+          .ifPresent(queues -> queues.keepLetters(copySender.topic(), settings.group()));
     } catch (TransportException missing) {
       throw new TransportException(
           missing.verdict(),
@@ -210,9 +210,9 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
               + " of "
               + settings.topic()
               + ": its "
-              + copies.topicPurpose()
+              + copySender.topicPurpose()
               + " topic "
-              + copies.topic()
+              + copySender.topic()
               + " cannot be used: "
               + missing.getMessage(),
           missing);
@@ -220,7 +220,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   }
 
   /** Returns the loop for the next poll: this one, a new one, or null if the consumer closes. */
-  private @Nullable PollLoop pollOnce(PollLoop loop) {
+  private @Nullable PollLoop pollOnceOrRejoin(PollLoop loop) {
     try {
       Optional<NeededStore> lost = loop.pollOnce();
       if (lost.isPresent()) {
@@ -228,11 +228,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
         settledByEarlierSubscriptions.addAndGet(loop.settledCount());
         return rejoinWithBackoff();
       }
-      if (!membership.mustLeave(parts.healthMonitor().heldMessages() == 0)) {
+      if (!membership.mustLeave(parts.healthMonitor().heldMessageCount() == 0)) {
         return loop;
       }
       settledByEarlierSubscriptions.addAndGet(
-          loop.departure().drain(settings.leaveWithin(), 0).settled());
+          loop.departure().drainAndLeaveGroup(settings.leaveWithin(), 0).settled());
       return rejoinWithBackoff();
     } catch (RuntimeException | Error broken) {
       log.atLevel(broken instanceof Error ? Level.ERROR : Level.WARN)
@@ -242,7 +242,8 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
                   + " the group is joined anew",
               settings.group(),
               settings.topic());
-      loop.departure().abandonSubscription(broken, () -> !awaitClosing(REJOIN_BACKOFF.first()));
+      loop.departure()
+          .abandonSubscription(broken, () -> !awaitCloseRequest(REJOIN_BACKOFF.first()));
       settledByEarlierSubscriptions.addAndGet(loop.settledCount());
       return rejoinWithBackoff();
     }
@@ -250,7 +251,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   private @Nullable PollLoop rejoinWithBackoff() {
     for (int tries = 1;
-        !awaitClosing(REJOIN_BACKOFF.delayAfter(tries, parts.machine().random()));
+        !awaitCloseRequest(REJOIN_BACKOFF.delayAfter(tries, parts.machine().random()));
         tries++) {
       try {
         if (!awaitPermissionToJoin()) {
@@ -272,9 +273,9 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     return null;
   }
 
-  private boolean awaitClosing(Duration longest) {
+  private boolean awaitCloseRequest(Duration timeout) {
     try {
-      return parts.machine().await(closeRequested, longest);
+      return parts.machine().await(closeRequested, timeout);
     } catch (InterruptedException interrupted) {
       log.warn(
           "The polling thread of consumer {} of {} was interrupted, which is ignored: it is ended"
@@ -285,7 +286,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     }
   }
 
-  private void drainAndClose(@Nullable PollLoop loop, Runnable atEnd) {
+  private void drainAndClose(@Nullable PollLoop loop, Runnable onLeftGroup) {
     DrainReport report =
         new DrainReport(settledByEarlierSubscriptions.get(), 0, 0, Map.of(), List.of());
     parts.healthMonitor().onClosing();
@@ -293,10 +294,11 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     long began = elapsed.nanos();
     try {
       if (longRetries != null) {
-        longRetries.stopRunning();
+        longRetries.stopStartingRetries();
       }
       if (loop != null) {
-        report = loop.departure().drain(drainTimeout, settledByEarlierSubscriptions.get());
+        report =
+            loop.departure().drainAndLeaveGroup(drainTimeout, settledByEarlierSubscriptions.get());
       }
     } catch (RuntimeException | Error failure) {
       log.warn("Closing consumer {} of {} failed", settings.group(), settings.topic(), failure);
@@ -314,8 +316,8 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       gaps.close();
       parts.threads().stop();
       parts.gate().close();
-      copySenders.forEach(DeadLetterSender::close);
-      earlyMessages.close();
+      deadLetterAndParkingSenders.forEach(DeadLetterSender::close);
+      outOfTurnResender.close();
       membership.close();
       parts.memoryShare().close();
       log.info(
@@ -328,7 +330,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       parts.healthMonitor().onClosed();
       parts.meters().close();
       try {
-        atEnd.run();
+        onLeftGroup.run();
       } finally {
         drainResult.complete(report);
       }
@@ -402,7 +404,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public Set<String> parkedKeys() {
-    Set<String> keys = new HashSet<>(parkedInMemory());
+    Set<String> keys = new HashSet<>(keysParkedInMemory());
     if (longRetries != null) {
       keys.addAll(longRetries.parkedKeys());
     }
@@ -410,7 +412,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   }
 
   @Override
-  public Set<String> parkedInMemory() {
+  public Set<String> keysParkedInMemory() {
     ParkedKeys parked = parts.parkedKeys();
     return parked == null ? Set.of() : parked.keys();
   }

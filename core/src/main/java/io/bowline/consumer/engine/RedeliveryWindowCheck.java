@@ -15,17 +15,20 @@ import java.util.Optional;
  * behind a message that never succeeds, nothing was processed that could be delivered again. Pure.
  *
  * @param hasReplayableCopies whether there are copies that a replay brings back
- * @param longestCall how long a call of the handler may last
+ * @param maxHandlerDuration how long a call of the handler may last
  */
 record RedeliveryWindowCheck(
-    Retry retry, Duration longestCall, RedeliveryWindow window, boolean hasReplayableCopies) {
+    Retry retry,
+    Duration maxHandlerDuration,
+    RedeliveryWindow window,
+    boolean hasReplayableCopies) {
   private static final String AUDITED_RETENTION_TEXT = "the topic's retention, as audited";
 
   /** Longer durations are capped at this one: 10 years. */
   private static final Duration MAX_DURATION = Duration.ofDays(3_650);
 
   RedeliveryWindowCheck {
-    longestCall = capDuration(longestCall);
+    maxHandlerDuration = capDuration(maxHandlerDuration);
     window =
         new RedeliveryWindow(
             capDuration(window.redeliveredFor()),
@@ -49,7 +52,7 @@ record RedeliveryWindowCheck(
   }
 
   private Duration totalCallTime() {
-    return longestCall.multipliedBy(hasAttemptLimit() ? retry.limit() : 1);
+    return maxHandlerDuration.multipliedBy(hasAttemptLimit() ? retry.limit() : 1);
   }
 
   private Duration totalBackoffTime() {
@@ -57,14 +60,16 @@ record RedeliveryWindowCheck(
   }
 
   /** Why a consumer must not start with this handler or store; empty if it may. */
-  Optional<String> findRefusalReason(Remembers memory) {
-    if (memory.remembers().compareTo(maxRedeliveryDelay()) >= 0) {
+  Optional<String> findRefusalReason(Remembers deduplicator) {
+    if (deduplicator.remembers().compareTo(maxRedeliveryDelay()) >= 0) {
       return Optional.empty();
     }
     return Optional.of(
         "%s remembers processed messages for %s, but they may be delivered again up to %s later, and would"
                 .formatted(
-                    memory.memory(), format(memory.remembers()), format(maxRedeliveryDelay()))
+                    deduplicator.memory(),
+                    format(deduplicator.remembers()),
+                    format(maxRedeliveryDelay()))
             + " then be processed twice: "
             + describeDelayParts()
             + ". Increase the time that it remembers, or set redeliveredFor and replayedFor to your"
@@ -82,7 +87,7 @@ record RedeliveryWindowCheck(
             .formatted(
                 format(totalCallTime().plus(totalBackoffTime())),
                 hasAttemptLimit() ? retry.limit() : 1,
-                format(longestCall),
+                format(maxHandlerDuration),
                 format(totalBackoffTime()));
   }
 }

@@ -17,7 +17,7 @@ final class ReplayRestriction {
   static boolean excludesGroup(String group, Received message) {
     String restriction = message.headers().get(DeadLetterHeaders.REPLAY_FOR);
     if (restriction == null) {
-      return hasOwnCopy(group, message);
+      return hasSeparateCopyForGroup(group, message);
     }
     String run = " " + message.headers().get(DeadLetterHeaders.REPLAY_RUN);
     if (!restriction.endsWith(run) || message.stampMismatched()) {
@@ -31,7 +31,7 @@ final class ReplayRestriction {
             .isPresent();
   }
 
-  private static boolean hasOwnCopy(String group, Received message) {
+  private static boolean hasSeparateCopyForGroup(String group, Received message) {
     String except = message.headers().get(DeadLetterHeaders.REPLAY_NOT_FOR);
     return except != null
         && except.equals(group + " " + message.headers().get(DeadLetterHeaders.REPLAY_RUN))

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The last stage of a message: acknowledges it once it is finished. With a gap store, its number is
  * saved first, because a number that is acknowledged but not saved looks like a loss to the lane's
- * next owner. Confined to the polling thread, except {@link #finishedMessages}.
+ * next owner. Confined to the polling thread, except {@link #onMessageFinished}.
  *
  * <p>To acknowledge means to pass one message to the subscription's {@code accept}. The transport
  * decides when that reaches the broker, and together with which others.
@@ -33,22 +33,23 @@ final class Settlement {
 
   private final SubscriptionSpec spec;
   private final Machine machine;
-  private final MemoryBudget.Share memory;
+  private final MemoryBudget.Share memoryShare;
   private final ConsumerMeters meters;
-  private final EarlierDeliveries earlier;
+  private final EarlierDeliveries earlierDeliveries;
   private final Subscribed subscribed;
   private final HeldMessages heldMessages;
-  private final GapTracker gaps;
+  private final GapTracker gapTracker;
   private final FinishedMessages finishedMessages = new FinishedMessages();
 
   private long settledCount;
 
   /**
-   * Whether a message that was not filtered out has been acknowledged since {@link #takeProgress}.
+   * Whether a message that was not filtered out has been acknowledged since {@link
+   * #getAndResetProgress}.
    */
   private boolean hasProgressed;
 
-  private boolean abandoned;
+  private boolean isSubscriptionAbandoned;
 
   /** When finished messages are saved in the gap store, and so acknowledged. */
   private enum Saving {
@@ -63,18 +64,18 @@ final class Settlement {
   Settlement(
       SubscriptionSpec spec,
       Machine machine,
-      MemoryBudget.Share memory,
+      MemoryBudget.Share memoryShare,
       ConsumerMeters meters,
-      EarlierDeliveries earlier,
+      EarlierDeliveries earlierDeliveries,
       Subscribed subscribed) {
     this.spec = spec;
     this.machine = machine;
-    this.memory = memory;
+    this.memoryShare = memoryShare;
     this.meters = meters;
-    this.earlier = earlier;
+    this.earlierDeliveries = earlierDeliveries;
     this.subscribed = subscribed;
     this.heldMessages = subscribed.heldMessages();
-    this.gaps = subscribed.gapTracker();
+    this.gapTracker = subscribed.gapTracker();
   }
 
   /** Takes a message that has its {@link Ending}, on any thread. */
@@ -93,13 +94,13 @@ final class Settlement {
   }
 
   /** Waits a moment for so many messages to finish, and settles all that have. */
-  void awaitAndSettleAll(int messages) {
+  void awaitAndSettleAll(int awaitedCount) {
     settleFinishedMessages(
-        finishedMessages.awaitAndTakeAll(machine, messages, PollWait.BUSY_WAIT), Saving.NOW);
+        finishedMessages.awaitAndTakeAll(machine, awaitedCount, PollWait.BUSY_WAIT), Saving.NOW);
   }
 
   /** Waits for so many messages to finish, and settles; false if the time ran out before that. */
-  boolean awaitRoom(int enough, Duration longest) {
+  boolean awaitFinishedAndSettle(int awaitedCount, Duration timeout) {
     int before = heldMessages.unfinishedCount();
     Saving saving = chooseSaveMode();
     if (saving == Saving.IN_BACKGROUND && before == 0) {
@@ -109,8 +110,9 @@ final class Settlement {
         return true;
       }
     }
-    settleFinishedMessages(finishedMessages.awaitAndTakeAll(machine, enough, longest), saving);
-    return before - heldMessages.unfinishedCount() >= enough;
+    settleFinishedMessages(
+        finishedMessages.awaitAndTakeAll(machine, awaitedCount, timeout), saving);
+    return before - heldMessages.unfinishedCount() >= awaitedCount;
   }
 
   private Saving chooseSaveMode() {
@@ -125,30 +127,32 @@ final class Settlement {
 
   /** Finished messages wait for a common save only while they keep no other from arriving. */
   private boolean canDelaySave() {
-    return gaps.isCollectingForNextSave()
+    return gapTracker.isCollectingForNextSave()
         && !subscribed.isPrefetching()
         && heldMessages.messageCount() < Math.min(spec.maxUnsettled(), spec.maxSpan()) / 4
-        && heldMessages.bytes() < memory.currentLimitBytes() / 4;
+        && heldMessages.bytes() < memoryShare.currentLimitBytes() / 4;
   }
 
-  private void settleFinishedMessages(@Nullable InFlightMessage first, Saving saving) {
-    gaps.processDismissals();
-    for (InFlightMessage inFlight = first;
+  private void settleFinishedMessages(@Nullable InFlightMessage firstFinished, Saving saving) {
+    gapTracker.processDismissals();
+    for (InFlightMessage inFlight = firstFinished;
         inFlight != null;
         inFlight = inFlight.takeNextFinished()) {
-      if (gaps.savesProgress()) {
-        gaps.onMessageProcessed(inFlight);
-        heldMessages.markAwaitingSave(inFlight);
+      if (gapTracker.savesBeforeAcknowledging()) {
+        gapTracker.onMessageProcessed(inFlight);
+        heldMessages.countAsAwaitingGapStore(inFlight);
       } else {
         acknowledgeAndRelease(inFlight);
       }
     }
-    if (gaps.savesProgress()) {
-      List<InFlightMessage> saved = gaps.takeSavedInBackground(saving == Saving.NOW);
+    if (gapTracker.savesBeforeAcknowledging()) {
+      List<InFlightMessage> saved = gapTracker.takeSavedInBackground(saving == Saving.NOW);
       saved.forEach(this::acknowledgeAndRelease);
       if (saving == Saving.NOW
-          || (saving == Saving.IN_BACKGROUND && saved.isEmpty() && !gaps.saveInBackground())) {
-        gaps.saveAndTakeMessages().forEach(this::acknowledgeAndRelease);
+          || (saving == Saving.IN_BACKGROUND
+              && saved.isEmpty()
+              && !gapTracker.saveInBackground())) {
+        gapTracker.saveAndTakeMessages().forEach(this::acknowledgeAndRelease);
       }
     }
   }
@@ -165,7 +169,7 @@ final class Settlement {
     } else {
       meters.countLostAcknowledgement();
       if (inFlight.ending() == Ending.HANDLED) {
-        earlier.rememberHandled(inFlight.delivery);
+        earlierDeliveries.rememberHandled(inFlight.delivery);
       }
       log.debug(
           "{} was processed, but its lane is no longer ours: it will be redelivered",
@@ -179,17 +183,17 @@ final class Settlement {
    * gap store are gone by then, and a number that is acknowledged unsaved becomes a false gap.
    */
   private boolean tryAcknowledge(InFlightMessage inFlight) {
-    return !(abandoned && gaps.savesProgress())
+    return !(isSubscriptionAbandoned && gapTracker.savesBeforeAcknowledging())
         && subscribed.subscription().accept(inFlight.delivery);
   }
 
   /** The subscription is given up, together with its claims in the gap store. */
   void markAbandoned() {
-    abandoned = true;
+    isSubscriptionAbandoned = true;
   }
 
   /** Whether a message that was not filtered out has been acknowledged since the last call. */
-  boolean takeProgress() {
+  boolean getAndResetProgress() {
     boolean any = hasProgressed;
     hasProgressed = false;
     return any;

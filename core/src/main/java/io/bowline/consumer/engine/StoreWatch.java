@@ -32,7 +32,7 @@ final class StoreWatch {
   private static final long PROBE_RETRY_NANOS = Duration.ofMillis(500).toNanos();
 
   /** How long probes go unanswered before the member leaves. Most failovers end sooner. */
-  private static final long LOST_AFTER_NANOS = Duration.ofSeconds(20).toNanos();
+  private static final long UNREACHABLE_AFTER_NANOS = Duration.ofSeconds(20).toNanos();
 
   /**
    * The most time that is added at random before a store counts as lost, so that members do not
@@ -65,22 +65,24 @@ final class StoreWatch {
     volatile long nextProbeNanos;
 
     /** When the store counts as lost, unless it answers a probe before. */
-    volatile long lostAtNanos = NEVER;
+    volatile long unreachableDeadlineNanos = NEVER;
 
     Watched(NeededStore store) {
       this.store = store;
     }
 
-    void startLossCountdown(long now) {
-      if (lostAtNanos == NEVER) {
-        lostAtNanos = now + LOST_AFTER_NANOS + machine.random().nextLong(MAX_JITTER_NANOS);
+    void startUnreachableCountdown(long nowNanos) {
+      if (unreachableDeadlineNanos == NEVER) {
+        unreachableDeadlineNanos =
+            nowNanos + UNREACHABLE_AFTER_NANOS + machine.random().nextLong(MAX_JITTER_NANOS);
       }
     }
 
-    void probeIfDue(long now) {
-      if (now >= nextProbeNanos
-          && (lostAtNanos != NEVER || now - lastProgressNanos >= PROBE_INTERVAL_NANOS)) {
-        startLossCountdown(now);
+    void probeIfDue(long nowNanos) {
+      if (nowNanos >= nextProbeNanos
+          && (unreachableDeadlineNanos != NEVER
+              || nowNanos - lastProgressNanos >= PROBE_INTERVAL_NANOS)) {
+        startUnreachableCountdown(nowNanos);
         nextProbeNanos = NEVER;
         probeThreads.execute(this::probeStore);
       }
@@ -89,7 +91,7 @@ final class StoreWatch {
     private void probeStore() {
       try {
         store.probe();
-        lostAtNanos = NEVER;
+        unreachableDeadlineNanos = NEVER;
         nextProbeNanos =
             clock.nanos() + (awaitedStore == this ? PROBE_RETRY_NANOS : PROBE_INTERVAL_NANOS);
       } catch (RuntimeException | Error failure) { // the store may be user code
@@ -138,12 +140,15 @@ final class StoreWatch {
   }
 
   /** The store whose outage has kept the member from finishing anything for too long, if any. */
-  Optional<NeededStore> findLostStore(Supplier<NeededStore.Standstill> standstill) {
+  Optional<NeededStore> findUnreachableStore(Supplier<NeededStore.Standstill> standstill) {
     long now = clock.nanos();
-    return now - lastProgressNanos < PROBE_INTERVAL_NANOS + LOST_AFTER_NANOS
+    return now - lastProgressNanos < PROBE_INTERVAL_NANOS + UNREACHABLE_AFTER_NANOS
         ? Optional.empty()
         : watchedStores.stream()
-            .filter(one -> now >= one.lostAtNanos && one.store.canExplain(standstill.get()))
+            .filter(
+                one ->
+                    now >= one.unreachableDeadlineNanos
+                        && one.store.couldOutageExplain(standstill.get()))
             .map(one -> one.store)
             .findFirst();
   }
@@ -151,7 +156,7 @@ final class StoreWatch {
   /** Makes {@link #checkStillWaiting} return true until this store answers. */
   void startWaitingFor(NeededStore store) {
     Watched needed = watchedEntryOf(store);
-    needed.startLossCountdown(clock.nanos());
+    needed.startUnreachableCountdown(clock.nanos());
     if (awaitedStore == null) {
       log.warn(
           "{} cannot use its {}, and takes no messages until that works",
@@ -163,12 +168,12 @@ final class StoreWatch {
 
   /** Whether a probe of this store has yet to be answered. */
   boolean hasUnansweredProbe(NeededStore store) {
-    return watchedEntryOf(store).lostAtNanos != NEVER;
+    return watchedEntryOf(store).unreachableDeadlineNanos != NEVER;
   }
 
   /** Whether the store has not answered its probes for too long. */
-  boolean isLost(NeededStore store) {
-    return clock.nanos() >= watchedEntryOf(store).lostAtNanos;
+  boolean isUnreachable(NeededStore store) {
+    return clock.nanos() >= watchedEntryOf(store).unreachableDeadlineNanos;
   }
 
   private Watched watchedEntryOf(NeededStore store) {
@@ -179,7 +184,7 @@ final class StoreWatch {
   boolean checkStillWaiting() {
     recordProgress();
     Watched lost = awaitedStore;
-    if (lost != null && lost.lostAtNanos == NEVER) {
+    if (lost != null && lost.unreachableDeadlineNanos == NEVER) {
       awaitedStore = null;
       log.info("{} reaches its {} again", consumerName, lost.store.name());
     }

@@ -47,7 +47,7 @@ public final class ByteReader {
   }
 
   /** Reads the next bytes, whose number precedes them. */
-  public ByteReader readPart() {
+  public ByteReader readLengthPrefixedPart() {
     long length = readVarLong();
     if (length < 0 || length > end - position) {
       throw new IllegalArgumentException(
@@ -59,7 +59,7 @@ public final class ByteReader {
   }
 
   public String readText() {
-    ByteReader text = readPart();
+    ByteReader text = readLengthPrefixedPart();
     return new String(bytes, text.position, text.end - text.position, UTF_8);
   }
 

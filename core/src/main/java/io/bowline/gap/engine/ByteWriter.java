@@ -13,11 +13,11 @@ public final class ByteWriter {
   private byte[] bytes = new byte[64];
   private int size;
 
-  public void writeByte(int one) {
+  public void writeByte(int value) {
     if (size == bytes.length) {
       bytes = Arrays.copyOf(bytes, 2 * size);
     }
-    bytes[size++] = (byte) one;
+    bytes[size++] = (byte) value;
   }
 
   /**
@@ -55,11 +55,11 @@ public final class ByteWriter {
   }
 
   /** Writes a part that readers can skip if they do not know it; empty parts are omitted. */
-  public void writePart(int name, Consumer<ByteWriter> content) {
+  public void writePart(int partTag, Consumer<ByteWriter> content) {
     ByteWriter part = new ByteWriter();
     content.accept(part);
     if (part.size > 0) {
-      writeVarLong(name);
+      writeVarLong(partTag);
       writeVarLong(part.size);
       writeBytes(part.toByteArray());
     }

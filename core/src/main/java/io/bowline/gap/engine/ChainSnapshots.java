@@ -27,7 +27,7 @@ final class ChainSnapshots {
     }
     List<Absent> missing = new ArrayList<>();
     for (Missing range : chain.missingRanges()) {
-      boolean promised = range.isConfirmed();
+      boolean promised = range.isKnownStored();
       missing.add(
           new Absent(
               range.from(),
@@ -42,10 +42,10 @@ final class ChainSnapshots {
         chain.epoch,
         chain.toExtent(completed.watermark()),
         window,
-        completed.holes().ranges(),
-        chain.explainedRanges(),
+        completed.uncompletedBelowWatermark().ranges(),
+        chain.voidedOrDismissedRanges(),
         missing,
-        new Counts(completed.setAsideNumbers().ranges(), chain.duplicateCount()));
+        new Counts(completed.deadLetteredOrShedNumbers().ranges(), chain.duplicateCount()));
   }
 
   /** The highest known number. */
@@ -63,19 +63,19 @@ final class ChainSnapshots {
   /**
    * The missing numbers, and those that had arrived but were not finished, which may arrive again.
    */
-  MissingRanges restoreMissingRanges(long now, boolean inTurn) {
+  MissingRanges restoreMissingRanges(long nowMillis, boolean continuesGracePeriod) {
     List<Missing> all = new ArrayList<>();
     NumberSet lacking = missingNumbers();
     for (Absent range : savedState.missing()) {
       lacking.remove(range.from(), range.to());
-      long promised = inTurn ? range.since() : now;
-      long promisedAt = range.promised() ? promised : Missing.NOT_CONFIRMED;
+      long promised = continuesGracePeriod ? range.since() : nowMillis;
+      long promisedAt = range.promised() ? promised : Missing.NOT_KNOWN_STORED;
       all.add(
           new Missing(
               range.from(), range.to(), range.since(), promisedAt, range.told(), range.keys()));
     }
     for (Range range : lacking.ranges()) {
-      all.add(Missing.suspectedRange(range.from(), range.to(), now));
+      all.add(Missing.suspectedRange(range.from(), range.to(), nowMillis));
     }
     all.sort(Comparator.comparingLong(Missing::from));
     MissingRanges ranges = new MissingRanges();

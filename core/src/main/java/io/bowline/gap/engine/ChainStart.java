@@ -9,16 +9,16 @@ import io.bowline.message.LaneNumber;
  * behind one of those two, unless it stored both late, after their outcomes. Pure.
  */
 final class ChainStart {
-  private long firstNumber;
-  private long secondNumber;
+  private long firstArrivedNumber;
+  private long secondArrivedNumber;
 
   /** Arrivals from the first one on; a duplicate among them hides an absent number. */
-  private long arrivals;
+  private long arrivalCount;
 
   private boolean anyRedelivered;
 
-  long firstNumber() {
-    return firstNumber;
+  long firstArrivedNumber() {
+    return firstArrivedNumber;
   }
 
   /**
@@ -26,14 +26,14 @@ final class ChainStart {
    * there were redeliveries, between which acknowledged messages are absent as a matter of course.
    */
   long countAbsentBelow(long end) {
-    return anyRedelivered ? 0 : end - firstNumber - arrivals;
+    return anyRedelivered ? 0 : end - firstArrivedNumber - arrivalCount;
   }
 
   /** Whether this message was sent after the outcomes of two received messages were known. */
   boolean isReliableBaseline(LaneNumber number, boolean redelivered) {
     return !redelivered
-        && secondNumber > 0
-        && number.promised() >= Math.max(firstNumber, secondNumber);
+        && secondArrivedNumber > 0
+        && number.promised() >= Math.max(firstArrivedNumber, secondArrivedNumber);
   }
 
   /**
@@ -44,7 +44,7 @@ final class ChainStart {
    */
   boolean recordAndCheckBaseline(LaneNumber number, boolean redelivered) {
     long sequence = number.sequence();
-    arrivals += sequence >= firstNumber ? 1 : 0;
+    arrivalCount += sequence >= firstArrivedNumber ? 1 : 0;
     anyRedelivered |= redelivered;
     if (isReliableBaseline(number, redelivered)) {
       return true;
@@ -52,10 +52,10 @@ final class ChainStart {
     if (redelivered) {
       return false;
     }
-    if (firstNumber == 0) {
-      firstNumber = sequence;
-    } else if (secondNumber == 0 && sequence != firstNumber) {
-      secondNumber = sequence;
+    if (firstArrivedNumber == 0) {
+      firstArrivedNumber = sequence;
+    } else if (secondArrivedNumber == 0 && sequence != firstArrivedNumber) {
+      secondArrivedNumber = sequence;
     }
     return false;
   }

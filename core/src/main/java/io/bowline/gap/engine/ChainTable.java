@@ -83,15 +83,15 @@ final class ChainTable {
     silent.forEach(onEvicted);
   }
 
-  void removeIf(Predicate<LaneTrack> gone) {
+  void removeIf(Predicate<LaneTrack> shouldRemove) {
     List<LaneTrack> kept = all();
-    if (kept.removeIf(gone)) {
+    if (kept.removeIf(shouldRemove)) {
       rebuild(kept, slots.length);
     }
   }
 
-  private void rebuild(List<LaneTrack> chains, int length) {
-    slots = new LaneTrack[length];
+  private void rebuild(List<LaneTrack> chains, int slotCount) {
+    slots = new LaneTrack[slotCount];
     size = 0;
     chains.forEach(this::putInFreeSlot);
   }

@@ -23,10 +23,10 @@ final class Completed {
    */
   private long[] bits = NO_BITS;
 
-  private final NumberSet holes = new NumberSet();
+  private final NumberSet uncompletedBelowWatermark = new NumberSet();
 
-  /** The completed numbers that were set aside instead of processed. */
-  private final NumberSet setAsideNumbers = new NumberSet();
+  /** The completed numbers whose messages were dead-lettered or shed instead of processed. */
+  private final NumberSet deadLetteredOrShedNumbers = new NumberSet();
 
   private long watermark;
   private long highestCompleted;
@@ -41,8 +41,11 @@ final class Completed {
   Completed(ChainState saved) {
     watermark = saved.extent().watermark();
     highestCompleted = watermark;
-    saved.holes().forEach(hole -> holes.add(hole.from(), hole.to()));
-    saved.counts().setAside().forEach(range -> setAsideNumbers.add(range.from(), range.to()));
+    saved.holes().forEach(hole -> uncompletedBelowWatermark.add(hole.from(), hole.to()));
+    saved
+        .counts()
+        .setAside()
+        .forEach(range -> deadLetteredOrShedNumbers.add(range.from(), range.to()));
     for (int i = 0; i < saved.window().size() * Long.SIZE; i++) {
       if (((saved.window().get(i / Long.SIZE) >>> i) & 1) != 0) {
         setBit(watermark + 1 + i);
@@ -54,46 +57,46 @@ final class Completed {
   /**
    * Adds the number of a finished message.
    *
-   * @param explained numbers that the watermark passes although they are not completed
+   * @param voidedOrDismissed numbers that the watermark passes although they are not completed
    */
-  void add(long number, NumberSet explained) {
+  void add(long number, NumberSet voidedOrDismissed) {
     highestCompleted = Math.max(highestCompleted, number);
     if (number <= watermark) {
-      holes.remove(number, number);
+      uncompletedBelowWatermark.remove(number, number);
       return;
     }
     if (number == watermark + 1 && bits.length == 0) {
       watermark = number;
-      advanceWatermark(explained);
+      advanceWatermark(voidedOrDismissed);
       return;
     }
     if (number > watermark + WINDOW_BITS) {
       slideWindowTo(number - WINDOW_BITS);
     }
     setBit(number);
-    advanceWatermark(explained);
+    advanceWatermark(voidedOrDismissed);
   }
 
   /** Moves the watermark to this number; numbers in between that are not completed become holes. */
-  private void slideWindowTo(long to) {
-    for (int i = 0; i < WINDOW_BITS && watermark < to; i++) {
+  private void slideWindowTo(long newWatermark) {
+    for (int i = 0; i < WINDOW_BITS && watermark < newWatermark; i++) {
       if (!isBitSet(watermark + 1)) {
-        holes.add(watermark + 1, watermark + 1);
+        uncompletedBelowWatermark.add(watermark + 1, watermark + 1);
       }
       incrementWatermark();
     }
-    if (watermark < to) { // the watermark has passed the whole window
-      holes.add(watermark + 1, to);
-      watermark = to;
+    if (watermark < newWatermark) { // the watermark has passed the whole window
+      uncompletedBelowWatermark.add(watermark + 1, newWatermark);
+      watermark = newWatermark;
     }
   }
 
-  /** Moves the watermark past completed and explained numbers. */
-  void advanceWatermark(NumberSet explained) {
+  /** Moves the watermark past the sequence numbers that are completed, voided or dismissed. */
+  void advanceWatermark(NumberSet voidedOrDismissed) {
     while (true) {
       if (isBitSet(watermark + 1)) {
         incrementWatermark();
-      } else if (watermark < highestCompleted && explained.contains(watermark + 1)) {
+      } else if (watermark < highestCompleted && voidedOrDismissed.contains(watermark + 1)) {
         incrementWatermark();
       } else {
         return;
@@ -108,10 +111,13 @@ final class Completed {
     }
   }
 
-  /** Whether this number was completed, given the explained numbers. */
-  boolean contains(long number, NumberSet explained) {
+  /**
+   * Whether the message with this sequence number was completed. A voided or dismissed number does
+   * not count as completed.
+   */
+  boolean contains(long number, NumberSet voidedOrDismissed) {
     return number <= watermark
-        ? !holes.contains(number) && !explained.contains(number)
+        ? !uncompletedBelowWatermark.contains(number) && !voidedOrDismissed.contains(number)
         : number <= watermark + WINDOW_BITS && isBitSet(number);
   }
 
@@ -123,7 +129,7 @@ final class Completed {
         lacking.remove(watermark + i, watermark + i);
       }
     }
-    holes.ranges().forEach(hole -> lacking.add(hole.from(), hole.to()));
+    uncompletedBelowWatermark.ranges().forEach(hole -> lacking.add(hole.from(), hole.to()));
     return lacking.intersect(NumberSet.between(Math.max(1, first), last));
   }
 
@@ -141,16 +147,15 @@ final class Completed {
     return (int) (number >>> 6) & (WINDOW_WORDS - 1);
   }
 
-  /** Adds the number of a message that was set aside. */
-  void addSetAside(long number) {
-    setAsideNumbers.add(number, number);
-    if (setAsideNumbers.rangeCount() > Done.MAX_RANGES) {
-      setAsideNumbers.removeFirstRange();
+  void addDeadLetteredOrShed(long number) {
+    deadLetteredOrShedNumbers.add(number, number);
+    if (deadLetteredOrShedNumbers.rangeCount() > Done.MAX_RANGES) {
+      deadLetteredOrShedNumbers.removeFirstRange();
     }
   }
 
-  NumberSet setAsideNumbers() {
-    return setAsideNumbers;
+  NumberSet deadLetteredOrShedNumbers() {
+    return deadLetteredOrShedNumbers;
   }
 
   long watermark() {
@@ -162,8 +167,8 @@ final class Completed {
     return highestCompleted;
   }
 
-  NumberSet holes() {
-    return holes;
+  NumberSet uncompletedBelowWatermark() {
+    return uncompletedBelowWatermark;
   }
 
   /**

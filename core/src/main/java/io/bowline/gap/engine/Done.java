@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The numbers of a chain that are not expected: the completed ones, if they are tracked, and the
- * explained ones. They are separate sets, since an explained number that arrives is not a
- * duplicate. Pure.
+ * The sequence numbers of a chain that are no longer expected: the completed ones, if they are
+ * tracked, and the explained ones, which were voided or dismissed. They are separate sets, since an
+ * explained number that arrives is not a duplicate. Pure.
  */
 final class Done {
   /** The maximum number of ranges of explained numbers, of holes, and of numbers set aside. */
@@ -19,7 +19,7 @@ final class Done {
   private static final NumberSet NO_NUMBERS = new NumberSet(); // never written to
 
   private long firstTrackedNumber;
-  private @Nullable NumberSet explainedNumbers;
+  private @Nullable NumberSet voidedOrDismissedNumbers;
   private @Nullable Completed completedNumbers;
 
   /** Creates an empty state, without tracking completed numbers. */
@@ -58,21 +58,21 @@ final class Done {
     return completedNumbers;
   }
 
-  /** Adds the number of a finished message; {@code setAside} if it was not processed. */
-  void markCompleted(long number, boolean setAside) {
+  /** Adds the sequence number of a finished message, which was processed, dead-lettered or shed. */
+  void markCompleted(long number, boolean deadLetteredOrShed) {
     Completed kept = completedNumbers;
     if (kept == null || number < firstTrackedNumber) {
       return;
     }
-    if (explainedNumbers != null) {
-      explainedNumbers.remove(number, number);
+    if (voidedOrDismissedNumbers != null) {
+      voidedOrDismissedNumbers.remove(number, number);
     }
-    if (setAside) {
-      kept.addSetAside(number);
+    if (deadLetteredOrShed) {
+      kept.addDeadLetteredOrShed(number);
     }
-    kept.add(number, explainedOrNone());
-    while (kept.holes().rangeCount() > MAX_RANGES) {
-      firstTrackedNumber = kept.holes().removeFirstRange() + 1;
+    kept.add(number, voidedOrDismissedOrEmpty());
+    while (kept.uncompletedBelowWatermark().rangeCount() > MAX_RANGES) {
+      firstTrackedNumber = kept.uncompletedBelowWatermark().removeFirstRange() + 1;
     }
   }
 
@@ -80,26 +80,26 @@ final class Done {
   boolean isCompleted(long number) {
     return completedNumbers != null
         && number >= firstTrackedNumber
-        && completedNumbers.contains(number, explainedOrNone());
+        && completedNumbers.contains(number, voidedOrDismissedOrEmpty());
   }
 
-  /** The tracked numbers below this one that are neither completed nor explained. */
+  /** The tracked sequence numbers below this one that are not completed, voided or dismissed. */
   NumberSet outstandingBelow(long end) {
     return completedNumbers == null
         ? new NumberSet()
         : completedNumbers
             .uncompletedBetween(firstTrackedNumber, end - 1)
-            .without(explainedOrNone());
+            .without(voidedOrDismissedOrEmpty());
   }
 
-  private NumberSet explainedOrNone() {
-    return explainedNumbers == null ? NO_NUMBERS : explainedNumbers;
+  private NumberSet voidedOrDismissedOrEmpty() {
+    return voidedOrDismissedNumbers == null ? NO_NUMBERS : voidedOrDismissedNumbers;
   }
 
   /** Adds numbers that have not arrived and are not expected any more. */
   void markNotExpected(Range range) {
-    NumberSet spans = explainedNumbers == null ? new NumberSet() : explainedNumbers;
-    explainedNumbers = spans;
+    NumberSet spans = voidedOrDismissedNumbers == null ? new NumberSet() : voidedOrDismissedNumbers;
+    voidedOrDismissedNumbers = spans;
     spans.add(range.from(), range.to());
     if (spans.rangeCount() > MAX_RANGES) {
       forgetNumbersBelow(spans.removeFirstRange() + 1);
@@ -109,16 +109,18 @@ final class Done {
     }
   }
 
-  /** Handles the arrival of a number; returns whether it was explained. */
-  boolean arriveIfExplained(long number) {
-    boolean known = explainedNumbers != null && explainedNumbers.contains(number);
+  /**
+   * Records the arrival of a sequence number, and returns whether it had been voided or dismissed.
+   */
+  boolean acceptIfVoidedOrDismissed(long number) {
+    boolean known = voidedOrDismissedNumbers != null && voidedOrDismissedNumbers.contains(number);
     if (known && completedNumbers == null) { // else it stays explained until it is completed
-      explainedOrNone().remove(number, number);
+      voidedOrDismissedOrEmpty().remove(number, number);
     }
     return known;
   }
 
-  List<Range> explainedRanges() {
-    return explainedOrNone().ranges();
+  List<Range> voidedOrDismissedRanges() {
+    return voidedOrDismissedOrEmpty().ranges();
   }
 }

@@ -84,33 +84,36 @@ public final class GapDetector {
    * @param redelivered whether the broker says that it was delivered before, to this member or
    *     another
    */
-  public ArrivalKind onMessageArrived(int lane, Received message, boolean redelivered, long now) {
+  public ArrivalKind onMessageArrived(
+      int lane, Received message, boolean redelivered, long nowMillis) {
     Stamp stamp = message.stamp().orElse(null);
     if (stamp == null) {
       return ArrivalKind.UNNUMBERED;
     }
     LaneNumber number = stamp.lane();
     if (number == null) {
-      keyGaps.onMessageArrived(lane, message, stamp, now);
+      keyGaps.onMessageArrived(lane, message, stamp, nowMillis);
       return ArrivalKind.UNNUMBERED;
     }
     if (number.lane() != lane) {
       return ArrivalKind.OTHER_LANE;
     }
-    LaneTrack chain = findOrLoadChain(lane, stamp.source(), stamp.epoch(), now);
+    LaneTrack chain = findOrLoadChain(lane, stamp.source(), stamp.epoch(), nowMillis);
     if (chain == null) {
       chain = beginChain(number, stamp.source(), stamp.epoch());
       if (restoredLanes.contains(lane) && number.sequence() == number.opens()) {
         // This is the chain's first message: had a later one been finished, the chain would be
         // saved.
-        chain.endProvisionalPhase();
+        chain.skipBaselineSearch();
       }
-      chain.onMessageArrived(number, mayFollowAcknowledged(lane, redelivered), now);
+      chain.onMessageArrived(
+          number, mayFollowUnsavedAcknowledgements(lane, redelivered), nowMillis);
       laneKeys.onMessageArrived(message, stamp.number(), number.sequence(), chain);
       return supersedePreviousChain(chain, number) ? ArrivalKind.RESTARTED : ArrivalKind.BASELINE;
     }
     ArrivalKind sight =
-        chain.onMessageArrived(number, mayFollowAcknowledged(lane, redelivered), now);
+        chain.onMessageArrived(
+            number, mayFollowUnsavedAcknowledgements(lane, redelivered), nowMillis);
     laneKeys.onMessageArrived(message, stamp.number(), number.sequence(), chain);
     return sight;
   }
@@ -120,18 +123,20 @@ public final class GapDetector {
    *
    * @param redelivered as for a message
    */
-  public void onWatermarkArrived(int lane, Watermark mark, boolean redelivered, long now) {
-    LaneNumber number = mark.lane();
+  public void onWatermarkArrived(
+      int lane, Watermark watermark, boolean redelivered, long nowMillis) {
+    LaneNumber number = watermark.lane();
     if (number.lane() != lane) {
       return; // the watermark was moved to another lane
     }
-    LaneTrack chain = findOrLoadChain(lane, mark.source(), mark.epoch(), now);
+    LaneTrack chain = findOrLoadChain(lane, watermark.source(), watermark.epoch(), nowMillis);
     if (chain == null) {
-      chain = beginChain(number, mark.source(), mark.epoch());
+      chain = beginChain(number, watermark.source(), watermark.epoch());
       supersedePreviousChain(chain, number);
     }
-    chain.onWatermarkArrived(number, mayFollowAcknowledged(lane, redelivered), now);
-    watermarkDeadlines.onWatermarkArrived(chain, mark.withinMillis(), mark.last());
+    chain.onWatermarkArrived(
+        number, mayFollowUnsavedAcknowledgements(lane, redelivered), nowMillis);
+    watermarkDeadlines.onWatermarkArrived(chain, watermark.withinMillis(), watermark.last());
     queueChainForSave(chain);
   }
 
@@ -139,18 +144,18 @@ public final class GapDetector {
    * Adds a message that arrived before its lane was restored. What it says about other numbers is
    * ignored, as other members may be processing those.
    */
-  public void addEarlierArrival(int lane, Received message, long now) {
+  public void addArrivalFromBeforeRestore(int lane, Received message, long nowMillis) {
     LaneNumber number = laneNumberOf(message);
     Stamp stamp = message.stamp().orElse(null);
     if (number != null && stamp != null && number.lane() == lane) {
-      LaneTrack chain = findOrLoadChain(lane, stamp.source(), stamp.epoch(), now);
+      LaneTrack chain = findOrLoadChain(lane, stamp.source(), stamp.epoch(), nowMillis);
       chain = chain == null ? beginChain(number, stamp.source(), stamp.epoch()) : chain;
-      chain.onMessageArrived(number.promisingNothing(), true, now);
+      chain.onMessageArrived(number.promisingNothing(), true, nowMillis);
     }
   }
 
   /** Whether messages before this one may have been acknowledged without a trace in the state. */
-  private boolean mayFollowAcknowledged(int lane, boolean redelivered) {
+  private boolean mayFollowUnsavedAcknowledgements(int lane, boolean redelivered) {
     return redelivered && !lanesSavedBeforeEachAck.contains(lane);
   }
 
@@ -163,7 +168,7 @@ public final class GapDetector {
   }
 
   /** A chain from memory or from the store; null if it is unknown. */
-  private @Nullable LaneTrack findOrLoadChain(int lane, String source, long epoch, long now) {
+  private @Nullable LaneTrack findOrLoadChain(int lane, String source, long epoch, long nowMillis) {
     LaneTrack chain = chains.find(lane, source, epoch);
     if (chain != null || store == null || !restoredLanes.contains(lane)) {
       return chain;
@@ -173,7 +178,7 @@ public final class GapDetector {
         absent == null || epoch > absent
             ? null
             : store.load(new Gap.Chain(topic, group, source, epoch, lane));
-    return state == null ? null : restoreChain(lane, state, now, false);
+    return state == null ? null : restoreChain(lane, state, nowMillis, false);
   }
 
   private void onChainEvicted(LaneTrack chain) {
@@ -182,13 +187,13 @@ public final class GapDetector {
     watermarkDeadlines.remove(chain);
   }
 
-  private LaneTrack beginChain(LaneNumber first, String source, long epoch) {
-    int lane = first.lane();
+  private LaneTrack beginChain(LaneNumber firstNumber, String source, long epoch) {
+    int lane = firstNumber.lane();
     LaneTrack chain = newLaneTrack(lane, source, epoch);
-    if (first.opens() == 0
-        && first.sequence() > 1
+    if (firstNumber.opens() == 0
+        && firstNumber.sequence() > 1
         && highestUnloadedEpochByLane.containsKey(lane)) {
-      openGaps.reportForgottenChain(chain, first.sequence());
+      openGaps.reportForgottenChain(chain, firstNumber.sequence());
     }
     if (store != null) {
       store.onChainAdded(lane);
@@ -197,7 +202,7 @@ public final class GapDetector {
       chain.startTrackingCompleted();
     }
     if (lanesWithSavedChains.contains(lane)) {
-      chain.endProvisionalPhase();
+      chain.skipBaselineSearch();
     }
     chains.add(chain);
     return chain;
@@ -208,7 +213,7 @@ public final class GapDetector {
     LaneTrack previous =
         before == LaneNumber.NOT_KNOWN ? null : chains.find(chain.lane, chain.source, before);
     if (previous != null) {
-      previous.superseded = true;
+      previous.supersededByNewerEpoch = true;
     }
     return previous != null;
   }
@@ -221,15 +226,15 @@ public final class GapDetector {
    * Stops expecting the numbers that would be reported next, because the broker removes messages on
    * purpose. Gaps that were reported stay open.
    */
-  public void discardSuspectedGaps(long now) {
+  public void discardSuspectedGaps(long nowMillis) {
     openGaps.voidSuspectedRanges();
-    keyGaps.reportOverdue(now, (id, range) -> {});
+    keyGaps.reportOverdue(nowMillis, (id, range) -> {});
   }
 
-  /** The gaps among the {@link #takeNews}, whether found or changed. */
-  public List<Gap> takeDueGaps(long now) {
+  /** The gaps among the {@link #takeGapEvents}, whether found or changed. */
+  public List<Gap> takeDueGaps(long nowMillis) {
     List<Gap> gaps = new ArrayList<>();
-    for (GapNews one : takeNews(now)) {
+    for (GapNews one : takeGapEvents(nowMillis)) {
       if (one instanceof GapNews.Found found) {
         gaps.add(found.gap());
       } else if (one instanceof GapNews.Changed changed) {
@@ -240,11 +245,11 @@ public final class GapDetector {
   }
 
   /** Returns what is to be reported now. Each item is returned only once. */
-  public List<GapNews> takeNews(long now) {
-    openGaps.reportOverdue(now - graceMillis);
+  public List<GapNews> takeGapEvents(long nowMillis) {
+    openGaps.reportOverdue(nowMillis - graceMillis);
     if (!keyGaps.isEmpty()) {
       keyGaps.reportOverdue(
-          now - graceMillis,
+          nowMillis - graceMillis,
           (id, range) -> {
             KeyNumbers missing = new KeyNumbers(id.key(), range.from(), range.to());
             Gap.Chain chain = new Gap.Chain(topic, group, id.source(), id.epoch(), id.lane());
@@ -252,20 +257,20 @@ public final class GapDetector {
             openGaps.report(new Gap(chain, 0, 0, List.of(missing), since, State.GAP));
           });
     }
-    return openGaps.takeNews();
+    return openGaps.takeEvents();
   }
 
   /**
    * Producers that stopped without being closed, each once. Call this only after everything that
    * the broker had until now has arrived.
    */
-  public List<Silence> takeSilentProducers(long now) {
-    return takeSilentProducers(now, lane -> true);
+  public List<Silence> takeSilentProducers(long nowMillis) {
+    return takeSilentProducers(nowMillis, lane -> true);
   }
 
   /** Producers that stopped without being closed, in lanes that were read to their ends. */
-  public List<Silence> takeSilentProducers(long now, IntPredicate lanes) {
-    return watermarkDeadlines.takeOverdue(now, lanes, openGaps::toChainId);
+  public List<Silence> takeSilentProducers(long nowMillis, IntPredicate isLaneCaughtUp) {
+    return watermarkDeadlines.takeOverdue(nowMillis, isLaneCaughtUp, openGaps::toChainId);
   }
 
   /** What is missing now: reported gaps before suspected ones, the oldest first. */
@@ -279,14 +284,14 @@ public final class GapDetector {
   }
 
   /** Brings the chain of a gap into memory, if it is only in the store. */
-  public void loadChainOf(Gap gap, long now) {
-    var unused = findOrLoadChain(gap.lane(), gap.source(), gap.epoch(), now);
+  public void loadChainOf(Gap gap, long nowMillis) {
+    var unused = findOrLoadChain(gap.lane(), gap.source(), gap.epoch(), nowMillis);
   }
 
   /** Removes numbers that were repaired or dismissed from a gap; whether any was open. */
-  public boolean closeGap(Gap gap, State why) {
+  public boolean closeGap(Gap gap, State closedState) {
     LaneTrack chain = chains.find(gap.lane(), gap.source(), gap.epoch());
-    if (chain == null || !chain.closeMissingRange(gap.from(), gap.to(), why)) {
+    if (chain == null || !chain.closeMissingRange(gap.from(), gap.to(), closedState)) {
       return false;
     }
     queueChainForSave(chain);
@@ -312,19 +317,20 @@ public final class GapDetector {
    * new. The grace period of missing numbers starts again, since messages of the previous owner may
    * have to be redelivered first.
    */
-  public void restoreLane(int lane, List<ChainState> saved, long now) {
-    restoreLane(lane, saved, now, false);
+  public void restoreLane(int lane, List<ChainState> saved, long nowMillis) {
+    restoreLane(lane, saved, nowMillis, false);
   }
 
   /**
    * Restores a lane that the broker passes from member to member with nothing in flight: the grace
    * period continues.
    */
-  public void restoreRotatingLane(int lane, List<ChainState> saved, long now) {
-    restoreLane(lane, saved, now, true);
+  public void restoreRotatingLane(int lane, List<ChainState> saved, long nowMillis) {
+    restoreLane(lane, saved, nowMillis, true);
   }
 
-  private void restoreLane(int lane, List<ChainState> saved, long now, boolean inTurn) {
+  private void restoreLane(
+      int lane, List<ChainState> saved, long nowMillis, boolean continuesGracePeriod) {
     restoredLanes.add(lane);
     if (!saved.isEmpty()) {
       lanesWithSavedChains.add(lane);
@@ -334,7 +340,7 @@ public final class GapDetector {
     for (int i = 0; i < newestFirst.size(); i++) {
       ChainState state = newestFirst.get(i);
       if (store == null || i < EAGERLY_RESTORED_CHAINS || ChainRetention.hasMissingNumbers(state)) {
-        restoreChain(lane, state, now, inTurn);
+        restoreChain(lane, state, nowMillis, continuesGracePeriod);
       } else {
         highestUnloadedEpochByLane.merge(lane, state.epoch(), Math::max);
       }
@@ -345,9 +351,10 @@ public final class GapDetector {
    * Brings a saved chain into memory. Until a message arrives, it counts as the least recently
    * seen.
    */
-  private LaneTrack restoreChain(int lane, ChainState state, long now, boolean inTurn) {
+  private LaneTrack restoreChain(
+      int lane, ChainState state, long nowMillis, boolean continuesGracePeriod) {
     LaneTrack chain = newLaneTrack(lane, state.source(), state.epoch());
-    chain.restore(state, now, inTurn);
+    chain.restore(state, nowMillis, continuesGracePeriod);
     chains.add(chain);
     return chain;
   }
@@ -361,13 +368,13 @@ public final class GapDetector {
   /**
    * Records a finished message, before it is acknowledged.
    *
-   * @param setAside whether it was dead-lettered or diverted instead of processed
+   * @param deadLetteredOrShed whether it was dead-lettered or diverted instead of processed
    */
-  public void markCompleted(int lane, Received message, boolean setAside) {
+  public void markCompleted(int lane, Received message, boolean deadLetteredOrShed) {
     LaneTrack chain = chainOf(lane, message);
     LaneNumber number = chain == null ? null : laneNumberOf(message);
     if (chain != null && number != null) {
-      chain.markCompleted(number.sequence(), setAside);
+      chain.markCompleted(number.sequence(), deadLetteredOrShed);
       queueChainForSave(chain);
     }
   }

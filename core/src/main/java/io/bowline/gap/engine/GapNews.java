@@ -28,7 +28,7 @@ public sealed interface GapNews {
   /**
    * An open or suspected gap is no longer in memory, because there are too many.
    *
-   * @param stored whether the gap store still has it
+   * @param isStillInStore whether the gap store still has it
    */
-  record Dropped(Gap gap, boolean stored) implements GapNews {}
+  record Dropped(Gap gap, boolean isStillInStore) implements GapNews {}
 }

@@ -14,15 +14,16 @@ final class KeyChain {
   private long nextExpectedNumber;
 
   /** Begins with the first number that has arrived; lower numbers are not expected. */
-  KeyChain(KeyNumber first) {
-    nextExpectedNumber = first.sequence() + 1;
+  KeyChain(KeyNumber firstNumber) {
+    nextExpectedNumber = firstNumber.sequence() + 1;
   }
 
-  void onNumberArrived(KeyNumber number, long now) {
+  void onNumberArrived(KeyNumber number, long nowMillis) {
     long sequence = number.sequence();
     if (sequence > nextExpectedNumber && !number.first()) {
       missingRanges.add(
-          Missing.suspectedRange(nextExpectedNumber, sequence - 1, now).asConfirmedAt(now));
+          Missing.suspectedRange(nextExpectedNumber, sequence - 1, nowMillis)
+              .asKnownStoredAt(nowMillis));
     }
     missingRanges.removeNumbers(sequence, sequence, arrived -> {});
     missingRanges.removeNumbers(number.firstVoided(), number.lastVoided(), voided -> {});
@@ -30,9 +31,9 @@ final class KeyChain {
   }
 
   /** Returns what to report now: numbers missing since before this time, or beyond the limit. */
-  List<Missing> takeDueRanges(long before) {
+  List<Missing> takeDueRanges(long cutoffMillis) {
     List<Missing> due = new ArrayList<>();
-    missingRanges.reportOverdue(before, due::add);
+    missingRanges.reportOverdue(cutoffMillis, due::add);
     missingRanges.takeExcessRanges();
     return due;
   }

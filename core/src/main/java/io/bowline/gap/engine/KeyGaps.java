@@ -26,7 +26,7 @@ final class KeyGaps {
     this.keys = keys;
   }
 
-  void onMessageArrived(int lane, Received message, Stamp stamp, long now) {
+  void onMessageArrived(int lane, Received message, Stamp stamp, long nowMillis) {
     KeyNumber number = stamp.number();
     String key = message.key().orElse(null);
     if (number == null || key == null) {
@@ -36,7 +36,7 @@ final class KeyGaps {
     long hash = KeyTable.hash(key, chain * 0x9E3779B97F4A7C15L + saltOfLane(lane));
     long sequence = number.sequence();
     long last = 0;
-    if (!keys.find(hash)) {
+    if (!keys.findAndSelectEntry(hash)) {
       keys.add(hash, sequence, 0);
     } else {
       last = keys.lastKeySequence(sequence);
@@ -45,7 +45,7 @@ final class KeyGaps {
     boolean jumps = last > 0 && sequence > last + 1;
     if (jumps || !keysWithSuspectedGaps.isEmpty()) {
       trackMissingNumbers(
-          new KeyId(lane, stamp.source(), stamp.epoch(), key), number, jumps ? last : 0, now);
+          new KeyId(lane, stamp.source(), stamp.epoch(), key), number, jumps ? last : 0, nowMillis);
     }
   }
 
@@ -57,15 +57,16 @@ final class KeyGaps {
     return saltByLane.computeIfAbsent(lane, fresh -> - ++assignmentCount);
   }
 
-  private void trackMissingNumbers(KeyId id, KeyNumber number, long jumpedFrom, long now) {
+  private void trackMissingNumbers(
+      KeyId id, KeyNumber number, long numberBeforeJump, long nowMillis) {
     KeyChain chain = keysWithSuspectedGaps.get(id);
-    if (chain == null && jumpedFrom > 0) {
-      chain = new KeyChain(new KeyNumber(jumpedFrom, 0, false));
+    if (chain == null && numberBeforeJump > 0) {
+      chain = new KeyChain(new KeyNumber(numberBeforeJump, 0, false));
     }
     if (chain == null) {
       return;
     }
-    chain.onNumberArrived(number, now);
+    chain.onNumberArrived(number, nowMillis);
     if (chain.hasSuspectedRanges()) {
       keysWithSuspectedGaps.put(id, chain);
     } else {
@@ -78,9 +79,10 @@ final class KeyGaps {
   }
 
   /** Reports numbers missing since before this time, each once. */
-  void reportOverdue(long before, BiConsumer<KeyId, Missing> report) {
+  void reportOverdue(long cutoffMillis, BiConsumer<KeyId, Missing> report) {
     keysWithSuspectedGaps.forEach(
-        (id, chain) -> chain.takeDueRanges(before).forEach(range -> report.accept(id, range)));
+        (id, chain) ->
+            chain.takeDueRanges(cutoffMillis).forEach(range -> report.accept(id, range)));
     keysWithSuspectedGaps.values().removeIf(chain -> !chain.hasSuspectedRanges());
   }
 

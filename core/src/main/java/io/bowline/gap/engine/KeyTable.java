@@ -16,7 +16,7 @@ final class KeyTable {
 
   private long[] entries = new long[128 * ENTRIES_PER_BUCKET * LONGS_PER_ENTRY];
 
-  /** The index of the entry found by the last {@link #find}. */
+  /** The index of the entry found by the last {@link #findAndSelectEntry}. */
   private int foundIndex;
 
   /**
@@ -40,7 +40,7 @@ final class KeyTable {
   }
 
   /** Finds a key; the following methods then refer to it. */
-  boolean find(long hash) {
+  boolean findAndSelectEntry(long hash) {
     int bucket = bucketOffset(hash);
     for (int at = bucket;
         at < bucket + ENTRIES_PER_BUCKET * LONGS_PER_ENTRY;
@@ -54,29 +54,29 @@ final class KeyTable {
   }
 
   /** Swaps the entry with the previous one, so that used entries move to the front. */
-  private int swapWithPrevious(int at) {
-    int before = at - LONGS_PER_ENTRY;
+  private int swapWithPrevious(int entryIndex) {
+    int before = entryIndex - LONGS_PER_ENTRY;
     long hash = entries[before];
     long numbers = entries[before + 1];
-    entries[before] = entries[at];
-    entries[before + 1] = entries[at + 1];
-    entries[at] = hash;
-    entries[at + 1] = numbers;
+    entries[before] = entries[entryIndex];
+    entries[before + 1] = entries[entryIndex + 1];
+    entries[entryIndex] = hash;
+    entries[entryIndex + 1] = numbers;
     return before;
   }
 
   /** The key's last number, given a number that is less than two billion away. */
-  long lastKeySequence(long near) {
-    return nearestWithLowBits((int) (entries[foundIndex + 1] >>> 32), near);
+  long lastKeySequence(long nearbySequence) {
+    return nearestWithLowBits((int) (entries[foundIndex + 1] >>> 32), nearbySequence);
   }
 
   /** The key's last number in the lane, given a number that is less than two billion away. */
-  long lastLaneSequence(long near) {
-    return nearestWithLowBits((int) entries[foundIndex + 1], near);
+  long lastLaneSequence(long nearbySequence) {
+    return nearestWithLowBits((int) entries[foundIndex + 1], nearbySequence);
   }
 
-  private static long nearestWithLowBits(int low, long near) {
-    return near - ((int) near - low);
+  private static long nearestWithLowBits(int lowBits, long nearbySequence) {
+    return nearbySequence - ((int) nearbySequence - lowBits);
   }
 
   void updateFoundEntry(long sequence, long laneSequence) {
@@ -95,14 +95,14 @@ final class KeyTable {
   }
 
   /** Inserts an entry at the front of a bucket; a full bucket drops its last entry. */
-  private void insertAtFront(int bucket, long hash, long numbers) {
+  private void insertAtFront(int bucket, long hash, long packedSequences) {
     for (int at = bucket + ENTRIES_PER_BUCKET * LONGS_PER_ENTRY - 1;
         at >= bucket + LONGS_PER_ENTRY;
         at--) {
       entries[at] = entries[at - LONGS_PER_ENTRY];
     }
     entries[bucket] = hash;
-    entries[bucket + 1] = numbers;
+    entries[bucket + 1] = packedSequences;
   }
 
   private void grow() {

@@ -16,15 +16,15 @@ final class LaneKeys {
 
   /** Handles a message with this number in its lane. */
   void onMessageArrived(
-      Received message, @Nullable KeyNumber number, long inLane, LaneTrack chain) {
+      Received message, @Nullable KeyNumber number, long laneSequence, LaneTrack chain) {
     String key = message.key().orElse(null);
     if (key == null || number == null) {
       return;
     }
     long hash = KeyTable.hash(key, chain.keyHashSalt);
     long sequence = number.sequence();
-    if (!keys.find(hash)) {
-      keys.add(hash, sequence, inLane);
+    if (!keys.findAndSelectEntry(hash)) {
+      keys.add(hash, sequence, laneSequence);
       return;
     }
     long last = keys.lastKeySequence(sequence);
@@ -35,9 +35,9 @@ final class LaneKeys {
       long to = number.voided() > 0 ? number.firstVoided() - 1 : sequence - 1;
       if (to > last) {
         chain.addKeyToMissingRanges(
-            keys.lastLaneSequence(inLane), inLane, new KeyNumbers(key, last + 1, to));
+            keys.lastLaneSequence(laneSequence), laneSequence, new KeyNumbers(key, last + 1, to));
       }
     }
-    keys.updateFoundEntry(sequence, inLane);
+    keys.updateFoundEntry(sequence, laneSequence);
   }
 }

@@ -31,7 +31,7 @@ final class LaneTrack {
   long lastArrivalMillis;
 
   /** Whether another chain has replaced this one. */
-  boolean superseded;
+  boolean supersededByNewerEpoch;
 
   boolean hasUnsavedChanges;
 
@@ -39,13 +39,13 @@ final class LaneTrack {
   boolean queuedForSave;
 
   private final Observer observer;
-  private Done doneNumbers = new Done();
+  private Done noLongerExpectedNumbers = new Done();
   private long nextExpectedNumber;
-  private long confirmedUpTo;
+  private long knownStoredUpTo;
   private long duplicateCount;
 
   /** Finds the number from which the chain is checked; null once checking has begun. */
-  private @Nullable ChainStart provisionalStart = new ChainStart();
+  private @Nullable ChainStart baselineSearch = new ChainStart();
 
   private MissingRanges missingRanges = new MissingRanges();
 
@@ -57,7 +57,7 @@ final class LaneTrack {
     void onKeyAdded(LaneTrack chain, Missing range);
 
     /** Checking begins, and so many numbers between the first arrivals have not arrived. */
-    void onUncheckedNumbers(LaneTrack chain, long first, long last, long absent);
+    void onUncheckedNumbers(LaneTrack chain, long first, long last, long absentCount);
 
     /** Missing numbers are no longer tracked, since the chain has too many ranges of them. */
     void onRangeDropped(LaneTrack chain, Missing range);
@@ -82,34 +82,37 @@ final class LaneTrack {
     this.observer = observer;
   }
 
-  /** Ends the provisional phase: all earlier messages were saved. */
-  void endProvisionalPhase() {
-    provisionalStart = null;
+  /**
+   * Checks the chain for gaps from now on, without searching for a reliable first number, because
+   * all earlier messages were saved.
+   */
+  void skipBaselineSearch() {
+    baselineSearch = null;
   }
 
   /** Handles the number of a message that has arrived, and returns what it shows. */
-  ArrivalKind onMessageArrived(LaneNumber number, boolean redelivered, long now) {
-    lastArrivalMillis = now;
+  ArrivalKind onMessageArrived(LaneNumber number, boolean redelivered, long nowMillis) {
+    lastArrivalMillis = nowMillis;
     long sequence = number.sequence();
     ArrivalKind sight;
-    if (doneNumbers.firstTrackedNumber() == 0) {
-      sight = onFirstArrival(number, now);
+    if (noLongerExpectedNumbers.firstTrackedNumber() == 0) {
+      sight = onFirstArrival(number, nowMillis);
     } else if (sequence < nextExpectedNumber) {
       sight = onLateOrDuplicateArrival(sequence);
     } else if (sequence == nextExpectedNumber) {
       nextExpectedNumber = sequence + 1;
       sight = ArrivalKind.IN_ORDER;
     } else {
-      sight = onArrivalAhead(sequence, now);
+      sight = onHigherNumberThanExpected(sequence, nowMillis);
     }
-    if (provisionalStart != null) {
-      doneNumbers.restartAt(nextExpectedNumber);
-      if (provisionalStart.recordAndCheckBaseline(number, redelivered)) {
-        beginChecking(provisionalStart);
+    if (baselineSearch != null) {
+      noLongerExpectedNumbers.restartAt(nextExpectedNumber);
+      if (baselineSearch.recordAndCheckBaseline(number, redelivered)) {
+        beginChecking(baselineSearch);
       }
     }
-    applyVoidedAndConfirmed(number, now);
-    return superseded && (sight == ArrivalKind.IN_ORDER || sight == ArrivalKind.AHEAD)
+    applyVoidedAndConfirmed(number, nowMillis);
+    return supersededByNewerEpoch && (sight == ArrivalKind.IN_ORDER || sight == ArrivalKind.AHEAD)
         ? ArrivalKind.ZOMBIE
         : sight;
   }
@@ -118,41 +121,41 @@ final class LaneTrack {
    * Handles the first contact. If all earlier messages were saved, a chain with a known beginning
    * is expected from there.
    */
-  private ArrivalKind onFirstArrival(LaneNumber number, long now) {
+  private ArrivalKind onFirstArrival(LaneNumber number, long nowMillis) {
     long first = firstExpectedNumber(number);
-    doneNumbers.restartAt(first);
+    noLongerExpectedNumbers.restartAt(first);
     nextExpectedNumber = first;
     if (number.sequence() > first) {
-      return onArrivalAhead(number.sequence(), now);
+      return onHigherNumberThanExpected(number.sequence(), nowMillis);
     }
     nextExpectedNumber++;
     return ArrivalKind.BASELINE;
   }
 
   private void beginChecking(ChainStart start) {
-    provisionalStart = null;
+    baselineSearch = null;
     long absent = start.countAbsentBelow(nextExpectedNumber);
     if (absent > 0) {
-      observer.onUncheckedNumbers(this, start.firstNumber(), nextExpectedNumber - 1, absent);
+      observer.onUncheckedNumbers(this, start.firstArrivedNumber(), nextExpectedNumber - 1, absent);
     }
   }
 
   /** The first expected number of a new chain. */
   private long firstExpectedNumber(LaneNumber number) {
-    return provisionalStart == null && number.opens() > 0 ? number.opens() : number.sequence();
+    return baselineSearch == null && number.opens() > 0 ? number.opens() : number.sequence();
   }
 
-  private ArrivalKind onArrivalAhead(long sequence, long now) {
-    boolean unsure = provisionalStart != null;
+  private ArrivalKind onHigherNumberThanExpected(long sequence, long nowMillis) {
+    boolean unsure = baselineSearch != null;
     if (!unsure) {
-      addSuspectedRange(nextExpectedNumber, sequence - 1, now);
+      addSuspectedRange(nextExpectedNumber, sequence - 1, nowMillis);
     }
     nextExpectedNumber = sequence + 1;
     return unsure ? ArrivalKind.BASELINE : ArrivalKind.AHEAD;
   }
 
-  private void addSuspectedRange(long from, long to, long now) {
-    missingRanges.add(Missing.suspectedRange(from, to, now));
+  private void addSuspectedRange(long from, long to, long nowMillis) {
+    missingRanges.add(Missing.suspectedRange(from, to, nowMillis));
     observer.onSuspectsAdded(this);
   }
 
@@ -160,45 +163,46 @@ final class LaneTrack {
    * Handles a watermark: it confirms earlier numbers like the next message would, but has none
    * itself.
    */
-  void onWatermarkArrived(LaneNumber mark, boolean redelivered, long now) {
-    lastArrivalMillis = now;
-    if (doneNumbers.firstTrackedNumber() == 0) {
-      nextExpectedNumber = firstExpectedNumber(mark);
-      doneNumbers.restartAt(nextExpectedNumber);
+  void onWatermarkArrived(LaneNumber watermark, boolean redelivered, long nowMillis) {
+    lastArrivalMillis = nowMillis;
+    if (noLongerExpectedNumbers.firstTrackedNumber() == 0) {
+      nextExpectedNumber = firstExpectedNumber(watermark);
+      noLongerExpectedNumbers.restartAt(nextExpectedNumber);
     }
-    if (provisionalStart != null) {
-      nextExpectedNumber = Math.max(nextExpectedNumber, mark.sequence());
-      doneNumbers.restartAt(nextExpectedNumber);
-      if (provisionalStart.isReliableBaseline(mark, redelivered)) {
-        beginChecking(provisionalStart);
+    if (baselineSearch != null) {
+      nextExpectedNumber = Math.max(nextExpectedNumber, watermark.sequence());
+      noLongerExpectedNumbers.restartAt(nextExpectedNumber);
+      if (baselineSearch.isReliableBaseline(watermark, redelivered)) {
+        beginChecking(baselineSearch);
       }
-    } else if (mark.sequence()
+    } else if (watermark.sequence()
         > nextExpectedNumber) { // what it voids is reported once, confirmed or not
-      addSuspectedRange(nextExpectedNumber, mark.sequence() - 1, now);
-      nextExpectedNumber = mark.sequence();
+      addSuspectedRange(nextExpectedNumber, watermark.sequence() - 1, nowMillis);
+      nextExpectedNumber = watermark.sequence();
     }
-    applyVoidedAndConfirmed(mark, now);
+    applyVoidedAndConfirmed(watermark, nowMillis);
     // Unlike a message, a watermark is acknowledged at once, so what it says has to be saved
     // now.
-    hasUnsavedChanges |= hasMissingNumbers() || !mark.voided().isEmpty() || mark.opens() > 0;
+    hasUnsavedChanges |=
+        hasMissingNumbers() || !watermark.voided().isEmpty() || watermark.opens() > 0;
   }
 
-  private void applyVoidedAndConfirmed(LaneNumber number, long now) {
+  private void applyVoidedAndConfirmed(LaneNumber number, long nowMillis) {
     if (number.opens() > 1 || !number.voided().isEmpty()) {
       closeVoidedRanges(number);
     }
-    confirmedUpTo = Math.max(confirmedUpTo, number.promised());
-    missingRanges.confirmUpTo(confirmedUpTo, now);
+    knownStoredUpTo = Math.max(knownStoredUpTo, number.promised());
+    missingRanges.recordKnownStoredUpTo(knownStoredUpTo, nowMillis);
   }
 
   private ArrivalKind onLateOrDuplicateArrival(long sequence) {
     boolean late =
         missingRanges.removeNumbers(sequence, sequence, closedRangeReporter(State.FILLED));
     hasUnsavedChanges |= late;
-    if (late || doneNumbers.arriveIfExplained(sequence)) {
+    if (late || noLongerExpectedNumbers.acceptIfVoidedOrDismissed(sequence)) {
       return ArrivalKind.LATE;
     }
-    if (sequence < doneNumbers.firstTrackedNumber()) {
+    if (sequence < noLongerExpectedNumbers.firstTrackedNumber()) {
       return ArrivalKind.BEFORE_BASELINE;
     }
     duplicateCount++;
@@ -221,7 +225,7 @@ final class LaneTrack {
             from,
             to,
             range -> {
-              doneNumbers.markNotExpected(new Range(range.from(), range.to()));
+              noLongerExpectedNumbers.markNotExpected(new Range(range.from(), range.to()));
               closedRangeReporter(state).accept(range);
             });
     hasUnsavedChanges |= any;
@@ -252,15 +256,15 @@ final class LaneTrack {
   }
 
   /** Reports confirmed numbers that are overdue; returns whether unreported ones remain. */
-  boolean reportOverdue(long promisedBy) {
+  boolean reportOverdue(long confirmedByMillis) {
     missingRanges.reportOverdue(
-        promisedBy,
+        confirmedByMillis,
         range -> {
           hasUnsavedChanges = true;
           observer.onRangeReported(this, range, State.GAP);
         });
     for (Missing range : missingRanges.takeExcessRanges()) {
-      doneNumbers.forgetNumbersBelow(range.to() + 1);
+      noLongerExpectedNumbers.forgetNumbersBelow(range.to() + 1);
       observer.onRangeDropped(this, range);
     }
     return missingRanges.hasSuspectedRanges();
@@ -274,10 +278,10 @@ final class LaneTrack {
    * Whether the chain has changes to save, or messages that will change it when they are finished.
    */
   boolean isInUse() {
-    if (queuedForSave || doneNumbers.completedNumbers() == null) {
+    if (queuedForSave || noLongerExpectedNumbers.completedNumbers() == null) {
       return queuedForSave;
     }
-    NumberSet unfinished = doneNumbers.outstandingBelow(nextExpectedNumber);
+    NumberSet unfinished = noLongerExpectedNumbers.outstandingBelow(nextExpectedNumber);
     missingRanges.all().forEach(range -> unfinished.remove(range.from(), range.to()));
     return !unfinished.isEmpty();
   }
@@ -288,23 +292,23 @@ final class LaneTrack {
 
   /** Tracks finished numbers from now on. */
   void startTrackingCompleted() {
-    doneNumbers.startTrackingCompleted();
+    noLongerExpectedNumbers.startTrackingCompleted();
   }
 
   /** Records that a message was processed, or set aside with its dead letter confirmed. */
-  void markCompleted(long number, boolean setAside) {
-    hasUnsavedChanges |= doneNumbers.completedNumbers() != null;
-    doneNumbers.markCompleted(number, setAside);
+  void markCompleted(long number, boolean deadLetteredOrShed) {
+    hasUnsavedChanges |= noLongerExpectedNumbers.completedNumbers() != null;
+    noLongerExpectedNumbers.markCompleted(number, deadLetteredOrShed);
   }
 
   /** Whether this number is known to be finished. */
   boolean isCompleted(long number) {
-    return doneNumbers.isCompleted(number);
+    return noLongerExpectedNumbers.isCompleted(number);
   }
 
   /** The state to save; null if finished numbers are not tracked. */
   @Nullable ChainState stateToSave() {
-    Completed kept = doneNumbers.completedNumbers();
+    Completed kept = noLongerExpectedNumbers.completedNumbers();
     return kept == null ? null : ChainSnapshots.toChainState(this, kept);
   }
 
@@ -315,27 +319,29 @@ final class LaneTrack {
 
   ChainState.Extent toExtent(long watermark) {
     return new ChainState.Extent(
-        doneNumbers.firstTrackedNumber(), watermark, provisionalStart == null);
+        noLongerExpectedNumbers.firstTrackedNumber(), watermark, baselineSearch == null);
   }
 
-  List<Range> explainedRanges() {
-    return doneNumbers.explainedRanges();
+  List<Range> voidedOrDismissedRanges() {
+    return noLongerExpectedNumbers.voidedOrDismissedRanges();
   }
 
   /**
    * Restores a saved state. Unfinished numbers may arrive again, and are not reported before a
    * later message confirms them anew.
    *
-   * @param inTurn whether the grace period of missing numbers continues; otherwise it starts again
+   * @param continuesGracePeriod whether the grace period of missing numbers continues; otherwise it
+   *     starts again
    */
-  void restore(ChainState saved, long now, boolean inTurn) {
-    doneNumbers = new Done(saved);
+  void restore(ChainState saved, long nowMillis, boolean continuesGracePeriod) {
+    noLongerExpectedNumbers = new Done(saved);
     ChainSnapshots restored =
-        new ChainSnapshots(saved, Objects.requireNonNull(doneNumbers.completedNumbers()));
+        new ChainSnapshots(
+            saved, Objects.requireNonNull(noLongerExpectedNumbers.completedNumbers()));
     duplicateCount = saved.counts().duplicates();
-    provisionalStart = saved.extent().firm() ? null : provisionalStart;
+    baselineSearch = saved.extent().firm() ? null : baselineSearch;
     nextExpectedNumber = Math.min(restored.highestKnownNumber(), Long.MAX_VALUE - 1) + 1;
-    missingRanges = restored.restoreMissingRanges(now, inTurn);
+    missingRanges = restored.restoreMissingRanges(nowMillis, continuesGracePeriod);
     if (hasMissingNumbers()) {
       observer.onSuspectsAdded(this);
     }

@@ -10,41 +10,41 @@ import java.util.List;
  * A range of missing numbers. Times are milliseconds since 1970.
  *
  * @param sinceMillis when a later number arrived
- * @param confirmedAtMillis when an arrival said that they were stored before it, or {@link
- *     #NOT_CONFIRMED}
+ * @param knownStoredAtMillis when an arrival said that they were stored before it, or {@link
+ *     #NOT_KNOWN_STORED}
  * @param reported whether the gap was reported
  */
 record Missing(
     long from,
     long to,
     long sinceMillis,
-    long confirmedAtMillis,
+    long knownStoredAtMillis,
     boolean reported,
     List<KeyNumbers> keys) {
   /**
    * Stands for the time of confirmation while no arrival has said that the missing messages were
    * stored: they may still arrive.
    */
-  static final long NOT_CONFIRMED = Long.MAX_VALUE;
+  static final long NOT_KNOWN_STORED = Long.MAX_VALUE;
 
-  static Missing suspectedRange(long from, long to, long since) {
-    return new Missing(from, to, since, NOT_CONFIRMED, false, List.of());
+  static Missing suspectedRange(long from, long to, long sinceMillis) {
+    return new Missing(from, to, sinceMillis, NOT_KNOWN_STORED, false, List.of());
   }
 
-  boolean isConfirmed() {
-    return confirmedAtMillis != NOT_CONFIRMED;
+  boolean isKnownStored() {
+    return knownStoredAtMillis != NOT_KNOWN_STORED;
   }
 
   Missing subRange(long from, long to) {
-    return new Missing(from, to, sinceMillis, confirmedAtMillis, reported, keys);
+    return new Missing(from, to, sinceMillis, knownStoredAtMillis, reported, keys);
   }
 
-  Missing asConfirmedAt(long now) {
-    return new Missing(from, to, sinceMillis, now, reported, keys);
+  Missing asKnownStoredAt(long nowMillis) {
+    return new Missing(from, to, sinceMillis, nowMillis, reported, keys);
   }
 
   Missing asReported() {
-    return new Missing(from, to, sinceMillis, confirmedAtMillis, true, keys);
+    return new Missing(from, to, sinceMillis, knownStoredAtMillis, true, keys);
   }
 
   /** Adds a key, unless it is contained or there is no room. */
@@ -54,6 +54,6 @@ record Missing(
     }
     List<KeyNumbers> all = new ArrayList<>(keys);
     all.add(key);
-    return new Missing(from, to, sinceMillis, confirmedAtMillis, reported, all);
+    return new Missing(from, to, sinceMillis, knownStoredAtMillis, reported, all);
   }
 }

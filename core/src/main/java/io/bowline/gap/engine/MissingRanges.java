@@ -13,8 +13,11 @@ final class MissingRanges {
 
   private final List<Missing> ranges = new ArrayList<>(0);
 
-  /** Whether any range is unconfirmed, so that confirmations have to be checked. */
-  private boolean hasUnconfirmedRange;
+  /**
+   * Whether the messages of any missing range are not yet known to have been stored, so that each
+   * arrival has to be checked for that.
+   */
+  private boolean hasRangeNotKnownStored;
 
   private final int maxRanges;
 
@@ -33,35 +36,38 @@ final class MissingRanges {
   /** Adds a range above all others. */
   void add(Missing range) {
     ranges.add(range);
-    hasUnconfirmedRange |= !range.isConfirmed();
+    hasRangeNotKnownStored |= !range.isKnownStored();
   }
 
-  /** Marks all numbers up to this one as confirmed by the current arrival. */
-  void confirmUpTo(long upTo, long now) {
-    if (!hasUnconfirmedRange) {
+  /**
+   * Records that, according to the current arrival, the broker has stored all messages up to this
+   * number.
+   */
+  void recordKnownStoredUpTo(long upTo, long nowMillis) {
+    if (!hasRangeNotKnownStored) {
       return;
     }
-    hasUnconfirmedRange = false;
+    hasRangeNotKnownStored = false;
     for (int i = 0; i < ranges.size(); i++) {
       Missing range = ranges.get(i);
-      if (range.isConfirmed()) {
+      if (range.isKnownStored()) {
         continue;
       }
       if (range.to() <= upTo) {
-        ranges.set(i, range.asConfirmedAt(now));
+        ranges.set(i, range.asKnownStoredAt(nowMillis));
         continue;
       }
-      hasUnconfirmedRange = true;
+      hasRangeNotKnownStored = true;
       if (range.from() <= upTo) {
         ranges.set(i, range.subRange(upTo + 1, range.to()));
-        ranges.add(i, range.subRange(range.from(), upTo).asConfirmedAt(now));
+        ranges.add(i, range.subRange(range.from(), upTo).asKnownStoredAt(nowMillis));
       }
       return; // all further ranges are higher
     }
   }
 
   /** Removes these numbers; returns whether any was contained. */
-  boolean removeNumbers(long from, long to, Consumer<Missing> taken) {
+  boolean removeNumbers(long from, long to, Consumer<Missing> onRemoved) {
     boolean any = false;
     for (int i = ranges.size() - 1; i >= 0 && ranges.get(i).to() >= from; i--) {
       Missing range = ranges.get(i);
@@ -76,33 +82,36 @@ final class MissingRanges {
       if (range.from() < from) {
         ranges.add(i, range.subRange(range.from(), from - 1));
       }
-      taken.accept(range.subRange(Math.max(from, range.from()), Math.min(to, range.to())));
+      onRemoved.accept(range.subRange(Math.max(from, range.from()), Math.min(to, range.to())));
     }
     return any;
   }
 
   /** Adds a key with missing numbers between these two, both exclusive. */
-  void addKeyBetween(long after, long before, KeyNumbers key, Consumer<Missing> changed) {
+  void addKeyBetween(long after, long before, KeyNumbers key, Consumer<Missing> onChanged) {
     for (int i = 0; i < ranges.size(); i++) {
       Missing range = ranges.get(i);
       if (range.to() > after && range.from() < before) {
         Missing named = range.withKey(key);
         ranges.set(i, named);
         if (named.keys().size() > range.keys().size()) {
-          changed.accept(named);
+          onChanged.accept(named);
         }
       }
     }
   }
 
-  /** Reports ranges that were confirmed by then, or are confirmed and beyond the limit. */
-  void reportOverdue(long promisedBy, Consumer<Missing> report) {
+  /**
+   * Reports the missing ranges whose messages were known to be stored by this time. If there are
+   * too many ranges, the lowest such ranges are reported without waiting.
+   */
+  void reportOverdue(long confirmedByMillis, Consumer<Missing> report) {
     int crowded = ranges.size() - maxRanges;
     for (int i = 0; i < ranges.size(); i++) {
       Missing range = ranges.get(i);
       if (!range.reported()
-          && range.isConfirmed()
-          && (range.confirmedAtMillis() <= promisedBy || i < crowded)) {
+          && range.isKnownStored()
+          && (range.knownStoredAtMillis() <= confirmedByMillis || i < crowded)) {
         Missing reported = range.asReported();
         ranges.set(i, reported);
         report.accept(reported);

@@ -22,12 +22,12 @@ final class OpenGaps implements LaneTrack.Observer {
   private final Consumer<LaneTrack> queueForSave;
 
   /** Chains with unreported missing numbers. */
-  private final Set<LaneTrack> chainsWithSuspects = new HashSet<>();
+  private final Set<LaneTrack> chainsWithUnreportedGaps = new HashSet<>();
 
   /** Chains with missing numbers, and some that had them. */
   private final Set<LaneTrack> chainsWithMissingNumbers = new LinkedHashSet<>();
 
-  private List<GapNews> pendingNews = new ArrayList<>();
+  private List<GapNews> pendingEvents = new ArrayList<>();
   private long changeCount;
 
   OpenGaps(String topic, String group, Consumer<LaneTrack> queueForSave) {
@@ -39,7 +39,7 @@ final class OpenGaps implements LaneTrack.Observer {
   @Override
   public void onRangeReported(LaneTrack chain, Missing range, State state) {
     Gap gap = toGap(chain, range, state);
-    pendingNews.add(state == State.GAP ? new GapNews.Found(gap) : new GapNews.Changed(gap));
+    pendingEvents.add(state == State.GAP ? new GapNews.Found(gap) : new GapNews.Changed(gap));
     queueForSave.accept(chain);
     changeCount++;
   }
@@ -47,7 +47,7 @@ final class OpenGaps implements LaneTrack.Observer {
   @Override
   public void onKeyAdded(LaneTrack chain, Missing range) {
     if (range.reported()) {
-      pendingNews.add(new GapNews.Changed(toGap(chain, range, State.GAP)));
+      pendingEvents.add(new GapNews.Changed(toGap(chain, range, State.GAP)));
     }
     queueForSave.accept(chain);
     changeCount++;
@@ -55,7 +55,7 @@ final class OpenGaps implements LaneTrack.Observer {
 
   @Override
   public void onSuspectsAdded(LaneTrack chain) {
-    chainsWithSuspects.add(chain);
+    chainsWithUnreportedGaps.add(chain);
     chainsWithMissingNumbers.add(chain);
     changeCount++;
   }
@@ -66,47 +66,48 @@ final class OpenGaps implements LaneTrack.Observer {
   }
 
   @Override
-  public void onUncheckedNumbers(LaneTrack chain, long first, long last, long absent) {
-    pendingNews.add(new GapNews.Unchecked(toChainId(chain), first, last, absent));
+  public void onUncheckedNumbers(LaneTrack chain, long first, long last, long absentCount) {
+    pendingEvents.add(new GapNews.Unchecked(toChainId(chain), first, last, absentCount));
   }
 
   @Override
   public void onRangeDropped(LaneTrack chain, Missing range) {
-    pendingNews.add(new GapNews.Dropped(toGap(chain, range), false));
+    pendingEvents.add(new GapNews.Dropped(toGap(chain, range), false));
     changeCount++;
   }
 
-  /** A chain has left the memory; {@code stored} if the gap store has it. */
-  void onChainEvicted(LaneTrack chain, boolean stored) {
+  /** A chain has left the memory; {@code isStillInStore} if the gap store has it. */
+  void onChainEvicted(LaneTrack chain, boolean isStillInStore) {
     chain
         .missingRanges()
-        .forEach(range -> pendingNews.add(new GapNews.Dropped(toGap(chain, range), stored)));
-    chainsWithSuspects.remove(chain);
+        .forEach(
+            range -> pendingEvents.add(new GapNews.Dropped(toGap(chain, range), isStillInStore)));
+    chainsWithUnreportedGaps.remove(chain);
     changeCount += chainsWithMissingNumbers.remove(chain) ? 1 : 0;
   }
 
   /** A chain without a known past continues with this number. */
   void reportForgottenChain(LaneTrack chain, long number) {
-    pendingNews.add(new GapNews.Forgotten(toChainId(chain), number));
+    pendingEvents.add(new GapNews.Forgotten(toChainId(chain), number));
   }
 
   /** Adds a gap that does not belong to a chain. */
   void report(Gap gap) {
-    pendingNews.add(new GapNews.Found(gap));
+    pendingEvents.add(new GapNews.Found(gap));
   }
 
-  /** Checks for confirmed numbers that are overdue. */
-  void reportOverdue(long promisedBy) {
-    if (!chainsWithSuspects.isEmpty()) {
-      chainsWithSuspects.removeIf(chain -> !chain.reportOverdue(promisedBy));
+  /** Reports as gaps the missing numbers whose messages were known to be stored by this time. */
+  void reportOverdue(long confirmedByMillis) {
+    if (!chainsWithUnreportedGaps.isEmpty()) {
+      chainsWithUnreportedGaps.removeIf(chain -> !chain.reportOverdue(confirmedByMillis));
     }
   }
 
   /** Voids confirmed numbers that are missing and were not reported. */
   void voidSuspectedRanges() {
-    for (LaneTrack chain : chainsWithSuspects) {
+    for (LaneTrack chain : chainsWithUnreportedGaps) {
       for (Missing range : chain.missingRanges()) {
-        if (range.isConfirmed() && !range.reported()) {
+        if (range.isKnownStored() && !range.reported()) {
           chain.closeMissingRange(range.from(), range.to(), State.VOIDED);
           queueForSave.accept(chain);
         }
@@ -114,13 +115,13 @@ final class OpenGaps implements LaneTrack.Observer {
     }
   }
 
-  /** Returns what to report, each once. */
-  List<GapNews> takeNews() {
-    if (pendingNews.isEmpty()) {
+  /** Returns the gap events that have not been reported yet, and forgets them. */
+  List<GapNews> takeEvents() {
+    if (pendingEvents.isEmpty()) {
       return List.of();
     }
-    List<GapNews> taken = List.copyOf(pendingNews);
-    pendingNews = new ArrayList<>();
+    List<GapNews> taken = List.copyOf(pendingEvents);
+    pendingEvents = new ArrayList<>();
     return taken;
   }
 
@@ -161,7 +162,7 @@ final class OpenGaps implements LaneTrack.Observer {
   }
 
   void forgetLanes(Set<Integer> lanes) {
-    chainsWithSuspects.removeIf(chain -> lanes.contains(chain.lane));
+    chainsWithUnreportedGaps.removeIf(chain -> lanes.contains(chain.lane));
     if (chainsWithMissingNumbers.removeIf(chain -> lanes.contains(chain.lane))) {
       changeCount++;
     }

@@ -43,9 +43,9 @@ public final class ResentGaps {
         .max(Comparator.naturalOrder());
   }
 
-  private static List<Absent> resentRangesOfChain(List<ChainState> chains, Gap of) {
+  private static List<Absent> resentRangesOfChain(List<ChainState> chains, Gap gap) {
     return chains.stream()
-        .filter(chain -> chain.epoch() == of.epoch() && chain.source().equals(of.source()))
+        .filter(chain -> chain.epoch() == gap.epoch() && chain.source().equals(gap.source()))
         .flatMap(chain -> chain.missing().stream())
         .toList();
   }

@@ -66,9 +66,9 @@ public final class StoredGaps {
             .anyMatch(range -> range.from() <= gap.from() && gap.to() <= range.to());
   }
 
-  private static List<Range> dismissedRangesOfChain(List<ChainState> chains, Gap of) {
+  private static List<Range> dismissedRangesOfChain(List<ChainState> chains, Gap gap) {
     return chains.stream()
-        .filter(chain -> chain.epoch() == of.epoch() && chain.source().equals(of.source()))
+        .filter(chain -> chain.epoch() == gap.epoch() && chain.source().equals(gap.source()))
         .flatMap(chain -> chain.explained().stream())
         .toList();
   }
@@ -104,15 +104,16 @@ public final class StoredGaps {
    * Builds the state with the dismissed ranges of a chain. Earlier ranges are dropped first to make
    * room, so that the new ones are kept even if they are the lowest.
    */
-  private static ChainState toDismissalState(Gap chain, List<Range> earlier, List<Gap> added) {
+  private static ChainState toDismissalState(
+      Gap gapOfChain, List<Range> earlierDismissals, List<Gap> newDismissals) {
     NumberSet numbers = new NumberSet();
-    earlier.stream()
-        .skip(Math.max(0, earlier.size() + added.size() - Done.MAX_RANGES))
+    earlierDismissals.stream()
+        .skip(Math.max(0, earlierDismissals.size() + newDismissals.size() - Done.MAX_RANGES))
         .forEach(range -> numbers.add(range.from(), range.to()));
-    added.forEach(gap -> numbers.add(gap.from(), gap.to()));
+    newDismissals.forEach(gap -> numbers.add(gap.from(), gap.to()));
     return new ChainState(
-        chain.source(),
-        chain.epoch(),
+        gapOfChain.source(),
+        gapOfChain.epoch(),
         new Extent(1, 0, true),
         List.of(),
         List.of(),

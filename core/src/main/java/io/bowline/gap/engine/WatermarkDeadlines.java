@@ -24,9 +24,9 @@ final class WatermarkDeadlines {
 
   private final Map<LaneTrack, Long> intervalMillisByChain = new HashMap<>();
 
-  /** Handles a watermark; {@code last} if none follows. */
-  void onWatermarkArrived(LaneTrack chain, long withinMillis, boolean last) {
-    if (last) {
+  /** Records when the chain's next watermark is due. After a final watermark, none is expected. */
+  void onWatermarkArrived(LaneTrack chain, long withinMillis, boolean isFinal) {
+    if (isFinal) {
       intervalMillisByChain.remove(chain);
     } else {
       intervalMillisByChain.put(chain, withinMillis);
@@ -34,17 +34,18 @@ final class WatermarkDeadlines {
   }
 
   /** Returns the chains of these lanes that are overdue. */
-  List<Silence> takeOverdue(long now, IntPredicate lanes, Function<LaneTrack, Chain> name) {
+  List<Silence> takeOverdue(
+      long nowMillis, IntPredicate isLaneCaughtUp, Function<LaneTrack, Chain> toChainId) {
     List<Silence> due = new ArrayList<>();
     Iterator<Map.Entry<LaneTrack, Long>> all = intervalMillisByChain.entrySet().iterator();
     while (all.hasNext()) {
       Map.Entry<LaneTrack, Long> one = all.next();
       LaneTrack chain = one.getKey();
       long within = one.getValue();
-      if ((now - chain.lastArrivalMillis) / INTERVALS_UNTIL_SILENT >= within
-          && lanes.test(chain.lane)) {
+      if ((nowMillis - chain.lastArrivalMillis) / INTERVALS_UNTIL_SILENT >= within
+          && isLaneCaughtUp.test(chain.lane)) {
         Instant heard = Instant.ofEpochMilli(chain.lastArrivalMillis);
-        due.add(new Silence(name.apply(chain), heard, Duration.ofMillis(within)));
+        due.add(new Silence(toChainId.apply(chain), heard, Duration.ofMillis(within)));
         all.remove();
       }
     }
@@ -55,7 +56,7 @@ final class WatermarkDeadlines {
     intervalMillisByChain.remove(chain);
   }
 
-  void removeIf(Predicate<LaneTrack> gone) {
-    intervalMillisByChain.keySet().removeIf(gone);
+  void removeIf(Predicate<LaneTrack> shouldRemove) {
+    intervalMillisByChain.keySet().removeIf(shouldRemove);
   }
 }

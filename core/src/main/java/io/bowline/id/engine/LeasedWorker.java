@@ -41,9 +41,9 @@ public final class LeasedWorker implements Worker {
    */
   private @Nullable WorkerLease lease;
 
-  private long floorTick;
+  private long lastTickBeforeLease;
 
-  private volatile @Nullable WorkerHold currentHold;
+  private volatile @Nullable WorkerHold usableWorkerId;
   private volatile Trouble lastProblem = new Trouble("none was taken yet", null);
   private volatile long lastUsedTick;
 
@@ -77,7 +77,7 @@ public final class LeasedWorker implements Worker {
 
   @Override
   public WorkerHold hold() {
-    WorkerHold held = currentHold;
+    WorkerHold held = usableWorkerId;
     if (held != null) {
       return held;
     }
@@ -96,7 +96,7 @@ public final class LeasedWorker implements Worker {
 
   @Override
   public boolean isStillLeased(WorkerHold held) {
-    return settings.clocks.nanoClock().getAsLong() - held.endNanos() < 0;
+    return settings.clocks.nanoClock().getAsLong() - held.leaseEndNanos() < 0;
   }
 
   @Override
@@ -117,7 +117,7 @@ public final class LeasedWorker implements Worker {
     while (!awaitNextRenewalOrClose(well)) {
       well = renewOrAcquireLease();
     }
-    currentHold = null;
+    usableWorkerId = null;
     releaseLease();
   }
 
@@ -152,7 +152,7 @@ public final class LeasedWorker implements Worker {
       }
       if (held != null) {
         lease = null;
-        currentHold = null;
+        usableWorkerId = null;
         log.warn(
             "Worker id {} was lost by {}: its lease expired before it was renewed, or the store"
                 + " lost it. Taking another one",
@@ -167,17 +167,17 @@ public final class LeasedWorker implements Worker {
   }
 
   private boolean tryRenewLease(WorkerLease held) {
-    long end = endIfGrantedNow();
+    long end = leaseEndNanosIfGrantedNow();
     LeaseTerms terms = settings.termsFromNow();
     if (!store.renew(held, terms)) {
       return false;
     }
-    publishHold(held, terms, end);
+    makeWorkerIdUsable(held, terms, end);
     return true;
   }
 
   private boolean tryAcquireLease() {
-    long end = endIfGrantedNow();
+    long end = leaseEndNanosIfGrantedNow();
     LeaseTerms terms = settings.termsFromNow();
     Optional<WorkerLease> got = store.take(settings.range, UUID.randomUUID().toString(), terms);
     if (got.isEmpty()) {
@@ -188,27 +188,27 @@ public final class LeasedWorker implements Worker {
     }
     WorkerLease taken = got.get();
     lease = taken;
-    floorTick = SnowflakeBits.lastTickBefore(terms.from() - SnowflakeBits.EPOCH_MILLIS);
-    publishHold(taken, terms, end);
+    lastTickBeforeLease = SnowflakeBits.lastTickBefore(terms.from() - SnowflakeBits.EPOCH_MILLIS);
+    makeWorkerIdUsable(taken, terms, end);
     log.info("Worker id {} is held by {}", taken.worker(), taken.owner());
     return true;
   }
 
-  private long endIfGrantedNow() {
+  private long leaseEndNanosIfGrantedNow() {
     return settings.clocks.nanoClock().getAsLong()
         + LeaseMargin.usableNanos(settings.leaseDuration);
   }
 
-  private void publishHold(WorkerLease held, LeaseTerms terms, long end) {
+  private void makeWorkerIdUsable(WorkerLease held, LeaseTerms terms, long endNanos) {
     long upTo = terms.upTo() - SnowflakeBits.EPOCH_MILLIS;
-    currentHold = new WorkerHold(held.worker(), floorTick, upTo, end);
+    usableWorkerId = new WorkerHold(held.worker(), lastTickBeforeLease, upTo, endNanos);
     lastProblem = new Trouble("", null);
   }
 
   private void onStoreFailure(Throwable failure) {
-    WorkerHold held = currentHold;
+    WorkerHold held = usableWorkerId;
     if (held != null && !isStillLeased(held)) {
-      currentHold = null;
+      usableWorkerId = null;
     }
     recordProblem("the store of the leases failed: " + failure.getMessage(), failure);
   }
@@ -233,7 +233,8 @@ public final class LeasedWorker implements Worker {
       return;
     }
     long used =
-        SnowflakeBits.millisOfTick(Math.max(lastUsedTick, floorTick)) + SnowflakeBits.EPOCH_MILLIS;
+        SnowflakeBits.millisOfTick(Math.max(lastUsedTick, lastTickBeforeLease))
+            + SnowflakeBits.EPOCH_MILLIS;
     try {
       store.giveBack(held, settings.terms(used, used));
       log.info("Worker id {} was released", held.worker());

@@ -12,7 +12,7 @@ public final class SnowflakeBits {
   public static final int WORKER_ID_COUNT = 1 << 10;
 
   /** The first millisecond whose ids would not fit into 63 bits. */
-  public static final long END_MILLIS = 1L << 41;
+  public static final long TIMESTAMP_LIMIT_MILLIS = 1L << 41;
 
   /** The tick before the first one. */
   public static final long NO_TICK = -1;
@@ -54,16 +54,18 @@ public final class SnowflakeBits {
   }
 
   /** The tick after the last one at this time: always a higher one, or {@link #WAIT_FOR_CLOCK}. */
-  public static long nextTick(long last, long now) {
-    long lastMillis = millisOfTick(last);
-    if (now > lastMillis) {
-      return now << COUNT_BITS;
+  public static long nextTick(long lastTick, long nowMillis) {
+    long lastMillis = millisOfTick(lastTick);
+    if (nowMillis > lastMillis) {
+      return nowMillis << COUNT_BITS;
     }
-    return now == lastMillis && (last & COUNT_MASK) != COUNT_MASK ? last + 1 : WAIT_FOR_CLOCK;
+    return nowMillis == lastMillis && (lastTick & COUNT_MASK) != COUNT_MASK
+        ? lastTick + 1
+        : WAIT_FOR_CLOCK;
   }
 
   /** The number of milliseconds until there is a tick after the last one. */
-  public static long millisUntilNextTick(long last, long now) {
-    return millisOfTick(last + 1) - now;
+  public static long millisUntilNextTick(long lastTick, long nowMillis) {
+    return millisOfTick(lastTick + 1) - nowMillis;
   }
 }

@@ -16,16 +16,21 @@ public interface Worker {
   /** Whether the worker id is still leased; call this after reading the clock. */
   boolean isStillLeased(WorkerHold hold);
 
-  /** Reports a problem with the last worker id: another one is needed as soon as possible. */
+  /**
+   * Asks for the lease to be renewed, or another worker id to be leased, as soon as possible. Does
+   * not wait.
+   */
   void requestRenewal();
 
   /** Releases the worker id. No ids were generated after this tick. */
-  void close(long last);
+  void close(long lastUsedTick);
 
   /** A fixed worker id without a lease. */
   record ByHand(WorkerHold hold) implements Worker {
     public ByHand(int worker) {
-      this(new WorkerHold(worker, SnowflakeBits.NO_TICK, SnowflakeBits.END_MILLIS - 1, 0));
+      this(
+          new WorkerHold(
+              worker, SnowflakeBits.NO_TICK, SnowflakeBits.TIMESTAMP_LIMIT_MILLIS - 1, 0));
     }
 
     @Override
@@ -37,6 +42,6 @@ public interface Worker {
     public void requestRenewal() {}
 
     @Override
-    public void close(long last) {}
+    public void close(long lastUsedTick) {}
   }
 }

@@ -4,8 +4,9 @@ package io.bowline.id.engine;
 /**
  * A worker id for a limited time. Times of the clock are milliseconds since the epoch of the ids.
  *
- * @param floorTick ids use ticks above this one
+ * @param lastTickBeforeLease ids use ticks above this one
  * @param lastUsableMillis the last millisecond of the clock at which it may be used
- * @param endNanos the end of its lease, by the machine's steady clock
+ * @param leaseEndNanos the end of its lease, by the machine's steady clock
  */
-public record WorkerHold(int workerId, long floorTick, long lastUsableMillis, long endNanos) {}
+public record WorkerHold(
+    int workerId, long lastTickBeforeLease, long lastUsableMillis, long leaseEndNanos) {}

@@ -19,7 +19,7 @@ public final class CarriedHeaders {
    * Percent-encodes names that other clients may write but Bowline does not; truncates long ones
    * and adds a hash of the rest.
    */
-  public static Map<String, String> of(Map<String, String> headers) {
+  public static Map<String, String> withSendableNames(Map<String, String> headers) {
     Map<String, String> carried = new LinkedHashMap<>();
     headers.forEach((name, value) -> carried.put(toSendableName(name), value));
     return carried;

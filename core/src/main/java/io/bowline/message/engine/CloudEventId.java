@@ -13,14 +13,14 @@ import java.util.Optional;
  * The identity of a CloudEvent in binary mode. Stores keep the ids that are derived here, so the
  * results for the same message must never change. Pure.
  *
- * @param prefix what its binding puts before the names of attributes
+ * @param headerPrefix what its binding puts before the names of attributes
  */
-public record CloudEventId(Received message, String prefix) {
+public record CloudEventId(Received message, String headerPrefix) {
   /**
    * The header prefixes of the CloudEvents bindings for Kafka, HTTP (which Spring also uses on
    * brokers) and AMQP.
    */
-  private static final List<String> PREFIXES =
+  private static final List<String> HEADER_PREFIXES =
       List.of("ce_", "ce-", "cloudEvents_", "cloudEvents:");
 
   private static final List<String> REQUIRED_ATTRIBUTES = List.of("specversion", "id", "source");
@@ -33,7 +33,7 @@ public record CloudEventId(Received message, String prefix) {
     if (message.headers().size() < REQUIRED_ATTRIBUTES.size()) {
       return Optional.empty();
     }
-    return PREFIXES.stream()
+    return HEADER_PREFIXES.stream()
         .map(prefix -> new CloudEventId(message, prefix))
         .filter(
             event ->
@@ -51,7 +51,10 @@ public record CloudEventId(Received message, String prefix) {
     return message.id().equals(id) || message.id().equals(readAttribute("source") + " " + id);
   }
 
-  /** A sender that uses Bowline decides by the message id what is the same message. */
+  /**
+   * Whether a plain client first sent the message. Senders that use Bowline identify duplicates by
+   * the message id, and not by the CloudEvent's attributes.
+   */
   private static boolean isFromOtherClient(Received message) {
     if (message.stamp().isEmpty() || message.stampMismatched()) {
       return true;
@@ -65,7 +68,7 @@ public record CloudEventId(Received message, String prefix) {
   }
 
   private String readAttribute(String name) {
-    return message.headers().getOrDefault(prefix + name, "");
+    return message.headers().getOrDefault(headerPrefix + name, "");
   }
 
   /**

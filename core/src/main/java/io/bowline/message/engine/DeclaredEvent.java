@@ -41,29 +41,29 @@ public final class DeclaredEvent {
         }
       };
 
-  private final Class<?> type;
+  private final Class<?> eventClass;
   private final String topic;
-  private final String name;
-  private final @Nullable EventKey key;
+  private final String declaredTypeName;
+  private final @Nullable EventKey keyReader;
   private final Map<String, Class<?>> classesByTypeName = new TreeMap<>();
 
-  private DeclaredEvent(Class<?> type, List<BowlineEvent> nearestFirst) {
-    this.type = type;
-    BowlineEvent own = type.getDeclaredAnnotation(BowlineEvent.class);
-    this.name = own == null ? "" : own.type();
+  private DeclaredEvent(Class<?> eventClass, List<BowlineEvent> nearestFirst) {
+    this.eventClass = eventClass;
+    BowlineEvent own = eventClass.getDeclaredAnnotation(BowlineEvent.class);
+    this.declaredTypeName = own == null ? "" : own.type();
     this.topic = requireSingleTopic(nearestFirst);
-    boolean isAbstract = Modifier.isAbstract(type.getModifiers()) && !type.isEnum();
+    boolean isAbstract = Modifier.isAbstract(eventClass.getModifiers()) && !eventClass.isEnum();
     List<String> names = ownTypeNames(own, isAbstract);
-    this.key =
+    this.keyReader =
         isAbstract
             ? null
             : distinctAttributeValues(nearestFirst, BowlineEvent::key)
                 .findFirst()
-                .map(property -> EventKey.of(type, property))
+                .map(property -> EventKey.of(eventClass, property))
                 .orElse(null);
-    names.forEach(one -> classesByTypeName.put(one, type));
-    if (type.isSealed() && !type.isEnum()) {
-      for (Class<?> subclass : type.getPermittedSubclasses()) {
+    names.forEach(one -> classesByTypeName.put(one, eventClass));
+    if (eventClass.isSealed() && !eventClass.isEnum()) {
+      for (Class<?> subclass : eventClass.getPermittedSubclasses()) {
         of(subclass).orElseThrow().addClassesTo(classesByTypeName);
       }
     }
@@ -116,13 +116,13 @@ public final class DeclaredEvent {
     Stream<Class<?>> subclasses =
         type.isSealed() && !type.isEnum() ? Stream.of(type.getPermittedSubclasses()) : Stream.of();
     return Stream.concat(
-        ifValid(type).filter(one -> !one.name.isEmpty()).stream(),
+        ifValid(type).filter(one -> !one.declaredTypeName.isEmpty()).stream(),
         subclasses.flatMap(DeclaredEvent::allInHierarchy));
   }
 
   /** The events that share a sealed supertype and the topic with this one. */
-  public Stream<DeclaredEvent> siblings() {
-    return withSupertypes(type)
+  public Stream<DeclaredEvent> siblingsOnSameTopic() {
+    return withSupertypes(eventClass)
         .filter(Class::isSealed)
         .flatMap(DeclaredEvent::allInHierarchy)
         .filter(other -> other.topic.equals(topic));
@@ -162,26 +162,28 @@ public final class DeclaredEvent {
    *
    * @throws IllegalArgumentException if the type is such a one
    */
-  public static void requireDistinctType(Type read) {
-    if (read instanceof ParameterizedType generic
+  public static void rejectAmbiguousGenericType(Type targetType) {
+    if (targetType instanceof ParameterizedType generic
         && generic.getRawType() instanceof Class<?> raw
-        && allInHierarchy(raw).anyMatch(one -> one.type.getTypeParameters().length > 0)
-        && Stream.of(generic.getActualTypeArguments()).anyMatch(DeclaredEvent::isSpecific)) {
+        && allInHierarchy(raw).anyMatch(one -> one.eventClass.getTypeParameters().length > 0)
+        && Stream.of(generic.getActualTypeArguments())
+            .anyMatch(DeclaredEvent::isConcreteApplicationType)) {
       throw declarationError(
           raw,
           "its type parameters are not part of its type name, so any content would be read as %s: declare a class without type parameters for each event, or read the content as a JsonNode"
-              .formatted(read.getTypeName()));
+              .formatted(targetType.getTypeName()));
     }
   }
 
   /** Whether a mapper would force any JSON object into this type. */
-  private static boolean isSpecific(Type content) {
+  private static boolean isConcreteApplicationType(Type content) {
     if (content instanceof ParameterizedType generic) {
-      return isSpecific(generic.getRawType())
-          || Stream.of(generic.getActualTypeArguments()).anyMatch(DeclaredEvent::isSpecific);
+      return isConcreteApplicationType(generic.getRawType())
+          || Stream.of(generic.getActualTypeArguments())
+              .anyMatch(DeclaredEvent::isConcreteApplicationType);
     }
     if (content instanceof WildcardType wildcard) {
-      return isSpecific(wildcard.getUpperBounds()[0]);
+      return isConcreteApplicationType(wildcard.getUpperBounds()[0]);
     }
     return content instanceof Class<?> one
         && !Modifier.isAbstract(one.getModifiers())
@@ -199,7 +201,7 @@ public final class DeclaredEvent {
     List<String> topics = distinctAttributeValues(annotations, BowlineEvent::topic).toList();
     if (topics.size() != 1) {
       throw declarationError(
-          type,
+          eventClass,
           topics.isEmpty()
               ? "it has no topic: set topic, here or on a supertype"
               : "it and its supertypes name several topics, " + topics + ": keep one");
@@ -207,26 +209,28 @@ public final class DeclaredEvent {
     String only = topics.get(0);
     if (only.contains("#{")) {
       throw declarationError(
-          type, "its topic '" + only + "' has an expression: write a name, or ${property}");
+          eventClass, "its topic '" + only + "' has an expression: write a name, or ${property}");
     }
     return only.contains("${") ? only : requireLiteral(only);
   }
 
-  private List<String> ownTypeNames(@Nullable BowlineEvent own, boolean isAbstract) {
-    List<String> names = new ArrayList<>(own == null ? List.of() : List.of(own.formerTypes()));
+  private List<String> ownTypeNames(@Nullable BowlineEvent ownAnnotation, boolean isAbstract) {
+    List<String> names =
+        new ArrayList<>(ownAnnotation == null ? List.of() : List.of(ownAnnotation.formerTypes()));
     if (isAbstract) {
-      if (!name.isEmpty() || !names.isEmpty()) {
-        throw declarationError(type, "it is abstract: move type and formerTypes to its classes");
+      if (!declaredTypeName.isEmpty() || !names.isEmpty()) {
+        throw declarationError(
+            eventClass, "it is abstract: move type and formerTypes to its classes");
       }
       return names;
     }
-    if (name.isEmpty()) {
+    if (declaredTypeName.isEmpty()) {
       throw declarationError(
-          type,
+          eventClass,
           "it has no type name: give it @BowlineEvent(type = \"%s\"), or another name that never changes"
-              .formatted(type.getSimpleName()));
+              .formatted(eventClass.getSimpleName()));
     }
-    names.add(name);
+    names.add(declaredTypeName);
     names.forEach(this::requireLiteral);
     return names;
   }
@@ -234,7 +238,8 @@ public final class DeclaredEvent {
   private String requireLiteral(String text) {
     if (text.isBlank() || text.contains("${") || text.contains("#{") || text.equals("*")) {
       throw declarationError(
-          type, "'" + text + "' is no name: write it out, without placeholders or expressions");
+          eventClass,
+          "'" + text + "' is no name: write it out, without placeholders or expressions");
     }
     return text;
   }
@@ -250,10 +255,10 @@ public final class DeclaredEvent {
    *
    * @throws IllegalArgumentException if two classes then have one name
    */
-  public void addClassesTo(Map<String, Class<?>> all) {
+  public void addClassesTo(Map<String, Class<?>> target) {
     classesByTypeName.forEach(
         (typeName, one) -> {
-          Class<?> other = all.putIfAbsent(typeName, one);
+          Class<?> other = target.putIfAbsent(typeName, one);
           if (other != null && other != one) {
             throw declarationError(
                 one,
@@ -263,8 +268,8 @@ public final class DeclaredEvent {
         });
   }
 
-  public Class<?> type() {
-    return type;
+  public Class<?> eventClass() {
+    return eventClass;
   }
 
   /**
@@ -276,7 +281,7 @@ public final class DeclaredEvent {
     if (topic.contains("${")) {
       throw new IllegalArgumentException(
           "An event of %s is not sent, since its topic '%s' has a placeholder, which only the Spring starter's beans resolve. Name the topic yourself: Message.to(topic).key(key).body(event, codec)"
-              .formatted(type.getName(), topic));
+              .formatted(eventClass.getName(), topic));
     }
     return topic;
   }
@@ -286,23 +291,24 @@ public final class DeclaredEvent {
    *
    * @throws IllegalArgumentException if one has no value
    */
-  public String topic(UnaryOperator<String> placeholders) {
+  public String topic(UnaryOperator<String> placeholderResolver) {
     String resolved;
     try {
-      resolved = topic.contains("${") ? placeholders.apply(topic) : topic;
+      resolved = topic.contains("${") ? placeholderResolver.apply(topic) : topic;
     } catch (IllegalArgumentException unresolved) {
       resolved = topic;
     }
     if (resolved.isBlank() || resolved.contains("${")) {
       throw declarationError(
-          type, "the placeholder in its topic '" + topic + "' has no value: set the property");
+          eventClass,
+          "the placeholder in its topic '" + topic + "' has no value: set the property");
     }
     return resolved;
   }
 
   /** The type name that is written; empty for an abstract type. */
   public String typeName() {
-    return name;
+    return declaredTypeName;
   }
 
   /** The class for each accepted type name: this class, or a subclass if this one is sealed. */
@@ -316,18 +322,18 @@ public final class DeclaredEvent {
    * @throws IllegalArgumentException if it is null, or cannot be read
    */
   public Optional<Object> keyOf(Object event) {
-    return key == null ? Optional.empty() : Optional.of(key.read(event));
+    return keyReader == null ? Optional.empty() : Optional.of(keyReader.read(event));
   }
 
   /**
    * Refuses a value that was read from the body of something else, as its missing key shows.
    *
-   * @param isExpected whether a correct body would have given the value the key of this name
+   * @param isKeyExpected whether a correct body would have given the value the key of this name
    * @throws Undecodable if the value is such a declared event
    */
-  public static void requireKey(Received message, Object value, Predicate<String> isExpected) {
-    EventKey key = ifValid(value.getClass()).map(declared -> declared.key).orElse(null);
-    if (key != null && key.isMissingIn(value) && isExpected.test(key.property())) {
+  public static void requireKey(Received message, Object value, Predicate<String> isKeyExpected) {
+    EventKey key = ifValid(value.getClass()).map(declared -> declared.keyReader).orElse(null);
+    if (key != null && key.isMissingIn(value) && isKeyExpected.test(key.property())) {
       throw new Undecodable(
           message,
           "no %s: its key '%s' is null. Check that the sender writes the event's fields, without an envelope around them"
@@ -357,7 +363,7 @@ public final class DeclaredEvent {
                 "it has the type '%s', but %s takes only %s"
                     .formatted(
                         UserText.truncateAndEscape(given, MAX_SHOWN_TYPE_LENGTH),
-                        type.getName(),
+                        eventClass.getName(),
                         classesByTypeName.keySet()));
   }
 }

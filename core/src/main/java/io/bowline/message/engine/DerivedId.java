@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  * other messages too: see {@link Received#id}. Its text is {@code base~timestamp.fingerprint}. Only
  * stores need this, to find what earlier versions recorded under the base. Immutable.
  *
- * @param base the id in the stamp or the broker's id, by which earlier versions knew the message
- * @param timestamp the broker's timestamp of the message, in milliseconds since 1970; 0 if it has
- *     none
+ * @param baseId the id in the stamp or the broker's id, by which earlier versions knew the message
+ * @param brokerTimestampMillis the broker's timestamp of the message, in milliseconds since 1970; 0
+ *     if it has none
  */
-public record DerivedId(String base, long timestamp) {
+public record DerivedId(String baseId, long brokerTimestampMillis) {
   /** How far the clock of a sender may be ahead of the clock of a store: 1 s. */
-  private static final long SKEW_MILLIS = 1_000;
+  private static final long MAX_CLOCK_SKEW_MILLIS = 1_000;
 
   private static final int FINGERPRINT_BYTES = 8;
   private static final Pattern SUFFIX = Pattern.compile("~(\\d{1,18})\\.[0-9a-f]{16}");
@@ -48,24 +48,24 @@ public record DerivedId(String base, long timestamp) {
    * Whether the message was written more than a second after this time, in milliseconds since 1970:
    * what was recorded then under the base was another message.
    */
-  public boolean isNewerThan(long recordedAt) {
-    return timestamp - SKEW_MILLIS > recordedAt;
+  public boolean isNewerThan(long recordedAtMillis) {
+    return brokerTimestampMillis - MAX_CLOCK_SKEW_MILLIS > recordedAtMillis;
   }
 
   /**
    * Derives an id. Stores keep it, so the result for the same message must never change.
    *
-   * @param place what the broker knows the message by at each delivery; may be empty
+   * @param nativeId what the broker knows the message by at each delivery; may be empty
    */
   public static String of(
       String base,
       long timestamp,
-      String place,
+      String nativeId,
       @Nullable String key,
       Map<String, String> headers,
       byte[] body) {
     MessageDigest digest = sha256();
-    updateDigest(digest, place);
+    updateDigest(digest, nativeId);
     updateDigest(digest, key == null ? "" : "=" + key);
     updateDigest(digest, body);
     new TreeMap<>(headers)

@@ -25,7 +25,7 @@ public record EventFields(
     Class<?> type, Set<String> writtenProperties, Set<String> excludedMembers) {
   private static final Logger log = LoggerFactory.getLogger(EventFields.class);
 
-  private static final String REMEDY =
+  private static final String UNWRITTEN_FIELDS_ADVICE =
       "Make that class a record, or give each field a getter, @JsonProperty or @JsonIgnore";
 
   /**
@@ -44,10 +44,10 @@ public record EventFields(
    * Whether a missing key shows that an event was read from the body of something else. If the
    * message names its type, or bodies never have the key, all other fields must be missing too.
    */
-  public boolean expectsKey(Received message, Object event, String key) {
-    return isInBody(key)
+  public boolean isMissingKeyAnError(Received message, Object event, String keyProperty) {
+    return isInBody(keyProperty)
         ? message.type().isEmpty() || fieldsOf(type).allMatch(one -> isUnset(event, one))
-        : excludedMembers.isEmpty() && areOtherFieldsUnset(event, key);
+        : excludedMembers.isEmpty() && areOtherFieldsUnset(event, keyProperty);
   }
 
   private boolean isInBody(String field) {
@@ -72,13 +72,17 @@ public record EventFields(
         .anyMatch(
             one ->
                 writtenProperties.isEmpty()
-                    || (isConstructorArgument(one) && !mayHaveSubstitute(one)))) {
+                    || (isConstructorArgument(one) && !mayBeWrittenByOtherGetter(one)))) {
       return Optional.of(
           "An event is not sent, since the mapper does not write the fields %s of %s. %s"
-              .formatted(names, type.getName(), REMEDY));
+              .formatted(names, type.getName(), UNWRITTEN_FIELDS_ADVICE));
     }
     if (!names.isEmpty()) {
-      log.warn("Events are sent without the fields {} of {}. {}", names, type.getName(), REMEDY);
+      log.warn(
+          "Events are sent without the fields {} of {}. {}",
+          names,
+          type.getName(),
+          UNWRITTEN_FIELDS_ADVICE);
     }
     return Optional.empty();
   }
@@ -91,15 +95,15 @@ public record EventFields(
   }
 
   /** Whether the mapper writes a getter that has no field, and could return this one. */
-  private boolean mayHaveSubstitute(Field field) {
+  private boolean mayBeWrittenByOtherGetter(Field field) {
     boolean isBoolean = field.getType() == boolean.class || field.getType() == Boolean.class;
     return writtenProperties.stream()
-        .filter(name -> isBoolean || !isFlag(name))
+        .filter(name -> isBoolean || !hasBooleanGetter(name))
         .anyMatch(name -> fieldsOf(type).noneMatch(one -> one.getName().equals(name)));
   }
 
   /** Whether a property comes from a getter such as {@code isZero()}. */
-  private boolean isFlag(String property) {
+  private boolean hasBooleanGetter(String property) {
     return Stream.of(type.getMethods())
         .anyMatch(one -> one.getName().equalsIgnoreCase("is" + property));
   }
@@ -127,9 +131,9 @@ public record EventFields(
   }
 
   /** Whether an event has fields beside its key, and all are null, empty, 0 or false. */
-  public static boolean areOtherFieldsUnset(Object event, String key) {
+  public static boolean areOtherFieldsUnset(Object event, String keyProperty) {
     List<Field> others =
-        fieldsOf(event.getClass()).filter(one -> !one.getName().equals(key)).toList();
+        fieldsOf(event.getClass()).filter(one -> !one.getName().equals(keyProperty)).toList();
     return others.stream().anyMatch(one -> !one.getType().isPrimitive())
         && others.stream().allMatch(one -> isUnset(event, one));
   }

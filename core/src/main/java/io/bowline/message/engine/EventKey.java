@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the key of a declared event from a method or a field. Immutable. */
-record EventKey(Class<?> type, String property, AccessibleObject member) {
+record EventKey(Class<?> eventClass, String property, AccessibleObject methodOrField) {
   /** The types whose text does not depend on a {@code toString} that a team may change. */
   private static final Set<Class<?>> ALLOWED_KEY_TYPES =
       Set.of(
@@ -99,13 +99,13 @@ record EventKey(Class<?> type, String property, AccessibleObject member) {
     } catch (ReflectiveOperationException failure) {
       throw new IllegalArgumentException(
           "An event of %s is not sent, since reading its key '%s' failed"
-              .formatted(type.getName(), property),
+              .formatted(eventClass.getName(), property),
           failure instanceof InvocationTargetException ? failure.getCause() : failure);
     }
     if (key == null) {
       throw new IllegalArgumentException(
           "An event of %s is not sent, since its key '%s' is null, and it would lose its order. If the database generates that value, create the event after the entity is saved"
-              .formatted(type.getName(), property));
+              .formatted(eventClass.getName(), property));
     }
     return key;
   }
@@ -120,6 +120,8 @@ record EventKey(Class<?> type, String property, AccessibleObject member) {
   }
 
   private @Nullable Object valueIn(Object event) throws ReflectiveOperationException {
-    return member instanceof Method method ? method.invoke(event) : ((Field) member).get(event);
+    return methodOrField instanceof Method method
+        ? method.invoke(event)
+        : ((Field) methodOrField).get(event);
   }
 }

@@ -20,7 +20,7 @@ public record InboxIds(String ownId, Optional<String> eventId) {
    */
   public static InboxIds of(Received message) {
     return new InboxIds(
-        new MessageIdentity(CurrentCall.idHeader()).of(message),
+        new MessageIdentity(CurrentCall.dedupeIdHeader()).dedupeIdOf(message),
         CloudEventId.of(message).map(CloudEventId::deriveEventId));
   }
 }

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * The id under which an inbox or a dedupe store records a message. Stores keep it, so the result
  * for the same message must never change. Pure.
  *
- * @param header the header that holds the sender's own id; null for none
+ * @param idHeader the header that holds the sender's own id; null for none
  */
-public record MessageIdentity(@Nullable String header) {
+public record MessageIdentity(@Nullable String idHeader) {
   /** The id of the message itself. */
-  public static final MessageIdentity OWN_ID = new MessageIdentity(null);
+  public static final MessageIdentity BY_MESSAGE_ID = new MessageIdentity(null);
 
   private static final int REPLACEMENT_CHARACTER = 0xfffd;
 
@@ -22,15 +22,16 @@ public record MessageIdentity(@Nullable String header) {
    * The id of a received message. A transport may have replaced bytes that are no UTF-8, after
    * which different values look equal: the bytes decide then, or the message's id if they are lost.
    */
-  public String of(Received message) {
-    if (header == null || !hasReplacementCharacter(message.headers().getOrDefault(header, ""))) {
-      return of(message.id(), message.headers());
+  public String dedupeIdOf(Received message) {
+    if (idHeader == null
+        || !hasReplacementCharacter(message.headers().getOrDefault(idHeader, ""))) {
+      return dedupeIdOf(message.id(), message.headers());
     }
     return message
-        .binaryHeader(header)
+        .binaryHeader(idHeader)
         .map(KeyBytes::toText)
         .filter(value -> !hasReplacementCharacter(value))
-        .map(value -> of(message.id(), Map.of(header, value)))
+        .map(value -> dedupeIdOf(message.id(), Map.of(idHeader, value)))
         .orElse(message.id());
   }
 
@@ -42,8 +43,8 @@ public record MessageIdentity(@Nullable String header) {
    * The header's name and value, or the id of a message that has no such value. The name keeps the
    * two apart, since both may be small numbers.
    */
-  public String of(String id, Map<String, String> headers) {
-    String value = header == null ? null : headers.get(header);
-    return value == null || value.isBlank() ? id : header + "=" + value;
+  public String dedupeIdOf(String id, Map<String, String> headers) {
+    String value = idHeader == null ? null : headers.get(idHeader);
+    return value == null || value.isBlank() ? id : idHeader + "=" + value;
   }
 }

@@ -13,7 +13,7 @@ import java.util.List;
 public final class NumberSet {
   private static final long[] NO_BOUNDS = {};
 
-  private long[] bounds = NO_BOUNDS; // the first and the last number of each range
+  private long[] rangeBounds = NO_BOUNDS; // the first and the last number of each range
   private int boundCount;
 
   /** The numbers of all these ranges, which may overlap. */
@@ -55,7 +55,7 @@ public final class NumberSet {
 
   public boolean contains(long number) {
     int at = firstEndingAtOrAfter(number);
-    return at < boundCount && bounds[at] <= number;
+    return at < boundCount && rangeBounds[at] <= number;
   }
 
   /** The index of the first range that does not end before this number. */
@@ -64,7 +64,7 @@ public final class NumberSet {
     int high = boundCount / 2;
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (bounds[2 * middle + 1] < number) {
+      if (rangeBounds[2 * middle + 1] < number) {
         low = middle + 1;
       } else {
         high = middle;
@@ -78,9 +78,9 @@ public final class NumberSet {
     int behind = first;
     long begin = from;
     long end = to;
-    while (behind < boundCount && bounds[behind] - 1 <= to) {
-      begin = Math.min(begin, bounds[behind]);
-      end = Math.max(end, bounds[behind + 1]);
+    while (behind < boundCount && rangeBounds[behind] - 1 <= to) {
+      begin = Math.min(begin, rangeBounds[behind]);
+      end = Math.max(end, rangeBounds[behind + 1]);
       behind += 2;
     }
     replaceBounds(first, behind, begin, end);
@@ -89,14 +89,14 @@ public final class NumberSet {
   public void remove(long from, long to) {
     int first = firstEndingAtOrAfter(from);
     int behind = first;
-    while (behind < boundCount && bounds[behind] <= to) {
+    while (behind < boundCount && rangeBounds[behind] <= to) {
       behind += 2;
     }
     if (behind == first) {
       return;
     }
-    long begin = bounds[first];
-    long end = bounds[behind - 1];
+    long begin = rangeBounds[first];
+    long end = rangeBounds[behind - 1];
     boolean left = begin < from;
     boolean right = end > to;
     if (left && right) {
@@ -110,27 +110,33 @@ public final class NumberSet {
     }
   }
 
-  private void replaceBounds(int first, int behind, long... replacement) {
-    int further = replacement.length - (behind - first);
-    if (boundCount + further > bounds.length) {
-      bounds =
-          Arrays.copyOf(bounds, Math.max(4, Math.max(boundCount + further, 2 * bounds.length)));
+  private void replaceBounds(int fromIndex, int toIndexExclusive, long... replacement) {
+    int further = replacement.length - (toIndexExclusive - fromIndex);
+    if (boundCount + further > rangeBounds.length) {
+      rangeBounds =
+          Arrays.copyOf(
+              rangeBounds, Math.max(4, Math.max(boundCount + further, 2 * rangeBounds.length)));
     }
-    System.arraycopy(bounds, behind, bounds, behind + further, boundCount - behind);
-    System.arraycopy(replacement, 0, bounds, first, replacement.length);
+    System.arraycopy(
+        rangeBounds,
+        toIndexExclusive,
+        rangeBounds,
+        toIndexExclusive + further,
+        boundCount - toIndexExclusive);
+    System.arraycopy(replacement, 0, rangeBounds, fromIndex, replacement.length);
     boundCount += further;
   }
 
   /** Removes the lowest range, and returns its last number. */
   public long removeFirstRange() {
-    long last = bounds[1];
+    long last = rangeBounds[1];
     replaceBounds(0, 2);
     return last;
   }
 
   /** The first number of the range with this index, counted from the lowest. */
   public long rangeStart(int index) {
-    return bounds[2 * index];
+    return rangeBounds[2 * index];
   }
 
   public void clear() {
@@ -138,15 +144,15 @@ public final class NumberSet {
   }
 
   public List<Range> ranges() {
-    return ranges(rangeCount());
+    return lowestRanges(rangeCount());
   }
 
   /** The lowest ranges, at most this many. */
-  public List<Range> ranges(int max) {
-    int count = Math.min(max, rangeCount());
+  public List<Range> lowestRanges(int maxRanges) {
+    int count = Math.min(maxRanges, rangeCount());
     List<Range> ranges = new ArrayList<>(count);
     for (int i = 0; i < 2 * count; i += 2) {
-      ranges.add(new Range(bounds[i], bounds[i + 1]));
+      ranges.add(new Range(rangeBounds[i], rangeBounds[i + 1]));
     }
     return ranges;
   }

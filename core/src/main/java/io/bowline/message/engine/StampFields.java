@@ -38,15 +38,15 @@ public final class StampFields {
   private long keyVoidedRangeSpan;
   private long laneSpan;
   private long laneSequenceSpan;
-  private long openCountSpan;
+  private long unsettledCountSpan;
   private long laneVoidedRangesSpan;
-  private long openingNumberSpan;
+  private long firstLaneSequenceSpan;
   private long previousEpochSpan;
   private long digestSpan;
   private long writtenAtSpan;
-  private long withinMillisSpan;
+  private long watermarkIntervalSpan;
   private boolean firstOfKey;
-  private boolean lastWatermark;
+  private boolean isFinalWatermark;
 
   private StampFields(String text) {
     this.text = text;
@@ -57,15 +57,15 @@ public final class StampFields {
     StampFields fields = new StampFields(text);
     int from = start;
     for (int to = text.indexOf(';', from); to >= 0; to = text.indexOf(';', from)) {
-      fields.recordField(from, to);
+      fields.recordFieldSpan(from, to);
       from = to + 1;
     }
-    fields.recordField(from, text.length());
+    fields.recordFieldSpan(from, text.length());
     return fields;
   }
 
   /** A field without a value counts as one with an empty value; all known names have one letter. */
-  private void recordField(int from, int to) {
+  private void recordFieldSpan(int from, int to) {
     int equals = from + 1;
     if (equals > to || (equals < to && text.charAt(equals) != '=')) {
       return;
@@ -80,15 +80,15 @@ public final class StampFields {
       case 'w' -> keyVoidedRangeSpan = place;
       case 'l' -> laneSpan = place;
       case 'n' -> laneSequenceSpan = place;
-      case 'u' -> openCountSpan = place;
+      case 'u' -> unsettledCountSpan = place;
       case 'x' -> laneVoidedRangesSpan = place;
-      case 'o' -> openingNumberSpan = place;
+      case 'o' -> firstLaneSequenceSpan = place;
       case 'p' -> previousEpochSpan = place;
       case 'd' -> digestSpan = place;
       case 'a' -> writtenAtSpan = place;
-      case 't' -> withinMillisSpan = place;
+      case 't' -> watermarkIntervalSpan = place;
       case 'f' -> firstOfKey = true;
-      case 'c' -> lastWatermark = true;
+      case 'c' -> isFinalWatermark = true;
       default -> {} // a field of a later version is skipped
     }
   }
@@ -122,14 +122,14 @@ public final class StampFields {
    */
   public Optional<Watermark> toWatermark() {
     LaneNumber number = parseLaneNumber();
-    if (sourceSpan == 0 || epochSpan == 0 || withinMillisSpan == 0 || number == null) {
+    if (sourceSpan == 0 || epochSpan == 0 || watermarkIntervalSpan == 0 || number == null) {
       return Optional.empty();
     }
-    long millis = parseNumber(startOf(withinMillisSpan), endOf(withinMillisSpan));
+    long millis = parseNumber(startOf(watermarkIntervalSpan), endOf(watermarkIntervalSpan));
     String name = percentDecode(textOf(sourceSpan));
     return Optional.of(
         new Watermark(
-            name, parseEpoch(), number, parseOrZero(writtenAtSpan), millis, lastWatermark));
+            name, parseEpoch(), number, parseOrZero(writtenAtSpan), millis, isFinalWatermark));
   }
 
   private long parseEpoch() {
@@ -150,13 +150,13 @@ public final class StampFields {
         previousEpochSpan == 0
             ? LaneNumber.NOT_KNOWN
             : Long.parseLong(text, startOf(previousEpochSpan), endOf(previousEpochSpan), 16);
-    long first = parseOrZero(openingNumberSpan);
+    long first = parseOrZero(firstLaneSequenceSpan);
     // The previous epoch has a meaning only at the beginning of a sequence, and is written only
     // there.
     return new LaneNumber(
         (int) of,
         number,
-        parseOrZero(openCountSpan),
+        parseOrZero(unsettledCountSpan),
         parseVoidedRanges(),
         first,
         first == 0 ? LaneNumber.NOT_KNOWN : before);

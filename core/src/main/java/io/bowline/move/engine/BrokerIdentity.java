@@ -28,7 +28,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
    * The systems on which another namespace is no proof of other topics. Their records still have
    * the namespace, because instances of version 1.0.0 compare it.
    */
-  private static final Set<String> MAY_IGNORE_NAMESPACES = Set.of("rocketmq");
+  private static final Set<String> SYSTEMS_THAT_MAY_IGNORE_NAMESPACES = Set.of("rocketmq");
 
   /** How sure it is that two identities mean one broker, in rising order. */
   public enum Match {
@@ -44,7 +44,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
   }
 
   /** Asks the broker for its identity; empty if its transport does not identify clusters. */
-  public static Optional<BrokerIdentity> of(Connected broker) {
+  public static Optional<BrokerIdentity> fetchFrom(Connected broker) {
     try {
       return broker
           .transport()
@@ -62,7 +62,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
 
   public Match match(BrokerIdentity other) {
     boolean separated =
-        !MAY_IGNORE_NAMESPACES.contains(system)
+        !SYSTEMS_THAT_MAY_IGNORE_NAMESPACES.contains(system)
             && !cluster.namespace().equals(other.cluster.namespace());
     if (!system.equals(other.system) || separated) {
       return Match.DIFFERENT;
@@ -84,7 +84,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
   }
 
   /** Whether one address has led to two clusters. */
-  boolean sharesOnlyTheAddress(BrokerIdentity other) {
+  boolean isOtherClusterAtSameAddress(BrokerIdentity other) {
     return sharesAddress(other) && match(other) == Match.DIFFERENT;
   }
 
@@ -92,7 +92,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
    * Whether both brokers are of one kind and on this machine, and the earlier one has stopped: a
    * container for development gets a new id at each start, and often a new port.
    */
-  boolean replacesLocal(BrokerIdentity earlier) {
+  boolean replacesStoppedLocalBroker(BrokerIdentity earlier) {
     return system.equals(earlier.system)
         && hosts.stream().allMatch(LOOPBACK.asMatchPredicate())
         && (sharesAddress(earlier)
@@ -100,8 +100,8 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
   }
 
   /** Binds instead of connecting, which would disturb whatever has the port by now. */
-  private static boolean isFreeLocalPort(String host) {
-    Matcher local = LOOPBACK.matcher(host);
+  private static boolean isFreeLocalPort(String hostAndPort) {
+    Matcher local = LOOPBACK.matcher(hostAndPort);
     if (!local.matches() || local.group(2).equals("0")) {
       return false;
     }

@@ -53,7 +53,9 @@ final class ClusterWatch {
   private void checkCluster() {
     Duration pause = PAUSE_AFTER_FAILURE;
     try {
-      if (BrokerIdentity.of(broker).filter(initialIdentity::sharesOnlyTheAddress).isPresent()) {
+      if (BrokerIdentity.fetchFrom(broker)
+          .filter(initialIdentity::isOtherClusterAtSameAddress)
+          .isPresent()) {
         clusterChanged = true;
       }
       pause = CHECK_INTERVAL;

@@ -31,7 +31,8 @@ public final class ConsumerHold {
   private static final int BACKLOG_CHECKS_TO_REJOIN = 3;
 
   /** The checks of this process's consumers whose only store is an inbox or a version guard. */
-  private static final Set<PlacementCheck> INBOX_ONLY_CHECKS = ConcurrentHashMap.newKeySet();
+  private static final Set<PlacementCheck> CHECKS_OF_INBOX_ONLY_CONSUMERS =
+      ConcurrentHashMap.newKeySet();
 
   private enum Action {
     WORK,
@@ -51,30 +52,32 @@ public final class ConsumerHold {
   private final Connected broker;
   private final SubscriptionSpec spec;
   private final SteadyClock clock;
-  private final boolean hasLaneState;
+  private final boolean hasRetryOrGapStore;
   private volatile boolean checkRunning;
   private boolean sawClusterChange;
-  private int checksWithBacklog = BACKLOG_CHECKS_TO_REJOIN;
+  private int consecutiveChecksWithBacklog = BACKLOG_CHECKS_TO_REJOIN;
   private volatile long nextCheckNanos;
-  private volatile Answer lastAnswer = NOT_HELD;
+  private volatile Answer lastHoldDecision = NOT_HELD;
 
   /**
-   * @param ofLanes the placements of a retry store or a gap store, which can serve only one broker
-   * @param ofHandler the placements of an inbox, which may serve several brokers on purpose
+   * @param laneStorePlacements the placements of a retry store or a gap store, which can serve only
+   *     one broker
+   * @param inboxPlacements the placements of an inbox, which may serve several brokers on purpose
    */
   public ConsumerHold(
       Connected broker,
       SubscriptionSpec spec,
-      Optional<PlacementStore> ofLanes,
-      Optional<PlacementStore> ofHandler,
-      Set<String> letterTopics) {
+      Optional<PlacementStore> laneStorePlacements,
+      Optional<PlacementStore> inboxPlacements,
+      Set<String> deadLetterAndShedTopics) {
     Placement.Owner owner = Placement.Owner.group(spec.group(), spec.topic());
     this.placementCheck =
-        PlacementCheck.of(broker, ofLanes.or(() -> ofHandler), owner, letterTopics);
+        PlacementCheck.of(
+            broker, laneStorePlacements.or(() -> inboxPlacements), owner, deadLetterAndShedTopics);
     this.broker = broker;
     this.spec = spec;
     this.clock = broker.machine().clock();
-    this.hasLaneState = ofLanes.isPresent();
+    this.hasRetryOrGapStore = laneStorePlacements.isPresent();
   }
 
   /**
@@ -85,10 +88,10 @@ public final class ConsumerHold {
   public boolean mustWaitAtStart() {
     if (placementCheck != null) {
       placementCheck.identifyBroker();
-      if (!hasLaneState) {
-        INBOX_ONLY_CHECKS.add(placementCheck);
+      if (!hasRetryOrGapStore) {
+        CHECKS_OF_INBOX_ONLY_CONSUMERS.add(placementCheck);
       }
-      refreshAnswer(placementCheck);
+      refreshHoldDecision(placementCheck);
     }
     return mustStayOutOfGroup(true);
   }
@@ -102,14 +105,14 @@ public final class ConsumerHold {
     PlacementCheck by = placementCheck;
     if (by != null && !checkRunning && isCheckDue(by)) {
       checkRunning = true;
-      broker.machine().start(() -> refreshAnswer(by), "bowline-placement-" + spec.group());
+      broker.machine().start(() -> refreshHoldDecision(by), "bowline-placement-" + spec.group());
     }
-    Action action = lastAnswer.action;
+    Action action = lastHoldDecision.action;
     return action == Action.LEAVE || (idle && action == Action.LEAVE_WHEN_IDLE);
   }
 
-  private boolean isCheckDue(PlacementCheck by) {
-    if (!sawClusterChange && by.clusterHasChanged()) {
+  private boolean isCheckDue(PlacementCheck check) {
+    if (!sawClusterChange && check.clusterHasChanged()) {
       sawClusterChange = true;
       return true;
     }
@@ -119,7 +122,7 @@ public final class ConsumerHold {
   /** The consumer has ended, or has failed to start. */
   public void close() {
     if (placementCheck != null) {
-      INBOX_ONLY_CHECKS.remove(placementCheck);
+      CHECKS_OF_INBOX_ONLY_CONSUMERS.remove(placementCheck);
     }
   }
 
@@ -127,31 +130,32 @@ public final class ConsumerHold {
    * What the consumer's health reports about a move or another broker; empty if there is neither.
    */
   public Optional<String> reason() {
-    return lastAnswer.reason;
+    return lastHoldDecision.reason;
   }
 
   /** Whether the consumer is out of its group because of a move or another broker. */
   public boolean isOnHold() {
-    Answer now = lastAnswer;
+    Answer now = lastHoldDecision;
     return now.action != Action.WORK && !now.equals(PLACEMENT_UNKNOWN);
   }
 
-  private void refreshAnswer(PlacementCheck by) {
+  private void refreshHoldDecision(PlacementCheck check) {
     boolean usual = false;
     try {
       Answer next =
-          by.readOrRecordPlacement(spec.topic())
-              .map(placed -> decideAction(by, placed))
+          check
+              .readOrRecordPlacement(spec.topic())
+              .map(placed -> decideAction(check, placed))
               .orElse(NOT_HELD);
-      if (next.reason.isPresent() && !next.reason.equals(lastAnswer.reason)) {
+      if (next.reason.isPresent() && !next.reason.equals(lastHoldDecision.reason)) {
         log.warn("Consumer {} of {}: {}", spec.group(), spec.topic(), next.reason.get());
       }
-      lastAnswer = next;
+      lastHoldDecision = next;
       usual = next.reason.isEmpty();
     } catch (RuntimeException failure) {
-      onCheckFailed(by, failure);
+      onCheckFailed(check, failure);
     } finally {
-      nextCheckNanos = clock.nanos() + PlacementCheck.pauseNanos(usual);
+      nextCheckNanos = clock.nanos() + PlacementCheck.readIntervalNanos(usual);
       checkRunning = false;
     }
   }
@@ -160,52 +164,56 @@ public final class ConsumerHold {
    * Warns only until the store has answered once. After that, other users of the store or the
    * broker report their failures.
    */
-  private void onCheckFailed(PlacementCheck by, RuntimeException failure) {
-    boolean unknown = !by.hasRead();
-    log.atLevel(unknown && !lastAnswer.equals(PLACEMENT_UNKNOWN) ? Level.WARN : Level.DEBUG)
+  private void onCheckFailed(PlacementCheck check, RuntimeException failure) {
+    boolean unknown = !check.hasStoreAnswered();
+    log.atLevel(unknown && !lastHoldDecision.equals(PLACEMENT_UNKNOWN) ? Level.WARN : Level.DEBUG)
         .setCause(failure)
         .log(
             "The broker of group {} of {} cannot be checked; it is retried",
             spec.group(),
             spec.topic());
-    if (unknown || lastAnswer.equals(PLACEMENT_UNKNOWN)) {
-      lastAnswer = unknown ? PLACEMENT_UNKNOWN : NOT_HELD;
+    if (unknown || lastHoldDecision.equals(PLACEMENT_UNKNOWN)) {
+      lastHoldDecision = unknown ? PLACEMENT_UNKNOWN : NOT_HELD;
     }
   }
 
-  private Answer decideAction(PlacementCheck by, Placement placed) {
-    by.answerRollCall(placed);
-    if (by.isElsewhere(placed)) {
-      return decideForOtherBroker(by, placed);
+  private Answer decideAction(PlacementCheck check, Placement placement) {
+    check.answerRollCall(placement);
+    if (check.isOnOtherBroker(placement)) {
+      return decideForOtherBroker(check, placement);
     }
-    return placed.state() == Placement.State.MOVING
+    return placement.state() == Placement.State.MOVING
         ? new Answer(
-            isDrained() ? Action.LEAVE_WHEN_IDLE : Action.WORK,
-            Optional.of(by.describeProblem(placed)))
+            checkBacklogDrained() ? Action.LEAVE_WHEN_IDLE : Action.WORK,
+            Optional.of(check.describeProblem(placement)))
         : NOT_HELD;
   }
 
-  /** A process that also reads the recorded broker strands nothing, and reads both on purpose. */
-  private Answer decideForOtherBroker(PlacementCheck by, Placement placed) {
-    boolean mayReadBoth = !hasLaneState && placed.other() == null;
+  /**
+   * Decides for a consumer whose topic is recorded on another broker. It may work if this process
+   * also reads that broker, since no message is then left behind.
+   */
+  private Answer decideForOtherBroker(PlacementCheck check, Placement placement) {
+    boolean mayReadBoth = !hasRetryOrGapStore && placement.otherBrokerOfMove() == null;
     String why =
-        by.describeProblem(placed)
+        check.describeProblem(placement)
             + (mayReadBoth
                 ? ". If the group is to read both brokers, use --keep-both instead"
                 : "");
     return mayReadBoth
-            && !by.clusterHasChanged()
-            && INBOX_ONLY_CHECKS.stream().anyMatch(one -> one.servesSamePlacement(by, placed))
+            && !check.clusterHasChanged()
+            && CHECKS_OF_INBOX_ONLY_CONSUMERS.stream()
+                .anyMatch(one -> one.servesSamePlacement(check, placement))
         ? new Answer(
             Action.WORK, Optional.of("this process reads two brokers, in no common order: " + why))
         : new Answer(Action.LEAVE, Optional.of("it waits, because " + why));
   }
 
-  private boolean isDrained() {
+  private boolean checkBacklogDrained() {
     try {
       long left = broker.transport().admin().backlog(spec.topic(), spec.group()).messages();
-      checksWithBacklog = left == 0 ? 0 : checksWithBacklog + 1;
-      return checksWithBacklog < BACKLOG_CHECKS_TO_REJOIN;
+      consecutiveChecksWithBacklog = left == 0 ? 0 : consecutiveChecksWithBacklog + 1;
+      return consecutiveChecksWithBacklog < BACKLOG_CHECKS_TO_REJOIN;
     } catch (TransportException uncounted) {
       return false;
     }

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The broker on which a group reads a topic, or to which an outbox sends it.
  *
- * @param lanes of the topic on that broker
- * @param other the target during a move, the source after one, and otherwise null
- * @param letterTopics where the group puts dead letters and shed messages
+ * @param laneCount of the topic on that broker
+ * @param otherBrokerOfMove the target during a move, the source after one, and otherwise null
+ * @param deadLetterAndShedTopics where the group puts dead letters and shed messages
  * @param rollCall whether a consumer of the group has shown that it reads this record
  */
 public record Placement(
@@ -19,21 +19,31 @@ public record Placement(
     String topic,
     State state,
     BrokerIdentity broker,
-    int lanes,
-    @Nullable BrokerIdentity other,
-    Set<String> letterTopics,
+    int laneCount,
+    @Nullable BrokerIdentity otherBrokerOfMove,
+    Set<String> deadLetterAndShedTopics,
     RollCall rollCall) {
 
-  /** A placement whose owner answers no roll call. */
+  /**
+   * Creates a placement whose owner cannot be asked by a move to confirm that it reads this record.
+   */
   public Placement(
       Owner owner,
       String topic,
       State state,
       BrokerIdentity broker,
-      int lanes,
-      @Nullable BrokerIdentity other,
-      Set<String> letterTopics) {
-    this(owner, topic, state, broker, lanes, other, letterTopics, RollCall.UNSUPPORTED);
+      int laneCount,
+      @Nullable BrokerIdentity otherBrokerOfMove,
+      Set<String> deadLetterAndShedTopics) {
+    this(
+        owner,
+        topic,
+        state,
+        broker,
+        laneCount,
+        otherBrokerOfMove,
+        deadLetterAndShedTopics,
+        RollCall.UNSUPPORTED);
   }
 
   /** A group of one topic, or an outbox with all its topics. */
@@ -83,23 +93,33 @@ public record Placement(
   public boolean isOn(BrokerIdentity candidate) {
     Match match = candidate.match(broker);
     return match != Match.DIFFERENT
-        && (other == null || match.compareTo(candidate.match(other)) >= 0);
+        && (otherBrokerOfMove == null || match.compareTo(candidate.match(otherBrokerOfMove)) >= 0);
   }
 
   public Placement withState(State next, @Nullable BrokerIdentity otherSide) {
-    return new Placement(owner, topic, next, broker, lanes, otherSide, letterTopics, rollCall);
-  }
-
-  public Placement movedTo(BrokerIdentity target, int lanesThere) {
     return new Placement(
-        owner, topic, State.SETTLED, target, lanesThere, broker, letterTopics, rollCall);
+        owner, topic, next, broker, laneCount, otherSide, deadLetterAndShedTopics, rollCall);
   }
 
-  Placement withLetterTopics(Set<String> topics) {
-    return new Placement(owner, topic, state, broker, lanes, other, topics, rollCall);
+  public Placement movedTo(BrokerIdentity target, int targetLaneCount) {
+    return new Placement(
+        owner,
+        topic,
+        State.SETTLED,
+        target,
+        targetLaneCount,
+        broker,
+        deadLetterAndShedTopics,
+        rollCall);
+  }
+
+  Placement withDeadLetterAndShedTopics(Set<String> topics) {
+    return new Placement(
+        owner, topic, state, broker, laneCount, otherBrokerOfMove, topics, rollCall);
   }
 
   public Placement withRollCall(RollCall next) {
-    return new Placement(owner, topic, state, broker, lanes, other, letterTopics, next);
+    return new Placement(
+        owner, topic, state, broker, laneCount, otherBrokerOfMove, deadLetterAndShedTopics, next);
   }
 }

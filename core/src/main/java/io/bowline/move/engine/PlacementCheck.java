@@ -36,13 +36,13 @@ final class PlacementCheck {
   private final Connected broker;
   private final PlacementStore store;
   private final Owner owner;
-  private final Set<String> letterTopics;
+  private final Set<String> deadLetterAndShedTopics;
   private final Set<String> recordedTopics = ConcurrentHashMap.newKeySet();
   private final Set<String> takenOverTopics = ConcurrentHashMap.newKeySet();
-  private volatile @Nullable BrokerIdentity identity;
+  private volatile @Nullable BrokerIdentity connectedIdentity;
   private volatile @Nullable ClusterWatch clusterWatch;
   private volatile boolean disabled;
-  private volatile boolean hasRead;
+  private volatile boolean hasStoreAnswered;
 
   /**
    * Whether {@code acceptBrokerChange} still applies. It does only to the records that an instance
@@ -51,11 +51,11 @@ final class PlacementCheck {
   private volatile boolean acceptsBrokerChange;
 
   private PlacementCheck(
-      Connected broker, PlacementStore store, Owner owner, Set<String> letterTopics) {
+      Connected broker, PlacementStore store, Owner owner, Set<String> deadLetterAndShedTopics) {
     this.broker = broker;
     this.store = store;
     this.owner = owner;
-    this.letterTopics = letterTopics;
+    this.deadLetterAndShedTopics = deadLetterAndShedTopics;
     this.acceptsBrokerChange = broker.state().acceptsChange();
   }
 
@@ -64,22 +64,25 @@ final class PlacementCheck {
    * process.
    */
   static @Nullable PlacementCheck of(
-      Connected broker, Optional<PlacementStore> store, Owner owner, Set<String> letterTopics) {
+      Connected broker,
+      Optional<PlacementStore> store,
+      Owner owner,
+      Set<String> deadLetterAndShedTopics) {
     return store.isEmpty() || broker.config().address().scheme().equals("memory")
         ? null
-        : new PlacementCheck(broker, store.get(), owner, letterTopics);
+        : new PlacementCheck(broker, store.get(), owner, deadLetterAndShedTopics);
   }
 
-  static long pauseNanos(boolean usual) {
-    return (usual ? READ_INTERVAL : SHORT_READ_INTERVAL).toNanos();
+  static long readIntervalNanos(boolean isWorkingNormally) {
+    return (isWorkingNormally ? READ_INTERVAL : SHORT_READ_INTERVAL).toNanos();
   }
 
   /** The owner's placements, after taking over those that may follow it to this broker. */
-  List<Placement> readPlacements() {
+  List<Placement> readAndTakeOverPlacements() {
     try {
       List<Placement> found = disabled ? List.of() : store.read(owner);
-      hasRead = true;
-      BrokerIdentity here = identity;
+      hasStoreAnswered = true;
+      BrokerIdentity here = connectedIdentity;
       List<Placement> now =
           here == null ? found : found.stream().map(one -> takeOverIfAllowed(one, here)).toList();
       if (now.stream().noneMatch(one -> here == null || isChangeAccepted(one, here))) {
@@ -87,7 +90,7 @@ final class PlacementCheck {
       }
       return now;
     } catch (UnreadableTable unreadable) {
-      turnOff(unreadable);
+      disableAndWarn(unreadable);
       return List.of();
     }
   }
@@ -96,61 +99,66 @@ final class PlacementCheck {
    * Moves a placement to this broker at most once for each instance, or instances on two brokers
    * would move it back and forth.
    */
-  private Placement takeOverIfAllowed(Placement found, BrokerIdentity here) {
-    if (!canTakeOver(found, here)
-        || recordedTopics.contains(found.topic())
-        || takenOverTopics.contains(found.topic())) {
-      return found;
+  private Placement takeOverIfAllowed(Placement stored, BrokerIdentity thisBroker) {
+    if (!canTakeOver(stored, thisBroker)
+        || recordedTopics.contains(stored.topic())
+        || takenOverTopics.contains(stored.topic())) {
+      return stored;
     }
-    boolean accepted = isChangeAccepted(found, here);
-    if (!accepted && (here.match(found.broker()).isSame() || !here.replacesLocal(found.broker()))) {
-      return found;
+    boolean accepted = isChangeAccepted(stored, thisBroker);
+    if (!accepted
+        && (thisBroker.match(stored.broker()).isSame()
+            || !thisBroker.replacesStoppedLocalBroker(stored.broker()))) {
+      return stored;
     }
-    Placement next = found.movedTo(here, found.lanes()).withState(State.SETTLED, found.other());
-    if (!store.replace(found, next)) {
-      return found;
+    Placement next =
+        stored
+            .movedTo(thisBroker, stored.laneCount())
+            .withState(State.SETTLED, stored.otherBrokerOfMove());
+    if (!store.compareAndSet(stored, next)) {
+      return stored;
     }
-    takenOverTopics.add(found.topic());
+    takenOverTopics.add(stored.topic());
     log.warn(
         "Topic {} was on {}, and {} continues on {}, without what the earlier broker held, because"
             + " {}",
-        found.topic(),
-        found.broker(),
+        stored.topic(),
+        stored.broker(),
         owner,
-        here,
+        thisBroker,
         accepted ? "acceptBrokerChange is on" : "that local broker was replaced");
     return next;
   }
 
-  private boolean isChangeAccepted(Placement placement, BrokerIdentity here) {
-    return acceptsBrokerChange && canTakeOver(placement, here) && !placement.isOn(here);
+  private boolean isChangeAccepted(Placement placement, BrokerIdentity thisBroker) {
+    return acceptsBrokerChange && canTakeOver(placement, thisBroker) && !placement.isOn(thisBroker);
   }
 
   /** A placement is not taken over during a move, nor by the broker that a move has left. */
-  private static boolean canTakeOver(Placement placement, BrokerIdentity here) {
-    BrokerIdentity left = placement.other();
-    return placement.state() == State.SETTLED && (left == null || !here.match(left).isSame());
+  private static boolean canTakeOver(Placement placement, BrokerIdentity thisBroker) {
+    BrokerIdentity left = placement.otherBrokerOfMove();
+    return placement.state() == State.SETTLED && (left == null || !thisBroker.match(left).isSame());
   }
 
   /** Whether the broker's identity is known, or is not needed because the check is disabled. */
-  boolean isIdentified() {
-    return identity != null || disabled;
+  boolean isBrokerIdentified() {
+    return connectedIdentity != null || disabled;
   }
 
   /** Whether the store has ever answered. */
-  boolean hasRead() {
-    return hasRead;
+  boolean hasStoreAnswered() {
+    return hasStoreAnswered;
   }
 
   /** Asks the broker for its identity, unless that is known already. */
   void identifyBroker() {
-    if (identity == null && !disabled) {
-      BrokerIdentity found = BrokerIdentity.of(broker).orElse(null);
+    if (connectedIdentity == null && !disabled) {
+      BrokerIdentity found = BrokerIdentity.fetchFrom(broker).orElse(null);
       if (found == null) {
         disabled = true;
       } else {
         clusterWatch = new ClusterWatch(broker, found);
-        identity = found;
+        connectedIdentity = found;
       }
     }
   }
@@ -167,37 +175,43 @@ final class PlacementCheck {
   boolean servesSamePlacement(PlacementCheck other, Placement placement) {
     return owner.equals(other.owner)
         && store.equals(other.store)
-        && identity != null
-        && !isElsewhere(placement);
+        && connectedIdentity != null
+        && !isOnOtherBroker(placement);
   }
 
-  private void turnOff(UnreadableTable why) {
+  private void disableAndWarn(UnreadableTable cause) {
     disabled = true;
     log.warn(
         "A change of the broker of {} would not be noticed, and bowline move cannot hold it,"
             + " because {}, and restart",
         owner,
-        why.summary());
+        cause.summary());
   }
 
-  /** The placement of a topic, after recording this broker if that is right; empty if unchecked. */
+  /**
+   * Returns the record of which broker has the topic, after writing it if it is missing or out of
+   * date; empty if the check is disabled.
+   */
   Optional<Placement> readOrRecordPlacement(String topic) {
     identifyBroker();
-    for (BrokerIdentity here = identity; here != null && !disabled; ) {
+    for (BrokerIdentity here = connectedIdentity; here != null && !disabled; ) {
       Placement found =
-          readPlacements().stream().filter(one -> one.topic().equals(topic)).findAny().orElse(null);
+          readAndTakeOverPlacements().stream()
+              .filter(one -> one.topic().equals(topic))
+              .findAny()
+              .orElse(null);
       if (found != null
           && found.state() == State.ANYWHERE
-          && !found.letterTopics().containsAll(letterTopics)
+          && !found.deadLetterAndShedTopics().containsAll(deadLetterAndShedTopics)
           && recordedTopics.add(topic)) {
         // A later move needs these topics.
-        store.replace(found, found.withLetterTopics(letterTopics));
+        store.compareAndSet(found, found.withDeadLetterAndShedTopics(deadLetterAndShedTopics));
       }
       if (disabled || (found != null && !needsUpdate(found, here))) {
         return Optional.ofNullable(found);
       }
       int lanes = broker.transport().lanes(topic);
-      BrokerIdentity other = found == null ? null : found.other();
+      BrokerIdentity other = found == null ? null : found.otherBrokerOfMove();
       Placement next =
           new Placement(
               owner,
@@ -206,34 +220,37 @@ final class PlacementCheck {
               here,
               lanes,
               other,
-              letterTopics,
+              deadLetterAndShedTopics,
               rollCallToRecord(found));
       try {
-        if (next.equals(found) || store.replace(found, next)) {
+        if (next.equals(found) || store.compareAndSet(found, next)) {
           recordedTopics.add(topic);
           return Optional.of(next);
         }
       } catch (UnreadableTable denied) {
-        turnOff(denied);
+        disableAndWarn(denied);
       }
     }
     return Optional.empty();
   }
 
-  private RollCall rollCallToRecord(@Nullable Placement found) {
+  private RollCall rollCallToRecord(@Nullable Placement stored) {
     if (owner.isOutbox()) {
       return RollCall.UNSUPPORTED;
     }
-    return found == null || found.rollCall() == RollCall.UNSUPPORTED
+    return stored == null || stored.rollCall() == RollCall.UNSUPPORTED
         ? RollCall.READY
-        : found.rollCall();
+        : stored.rollCall();
   }
 
-  /** Shows a move that a consumer on the recorded broker uses this store. */
+  /**
+   * Answers a request of {@code bowline move}, to prove that a consumer on the recorded broker uses
+   * this store and not a copy.
+   */
   void answerRollCall(Placement placement) {
-    BrokerIdentity here = identity;
+    BrokerIdentity here = connectedIdentity;
     if (placement.rollCall() == RollCall.ASKED && here != null && placement.isOn(here)) {
-      store.replace(placement, placement.withRollCall(RollCall.ANSWERED));
+      store.compareAndSet(placement, placement.withRollCall(RollCall.ANSWERED));
     }
   }
 
@@ -241,22 +258,22 @@ final class PlacementCheck {
    * A placement is updated only once by each instance, since instances may know one cluster by
    * different names.
    */
-  private boolean needsUpdate(Placement found, BrokerIdentity here) {
-    if (found.state() != State.SETTLED || recordedTopics.contains(found.topic())) {
+  private boolean needsUpdate(Placement stored, BrokerIdentity thisBroker) {
+    if (stored.state() != State.SETTLED || recordedTopics.contains(stored.topic())) {
       return false;
     }
-    Match match = here.match(found.broker());
+    Match match = thisBroker.match(stored.broker());
     if (match.isSame()) {
-      return found.isOn(here);
+      return stored.isOn(thisBroker);
     }
-    if (found.isOn(here) && recordedTopics.add(found.topic())) {
+    if (stored.isOn(thisBroker) && recordedTopics.add(stored.topic())) {
       log.warn(
           "Topic {} was on {} for {}, and the broker does not say whether {} is the same cluster."
               + " If it is another, messages may be left behind: see bowline move",
-          found.topic(),
-          found.broker(),
+          stored.topic(),
+          stored.broker(),
           owner,
-          here);
+          thisBroker);
     }
     return false;
   }
@@ -265,8 +282,8 @@ final class PlacementCheck {
    * Whether the topic is on another broker than this one; false before {@link
    * #readOrRecordPlacement}.
    */
-  boolean isElsewhere(Placement placement) {
-    BrokerIdentity here = identity;
+  boolean isOnOtherBroker(Placement placement) {
+    BrokerIdentity here = connectedIdentity;
     return here != null
         && placement.state() != State.ANYWHERE
         && (clusterHasChanged() || !(placement.isOn(here) || isChangeAccepted(placement, here)));
@@ -278,8 +295,8 @@ final class PlacementCheck {
    */
   String describeProblem(Placement placement) {
     String topic = placement.topic();
-    BrokerIdentity here = identity;
-    BrokerIdentity other = placement.other();
+    BrokerIdentity here = connectedIdentity;
+    BrokerIdentity other = placement.otherBrokerOfMove();
     boolean changed = clusterHasChanged();
     boolean restartHelps =
         here != null && broker.state().acceptsChange() && canTakeOver(placement, here);
@@ -290,7 +307,7 @@ final class PlacementCheck {
     if (changed
         && here != null
         && canTakeOver(placement, here)
-        && here.replacesLocal(placement.broker())) {
+        && here.replacesStoppedLocalBroker(placement.broker())) {
       return "%s now leads to another cluster. To continue without what the earlier one held, restart this instance"
           .formatted(here);
     }
@@ -311,7 +328,7 @@ final class PlacementCheck {
       return "bowline move has moved topic %s to %s. Deploy this service with that address"
           .formatted(topic, placement.broker());
     }
-    if (here != null && here.sharesOnlyTheAddress(placement.broker())) {
+    if (here != null && here.isOtherClusterAtSameAddress(placement.broker())) {
       return describeClusterChange(placement);
     }
     return ("its store has topic %1$s on %2$s, and this instance uses %3$s. If the other broker is"
@@ -333,6 +350,6 @@ final class PlacementCheck {
             + " %1$s %1$s %2$s --store STORE --old-is-gone. If you are replacing that cluster,"
             + " run the consumers with an address OLD of it, and: bowline move OLD %1$s %2$s"
             + " --store STORE")
-        .formatted(identity, placement.topic());
+        .formatted(connectedIdentity, placement.topic());
   }
 }

@@ -19,9 +19,9 @@ import java.util.TreeSet;
 public final class PlacementCodec {
   private static final String VERSION = "1";
   private static final String OTHER_BROKER_PREFIX = "other.";
-  private static final String ROLL_CALL = "rollcall";
+  private static final String ROLL_CALL_FIELD = "rollcall";
 
-  private final Map<String, Set<String>> fields = new LinkedHashMap<>();
+  private final Map<String, Set<String>> valuesByField = new LinkedHashMap<>();
 
   private PlacementCodec() {}
 
@@ -30,16 +30,16 @@ public final class PlacementCodec {
     out.valuesOf(placement.owner().isOutbox() ? "outbox" : "group").add(placement.owner().name());
     out.valuesOf("topic").add(placement.topic());
     out.valuesOf("state").add(placement.state().name());
-    out.valuesOf("lanes").add(Integer.toString(placement.lanes()));
-    out.valuesOf("letters").addAll(placement.letterTopics());
+    out.valuesOf("lanes").add(Integer.toString(placement.laneCount()));
+    out.valuesOf("letters").addAll(placement.deadLetterAndShedTopics());
     out.writeBroker("", placement.broker());
-    Optional.ofNullable(placement.other())
+    Optional.ofNullable(placement.otherBrokerOfMove())
         .ifPresent(other -> out.writeBroker(OTHER_BROKER_PREFIX, other));
     if (placement.rollCall() != RollCall.UNSUPPORTED) {
-      out.valuesOf(ROLL_CALL).add(placement.rollCall().name());
+      out.valuesOf(ROLL_CALL_FIELD).add(placement.rollCall().name());
     }
     StringJoiner text = new StringJoiner(";").add(VERSION);
-    out.fields.forEach(
+    out.valuesByField.forEach(
         (name, values) ->
             values.forEach(value -> text.add(name + "=" + URLEncoder.encode(value, UTF_8))));
     return text.toString().getBytes(UTF_8);
@@ -79,9 +79,9 @@ public final class PlacementCodec {
             ? null
             : in.readBroker(OTHER_BROKER_PREFIX),
         in.valuesOf("letters"),
-        in.valuesOf(ROLL_CALL).isEmpty()
+        in.valuesOf(ROLL_CALL_FIELD).isEmpty()
             ? RollCall.UNSUPPORTED
-            : RollCall.valueOf(in.requireValue(ROLL_CALL)));
+            : RollCall.valueOf(in.requireValue(ROLL_CALL_FIELD)));
   }
 
   private BrokerIdentity readBroker(String prefix) {
@@ -92,7 +92,7 @@ public final class PlacementCodec {
   }
 
   private Set<String> valuesOf(String name) {
-    return fields.computeIfAbsent(name, absent -> new TreeSet<>());
+    return valuesByField.computeIfAbsent(name, absent -> new TreeSet<>());
   }
 
   private String requireValue(String name) {

@@ -19,8 +19,8 @@ public interface PlacementStore {
   }
 
   /** The placements that a store or a handler keeps, if it does. */
-  static Optional<PlacementStore> of(@Nullable Object part) {
-    return part instanceof Source source ? source.placements() : Optional.empty();
+  static Optional<PlacementStore> of(@Nullable Object storeOrHandler) {
+    return storeOrHandler instanceof Source source ? source.placements() : Optional.empty();
   }
 
   List<Placement> read(Placement.Owner owner);
@@ -33,7 +33,7 @@ public interface PlacementStore {
    *
    * @param expected null if there is none
    */
-  boolean replace(@Nullable Placement expected, Placement next);
+  boolean compareAndSet(@Nullable Placement expected, Placement next);
 
   /** The outboxes of this store, each with the number of its relays that may be sending. */
   default Map<String, Long> countRelaysByOutbox() {
@@ -46,7 +46,7 @@ public interface PlacementStore {
   }
 
   /** The topics of the messages in an outbox: waiting, parked and scheduled. May scan tables. */
-  default Set<String> topics(String outbox) {
+  default Set<String> readOutboxTopics(String outbox) {
     return Set.of();
   }
 }

@@ -37,7 +37,7 @@ public final class RelayHold {
   private final Machine machine;
   private final SteadyClock clock;
   private final Set<String> encounteredTopics = ConcurrentHashMap.newKeySet();
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
   private volatile CountDownLatch identityRequestDone = new CountDownLatch(0);
   private volatile long nextCheckNanos;
   private volatile Optional<String> reason = Optional.empty();
@@ -55,17 +55,17 @@ public final class RelayHold {
    *
    * @throws RuntimeException if the topic may not be sent to this broker now
    */
-  public void admitTopic(String topic) {
+  public void requireTopicOnThisBroker(String topic) {
     if (check != null) {
       check.identifyBroker();
-      List<Placement> known = check.readPlacements();
+      List<Placement> known = check.readAndTakeOverPlacements();
       // Do not record a new topic on the wrong broker.
-      if (belongsElsewhere(check, known)) {
-        throwIfRefused(firstReason(check, known.stream()));
+      if (areAllOnOtherBroker(check, known)) {
+        throwIfRefused(describeFirstObstacle(check, known.stream()));
       }
       List<Placement> placed = check.readOrRecordPlacement(topic).stream().toList();
       encounteredTopics.add(topic);
-      throwIfRefused(firstReason(check, blockingPlacements(check, placed)));
+      throwIfRefused(describeFirstObstacle(check, blockingPlacements(check, placed)));
     }
   }
 
@@ -95,49 +95,52 @@ public final class RelayHold {
             () -> log.info("The relay of outbox {} sends again", outbox));
       }
       reason = now;
-      nextCheckNanos = clock.nanos() + PlacementCheck.pauseNanos(now.isEmpty());
+      nextCheckNanos = clock.nanos() + PlacementCheck.readIntervalNanos(now.isEmpty());
     }
     return reason.isPresent();
   }
 
-  private Optional<String> findReasonToWait(PlacementCheck by, boolean withoutLease) {
-    boolean identified = by.isIdentified();
-    List<Placement> known = by.readPlacements();
+  private Optional<String> findReasonToWait(PlacementCheck placementCheck, boolean withoutLease) {
+    boolean identified = placementCheck.isBrokerIdentified();
+    List<Placement> known = placementCheck.readAndTakeOverPlacements();
     if (!identified && !known.isEmpty()) {
-      identifyInBackground(by, withoutLease ? IDENTITY_WAIT : Duration.ZERO);
-      if (by.isIdentified()) {
-        return findReasonToWait(by, withoutLease);
+      identifyInBackground(placementCheck, withoutLease ? IDENTITY_WAIT : Duration.ZERO);
+      if (placementCheck.isBrokerIdentified()) {
+        return findReasonToWait(placementCheck, withoutLease);
       }
       if (withoutLease) {
         return UNIDENTIFIED_REASON;
       }
     }
-    return firstReason(
-        by, belongsElsewhere(by, known) ? known.stream() : blockingPlacements(by, known));
+    return describeFirstObstacle(
+        placementCheck,
+        areAllOnOtherBroker(placementCheck, known)
+            ? known.stream()
+            : blockingPlacements(placementCheck, known));
   }
 
   /**
    * Identifies the broker on a thread of its own, since the caller's thread also renews leases and
    * closes the relay.
    */
-  private void identifyInBackground(PlacementCheck by, Duration longest) {
+  private void identifyInBackground(PlacementCheck placementCheck, Duration maxWait) {
     if (identityRequestDone.getCount() == 0) {
       CountDownLatch asked = new CountDownLatch(1);
-      machine.start(() -> requestIdentity(by, asked), "bowline-placement-" + outbox);
+      machine.start(() -> requestIdentity(placementCheck, asked), "bowline-placement-" + outbox);
       identityRequestDone = asked; // set only now, since starting the thread may fail
     }
     try {
-      var unused = machine.await(identityRequestDone, longest);
+      var unused = machine.await(identityRequestDone, maxWait);
     } catch (InterruptedException closing) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void requestIdentity(PlacementCheck by, CountDownLatch asked) {
+  private void requestIdentity(PlacementCheck placementCheck, CountDownLatch requestDone) {
     try {
-      by.identifyBroker();
+      placementCheck.identifyBroker();
     } catch (RuntimeException failure) {
-      if (warnings.allows("identity")) {
+      if (warningLimiter.allows("identity")) {
         log.warn(
             "The broker of outbox {} cannot be identified; it is retried. Logged at most once a"
                 + " minute",
@@ -145,7 +148,7 @@ public final class RelayHold {
             failure);
       }
     } finally {
-      asked.countDown();
+      requestDone.countDown();
     }
   }
 
@@ -153,22 +156,26 @@ public final class RelayHold {
    * Whether all recorded topics are on another broker. One such topic proves nothing, since it may
    * no longer be used.
    */
-  private static boolean belongsElsewhere(PlacementCheck by, List<Placement> known) {
-    return !known.isEmpty() && known.stream().allMatch(by::isElsewhere);
+  private static boolean areAllOnOtherBroker(
+      PlacementCheck placementCheck, List<Placement> placements) {
+    return !placements.isEmpty() && placements.stream().allMatch(placementCheck::isOnOtherBroker);
   }
 
-  private Stream<Placement> blockingPlacements(PlacementCheck by, List<Placement> known) {
-    return known.stream()
+  private Stream<Placement> blockingPlacements(
+      PlacementCheck placementCheck, List<Placement> placements) {
+    return placements.stream()
         .filter(
             one ->
                 one.state() == Placement.State.MOVING
-                    || (encounteredTopics.contains(one.topic()) && by.isElsewhere(one)));
+                    || (encounteredTopics.contains(one.topic())
+                        && placementCheck.isOnOtherBroker(one)));
   }
 
-  private static Optional<String> firstReason(PlacementCheck by, Stream<Placement> obstacles) {
+  private static Optional<String> describeFirstObstacle(
+      PlacementCheck placementCheck, Stream<Placement> obstacles) {
     return obstacles
         .min(Comparator.comparing(Placement::topic))
-        .map(one -> "The relay sends nothing, because " + by.describeProblem(one));
+        .map(one -> "The relay sends nothing, because " + placementCheck.describeProblem(one));
   }
 
   /** Why the relay waits, as of the last check. */

@@ -15,25 +15,25 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Releases the scheduled messages of an outbox when they are due, and counts the others. One thread
- * at a time calls {@link #releaseBatch}; the rest is thread-safe.
+ * at a time calls {@link #releaseDueScheduledBatch}; the rest is thread-safe.
  */
 final class DueReleases {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** The interval between calls of {@link #releaseBatch} that release no message. */
+  /** The interval between calls of {@link #releaseDueScheduledBatch} that release no message. */
   static final Duration IDLE_PAUSE = Duration.ofMillis(500);
 
   /** The limit of a count of scheduled messages: reading a million slows sending noticeably. */
-  private static final long MAX_COUNTED = 100_000;
+  private static final long MAX_COUNTED_MESSAGES = 100_000;
 
   private static final long COUNT_INTERVAL_NANOS = OutboxRelay.COUNTED_EVERY.toNanos();
 
   private final OutboxStore store;
   private final LongSupplier nanoClock;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
   private long nextCountNanos;
   private volatile long scheduledCount;
-  private volatile Duration overdue = Duration.ZERO;
+  private volatile Duration oldestOverdueBy = Duration.ZERO;
   private volatile @Nullable String failureReason;
 
   DueReleases(OutboxStore store, LongSupplier nanoClock) {
@@ -43,11 +43,11 @@ final class DueReleases {
   }
 
   /** Releases a batch of due messages, and returns whether there were any. Never throws. */
-  boolean releaseBatch() {
+  boolean releaseDueScheduledBatch() {
     boolean released = false;
     try {
-      overdue = store.overdue();
-      released = !overdue.isZero() && store.releaseDue() > 0;
+      oldestOverdueBy = store.overdue();
+      released = !oldestOverdueBy.isZero() && store.releaseDue() > 0;
       recountIfDue();
       failureReason = null;
     } catch (RuntimeException | Error thrown) {
@@ -56,7 +56,7 @@ final class DueReleases {
               ? "Scheduled messages are not released, since " + table.summary()
               : "Scheduled messages cannot be read or released, see the log: "
                   + thrown.getClass().getName();
-      if (warnings.allows("release")) {
+      if (warningLimiter.allows("release")) {
         log.warn(
             "Scheduled messages of outbox {} could not be read or released; it is retried, and"
                 + " nothing is lost. Logged at most once a minute",
@@ -71,7 +71,7 @@ final class DueReleases {
     long now = nanoClock.getAsLong();
     if (now - nextCountNanos >= 0) {
       nextCountNanos = now + COUNT_INTERVAL_NANOS; // a failed count also waits this long
-      scheduledCount = store.countScheduled(MAX_COUNTED);
+      scheduledCount = store.countScheduled(MAX_COUNTED_MESSAGES);
     }
   }
 
@@ -79,8 +79,8 @@ final class DueReleases {
     return scheduledCount;
   }
 
-  Duration overdue() {
-    return overdue;
+  Duration oldestOverdueBy() {
+    return oldestOverdueBy;
   }
 
   /** The problems of scheduled messages for the relay's health: a failure or a late release. */
@@ -90,7 +90,7 @@ final class DueReleases {
     if (failed != null) {
       reasons.add(failed);
     }
-    Duration late = overdue;
+    Duration late = oldestOverdueBy;
     if (late.compareTo(warnAfter) > 0) {
       reasons.add(
           "A scheduled message is overdue by "

@@ -13,7 +13,7 @@ import java.util.function.LongSupplier;
  * Counts the waiting messages for the health and the metrics of a relay. A long backlog is counted
  * less often than every {@link OutboxRelay#COUNTED_EVERY}. In between only its first rows are
  * counted, so that its age stays current and its end is noticed. One thread at a time calls {@link
- * #count}.
+ * #refreshCount}.
  */
 final class PendingCounts {
   /** How many rows are counted between two counts of a long backlog. */
@@ -48,7 +48,7 @@ final class PendingCounts {
         : Optional.empty();
   }
 
-  Pending count() {
+  Pending refreshCount() {
     lastCount = countInStore();
     countedAtNanos = nanoClock.getAsLong();
     return lastCount;
@@ -71,7 +71,9 @@ final class PendingCounts {
         (int) estimateTotal(first.parked(), lastCount.parked()));
   }
 
-  private static long estimateTotal(long counted, long before) {
-    return counted == PARTIAL_COUNT_LIMIT ? Math.max(counted, before) : counted;
+  private static long estimateTotal(long partialCount, long previousTotal) {
+    return partialCount == PARTIAL_COUNT_LIMIT
+        ? Math.max(partialCount, previousTotal)
+        : partialCount;
   }
 }

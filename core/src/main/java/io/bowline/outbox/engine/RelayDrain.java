@@ -37,12 +37,12 @@ final class RelayDrain {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** The closing time divided by this number is reserved for releasing the lanes. */
-  private static final int RELEASE_TIME_DIVISOR = 5;
+  private static final int LANE_RELEASE_TIME_DIVISOR = 5;
 
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
-  private static final Duration QUERY_INTERVAL = Duration.ofMillis(50);
+  private static final Duration EMPTY_LANES_QUERY_INTERVAL = Duration.ofMillis(50);
   private static final Duration MIN_COUNT_TIMEOUT = Duration.ofMillis(500);
-  private static final int MAX_COUNTED = 100_000;
+  private static final int MAX_COUNTED_ROWS = 100_000;
 
   private final String relayId;
   private final Machine machine;
@@ -51,7 +51,7 @@ final class RelayDrain {
   private final RelayProducer producer;
   private final RelayStore store;
   private final RelayLog relayLog;
-  private final Runnable readSoon;
+  private final Runnable wakeReader;
   private final RelayLeases leases;
   private final List<RelayLane> lanes;
   private final CountDownLatch drainEnded = new CountDownLatch(1);
@@ -59,7 +59,7 @@ final class RelayDrain {
 
   /**
    * @param storeExecutor calls the store, which may take longer than the closing has
-   * @param readSoon ends the pause of an idle reader
+   * @param wakeReader ends the pause of an idle reader
    */
   RelayDrain(
       String relayId,
@@ -69,7 +69,7 @@ final class RelayDrain {
       RelayProducer producer,
       RelayStore store,
       RelayLog relayLog,
-      Runnable readSoon,
+      Runnable wakeReader,
       RelayLeases leases,
       List<RelayLane> lanes) {
     this.relayId = relayId;
@@ -79,30 +79,35 @@ final class RelayDrain {
     this.producer = producer;
     this.store = store;
     this.relayLog = relayLog;
-    this.readSoon = readSoon;
+    this.wakeReader = wakeReader;
     this.leases = leases;
     this.lanes = lanes;
   }
 
   /** Returns when the lanes should be released, given the time for the whole closing. */
-  void await(Duration timeout) {
+  void awaitDrained(Duration timeout) {
     if (timeout.compareTo(Duration.ZERO) > 0) {
       long end = clock.nanos() + timeout.toNanos();
       outboxWasEmpty =
-          callWithin(timeout.minus(timeout.dividedBy(RELEASE_TIME_DIVISOR)), () -> awaitWork(end))
+          callWithin(
+                  timeout.minus(timeout.dividedBy(LANE_RELEASE_TIME_DIVISOR)),
+                  () -> drainUnlessEmpty(end))
               .orElse(false);
     }
     drainEnded.countDown();
   }
 
-  /** Returns whether the outbox was empty from the start. */
-  private boolean awaitWork(long deadlineNanos) {
-    BooleanSupplier answered = producer.watchOpenSends();
+  /**
+   * Waits until the closing relay has sent what it should, and returns whether the outbox was empty
+   * from the start.
+   */
+  private boolean drainUnlessEmpty(long deadlineNanos) {
+    BooleanSupplier answered = producer.completionCheckOfOpenSends();
     if (store.countPending(1).rows() == 0) {
       return true;
     }
     // Only a new renewal shows whether a peer has just left.
-    if (awaitCondition(leases.watchNewRenewal()) && leases.isLastRelay()) {
+    if (awaitCondition(leases.triggerAndWatchRenewal()) && leases.isLastRelay()) {
       awaitEmptyLanes(deadlineNanos);
     }
     awaitCondition(() -> leases.isLastRelay() || !leases.canSend() || answered.getAsBoolean());
@@ -111,17 +116,17 @@ final class RelayDrain {
 
   /** Waits until each lane was empty once, since other processes may go on appending. */
   private void awaitEmptyLanes(long deadlineNanos) {
-    readSoon.run();
+    wakeReader.run();
     Set<Integer> emptied = new HashSet<>();
     long progressAt = clock.nanos();
     long confirms = countConfirms();
     long sentAt = progressAt;
     long confirmDelay = 0;
-    BooleanSupplier answered = producer.watchOpenSends();
+    BooleanSupplier answered = producer.completionCheckOfOpenSends();
     while (emptied.size() < lanes.size()
         && leases.isLastRelay()
         && leases.canSend()
-        && sleepUnlessEnded(QUERY_INTERVAL)) {
+        && sleepUnlessEnded(EMPTY_LANES_QUERY_INTERVAL)) {
       emptied.addAll(findEmptyLanes());
       long now = clock.nanos();
       long before = confirms;
@@ -130,7 +135,7 @@ final class RelayDrain {
       if (answered.getAsBoolean()) {
         confirmDelay = now - sentAt;
         sentAt = now;
-        answered = producer.watchOpenSends();
+        answered = producer.completionCheckOfOpenSends();
       }
       boolean confirmsWouldBeLate = deadlineNanos - now < 2 * confirmDelay;
       if (confirmsWouldBeLate
@@ -154,23 +159,27 @@ final class RelayDrain {
     return lanes.stream().mapToLong(RelayLane::confirmCount).sum();
   }
 
-  /** Silence alone is no failure: the first send of a process may take seconds. */
+  /**
+   * Whether the relay lacks lanes, or a read or a send has failed. A missing answer alone does not
+   * count, since the first send of a process may take seconds.
+   */
   private boolean hasFailures() {
-    return leases.countLanes() < lanes.size()
-        || relayLog.recentFailure().isPresent()
+    return leases.countLeasedLanes() < lanes.size()
+        || relayLog.recentFailureClassName().isPresent()
         || lanes.stream()
             .flatMap(lane -> lane.stalls().stream())
             .anyMatch(stall -> stall.withCauseFrom(producer).cause() != null);
   }
 
   /** Warns if rows stay in an outbox that has no other relay. */
-  void reportRemainingRows(Duration timeLeft) {
+  void warnOfRemainingRows(Duration timeLeft) {
     if (outboxWasEmpty) {
       return;
     }
     Duration timeout = Collections.max(List.of(timeLeft, MIN_COUNT_TIMEOUT));
     long rows =
-        callWithin(timeout, this::countRowsWithoutRelay).orElse(leases.isLastRelay() ? -1L : 0L);
+        callWithin(timeout, this::countRowsIfNoRelayRemains)
+            .orElse(leases.isLastRelay() ? -1L : 0L);
     if (rows != 0) {
       log.warn(
           "The last relay of outbox {} has closed. Messages that stay in it until a relay runs"
@@ -178,14 +187,17 @@ final class RelayDrain {
           store.name(),
           rows < 0
               ? "unknown, since the store did not answer"
-              : rows + (rows == MAX_COUNTED ? " or more" : ""));
+              : rows + (rows == MAX_COUNTED_ROWS ? " or more" : ""));
     }
   }
 
-  /** Relays that close together have each counted on the other, so the store is asked again. */
-  private long countRowsWithoutRelay() {
+  /**
+   * Counts the waiting rows if no other relay runs. The store is asked for peers again, since
+   * relays that close together each assume that the other continues.
+   */
+  private long countRowsIfNoRelayRemains() {
     boolean last = leases.isLastRelay() || leases.checkIfPeersHaveLeft();
-    return last ? store.countPending(MAX_COUNTED).rows() : 0;
+    return last ? store.countPending(MAX_COUNTED_ROWS).rows() : 0;
   }
 
   /** Waits until the condition holds; returns false if the time for draining ends first. */

@@ -72,12 +72,12 @@ public final class RelayEngine implements AutoCloseable {
   private static final int EXPIRY_CHECKS_PER_LEASE = 10;
 
   /** How long the thread of a periodic call of the store outlives that call. */
-  private static final long PERIODIC_IDLE_MILLIS = 20;
+  private static final long PERIODIC_THREAD_KEEP_ALIVE_MILLIS = 20;
 
   private final OutboxStore store;
   private final RelayProducer producer;
   private final Transport transport;
-  private final Duration lease;
+  private final Duration leaseDuration;
   private final Duration warnAfter;
   private final String relayId;
   private final Machine machine;
@@ -85,24 +85,24 @@ public final class RelayEngine implements AutoCloseable {
   private final ThreadPoolExecutor lanePool;
   private final ExecutorService leaseRenewer;
   private final ScheduledExecutorService timer;
-  private final ThreadPoolExecutor periodicCalls;
+  private final ThreadPoolExecutor periodicStoreCallPool;
   private final ExecutorService readerExecutor;
   private final ThreadPoolExecutor senderPool;
   private final OutboxMeters meters;
-  private final RelayHold hold;
+  private final RelayHold brokerChangeHold;
   private final RelayStore relayStore;
-  private final ReadPace pace;
+  private final ReadPace readPace;
   private final Destinations destinations;
-  private final BrokerContact contact;
+  private final BrokerContact brokerReachability;
   private final RelayLog relayLog;
   private final RelayReader reader;
-  private final DueReleases dueReleases;
+  private final DueReleases scheduledMessageReleaser;
   private final PendingCounts pendingCounts;
   private final RouteProbes routeProbes;
-  private final AtomicBoolean probeRunning = new AtomicBoolean();
+  private final AtomicBoolean routeProbeRunning = new AtomicBoolean();
   private final RelayLeases leases;
   private final List<RelayLane> lanes = new ArrayList<>();
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
   private final AtomicBoolean closed = new AtomicBoolean();
   private volatile boolean closing;
   private @Nullable Listening appendListener;
@@ -111,45 +111,51 @@ public final class RelayEngine implements AutoCloseable {
     this.store = settings.store();
     this.producer = producer;
     this.transport = settings.producer().broker().transport();
-    this.lease = settings.lease();
-    this.warnAfter = settings.warnAfter();
+    this.leaseDuration = settings.leaseDuration();
+    this.warnAfter = settings.degradedAfterAge();
     this.machine = settings.producer().broker().machine();
     this.clock = machine.clock();
     this.relayId = new UUID(machine.random().nextLong(), machine.random().nextLong()).toString();
-    this.lanePool = machine.pool(settings.threads(), threadsNamed("lane"), new DiscardPolicy());
-    this.leaseRenewer = machine.pool(1, threadsNamed("leases"), new DiscardPolicy());
-    this.timer = machine.timer(threadsNamed("timer"), true);
-    // Twice the calls, since a thread that is ending still counts.
-    this.periodicCalls = machine.pool(4, threadsNamed("periodic"), new DiscardPolicy());
-    periodicCalls.setKeepAliveTime(PERIODIC_IDLE_MILLIS, TimeUnit.MILLISECONDS);
-    this.dueReleases = new DueReleases(store, clock::nanos);
+    this.lanePool =
+        machine.pool(settings.laneThreadCount(), threadFactoryFor("lane"), new DiscardPolicy());
+    this.leaseRenewer = machine.pool(1, threadFactoryFor("leases"), new DiscardPolicy());
+    this.timer = machine.timer(threadFactoryFor("timer"), true);
+    // The pool has two threads for each of the two periodic calls, since a thread that is
+    // ending still counts against its size.
+    this.periodicStoreCallPool = machine.pool(4, threadFactoryFor("periodic"), new DiscardPolicy());
+    periodicStoreCallPool.setKeepAliveTime(
+        PERIODIC_THREAD_KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS);
+    this.scheduledMessageReleaser = new DueReleases(store, clock::nanos);
 
     this.pendingCounts = new PendingCounts(store, clock::nanos);
-    this.routeProbes = new RouteProbes(store, this::canProbe);
-    this.readerExecutor = machine.pool(1, threadsNamed("reader"), new DiscardPolicy());
+    this.routeProbes = new RouteProbes(store, this::canProbeRoutes);
+    this.readerExecutor = machine.pool(1, threadFactoryFor("reader"), new DiscardPolicy());
     this.meters = new OutboxMeters(settings.registry(), store.name());
     this.senderPool =
-        machine.pool(MAX_SENDER_THREADS, threadsNamed("sender"), (late, closedPool) -> late.run());
-    this.hold = new RelayHold(settings.producer().broker(), PlacementStore.of(store), store.name());
+        machine.pool(
+            MAX_SENDER_THREADS, threadFactoryFor("sender"), (late, closedPool) -> late.run());
+    this.brokerChangeHold =
+        new RelayHold(settings.producer().broker(), PlacementStore.of(store), store.name());
 
     this.relayStore = new StoreAdapter(store);
     this.relayLog = new RelayLog(store.name(), clock::nanos);
-    this.pace = new ReadPace(settings.minPollPause(), clock.nanos());
+    this.readPace = new ReadPace(settings.minPollPause(), clock.nanos());
     ConfirmedNumbers numbers = new ConfirmedNumbers(relayStore, clock::nanos);
     RowSender sender = new RowSender(store, settings.producer(), producer, numbers);
     this.destinations = createDestinations(settings, sender);
-    this.contact =
-        new BrokerContact(settings.producer().broker(), senderPool, lease, clock.nanos());
+    this.brokerReachability =
+        new BrokerContact(settings.producer().broker(), senderPool, leaseDuration, clock.nanos());
     LeaseTerm term = new LeaseTerm(clock::nanos);
     RelayMemory memory = new RelayMemory(producer);
-    RowAttempts attempts = new RowAttempts(sender, destinations, contact, relayLog, clock::nanos);
+    RowAttempts attempts =
+        new RowAttempts(sender, destinations, brokerReachability, relayLog, clock::nanos);
     BatchedDeletes deletes =
-        new BatchedDeletes(numbers, lanePool, clock::nanos, pace::recordDeletion);
+        new BatchedDeletes(numbers, lanePool, clock::nanos, readPace::recordDeletion);
     SharedThread shared = new SharedThread(lanePool, this::schedule, clock::nanos);
     LaneThreads separate = new LaneThreads(lanePool, senderPool);
     // A destination may block the shared thread, so that must not be the only one of the lanes.
     LaneThreads steady =
-        settings.threads() == 1
+        settings.laneThreadCount() == 1
             ? separate
             : new LaneThreads(shared.withFallback(lanePool), shared.withFallback(senderPool));
     for (int lane = 0; lane < store.lanes(); lane++) {
@@ -158,7 +164,7 @@ public final class RelayEngine implements AutoCloseable {
               lane,
               relayStore,
               term,
-              pace,
+              readPace,
               memory,
               destinations,
               attempts,
@@ -174,26 +180,31 @@ public final class RelayEngine implements AutoCloseable {
         new RelayLeases(
             relayId,
             relayStore,
-            lease,
+            leaseDuration,
             machine,
             clock,
             producer,
-            hold,
+            brokerChangeHold,
             term,
-            pace,
-            contact,
+            readPace,
+            brokerReachability,
             relayLog,
             lanes);
     LaneReader reads =
         new LaneReader(
-            relayStore, lanes, pace, memory::isFull, shared::collectTasksOf, clock::nanos);
+            relayStore,
+            lanes,
+            readPace,
+            memory::isFull,
+            shared::runDeferringNewTasks,
+            clock::nanos);
     this.reader = new RelayReader(machine, clock, reads, lanes, deletes);
   }
 
   private Destinations createDestinations(RelaySettings settings, RowSender sender) {
     return new Destinations(
         topic -> {
-          hold.admitTopic(topic);
+          brokerChangeHold.requireTopicOnThisBroker(topic);
           int count = settings.producer().lanesOf(topic);
           transport.prepareWithdrawableSends(topic, count);
           return count;
@@ -201,13 +212,13 @@ public final class RelayEngine implements AutoCloseable {
         settings.retry(),
         machine.random(),
         senderPool,
-        sender::sendNow,
+        sender::sendWithoutBlocking,
         () -> lanes.forEach(RelayLane::assignDestinations),
         clock::nanos);
   }
 
-  private ThreadFactory threadsNamed(String what) {
-    return Threads.daemonFactory("bowline-outbox-" + what + "-" + store.name());
+  private ThreadFactory threadFactoryFor(String role) {
+    return Threads.daemonFactory("bowline-outbox-" + role + "-" + store.name());
   }
 
   /** Opens the producer and starts the threads. */
@@ -225,18 +236,23 @@ public final class RelayEngine implements AutoCloseable {
     meters.registerGauge(
         "oldest", "seconds", () -> pendingCounts.lastCount().oldest().toMillis() / 1_000.0);
     meters.registerGauge("keys.parked", "keys", () -> pendingCounts.lastCount().parked());
-    meters.registerGauge("scheduled", "messages", dueReleases::scheduledCount);
-    meters.registerGauge("overdue", "seconds", () -> dueReleases.overdue().toMillis() / 1_000.0);
-    meters.registerGauge("on.hold", null, () -> hold.isOnHold() ? 1 : 0);
+    meters.registerGauge("scheduled", "messages", scheduledMessageReleaser::scheduledCount);
+    meters.registerGauge(
+        "overdue",
+        "seconds",
+        () -> scheduledMessageReleaser.oldestOverdueBy().toMillis() / 1_000.0);
+    meters.registerGauge("on.hold", null, () -> brokerChangeHold.isOnHold() ? 1 : 0);
     appendListener = store.listen(this::onRowsAppended);
     meters.registerGauge("purge.lag", "seconds", () -> Purging.lagSeconds(appendListener));
-    leaseRenewer.execute(leases::run);
-    readerExecutor.execute(() -> reader.run(relayLog::logReadFailure));
+    leaseRenewer.execute(leases::renewUntilStopped);
+    readerExecutor.execute(() -> reader.readUntilStopped(relayLog::logReadFailure));
     var unusedExpiries =
         Threads.repeat(
-            timer, lease.dividedBy(EXPIRY_CHECKS_PER_LEASE), leases::withdrawSendsIfExpired);
-    repeatCall(this::releaseDue, DueReleases.IDLE_PAUSE);
-    repeatCall(this::countPending, OutboxRelay.COUNTED_EVERY);
+            timer,
+            leaseDuration.dividedBy(EXPIRY_CHECKS_PER_LEASE),
+            leases::withdrawSendsIfExpired);
+    repeatWithoutOverlap(this::releaseDueScheduledMessages, DueReleases.IDLE_PAUSE);
+    repeatWithoutOverlap(this::countPendingAndProbeRoutes, OutboxRelay.COUNTED_EVERY);
     log.info("Relay {} of outbox {} started", relayId, store.name());
   }
 
@@ -245,7 +261,7 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   /** Runs a call that may block now and at each interval, unless its last run goes on. */
-  private void repeatCall(Runnable call, Duration interval) {
+  private void repeatWithoutOverlap(Runnable call, Duration interval) {
     AtomicBoolean running = new AtomicBoolean();
     Runnable once =
         () -> {
@@ -262,7 +278,7 @@ public final class RelayEngine implements AutoCloseable {
             interval,
             () -> {
               if (running.compareAndSet(false, true)) {
-                periodicCalls.execute(once);
+                periodicStoreCallPool.execute(once);
               }
             });
   }
@@ -272,29 +288,29 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void readSoon() {
-    pace.recordAppend();
+    readPace.recordAppend();
     reader.wake();
   }
 
   private void onRowsAppended() {
-    if (pace.recordAppend()) {
+    if (readPace.recordAppend()) {
       reader.wake();
     }
   }
 
-  public int countLanes() {
-    return leases.countLanes();
+  public int countLeasedLanes() {
+    return leases.countLeasedLanes();
   }
 
   /**
    * Counts the backlog on its own thread: a count may take seconds, and must go on while the reader
    * or the lanes are stuck.
    */
-  private void countPending() {
+  private void countPendingAndProbeRoutes() {
     try {
-      if (pendingCounts.count().parked() > 0
-          && canProbe()
-          && probeRunning.compareAndSet(false, true)) {
+      if (pendingCounts.refreshCount().parked() > 0
+          && canProbeRoutes()
+          && routeProbeRunning.compareAndSet(false, true)) {
         senderPool.execute(this::probeRoutes);
       }
     } catch (RuntimeException | Error failure) {
@@ -303,27 +319,27 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   /** Whether this relay probes missing routes, which only the owner of lane 0 does. */
-  private boolean canProbe() {
+  private boolean canProbeRoutes() {
     return !closing && lanes.get(0).isLeasedAndNotReleasing();
   }
 
   private void probeRoutes() {
     try {
-      routeProbes.probeRoutes();
+      routeProbes.retryUnroutableParkedKeys();
     } catch (RuntimeException | Error failure) {
-      if (warnings.allows("probe")) {
+      if (warningLimiter.allows("probe")) {
         log.warn(
             "The parked keys of outbox {} could not be probed; it is retried",
             store.name(),
             failure);
       }
     } finally {
-      probeRunning.set(false);
+      routeProbeRunning.set(false);
     }
   }
 
-  private void releaseDue() {
-    while (!closing && dueReleases.releaseBatch()) {
+  private void releaseDueScheduledMessages() {
+    while (!closing && scheduledMessageReleaser.releaseDueScheduledBatch()) {
       onRowsAppended();
     }
   }
@@ -334,7 +350,7 @@ public final class RelayEngine implements AutoCloseable {
     }
     log.info("Relay {} of outbox {} retries everything now", relayId, store.name());
     producer.retryNow();
-    contact.retryNow();
+    brokerReachability.retryNow();
     destinations.retryNow();
     lanes.forEach(RelayLane::retryNow);
     onRowsAppended();
@@ -352,28 +368,29 @@ public final class RelayEngine implements AutoCloseable {
             .map(stall -> stall.withCauseFrom(producer))
             .toList();
     List<String> stalled = new ArrayList<>(Stall.healthProblems(stalls, warnAfter, clock.nanos()));
-    stalled.addAll(dueReleases.healthProblems(warnAfter));
+    stalled.addAll(scheduledMessageReleaser.healthProblems(warnAfter));
     pendingCounts.healthProblem().ifPresent(stalled::add);
     leases.healthProblem().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
     stalled.addAll(AtRisk.of(transport));
-    contact.reasonToLeaveLanes().ifPresent(why -> stalled.add(0, why));
-    hold.reason().ifPresent(why -> stalled.add(0, why));
+    brokerReachability.reasonToLeaveLanes().ifPresent(why -> stalled.add(0, why));
+    brokerChangeHold.reason().ifPresent(why -> stalled.add(0, why));
     if (leases.isStarting()) {
       stalled.add("The relay is starting, and waits for the first answer of the store");
     }
-    return health(pending, warnAfter, leases.isRenewed(), relayLog.recentFailure(), stalled);
+    return health(
+        pending, warnAfter, leases.isRenewalHealthy(), relayLog.recentFailureClassName(), stalled);
   }
 
   /** The health of a relay that is not closed. */
   static OutboxHealth health(
       Pending pending,
       Duration warnAfter,
-      boolean renewed,
+      boolean areLeasesRenewed,
       Optional<String> failure,
-      List<String> stalls) {
-    List<String> reasons = new ArrayList<>(stalls);
-    if (!renewed) {
+      List<String> otherProblems) {
+    List<String> reasons = new ArrayList<>(otherProblems);
+    if (!areLeasesRenewed) {
       reasons.add(
           "The store does not renew the leases of this relay, which sends nothing meanwhile");
     }
@@ -413,7 +430,7 @@ public final class RelayEngine implements AutoCloseable {
     }
     long end = clock.nanos() + timeout.toNanos();
     closing = true;
-    ExecutorService closer = machine.pool(1, threadsNamed("closing"), new DiscardPolicy());
+    ExecutorService closer = machine.pool(1, threadFactoryFor("closing"), new DiscardPolicy());
     RelayDrain drain =
         new RelayDrain(
             relayId,
@@ -426,7 +443,7 @@ public final class RelayEngine implements AutoCloseable {
             this::readSoon,
             leases,
             lanes);
-    drain.await(timeout);
+    drain.awaitDrained(timeout);
     leases.beginClosing();
     if (appendListener != null) {
       appendListener.close();
@@ -435,24 +452,25 @@ public final class RelayEngine implements AutoCloseable {
     reader.stop(); // after the lanes, since the reader restarts failed deletions
     // No pool is interrupted: H2 closes its file when a thread is interrupted while it writes.
     timer.shutdown();
-    periodicCalls.shutdown();
+    periodicStoreCallPool.shutdown();
     leases.stop();
     leaseRenewer.shutdown();
     awaitPoolShutdown(
         leaseRenewer, end); // so that no running renewal takes a lane after all were returned
     producer.withdrawSends(); // the next relay sends these messages
-    // Before the producer closes, whose watermarks may wait for an offline topic.
+    // The relay deregisters before it closes its producer, whose last watermarks may wait for
+    // an offline topic.
     deregisterRelay();
     producer.close(timeUntil(end));
     lanePool.shutdown();
     readerExecutor.shutdown();
     senderPool.shutdown();
-    drain.reportRemainingRows(timeUntil(end));
+    drain.warnOfRemainingRows(timeUntil(end));
     closer.shutdown();
     awaitPoolShutdown(closer, end);
     awaitPoolShutdown(lanePool, end);
     awaitPoolShutdown(readerExecutor, end);
-    awaitPoolShutdown(periodicCalls, end);
+    awaitPoolShutdown(periodicStoreCallPool, end);
     meters.close();
     log.info("Relay {} of outbox {} closed", relayId, store.name());
     return all;
@@ -498,7 +516,7 @@ public final class RelayEngine implements AutoCloseable {
           "The lanes of relay {} of outbox {} could not be released; their leases end within {}",
           relayId,
           store.name(),
-          lease,
+          leaseDuration,
           failure);
     }
   }

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 public record RelaySettings(
     OutboxStore store,
     ProducerBuilder producer,
-    Duration lease,
-    int threads,
-    Duration warnAfter,
+    Duration leaseDuration,
+    int laneThreadCount,
+    Duration degradedAfterAge,
     Retry retry,
     Duration minPollPause,
     @Nullable MeterRegistry registry) {}

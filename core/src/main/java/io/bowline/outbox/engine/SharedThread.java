@@ -15,37 +15,37 @@ import org.jspecify.annotations.Nullable;
  * the broker's client together, and wake one thread instead of one for each lane and destination.
  *
  * <p>Any task may block after all. So each has a fallback pool, to which it moves when the queue
- * has waited for {@link #LONGEST_WAIT}. New tasks then go straight to theirs, until the thread is
- * free again. Thread-safe.
+ * has waited for {@link #MAX_WAIT_BEFORE_FALLBACK}. New tasks then go straight to theirs, until the
+ * thread is free again. Thread-safe.
  */
 final class SharedThread {
-  static final Duration LONGEST_WAIT = Duration.ofMillis(5);
+  static final Duration MAX_WAIT_BEFORE_FALLBACK = Duration.ofMillis(5);
 
-  private record Task(Runnable work, Executor fallback, long movesAt) {}
+  private record Task(Runnable work, Executor fallback, long fallbackAtNanos) {}
 
   private final Executor pool;
   private final ObjLongConsumer<Runnable> timer;
-  private final LongSupplier nanos;
-  private final Queue<Task> waiting = new ArrayDeque<>();
-  private boolean collecting;
+  private final LongSupplier nanoClock;
+  private final Queue<Task> queuedTasks = new ArrayDeque<>();
+  private boolean deferringTasks;
   private boolean running;
-  private boolean blocked;
-  private boolean checkScheduled;
+  private boolean blockedByLongTask;
+  private boolean overdueCheckScheduled;
 
   /**
    * @param pool lends the thread
    * @param timer runs a task after so many nanoseconds
    */
-  SharedThread(Executor pool, ObjLongConsumer<Runnable> timer, LongSupplier nanos) {
+  SharedThread(Executor pool, ObjLongConsumer<Runnable> timer, LongSupplier nanoClock) {
     this.pool = pool;
     this.timer = timer;
-    this.nanos = nanos;
+    this.nanoClock = nanoClock;
   }
 
   /** An executor for tasks that move to this pool if the shared thread is blocked. */
   Executor withFallback(Executor fallback) {
     return work -> {
-      if (enqueue(work, fallback)) {
+      if (enqueueUnlessBlocked(work, fallback)) {
         startIfIdle();
       } else {
         fallback.execute(work);
@@ -54,28 +54,29 @@ final class SharedThread {
   }
 
   /** Runs an action at once, and starts the tasks that it adds only afterwards. For one thread. */
-  void collectTasksOf(Runnable action) {
-    setCollecting(true);
+  void runDeferringNewTasks(Runnable action) {
+    setDeferringTasks(true);
     try {
       action.run();
     } finally {
-      setCollecting(false);
+      setDeferringTasks(false);
       startIfIdle();
     }
   }
 
-  private synchronized void setCollecting(boolean value) {
-    collecting = value;
+  private synchronized void setDeferringTasks(boolean value) {
+    deferringTasks = value;
   }
 
-  private synchronized boolean enqueue(Runnable work, Executor fallback) {
-    if (blocked) {
+  private synchronized boolean enqueueUnlessBlocked(Runnable work, Executor fallback) {
+    if (blockedByLongTask) {
       return false;
     }
-    waiting.add(new Task(work, fallback, nanos.getAsLong() + LONGEST_WAIT.toNanos()));
-    if (!checkScheduled && (running || waiting.size() > 1)) {
-      timer.accept(this::moveOverdueTasks, LONGEST_WAIT.toNanos());
-      checkScheduled = true;
+    queuedTasks.add(
+        new Task(work, fallback, nanoClock.getAsLong() + MAX_WAIT_BEFORE_FALLBACK.toNanos()));
+    if (!overdueCheckScheduled && (running || queuedTasks.size() > 1)) {
+      timer.accept(this::moveOverdueTasksToFallback, MAX_WAIT_BEFORE_FALLBACK.toNanos());
+      overdueCheckScheduled = true;
     }
     return true;
   }
@@ -87,7 +88,7 @@ final class SharedThread {
   }
 
   private synchronized boolean markRunningIfIdle() {
-    boolean starts = !running && !collecting && !waiting.isEmpty();
+    boolean starts = !running && !deferringTasks && !queuedTasks.isEmpty();
     running |= starts;
     return starts;
   }
@@ -104,30 +105,30 @@ final class SharedThread {
   }
 
   private synchronized @Nullable Task takeNext() {
-    blocked = false;
-    running = !waiting.isEmpty();
-    return waiting.poll();
+    blockedByLongTask = false;
+    running = !queuedTasks.isEmpty();
+    return queuedTasks.poll();
   }
 
-  private void moveOverdueTasks() {
+  private void moveOverdueTasksToFallback() {
     takeAllIfOverdue().forEach(task -> task.fallback.execute(task.work));
   }
 
   private synchronized List<Task> takeAllIfOverdue() {
-    checkScheduled = false;
-    Task first = waiting.peek();
+    overdueCheckScheduled = false;
+    Task first = queuedTasks.peek();
     if (first == null) {
       return List.of();
     }
-    long left = first.movesAt - nanos.getAsLong();
+    long left = first.fallbackAtNanos - nanoClock.getAsLong();
     if (left > 0) {
-      timer.accept(this::moveOverdueTasks, left);
-      checkScheduled = true;
+      timer.accept(this::moveOverdueTasksToFallback, left);
+      overdueCheckScheduled = true;
       return List.of();
     }
-    List<Task> all = List.copyOf(waiting);
-    waiting.clear();
-    blocked = running;
+    List<Task> all = List.copyOf(queuedTasks);
+    queuedTasks.clear();
+    blockedByLongTask = running;
     return all;
   }
 }

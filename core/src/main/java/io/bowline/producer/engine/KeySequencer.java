@@ -55,14 +55,15 @@ final class KeySequencer {
    * Numbers messages and passes them to their lanes, which are known already: all of them or none,
    * since a key must have no hole.
    *
-   * @param start when the caller began to wait
+   * @param startNanos when the caller began to wait
    */
-  boolean numberAndOffer(List<LaneSend> sends, long start, Consumer<List<LaneSend>> toLanes) {
+  boolean assignNumbersAndOfferToLanes(
+      List<LaneSend> sends, long startNanos, Consumer<List<LaneSend>> toLanes) {
     BitSet held = new BitSet();
     try {
-      boolean locked = tryLockStripes(stripesOf(sends), held, start);
+      boolean locked = tryLockStripes(stripesOf(sends), held, startNanos);
       boolean numbered =
-          locked ? assignKeyNumbers(sends, start) : rejectAll(sends, KEY_BUSY_REASON, null);
+          locked ? assignKeyNumbers(sends, startNanos) : rejectAll(sends, KEY_BUSY_REASON, null);
       if (numbered) {
         toLanes.accept(sends);
       }
@@ -88,20 +89,22 @@ final class KeySequencer {
   }
 
   /** Locks in ascending order, so that two batches cannot deadlock; false if that took too long. */
-  private boolean tryLockStripes(BitSet needed, BitSet held, long start)
+  private boolean tryLockStripes(BitSet neededStripes, BitSet lockedStripes, long startNanos)
       throws InterruptedException {
-    for (int stripe = needed.nextSetBit(0); stripe >= 0; stripe = needed.nextSetBit(stripe + 1)) {
-      long left = SteadyClock.nanos(admission.remainingBlockTime(start));
+    for (int stripe = neededStripes.nextSetBit(0);
+        stripe >= 0;
+        stripe = neededStripes.nextSetBit(stripe + 1)) {
+      long left = SteadyClock.nanos(admission.remainingBlockTime(startNanos));
       if (!lockStripes[stripe].tryLock()
           && !lockStripes[stripe].tryLock(left, TimeUnit.NANOSECONDS)) {
         return false;
       }
-      held.set(stripe);
+      lockedStripes.set(stripe);
     }
     return true;
   }
 
-  private boolean assignKeyNumbers(List<LaneSend> sends, long start) {
+  private boolean assignKeyNumbers(List<LaneSend> sends, long startNanos) {
     List<LaneSend> keyed = new ArrayList<>(sends.size());
     List<SequenceKey> keys = new ArrayList<>(sends.size());
     for (LaneSend send : sends) {
@@ -114,7 +117,7 @@ final class KeySequencer {
       List<Long> numbers =
           keys.isEmpty()
               ? List.of()
-              : sequences.next(source, keys, admission.remainingBlockTime(start));
+              : sequences.next(source, keys, admission.remainingBlockTime(startNanos));
       requireValidNumbers(numbers, keys.size());
       boolean again = !numbers.isEmpty() && sequences.again();
       for (int i = 0; i < numbers.size(); i++) {

@@ -37,12 +37,15 @@ public interface RelayProducer {
   record Started(SendFuture result, boolean numberChecked) {}
 
   /** Whether the messages of a {@linkplain RunPlace run} can be in flight together. */
-  boolean canPipelineRuns();
+  boolean canPipelineKeyRuns();
 
   /** The sequence in which this producer numbers the messages of a lane. */
   SentChain sentChainOf(String topic, int lane);
 
-  /** Called before the first run of a lane. May wait for the broker. */
+  /**
+   * Prepares a lane for runs, which are several messages of one key in flight together. Called
+   * before the lane's first run; may wait for the broker.
+   */
   void prepareRuns(String topic, int lane);
 
   /** Sends a message. Unlike the batch path, it waits for room. */
@@ -54,7 +57,7 @@ public interface RelayProducer {
    *
    * @return those that were taken
    */
-  List<Started> sendNow(List<Numbered> messages);
+  List<Started> sendWhatFitsWithoutWaiting(List<Numbered> messages);
 
   /**
    * The relay takes over keys from another one, which may have noticed a growth of their topic
@@ -73,11 +76,11 @@ public interface RelayProducer {
   /**
    * Takes a share of the memory budget for the relay's rows, until this producer is closed.
    *
-   * @param partOfHeap the share is at most one of so many parts of the heap
-   * @param held the bytes of the rows that the relay holds
+   * @param heapDivisor the share is at most one of so many parts of the heap
+   * @param usedBytes the bytes of the rows that the relay holds
    * @return its current size in bytes
    */
-  LongSupplier reserveMemory(int partOfHeap, LongSupplier held);
+  LongSupplier reserveMemory(int heapDivisor, LongSupplier usedBytes);
 
   /**
    * Makes no further attempt for the messages that the producer has now, and has the transport drop
@@ -86,7 +89,7 @@ public interface RelayProducer {
   void withdrawSends();
 
   /** Returns a test of whether all messages that the producer has now have their results. */
-  BooleanSupplier watchOpenSends();
+  BooleanSupplier completionCheckOfOpenSends();
 
   /** Repeats at once the attempts that wait for a back-off. */
   void retryNow();

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SendAdmission {
   /** How often a caller that waits for a blocked broker checks whether the producer is closed. */
-  private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+  private static final Duration CLOSE_CHECK_INTERVAL = Duration.ofMillis(100);
 
   private static final Refusal CLOSED_REFUSAL = new Refusal("the producer is closed", false);
 
@@ -52,8 +52,8 @@ final class SendAdmission {
    * Takes a place in the window, and waits for it within {@code maxBlock} since the start; null if
    * it succeeded, otherwise the reason.
    */
-  @Nullable Refusal enterWindow(LaneSend send, long start) throws InterruptedException {
-    if (enterNow(send)) {
+  @Nullable Refusal awaitWindowEntry(LaneSend send, long startNanos) throws InterruptedException {
+    if (tryEnterWindow(send)) {
       return null;
     }
     if (window.isClosed()) {
@@ -61,11 +61,11 @@ final class SendAdmission {
     }
     long began = clock.nanos();
     try {
-      if (!awaitBroker(start)) {
+      if (!awaitBrokerUnblocked(startNanos)) {
         return brokerBlockedRefusal();
       }
       WindowShare share = send.share();
-      SendWindow.Entry entry = window.enter(share, send.size, remainingBlockTime(start));
+      SendWindow.Entry entry = window.enter(share, send.bodyBytes, remainingBlockTime(startNanos));
       return applyWindowEntry(send, entry) ? null : windowRefusal(entry, share);
     } finally {
       meters.recordWindowWait(clock.nanos() - began);
@@ -73,14 +73,15 @@ final class SendAdmission {
   }
 
   /** Takes a place in the window if that needs no wait, and returns whether it did. */
-  private boolean enterNow(LaneSend send) {
-    return !broker.blocked() && applyWindowEntry(send, window.tryEnter(send.share(), send.size));
+  private boolean tryEnterWindow(LaneSend send) {
+    return !broker.blocked()
+        && applyWindowEntry(send, window.tryEnter(send.share(), send.bodyBytes));
   }
 
   /** Takes places for the first messages, as far as that needs no wait; returns how many. */
-  int enterNow(List<LaneSend> sends) {
-    int entered = broker.blocked() ? 0 : window.tryEnterAll(sends);
-    while (entered < sends.size() && enterNow(sends.get(entered))) { // the reserve
+  int tryEnterWindow(List<LaneSend> sends) {
+    int entered = broker.blocked() ? 0 : window.enterAsManyAsFit(sends);
+    while (entered < sends.size() && tryEnterWindow(sends.get(entered))) { // the reserve
       entered++;
     }
     return entered;
@@ -92,10 +93,10 @@ final class SendAdmission {
   }
 
   /** Waits until a topic can be looked up; null if it can, otherwise the reason. */
-  @Nullable Refusal awaitLookup(long start) throws InterruptedException {
+  @Nullable Refusal awaitLookupPossible(long startNanos) throws InterruptedException {
     if (broker.blocked()) {
       long began = clock.nanos();
-      boolean open = awaitBroker(start);
+      boolean open = awaitBrokerUnblocked(startNanos);
       meters.recordWindowWait(clock.nanos() - began);
       if (!open) {
         return brokerBlockedRefusal();
@@ -105,19 +106,19 @@ final class SendAdmission {
   }
 
   /** What is left of {@code maxBlock} since the start. */
-  Duration remainingBlockTime(long start) {
-    Duration left = settings.maxBlock().minusNanos(clock.nanos() - start);
+  Duration remainingBlockTime(long startNanos) {
+    Duration left = settings.maxBlock().minusNanos(clock.nanos() - startNanos);
     return left.isNegative() ? Duration.ZERO : left;
   }
 
   /**
    * Whether the broker accepts messages in time; also true if the producer was closed meanwhile.
    */
-  private boolean awaitBroker(long start) throws InterruptedException {
+  private boolean awaitBrokerUnblocked(long startNanos) throws InterruptedException {
     while (!window.isClosed()) {
-      Duration left = remainingBlockTime(start);
-      boolean last = left.compareTo(CHECK_INTERVAL) <= 0;
-      if (broker.awaitUnblocked(last ? left : CHECK_INTERVAL)) {
+      Duration left = remainingBlockTime(startNanos);
+      boolean last = left.compareTo(CLOSE_CHECK_INTERVAL) <= 0;
+      if (broker.awaitUnblocked(last ? left : CLOSE_CHECK_INTERVAL)) {
         return true;
       }
       if (last) {

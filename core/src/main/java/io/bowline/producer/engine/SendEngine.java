@@ -79,7 +79,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private final List<MemoryBudget.Share> memoryShares = new CopyOnWriteArrayList<>();
   private final TopicLanes topics;
   private final SendEntrance entrance;
-  private final SendProgress progress;
+  private final SendProgress progressReporter;
   private final ProducerInstance instance;
   private final MessageInterceptors interceptors;
 
@@ -106,7 +106,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     MemoryBudget.Share memory =
         settings.windowBytesSetByUser()
             ? budget.fixedShare(bytes)
-            : budget.share(bytes, WINDOW_HEAP_DIVISOR);
+            : budget.newMessageShare(bytes, WINDOW_HEAP_DIVISOR);
     outcomes =
         new SendOutcomes<>(
             settings.window().messages(), memory::currentLimitBytes, threads, clock, meters);
@@ -121,7 +121,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
         new SendFactory(
             settings, clock, new SendObservations(broker.telemetry(), sender), outcomes);
     this.instance = instance;
-    MemoryBudget.Share ofKeys = budget.cacheShare(MAX_KEY_MEMORY_BYTES, KEY_MEMORY_HEAP_DIVISOR);
+    MemoryBudget.Share ofKeys = budget.newCacheShare(MAX_KEY_MEMORY_BYTES, KEY_MEMORY_HEAP_DIVISOR);
     KeyMemory keys = new KeyMemory(ofKeys::currentLimitBytes);
     topics = new TopicLanes(broker, settings, instance, outcomes, threads, keys);
     topics.registerGauges(meters);
@@ -131,8 +131,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
             ? null
             : new KeySequencer(sequences, settings.source(), admission, outcomes);
     entrance = new SendEntrance(topics, admission, outcomes, sequencing);
-    progress = new SendProgress(settings, topics);
-    progress.start();
+    progressReporter = new SendProgress(settings, topics);
+    progressReporter.start();
     registerMemoryShare(memory, outcomes.window::heapBytes);
     registerMemoryShare(ofKeys, keys::bytes);
     log.info("Producer {} opened, epoch {}", instance.source(), Long.toHexString(instance.epoch()));
@@ -141,10 +141,10 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   @Override
   public CompletableFuture<Receipt> send(Message message) {
     Message intercepted = interceptors.apply(message);
-    requireNewId(intercepted);
+    rejectIdOfMessageBeingHandled(intercepted);
     LaneSend send = factory.create(intercepted);
     if (!send.hasFailed()) {
-      entrance.enter(send);
+      entrance.admitOrReject(send);
     }
     return send.future();
   }
@@ -155,15 +155,15 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     send.setAssignedKeyNumber(message.number(), message.isResend());
     send.placeInRun = message.placeInRun();
     send.withdrawalFlag = withdrawalFlag;
-    return toStarted(send, message, !send.hasFailed() && entrance.enter(send));
+    return toStarted(send, message, !send.hasFailed() && entrance.admitOrReject(send));
   }
 
-  private static Started toStarted(LaneSend send, Numbered message, boolean entered) {
-    return new Started(send.future(), entered && message.number() > 0 && !message.isResend());
+  private static Started toStarted(LaneSend send, Numbered message, boolean reachedLane) {
+    return new Started(send.future(), reachedLane && message.number() > 0 && !message.isResend());
   }
 
   @Override
-  public boolean canPipelineRuns() {
+  public boolean canPipelineKeyRuns() {
     return broker.transport().keepsOrderAfterRefusal();
   }
 
@@ -181,9 +181,9 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   public CompletableFuture<BatchResult> sendAll(List<Message> messages) {
     long start = clock.nanos();
     List<Message> all = interceptors.apply(List.copyOf(messages));
-    all.forEach(this::requireNewId);
+    all.forEach(this::rejectIdOfMessageBeingHandled);
     SendBatch batch = new SendBatch(all.size());
-    entrance.enter(factory.create(all, batch, start), start);
+    entrance.admitOrReject(factory.create(all, batch, start), start);
     return batch.result();
   }
 
@@ -191,11 +191,12 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
    * Refuses a message that the calling consumer would skip as a duplicate. This throws, since a
    * handler that ignored a failed future would lose its message.
    */
-  private void requireNewId(Message message) {
+  private void rejectIdOfMessageBeingHandled(Message message) {
     String id = message.id().orElse("");
     if ((!id.isEmpty() || !message.headers().isEmpty())
-        && CurrentCall.wouldSkip(message.topic(), id, message.headers(), message.tag().orElse(null))
-        && CurrentCall.readsFrom(broker.config().address().toString())) {
+        && CurrentCall.wouldSkipAsDuplicate(
+            message.topic(), id, message.headers(), message.tag().orElse(null))
+        && CurrentCall.readsFromBroker(broker.config().address().toString())) {
       throw new IllegalArgumentException(
           "Message %s is not sent: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
               .formatted(UserText.truncateAndEscape(id, 200), message.topic()));
@@ -203,19 +204,19 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   }
 
   @Override
-  public List<Started> sendNow(List<Numbered> messages) {
+  public List<Started> sendWhatFitsWithoutWaiting(List<Numbered> messages) {
     if (settings.sequences() != null) {
       return List.of(); // its store of key sequences may make a message wait
     }
     List<LaneSend> sends = factory.createNumbered(messages, withdrawalFlag, clock.nanos());
-    return IntStream.range(0, entrance.enterNow(sends, factory::startTimers))
+    return IntStream.range(0, entrance.admitWithoutWaiting(sends, factory::startMetricTimers))
         .mapToObj(i -> toStarted(sends.get(i), messages.get(i), true))
         .toList();
   }
 
   @Override
   public void lookUpLanesAgain() {
-    topics.lookUpAgain();
+    topics.invalidateLookups();
   }
 
   @Override
@@ -256,14 +257,14 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   }
 
   @Override
-  public LongSupplier reserveMemory(int partOfHeap, LongSupplier held) {
-    MemoryBudget.Share share = broker.state().memory().share(Long.MAX_VALUE, partOfHeap);
-    registerMemoryShare(share, held);
+  public LongSupplier reserveMemory(int heapDivisor, LongSupplier usedBytes) {
+    MemoryBudget.Share share = broker.state().memory().newMessageShare(Long.MAX_VALUE, heapDivisor);
+    registerMemoryShare(share, usedBytes);
     return share::currentLimitBytes;
   }
 
-  private void registerMemoryShare(MemoryBudget.Share share, LongSupplier held) {
-    share.trackUsage(held);
+  private void registerMemoryShare(MemoryBudget.Share share, LongSupplier usedBytes) {
+    share.trackUsage(usedBytes);
     memoryShares.add(share);
   }
 
@@ -271,7 +272,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   public void withdrawSends() {
     List<LaneSend> open = outcomes.unresolvedSends();
     open.forEach(
-        LaneSend::cancelRestOfRun); // first, or a run could be stored without its beginning
+        LaneSend::cancelLaterSendsOfRun); // first, or a run could be stored without its beginning
     synchronized (this) {
       withdrawalFlag.set(true);
       withdrawalFlag = new AtomicBoolean();
@@ -282,7 +283,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   }
 
   @Override
-  public BooleanSupplier watchOpenSends() {
+  public BooleanSupplier completionCheckOfOpenSends() {
     return CompletableFuture.allOf(completionFuturesOf(outcomes.unresolvedSends()))::isDone;
   }
 
@@ -303,7 +304,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     boolean all = outcomes.window.awaitEmpty(timeout);
     List<LaneSend> rest = entrance.abandonAll();
     closing.addAll(rest);
-    progress.writeLastReports(timeout.compareTo(CLOSING_GRACE) < 0 ? timeout : CLOSING_GRACE);
+    progressReporter.writeLastReports(
+        timeout.compareTo(CLOSING_GRACE) < 0 ? timeout : CLOSING_GRACE);
     topics.close();
     if (!all) {
       outcomes.window.awaitEmpty(CLOSING_GRACE);
@@ -318,13 +320,13 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     return report;
   }
 
-  private void logClosed(SendReport report, int abandoned) {
+  private void logClosed(SendReport report, int abandonedCount) {
     log.info(
         "Producer {} closed: {} confirmed, {} rejected, {} unknown; {} of them given up by closing",
         settings.source(),
         report.confirmed(),
         report.rejected(),
         report.unknown(),
-        abandoned);
+        abandonedCount);
   }
 }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SendEntrance {
   /** The most messages of a batch that pass together; also bounds how long a lane stays locked. */
-  private static final int MAX_RUN_MESSAGES = KeySequences.MOST_AT_ONCE;
+  private static final int MAX_MESSAGES_PER_CHUNK = KeySequences.MOST_AT_ONCE;
 
   private static final int MAX_LOOKUP_ATTEMPTS = 3;
 
@@ -37,12 +37,12 @@ final class SendEntrance {
   private final TopicLanes topics;
   private final SendAdmission admission;
   private final SendOutcomes<LaneSend> outcomes;
-  private final SendChecks checks;
+  private final SendChecks periodicChecks;
 
   /** Numbers the messages of keys from a store; null if lanes count these numbers themselves. */
   private final @Nullable KeySequencer keySequencer;
 
-  private volatile boolean abandoning;
+  private volatile boolean isAbandoningSends;
 
   SendEntrance(
       TopicLanes topics,
@@ -53,13 +53,14 @@ final class SendEntrance {
     this.admission = admission;
     this.outcomes = outcomes;
     this.keySequencer = keySequencer;
-    checks = new SendChecks(topics);
+    periodicChecks = new SendChecks(topics);
   }
 
   /** Passes a message to its lane, or rejects it; returns whether it reached its lane. */
-  boolean enter(LaneSend send) {
+  boolean admitOrReject(LaneSend send) {
     try {
-      if (!findLane(send, send.startNanos) || awaitRoom(send, send.startNanos) != null) {
+      if (!assignLaneOrReject(send, send.startNanos)
+          || enterWindowOrReject(send, send.startNanos) != null) {
         return false;
       }
     } catch (TransportException unreachable) {
@@ -67,13 +68,13 @@ final class SendEntrance {
       return false;
     }
     outcomes.registerInFlight(send);
-    checks.start();
-    if (abandoning) {
+    periodicChecks.start();
+    if (isAbandoningSends) {
       abandonSend(send);
       return false;
     }
     if (keySequencer != null && send.key != null) {
-      return keySequencer.numberAndOffer(
+      return keySequencer.assignNumbersAndOfferToLanes(
           List.of(send), send.startNanos, SendEntrance::offerToLanes);
     }
     send.lane().offer(send);
@@ -81,23 +82,23 @@ final class SendEntrance {
   }
 
   /** Passes the messages of a batch to their lanes, or rejects them. */
-  void enter(List<LaneSend> sends, long start) {
-    new Batch(start).enter(sends);
+  void admitOrReject(List<LaneSend> sends, long startNanos) {
+    new Batch(startNanos).admitOrReject(sends);
   }
 
   /**
    * Passes the first messages to their lanes, as far as that needs no wait; returns how many. Their
    * keys must have their numbers, if a store assigns them.
    *
-   * @param admitted gets each of those before another thread can
+   * @param onAdmitted gets each of those before another thread can
    */
-  int enterNow(List<LaneSend> sends, Consumer<LaneSend> admitted) {
+  int admitWithoutWaiting(List<LaneSend> sends, Consumer<LaneSend> onAdmitted) {
     int routed = 0;
     while (routed < sends.size() && topics.tryRouteWithoutLookup(sends.get(routed))) {
       routed++;
     }
-    List<LaneSend> entered = sends.subList(0, admission.enterNow(sends.subList(0, routed)));
-    entered.forEach(admitted);
+    List<LaneSend> entered = sends.subList(0, admission.tryEnterWindow(sends.subList(0, routed)));
+    entered.forEach(onAdmitted);
     if (registerUnlessClosing(entered)) {
       offerToLanes(entered);
     }
@@ -105,23 +106,23 @@ final class SendEntrance {
   }
 
   /**
-   * Takes one batch to its lanes. Its messages pass in runs: a run enters the window in one step,
-   * and locks each of its lanes once. While the caller waits for a lookup, all earlier messages
-   * have passed; while it waits for room, all that have a place have.
+   * Takes one batch to its lanes. Its messages pass in chunks: a chunk enters the window in one
+   * step, and locks each of its lanes once. While the caller waits for a lookup, all earlier
+   * messages have passed; while it waits for room, all that have a place have.
    */
   private final class Batch {
     private final long startNanos;
 
     /** The messages that have their lane, but no place in the window yet. */
-    private final List<LaneSend> pendingRun = new ArrayList<>();
+    private final List<LaneSend> chunkAwaitingWindow = new ArrayList<>();
 
     /**
      * The lanes in which a message was rejected. Their later messages are rejected too, so that no
      * key has a hole.
      */
-    private final Map<LaneSend.Lane, LaneSend> fullLanes = new HashMap<>();
+    private final Map<LaneSend.Lane, LaneSend> rejectedSendByFullLane = new HashMap<>();
 
-    private final Map<String, TransportException> unknownTopics = new HashMap<>();
+    private final Map<String, TransportException> lookupFailureByTopic = new HashMap<>();
 
     /** Whether all later messages are rejected. */
     private boolean rejectsRemaining;
@@ -130,24 +131,24 @@ final class SendEntrance {
       this.startNanos = startNanos;
     }
 
-    void enter(List<LaneSend> sends) {
+    void admitOrReject(List<LaneSend> sends) {
       for (LaneSend send : sends) {
         if (send.hasFailed()) {
-          admitPendingRun();
+          admitPendingChunk();
           rejectsRemaining = true;
         } else if (routeOrReject(send)) {
-          pendingRun.add(send);
-          if (pendingRun.size() == MAX_RUN_MESSAGES) {
-            admitPendingRun();
+          chunkAwaitingWindow.add(send);
+          if (chunkAwaitingWindow.size() == MAX_MESSAGES_PER_CHUNK) {
+            admitPendingChunk();
           }
         }
       }
-      admitPendingRun();
+      admitPendingChunk();
     }
 
     /** Gives a message its lane; false if it is rejected. */
     private boolean routeOrReject(LaneSend send) {
-      TransportException unknown = unknownTopics.get(send.message.topic());
+      TransportException unknown = lookupFailureByTopic.get(send.message.topic());
       if (unknown != null) {
         outcomes.rejectBeforeAdmission(send, LOOKUP_FAILED_REASON, unknown);
         return false;
@@ -155,40 +156,40 @@ final class SendEntrance {
       if (!rejectsRemaining && topics.tryRouteWithoutLookup(send)) {
         return true;
       }
-      admitPendingRun();
+      admitPendingChunk();
       if (rejectsRemaining) {
         rejectSend(send, EARLIER_MESSAGE_REFUSAL);
         return false;
       }
       try {
-        rejectsRemaining = !findLane(send, startNanos);
+        rejectsRemaining = !assignLaneOrReject(send, startNanos);
         return !rejectsRemaining;
       } catch (TransportException unreachable) {
-        unknownTopics.put(send.message.topic(), unreachable);
+        lookupFailureByTopic.put(send.message.topic(), unreachable);
         outcomes.rejectBeforeAdmission(send, LOOKUP_FAILED_REASON, unreachable);
         return false;
       }
     }
 
-    private void admitPendingRun() {
-      List<LaneSend> rest = withoutRefused(pendingRun);
+    private void admitPendingChunk() {
+      List<LaneSend> rest = rejectFollowersAndKeepRest(chunkAwaitingWindow);
       while (!rest.isEmpty()) {
-        int entered = admission.enterNow(rest);
+        int entered = admission.tryEnterWindow(rest);
         if (entered == 0 && awaitRoomOrMarkLaneFull(rest.get(0))) {
-          entered = 1 + admission.enterNow(rest.subList(1, rest.size()));
+          entered = 1 + admission.tryEnterWindow(rest.subList(1, rest.size()));
         }
         if (entered > 0) {
           numberAndOfferToLanes(rest.subList(0, entered));
         }
-        rest = withoutRefused(rest.subList(Math.max(1, entered), rest.size()));
+        rest = rejectFollowersAndKeepRest(rest.subList(Math.max(1, entered), rest.size()));
       }
-      pendingRun.clear();
+      chunkAwaitingWindow.clear();
     }
 
     private boolean awaitRoomOrMarkLaneFull(LaneSend send) {
-      Refusal refusal = awaitRoom(send, startNanos);
+      Refusal refusal = enterWindowOrReject(send, startNanos);
       if (refusal != null) {
-        fullLanes.put(send.lane(), send);
+        rejectedSendByFullLane.put(send.lane(), send);
         rejectsRemaining = !refusal.affectsOnlyLane();
       }
       return refusal == null;
@@ -202,20 +203,22 @@ final class SendEntrance {
         offerToLanes(entered);
       } else {
         rejectsRemaining =
-            !keySequencer.numberAndOffer(entered, startNanos, SendEntrance::offerToLanes);
+            !keySequencer.assignNumbersAndOfferToLanes(
+                entered, startNanos, SendEntrance::offerToLanes);
       }
     }
 
     /** Rejects the messages that must not follow a rejected one; returns the others. */
-    private List<LaneSend> withoutRefused(List<LaneSend> sends) {
-      if (!rejectsRemaining && fullLanes.isEmpty()) {
+    private List<LaneSend> rejectFollowersAndKeepRest(List<LaneSend> sends) {
+      if (!rejectsRemaining && rejectedSendByFullLane.isEmpty()) {
         return sends;
       }
       // After a move, the key of a rejected message may have another lane.
-      rejectsRemaining |= fullLanes.values().stream().anyMatch(LaneSend::isRoutedByOldLanes);
+      rejectsRemaining |=
+          rejectedSendByFullLane.values().stream().anyMatch(LaneSend::isRoutedByOldLanes);
       List<LaneSend> others = new ArrayList<>();
       for (LaneSend send : sends) {
-        if (rejectsRemaining || fullLanes.containsKey(send.lane())) {
+        if (rejectsRemaining || rejectedSendByFullLane.containsKey(send.lane())) {
           rejectSend(send, EARLIER_MESSAGE_REFUSAL);
         } else {
           others.add(send);
@@ -231,15 +234,15 @@ final class SendEntrance {
    *
    * @throws TransportException if its topic cannot be looked up
    */
-  private boolean findLane(LaneSend send, long start) {
+  private boolean assignLaneOrReject(LaneSend send, long startNanos) {
     if (topics.tryRouteWithoutLookup(send)) {
       return true;
     }
     Refusal refusal;
     try {
-      refusal = admission.awaitLookup(start);
+      refusal = admission.awaitLookupPossible(startNanos);
       if (refusal == null) {
-        lookUp(send, start);
+        lookUpLaneWithRetries(send, startNanos);
         return true;
       }
     } catch (InterruptedException interrupted) {
@@ -251,14 +254,14 @@ final class SendEntrance {
   }
 
   /** Repeats a lookup that got no answer, as on a connection that was just cut. */
-  private void lookUp(LaneSend send, long start) throws InterruptedException {
+  private void lookUpLaneWithRetries(LaneSend send, long startNanos) throws InterruptedException {
     TransportException unanswered = null;
     for (int tries = 1; ; tries++) {
       try {
-        topics.route(send, admission.remainingBlockTime(start));
+        topics.awaitLookupAndRoute(send, admission.remainingBlockTime(startNanos));
         return;
       } catch (TransportException failure) {
-        if (admission.remainingBlockTime(start).isZero()) {
+        if (admission.remainingBlockTime(startNanos).isZero()) {
           throw unanswered == null ? failure : unanswered; // says more than a timeout
         }
         if (failure.verdict() != Verdict.UNKNOWN || tries == MAX_LOOKUP_ATTEMPTS) {
@@ -270,10 +273,10 @@ final class SendEntrance {
   }
 
   /** Takes a place in the window and returns null, or rejects the message and returns why. */
-  private @Nullable Refusal awaitRoom(LaneSend send, long start) {
+  private @Nullable Refusal enterWindowOrReject(LaneSend send, long startNanos) {
     Refusal refusal;
     try {
-      refusal = admission.enterWindow(send, start);
+      refusal = admission.awaitWindowEntry(send, startNanos);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       refusal = INTERRUPTED_REFUSAL;
@@ -293,8 +296,8 @@ final class SendEntrance {
     for (LaneSend send : sends) {
       outcomes.registerInFlight(send);
     }
-    checks.start();
-    if (abandoning) {
+    periodicChecks.start();
+    if (isAbandoningSends) {
       sends.forEach(this::abandonSend);
       return false;
     }
@@ -319,7 +322,7 @@ final class SendEntrance {
 
   /** Gives up the sends in flight, which it returns, and all that enter later. */
   List<LaneSend> abandonAll() {
-    abandoning = true; // before listing the open sends: any that enters later sees this
+    isAbandoningSends = true; // before listing the open sends: any that enters later sees this
     List<LaneSend> open = outcomes.unresolvedSends();
     open.forEach(this::abandonSend);
     return open;

@@ -30,10 +30,10 @@ final class SendFactory {
   private final SteadyClock clock;
   private final SendObservations observations;
   private final SendOutcomes<LaneSend> outcomes;
-  private final long lastTryNanos;
+  private final long lastAttemptWithinNanos;
 
   /** Whether generating an id may wait. If not, a batch need not read the clock for each id. */
-  private final boolean idsMayWait;
+  private final boolean idGenerationMayBlock;
 
   SendFactory(
       ProducerSettings settings,
@@ -44,8 +44,8 @@ final class SendFactory {
     this.clock = clock;
     this.observations = observations;
     this.outcomes = outcomes;
-    lastTryNanos = settings.lastAttemptWithinNanos();
-    idsMayWait = !(settings.ids() instanceof UuidV7Ids);
+    lastAttemptWithinNanos = settings.lastAttemptWithinNanos();
+    idGenerationMayBlock = !(settings.ids() instanceof UuidV7Ids);
   }
 
   /** A send that starts now. */
@@ -57,16 +57,18 @@ final class SendFactory {
    * The sends of a batch that started at this moment. All their ids are generated within one {@code
    * maxBlock}; after one failed, none is generated any more.
    */
-  List<LaneSend> create(List<Message> messages, SendBatch batch, long start) {
+  List<LaneSend> create(List<Message> messages, SendBatch batch, long startNanos) {
     List<LaneSend> sends = new ArrayList<>(messages.size());
     boolean generated = true;
     for (Message message : messages) {
       Duration left =
-          idsMayWait ? settings.maxBlock().minusNanos(clock.nanos() - start) : settings.maxBlock();
+          idGenerationMayBlock
+              ? settings.maxBlock().minusNanos(clock.nanos() - startNanos)
+              : settings.maxBlock();
       LaneSend send =
           generated
-              ? createWithIdAndObservation(message, batch, left, start)
-              : newLaneSend(message, message.id().orElse(""), batch, start);
+              ? createWithIdAndObservation(message, batch, left, startNanos)
+              : newLaneSend(message, message.id().orElse(""), batch, startNanos);
       generated = generated && !send.hasFailed();
       sends.add(send);
     }
@@ -77,52 +79,54 @@ final class SendFactory {
    * Sends that can be dropped unsent, since creating them has no effect: none if sends have real
    * observations, and none from the first message on that lacks its id.
    */
-  List<LaneSend> createNumbered(List<Numbered> messages, AtomicBoolean withdrawn, long start) {
+  List<LaneSend> createNumbered(
+      List<Numbered> messages, AtomicBoolean withdrawalFlag, long startNanos) {
     List<LaneSend> sends = new ArrayList<>(messages.size());
     for (Numbered one : messages) {
       String id = one.message().id().orElse(null);
-      if (id == null || observations.hasRealObservations()) {
+      if (id == null || observations.usesObservationRegistry()) {
         break;
       }
-      LaneSend send = newLaneSend(one.message(), id, null, start);
+      LaneSend send = newLaneSend(one.message(), id, null, startNanos);
       send.setAssignedKeyNumber(one.number(), one.isResend());
       send.placeInRun = one.placeInRun();
-      send.withdrawalFlag = withdrawn;
+      send.withdrawalFlag = withdrawalFlag;
       sends.add(send);
     }
     return sends;
   }
 
   /** Starts the timers of a send from {@link #createNumbered} that is not dropped. */
-  void startTimers(LaneSend send) {
-    send.setObservation(observations.beginTimed(send.message));
+  void startMetricTimers(LaneSend send) {
+    send.setObservation(observations.startTimersOnly(send.message));
   }
 
   private LaneSend createWithIdAndObservation(
-      Message message, @Nullable SendBatch batch, Duration longest, long began) {
+      Message message, @Nullable SendBatch batch, Duration maxIdWait, long startNanos) {
     String own = message.id().orElse(null);
     String generated;
     try {
-      generated = own == null ? settings.ids().next(longest) : own;
+      generated = own == null ? settings.ids().next(maxIdWait) : own;
     } catch (RuntimeException failed) {
-      LaneSend without = newLaneSend(message, "", batch, began);
+      LaneSend without = newLaneSend(message, "", batch, startNanos);
       outcomes.rejectBeforeAdmission(without, NO_ID_REASON, failed);
       return without;
     }
     String id = own == null ? Names.requireNonBlank("message id", generated) : own;
     SendObservation observation =
-        observations.hasRealObservations()
+        observations.usesObservationRegistry()
             ? observations.beginObservation(message.id(id))
-            : observations.beginTimed(message);
+            : observations.startTimersOnly(message);
     Message sent = observation == null ? message : observation.message();
-    LaneSend send = newLaneSend(sent, id, batch, began);
+    LaneSend send = newLaneSend(sent, id, batch, startNanos);
     send.setObservation(observation);
     return send;
   }
 
-  private LaneSend newLaneSend(Message message, String id, @Nullable SendBatch batch, long began) {
-    SendAttempts attempts = new SendAttempts(settings.retry(), lastTryNanos);
-    LaneSend send = new LaneSend(message, id, attempts, began, batch);
+  private LaneSend newLaneSend(
+      Message message, String id, @Nullable SendBatch batch, long startNanos) {
+    SendAttempts attempts = new SendAttempts(settings.retry(), lastAttemptWithinNanos);
+    LaneSend send = new LaneSend(message, id, attempts, startNanos, batch);
     if (batch != null) {
       batch.add(send);
     }

@@ -8,7 +8,10 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** How many of the records that the broker counted a run must still pass. Pure. */
+/**
+ * Counts down the records of the dead-letter topic that a replay still has to process, from the
+ * broker's count. Pure.
+ */
 final class Countdown {
   /** Stands for all lanes, if the broker does not count by lane. */
   private static final int ALL_LANES = -1;
@@ -16,7 +19,7 @@ final class Countdown {
   private final Map<Integer, Long> remainingByLane;
   private final long total;
   private final @Nullable String whyCountIsUnknown;
-  private long passedCount;
+  private long processedRecordCount;
 
   private Countdown(Map<Integer, Long> remainingByLane, @Nullable String whyCountIsUnknown) {
     this.remainingByLane = new HashMap<>(remainingByLane);
@@ -24,8 +27,8 @@ final class Countdown {
     this.whyCountIsUnknown = whyCountIsUnknown;
   }
 
-  static Countdown of(Map<Integer, Long> lanes) {
-    return new Countdown(lanes, null);
+  static Countdown of(Map<Integer, Long> recordCountByLane) {
+    return new Countdown(recordCountByLane, null);
   }
 
   static Countdown of(Backlog backlog) {
@@ -54,12 +57,12 @@ final class Countdown {
     return total;
   }
 
-  long passedCount() {
-    return passedCount;
+  long processedRecordCount() {
+    return processedRecordCount;
   }
 
-  void countPassedRecord(int lane) {
-    passedCount++;
+  void countProcessedRecord(int lane) {
+    processedRecordCount++;
     remainingByLane.computeIfPresent(
         remainingByLane.containsKey(ALL_LANES) ? ALL_LANES : lane, (same, count) -> count - 1);
   }
@@ -71,9 +74,9 @@ final class Countdown {
   }
 
   /** Whether the count is known, and used up in all lanes but those that ended in another way. */
-  boolean hasReachedZero(IntPredicate ended) {
+  boolean hasReachedZero(IntPredicate isLaneAtEnd) {
     return isKnown()
         && remainingByLane.entrySet().stream()
-            .allMatch(lane -> lane.getValue() <= 0 || ended.test(lane.getKey()));
+            .allMatch(lane -> lane.getValue() <= 0 || isLaneAtEnd.test(lane.getKey()));
   }
 }

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 
 /** The conditions that select dead letters, combined with AND. Pure; not thread-safe. */
 public final class Criteria implements Predicate<Received> {
-  private static final int MAX_NAMED_IDS = 100;
+  private static final int MAX_IDS_IN_DESCRIPTION = 100;
 
   private final List<String> descriptions = new ArrayList<>();
   private Predicate<Received> builtInCondition = letter -> true;
@@ -26,7 +26,7 @@ public final class Criteria implements Predicate<Received> {
 
   public void selectIds(Set<String> ids) {
     selectsOneId |= ids.size() == 1;
-    List<String> first = ids.stream().sorted().limit(MAX_NAMED_IDS).toList();
+    List<String> first = ids.stream().sorted().limit(MAX_IDS_IN_DESCRIPTION).toList();
     String more = first.size() < ids.size() ? " and " + (ids.size() - first.size()) + " more" : "";
     addCondition("ids " + first + more, letter -> ids.contains(letter.id()));
   }
@@ -62,9 +62,9 @@ public final class Criteria implements Predicate<Received> {
         "topic " + topic, letter -> topic.equals(letter.headers().get(DeadLetterHeaders.TOPIC)));
   }
 
-  public void selectWhere(Predicate<Received> choice) {
+  public void selectWhere(Predicate<Received> condition) {
     descriptions.add("a condition in code");
-    userCondition = userCondition.and(choice);
+    userCondition = userCondition.and(condition);
     hasUserCondition = true;
   }
 
@@ -86,7 +86,7 @@ public final class Criteria implements Predicate<Received> {
   }
 
   /** Tests without the user's code, which must see each letter only once. */
-  boolean mayMatch(Received letter) {
+  boolean matchesBuiltInConditions(Received letter) {
     return builtInCondition.test(letter);
   }
 

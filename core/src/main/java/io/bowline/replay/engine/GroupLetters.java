@@ -30,7 +30,7 @@ public final class GroupLetters {
   private final Selection selection;
   private final ReplayLimits limits;
   private final Consumer<ReplayProgress> progressListener;
-  private final RunTime runTime;
+  private final RunTime timeBudget;
   private final LetterScan scan;
 
   /**
@@ -48,8 +48,8 @@ public final class GroupLetters {
     this.selection = selection;
     this.limits = limits;
     this.progressListener = progressListener;
-    this.runTime = new RunTime(broker.machine(), limits.timeout());
-    this.scan = new LetterScan(broker.transport(), selection, limits, runTime, progressListener);
+    this.timeBudget = new RunTime(broker.machine(), limits.timeout());
+    this.scan = new LetterScan(broker.transport(), selection, limits, timeBudget, progressListener);
   }
 
   public DeadLetterSummary read(Consumer<Received> reader) {
@@ -69,7 +69,7 @@ public final class GroupLetters {
     CauseCounts counts = new CauseCounts();
     scan.allowUnknownPosition();
     return toSummary(
-        counts, scan.readRevocably(countingVisitor(counts, letter -> {}), counts::clear));
+        counts, scan.readInOnePassIfPossible(countingVisitor(counts, letter -> {}), counts::clear));
   }
 
   private Predicate<Received> countingVisitor(CauseCounts counts, Consumer<Received> reader) {
@@ -98,46 +98,48 @@ public final class GroupLetters {
   }
 
   /** Replays, or reports what that would do. */
-  public ReplayReport replay(String who, Consumer<Entry> results) {
+  public ReplayReport replay(String operator, Consumer<Entry> results) {
     ReplayTally tally = new ReplayTally(selection, results);
-    Ending ending = runWithChangeLog(who, tally);
+    Ending ending = runWithChangeLog(operator, tally);
     List<String> warnings = new ArrayList<>();
     if (!selection.change().onlyToGroup()) {
       warnings.addAll(
-          OtherGroups.warn(broker.transport().admin(), tally.topics(), selection.group()));
+          OtherGroups.warnThatReplayReachesOthers(
+              broker.transport().admin(), tally.replayTargetTopics(), selection.group()));
     }
     Optional.ofNullable(unrecordedPositionWarning).ifPresent(warnings::add);
     return tally.replayReport(limits.dryRun(), ending, warnings);
   }
 
   /** Discards, or reports what that would do. */
-  public DiscardReport discard(String who, Consumer<String> ids) {
-    ReplayTally tally = new ReplayTally(selection, entry -> ids.accept(entry.id()));
-    Ending ending = runWithChangeLog(who, tally);
+  public DiscardReport discard(String operator, Consumer<String> onDiscardedId) {
+    ReplayTally tally = new ReplayTally(selection, entry -> onDiscardedId.accept(entry.id()));
+    Ending ending = runWithChangeLog(operator, tally);
     return tally.discardReport(limits.dryRun(), ending, unrecordedPositionWarning);
   }
 
-  private Ending runWithChangeLog(String who, ReplayTally tally) {
+  private Ending runWithChangeLog(String operator, ReplayTally tally) {
     if (limits.dryRun()) {
       return dryRun(tally);
     }
-    writeChangeLog(who, "started");
+    writeChangeLog(operator, "started");
     Ending ending;
     try {
       ending = replayOrDiscard(tally, true);
     } catch (RuntimeException failed) {
-      writeChangeLog(who, "failed");
+      writeChangeLog(operator, "failed");
       throw failed;
     }
-    List<String> ids = tally.changedIds().stream().limit(MAX_LOGGED_IDS).toList();
+    List<String> ids = tally.replayedOrDiscardedIds().stream().limit(MAX_LOGGED_IDS).toList();
     String end =
         ending.end() == ReplayReport.End.LIMIT ? "at the requested number" : ending.end().name();
-    writeChangeLog(who, "ended %s with %s, the first: %s".formatted(end, tally, ids));
+    writeChangeLog(operator, "ended %s with %s, the first: %s".formatted(end, tally, ids));
     return ending;
   }
 
-  private void writeChangeLog(String who, String state) {
-    ChangeLog.record(who, broker.machine().clock().instant(), selection + " " + state);
+  private void writeChangeLog(String operator, String state) {
+    ChangeLog.logOperatorAction(
+        operator, broker.machine().clock().instant(), selection + " " + state);
   }
 
   private Ending dryRun(ReplayTally tally) {
@@ -157,15 +159,15 @@ public final class GroupLetters {
   /**
    * Searches the dead letters, and replays or discards the selected ones.
    *
-   * @param mayRestore whether a position that the broker has forgotten is restored first. The
-   *     search is then repeated, since it has counted letters that are settled
+   * @param mayRestorePositions whether a position that the broker has forgotten is restored first.
+   *     The search is then repeated, since it has counted letters that are settled
    */
-  private Ending replayOrDiscard(ReplayTally tally, boolean mayRestore) {
+  private Ending replayOrDiscard(ReplayTally tally, boolean mayRestorePositions) {
     int lanes = broker.transport().lanes(selection.topic());
     Marks marks = new Marks(selection, broker.transport());
     Survey survey = new Survey(selection, marks);
     Optional<Ending> searched =
-        scan.search(
+        scan.browseAllRecords(
                 delivery -> {
                   Received record = delivery.asReceived();
                   if (marks.isUnsettledLetter(record)) {
@@ -175,7 +177,8 @@ public final class GroupLetters {
                 })
             .map(this::failIfGroupUnknown);
     if (searched.isEmpty()) {
-      return writeBack(new ReplayRun.Start(lanes, scan.countRecords(), marks, false), tally);
+      return replayAndWriteBackRest(
+          new ReplayRun.Start(lanes, scan.awaitRecordCount(), marks, false), tally);
     }
     Ending found = searched.get();
     if (!found.isComplete()) {
@@ -186,37 +189,39 @@ public final class GroupLetters {
             .transport()
             .capability(ExpiringPositions.class)
             .map(expiring -> new PositionMarks(broker, expiring, selection, marks));
-    if (mayRestore && position.filter(PositionMarks::restoreForgottenPositions).isPresent()) {
+    if (mayRestorePositions
+        && position.filter(PositionMarks::restoreForgottenPositions).isPresent()) {
       found.losses().forEach(tally::recordLoss);
       return replayOrDiscard(tally, false);
     }
-    Ending ending = markOrWriteBack(found, survey, lanes, marks, tally);
-    Duration left = Durations.min(runTime.remainingTime(), limits.arrivalTimeout());
+    Ending ending = settleInPlaceOrWriteBack(found, survey, lanes, marks, tally);
+    Duration left = Durations.min(timeBudget.remainingTime(), limits.arrivalTimeout());
     unrecordedPositionWarning =
-        position.flatMap(marked -> marked.markCurrentPosition(left)).orElse(null);
+        position.flatMap(marked -> marked.savePositionInTopic(left)).orElse(null);
     return ending;
   }
 
-  private Ending markOrWriteBack(
-      Ending found, Survey survey, int lanes, Marks marks, ReplayTally tally) {
-    if (survey.isEmpty() && found.losses().isEmpty()) {
-      return found;
+  private Ending settleInPlaceOrWriteBack(
+      Ending searchResult, Survey survey, int lanes, Marks marks, ReplayTally tally) {
+    if (survey.isEmpty() && searchResult.losses().isEmpty()) {
+      return searchResult;
     }
-    found.losses().forEach(tally::recordLoss);
-    if (!survey.favoursMarks()) {
-      boolean lost = !found.losses().isEmpty();
-      return writeBack(new ReplayRun.Start(lanes, survey.countdown(), marks, lost), tally);
+    searchResult.losses().forEach(tally::recordLoss);
+    if (!survey.prefersTombstonesToWriteBack()) {
+      boolean lost = !searchResult.losses().isEmpty();
+      return replayAndWriteBackRest(
+          new ReplayRun.Start(lanes, survey.countdown(), marks, lost), tally);
     }
     try (LetterSender sender = new LetterSender(broker, selection, tally)) {
-      return new MarkingRun(broker, selection, limits, runTime, marks, tally, sender).run(scan);
+      return new MarkingRun(broker, selection, limits, timeBudget, marks, tally, sender).run(scan);
     }
   }
 
-  private Ending writeBack(ReplayRun.Start start, ReplayTally tally) {
+  private Ending replayAndWriteBackRest(ReplayRun.Start start, ReplayTally tally) {
     try (LetterSender sender = new LetterSender(broker, selection, tally)) {
       return new ReplayRun(
-              broker, limits, runTime, selection, sender, start, tally, progressListener)
-          .run(runTime.remainingTime());
+              broker, limits, timeBudget, selection, sender, start, tally, progressListener)
+          .run(timeBudget.remainingTime());
     }
   }
 }

@@ -17,7 +17,7 @@ final class GroupReader {
 
   private final Subscription subscription;
   private final ReplayLimits limits;
-  private final RunTime runTime;
+  private final RunTime timeBudget;
   private final Countdown countdown;
   private long lastProgressNanos;
   private boolean hasProgressed;
@@ -25,17 +25,17 @@ final class GroupReader {
   private int largestLetterBytes;
 
   GroupReader(
-      Subscription subscription, ReplayLimits limits, RunTime runTime, Countdown countdown) {
+      Subscription subscription, ReplayLimits limits, RunTime timeBudget, Countdown countdown) {
     this.subscription = subscription;
     this.limits = limits;
-    this.runTime = runTime;
+    this.timeBudget = timeBudget;
     this.countdown = countdown;
-    this.lastProgressNanos = runTime.nowNanos();
+    this.lastProgressNanos = timeBudget.nowNanos();
   }
 
-  List<Delivery> poll(int most, Duration wait) {
+  List<Delivery> poll(int maxLetters, Duration wait) {
     int fitting = largestLetterBytes == 0 ? 1 : Math.max(1, POLL_BYTES / largestLetterBytes);
-    List<Delivery> letters = subscription.poll(Math.min(most, fitting), wait);
+    List<Delivery> letters = subscription.poll(Math.min(maxLetters, fitting), wait);
     letters.forEach(letter -> largestLetterBytes = Math.max(largestLetterBytes, letter.size()));
     hasPolled = true;
     return letters;
@@ -44,11 +44,11 @@ final class GroupReader {
   /** A lane or a letter has arrived, or a letter was dealt with. */
   void recordProgress() {
     hasProgressed = true;
-    lastProgressNanos = runTime.nowNanos();
+    lastProgressNanos = timeBudget.nowNanos();
   }
 
   boolean isSilentFor(Duration span) {
-    return runTime.hasPassed(lastProgressNanos, span);
+    return timeBudget.hasPassed(lastProgressNanos, span);
   }
 
   /**
@@ -56,13 +56,13 @@ final class GroupReader {
    *
    * @param expectsMore whether a letter is known to be on its way
    */
-  boolean isQuiet(boolean expectsMore) {
+  boolean isSilentLongEnoughToEnd(boolean expectsMore) {
     return isSilentFor(
         hasProgressed && !expectsMore ? limits.quietTime() : limits.arrivalTimeout());
   }
 
   /** Whether letters that the broker counts are no longer worth waiting for. */
-  boolean isOverdue() {
+  boolean isSilentPastTakeoverTimeout() {
     return isSilentFor(limits.takeoverTimeout());
   }
 
@@ -70,9 +70,11 @@ final class GroupReader {
    * Whether all counted letters have passed. A queue that cannot be read may be counted as empty,
    * so at least one poll must work.
    *
-   * @param ended the lanes whose end is known in another way
+   * @param isLaneAtEnd the lanes whose end is known in another way
    */
-  boolean hasReadAllCounted(IntPredicate ended) {
-    return hasPolled && countdown.hasReachedZero(ended) && subscription.readFailure().isEmpty();
+  boolean hasReadAllCounted(IntPredicate isLaneAtEnd) {
+    return hasPolled
+        && countdown.hasReachedZero(isLaneAtEnd)
+        && subscription.readFailure().isEmpty();
   }
 }

@@ -24,10 +24,10 @@ record LetterCause(String exception, String reason) {
     String reason = letter.headers().getOrDefault(DeadLetterHeaders.REASON, "");
     return new LetterCause(
         truncate(exception, MAX_EXCEPTION_CHARS),
-        truncate(withoutNumbers(reason), MAX_REASON_CHARS));
+        truncate(maskWordsWithDigits(reason), MAX_REASON_CHARS));
   }
 
-  private static String withoutNumbers(String reason) {
+  private static String maskWordsWithDigits(String reason) {
     StringBuilder shown = new StringBuilder();
     int at = 0;
     while (at < reason.length() && shown.length() <= MAX_REASON_CHARS) {
@@ -48,11 +48,12 @@ record LetterCause(String exception, String reason) {
     return c == '-' || c == '_' || (c < 128 && Character.isLetterOrDigit(c));
   }
 
-  private static String truncate(String text, int most) {
-    if (text.length() <= most) {
+  private static String truncate(String text, int maxChars) {
+    if (text.length() <= maxChars) {
       return text;
     }
-    return text.substring(0, Character.isLowSurrogate(text.charAt(most)) ? most - 1 : most);
+    return text.substring(
+        0, Character.isLowSurrogate(text.charAt(maxChars)) ? maxChars - 1 : maxChars);
   }
 
   /**

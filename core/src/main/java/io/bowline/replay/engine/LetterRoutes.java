@@ -17,14 +17,14 @@ import java.util.function.Predicate;
  * Asks the transport what the letters of one run need to reach their group. Confined to one thread.
  */
 final class LetterRoutes {
-  private static final int MAX_TOPICS = 1_000;
+  private static final int MAX_CACHED_TOPICS = 1_000;
 
   private final Optional<LetterQueues> queues;
   private final BrokerAdmin admin;
   private final Selection selection;
   private final Predicate<Received> isLastCopy;
   private final Map<String, Optional<TransportException>> refusalsByTopic =
-      new BoundedMap<>(MAX_TOPICS);
+      new BoundedMap<>(MAX_CACHED_TOPICS);
 
   LetterRoutes(Transport transport, Selection selection) {
     this.queues = transport.capability(LetterQueues.class);
@@ -41,7 +41,7 @@ final class LetterRoutes {
    *
    * @throws TransportException if that cannot be found out
    */
-  boolean isSpareCopy(Received letter) {
+  boolean isRedundantCopyOfOtherGroup(Received letter) {
     return selection.isOfOtherGroup(letter) && !isLastCopy.test(letter);
   }
 
@@ -79,7 +79,7 @@ final class LetterRoutes {
    * Whether a filter of the broker may drop a replayed message: see {@link
    * BrokerAdmin#filtersStoredMessages}.
    */
-  boolean mayBeFiltered() {
+  boolean mayBrokerFilterReplays() {
     return admin.filtersStoredMessages();
   }
 }

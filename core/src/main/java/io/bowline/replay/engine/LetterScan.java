@@ -28,17 +28,17 @@ import org.slf4j.LoggerFactory;
 /** Passes over the dead letters of a group that acknowledge nothing. Confined to one thread. */
 final class LetterScan {
   private static final Logger log = LoggerFactory.getLogger(LetterScan.class);
-  private static final int MAX_NAMED_GROUPS = 10;
+  private static final int MAX_GROUPS_IN_ERROR = 10;
 
   private final Transport transport;
   private final BrokerAdmin admin;
   private final Selection selection;
   private final ReplayLimits limits;
-  private final RunTime runTime;
+  private final RunTime timeBudget;
   private final Consumer<ReplayProgress> progressListener;
   private final Set<String> otherGroups = new TreeSet<>();
   private boolean groupIsKnown;
-  private boolean needsPosition = true;
+  private boolean requiresReplayGroupPosition = true;
 
   /** Why all retained letters are read, instead of those after the position of the replays. */
   private @Nullable String unknownPositionWarning;
@@ -47,18 +47,18 @@ final class LetterScan {
       Transport transport,
       Selection selection,
       ReplayLimits limits,
-      RunTime runTime,
+      RunTime timeBudget,
       Consumer<ReplayProgress> progressListener) {
     this.transport = transport;
     this.admin = transport.admin();
     this.selection = selection;
     this.limits = limits;
-    this.runTime = runTime;
+    this.timeBudget = timeBudget;
     this.progressListener = progressListener;
   }
 
   /** Passes all records to a visitor; empty if the broker cannot do that without a member. */
-  Optional<Ending> search(Consumer<Delivery> visitor) {
+  Optional<Ending> browseAllRecords(Consumer<Delivery> visitor) {
     return openCursor()
         .map(
             cursor ->
@@ -74,26 +74,26 @@ final class LetterScan {
   /** Passes the letters of all groups to a visitor, as long as it returns true. */
   Ending read(Predicate<Received> visitor) {
     Marks marks = new Marks(selection, transport);
-    return search(marks::noteIfMark)
+    return browseAllRecords(marks::recordIfTombstone)
         .map(searched -> readIfSearchCompleted(searched, marks, visitor))
         .orElseGet(() -> readAsMember(marks, visitor));
   }
 
   /**
-   * As {@link #read(Predicate)}, but visits the letters while it searches for marks, which saves
-   * the second pass if there are none.
+   * As {@link #read(Predicate)}, but visits the letters while it searches for tombstones, which
+   * saves the second pass if there are none.
    *
-   * @param revoke undoes all visits, since some may have been of settled letters
+   * @param undoVisits undoes all visits, since some may have been of settled letters
    */
-  Ending readRevocably(Predicate<Received> visitor, Runnable revoke) {
+  Ending readInOnePassIfPossible(Predicate<Received> visitor, Runnable undoVisits) {
     Marks marks = new Marks(selection, transport);
     Predicate<Delivery> letters = toLetterVisitor(marks, visitor);
     AtomicBoolean wanted = new AtomicBoolean(true);
     Optional<Ending> searched =
-        search(
+        browseAllRecords(
             record -> {
-              marks.noteIfMark(record);
-              if (!marks.mayHideAnyLetter() && wanted.get() && !letters.test(record)) {
+              marks.recordIfTombstone(record);
+              if (!marks.mayHaveSeenSettledLetters() && wanted.get() && !letters.test(record)) {
                 wanted.set(false);
               }
             });
@@ -102,28 +102,32 @@ final class LetterScan {
     }
     Ending first = searched.get();
     groupIsKnown |= !marks.isEmpty();
-    if (first.isComplete() && !marks.mayHideAnyLetter()) {
+    if (first.isComplete() && !marks.mayHaveSeenSettledLetters()) {
       return wanted.get() ? first : new Ending(End.LIMIT, null, null, first.losses());
     }
-    revoke.run();
+    undoVisits.run();
     return readIfSearchCompleted(first, marks, visitor);
   }
 
-  private Ending readIfSearchCompleted(Ending searched, Marks marks, Predicate<Received> visitor) {
-    return searched.isComplete() ? read(marks, Step.READING, visitor) : searched;
+  private Ending readIfSearchCompleted(
+      Ending searchResult, Marks marks, Predicate<Received> visitor) {
+    return searchResult.isComplete() ? read(marks, Step.READING, visitor) : searchResult;
   }
 
   private Ending readAsMember(Marks marks, Predicate<Received> visitor) {
-    Countdown countdown = countRecords();
+    Countdown countdown = awaitRecordCount();
     groupIsKnown = true; // the group was counted, or is about to be created
-    MemberCursor member = new MemberCursor(transport, selection, limits, runTime, countdown);
+    MemberCursor member = new MemberCursor(transport, selection, limits, timeBudget, countdown);
     Ending read = readAndCloseCursor(member, Step.READING, toLetterVisitor(marks, visitor));
     return read.end() == End.DONE
         ? new Ending(End.DONE, null, countdown.uncertainEndWarning(), read.losses())
         : read;
   }
 
-  /** The second pass, after a {@link #search} has found the marks. */
+  /**
+   * Reads the unsettled dead letters in a second pass, after {@link #browseAllRecords} has found
+   * the tombstones of the settled ones.
+   */
   Ending read(Marks marks, Step step, Predicate<Received> visitor) {
     groupIsKnown |= !marks.isEmpty();
     BacklogCursor cursor =
@@ -139,7 +143,7 @@ final class LetterScan {
 
   /** For a caller that only looks: if the replays' position is denied, all letters are read. */
   void allowUnknownPosition() {
-    needsPosition = false;
+    requiresReplayGroupPosition = false;
   }
 
   /** Why the letters that were read may include settled ones; null if they do not. */
@@ -154,7 +158,7 @@ final class LetterScan {
     try {
       return admin.browse(selection.topic(), selection.readingGroup());
     } catch (TransportException failed) {
-      if (needsPosition || failed.verdict() != Verdict.REFUSED) {
+      if (requiresReplayGroupPosition || failed.verdict() != Verdict.REFUSED) {
         throw failed;
       }
       BacklogCursor all = admin.browse(selection.topic()).orElseThrow(() -> failed);
@@ -203,7 +207,7 @@ final class LetterScan {
     long total = cursor.size();
     return CursorPass.read(
         cursor,
-        runTime::isOver,
+        timeBudget::isOver,
         visitor,
         done -> progressListener.accept(new ReplayProgress(step, done, total)));
   }
@@ -214,8 +218,8 @@ final class LetterScan {
    * @throws TransportException REFUSED if one still does after a wait, or if a count is needed and
    *     refused
    */
-  Countdown countRecords() {
-    long since = runTime.nowNanos();
+  Countdown awaitRecordCount() {
+    long since = timeBudget.nowNanos();
     while (true) {
       if (!isHeldByOtherMember()) {
         Countdown counted = countdownFromBacklog();
@@ -223,9 +227,9 @@ final class LetterScan {
           return counted;
         }
       }
-      if (runTime.isOver()
-          || runTime.hasPassed(since, limits.takeoverTimeout())
-          || !runTime.pauseBeforeRetry()) {
+      if (timeBudget.isOver()
+          || timeBudget.hasPassed(since, limits.takeoverTimeout())
+          || !timeBudget.pauseBeforeRetry()) {
         throw new TransportException(
             Verdict.REFUSED,
             "The dead letters of %s cannot be counted while another member of group %s reads them. Try again when it has ended"
@@ -242,8 +246,8 @@ final class LetterScan {
     try {
       return Countdown.of(admin.backlog(selection.topic(), selection.readingGroup()));
     } catch (TransportException uncounted) {
-      if (limits.needsCount()
-          || (limits.dryRun() && limits.needsGroup() && isReadingGroupMissing())) {
+      if (limits.requiresBrokerCount()
+          || (limits.dryRun() && limits.requiresKnownGroup() && isReadingGroupMissing())) {
         throw new TransportException(
             uncounted.verdict(),
             "The dead letters of %s are read as group %s, for which they cannot be counted: %s"
@@ -272,7 +276,7 @@ final class LetterScan {
   void noteGroup(Received letter) {
     if (!selection.isOfOtherGroup(letter)) {
       groupIsKnown = true;
-    } else if (otherGroups.size() < MAX_NAMED_GROUPS) {
+    } else if (otherGroups.size() < MAX_GROUPS_IN_ERROR) {
       otherGroups.add(letter.headers().getOrDefault(DeadLetterHeaders.GROUP, ""));
     }
   }
@@ -280,7 +284,7 @@ final class LetterScan {
   /** After a complete pass: the error if neither a letter nor the broker knows the group. */
   @Nullable String describeUnknownGroup() {
     if (groupIsKnown
-        || !limits.needsGroup()
+        || !limits.requiresKnownGroup()
         || isGroupKnownToBroker(selection.readingGroup())
         || isGroupKnownToBroker(selection.group())) {
       return null;

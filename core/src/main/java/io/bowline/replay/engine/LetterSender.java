@@ -44,10 +44,10 @@ final class LetterSender implements AutoCloseable {
 
   /**
    * Whether the letter belongs to another group that does not need this copy: see {@link
-   * LetterRoutes#isSpareCopy}.
+   * LetterRoutes#isRedundantCopyOfOtherGroup}.
    */
-  boolean isSpareCopy(Received letter) {
-    return routes.isSpareCopy(letter);
+  boolean isRedundantCopyOfOtherGroup(Received letter) {
+    return routes.isRedundantCopyOfOtherGroup(letter);
   }
 
   /**
@@ -69,12 +69,14 @@ final class LetterSender implements AutoCloseable {
    */
   CompletableFuture<Receipt> sendToOriginalTopic(Received letter) {
     Message message = selection.copyForOriginalTopic(letter);
-    if (selection.change().onlyToGroup() || letter.tag().isEmpty() || !routes.mayBeFiltered()) {
+    if (selection.change().onlyToGroup()
+        || letter.tag().isEmpty()
+        || !routes.mayBrokerFilterReplays()) {
       return producer.send(message);
     }
     return producer
-        .send(selection.forGroup(message))
-        .thenCombine(producer.send(selection.forOtherGroups(message)), (own, others) -> own);
+        .send(selection.restrictToGroup(message))
+        .thenCombine(producer.send(selection.restrictToOtherGroups(message)), (own, others) -> own);
   }
 
   CompletableFuture<Receipt> sendBackToDeadLetters(Received letter) {
@@ -86,7 +88,7 @@ final class LetterSender implements AutoCloseable {
    *
    * @return true if it is a refusal, after which other keys continue; otherwise the run must stop
    */
-  boolean noteRefusal(Received letter, @Nullable Throwable failure) {
+  boolean recordIfRefusal(Received letter, @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     boolean refused = cause instanceof SendException send && send.isRefused();
     if (!refused || (letter.key().isPresent() && refusedKeys.size() >= MAX_REFUSED_KEYS)) {

@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  * Confined to one thread.
  */
 final class MarkingRun {
-  private static final long BATCH_BYTES = 8L << 20;
+  private static final long MAX_BATCH_BYTES = 8L << 20;
 
   private final Connected broker;
   private final Selection selection;
   private final ReplayLimits limits;
-  private final RunTime runTime;
-  private final Marks marks;
+  private final RunTime timeBudget;
+  private final Marks tombstones;
   private final ReplayTally tally;
   private final LetterSender sender;
 
@@ -46,21 +46,21 @@ final class MarkingRun {
       Connected broker,
       Selection selection,
       ReplayLimits limits,
-      RunTime runTime,
-      Marks marks,
+      RunTime timeBudget,
+      Marks tombstones,
       ReplayTally tally,
       LetterSender sender) {
     this.broker = broker;
     this.selection = selection;
     this.limits = limits;
-    this.runTime = runTime;
-    this.marks = marks;
+    this.timeBudget = timeBudget;
+    this.tombstones = tombstones;
     this.tally = tally;
     this.sender = sender;
   }
 
   Ending run(LetterScan scan) {
-    Ending read = scan.read(marks, Step.CHANGING, this::processLetter);
+    Ending read = scan.read(tombstones, Step.CHANGING, this::processLetter);
     try {
       if (read.failureText() == null && firstFailure == null) {
         flushBatch();
@@ -78,7 +78,7 @@ final class MarkingRun {
       return true;
     }
     if (batch.size() >= LetterSender.MAX_LETTERS_IN_FLIGHT
-        || batchBytes >= BATCH_BYTES
+        || batchBytes >= MAX_BATCH_BYTES
         || (!selection.change().discards()
             && letter.key().filter(keysOfBatch::contains).isPresent())) {
       flushBatch();
@@ -99,7 +99,7 @@ final class MarkingRun {
     batch.clear();
     keysOfBatch.clear();
     batchBytes = 0;
-    writeMarks(selection.change().discards() ? letters : replayAndAwaitConfirms(letters));
+    writeTombstones(selection.change().discards() ? letters : replayAndAwaitConfirms(letters));
   }
 
   /** Returns the letters that their topics have confirmed. */
@@ -112,7 +112,7 @@ final class MarkingRun {
       Throwable failure = awaitFailureOrNull(sends.get(i));
       if (failure == null) {
         confirmed.add(letter);
-      } else if (sender.noteRefusal(letter, failure)) {
+      } else if (sender.recordIfRefusal(letter, failure)) {
         tally.add(letter, Fate.REFUSED);
       } else {
         recordFailure("message " + letter.id() + " was not confirmed: " + failure);
@@ -121,14 +121,16 @@ final class MarkingRun {
     return confirmed;
   }
 
-  private void writeMarks(List<Received> letters) {
+  private void writeTombstones(List<Received> letters) {
     List<Outgoing> records =
         letters.stream()
-            .map(letter -> marks.createLetterMark(letter, broker.machine().clock().instant()))
+            .map(
+                letter ->
+                    tombstones.createLetterTombstone(letter, broker.machine().clock().instant()))
             .toList();
     List<CompletableFuture<Receipt>> sends =
         records.stream().map(broker.transport()::send).toList();
-    long since = runTime.nowNanos();
+    long since = timeBudget.nowNanos();
     for (int i = 0; i < letters.size(); i++) {
       Throwable failure = awaitFailureOrNull(sends.get(i));
       while (failure != null && pauseIfRetryable(failure, since)) {
@@ -146,17 +148,17 @@ final class MarkingRun {
     }
   }
 
-  private boolean pauseIfRetryable(Throwable failure, long since) {
+  private boolean pauseIfRetryable(Throwable failure, long firstAttemptNanos) {
     return failure instanceof TransportException sent
         && sent.verdict() != Verdict.REFUSED
-        && !runTime.isOver()
-        && !runTime.hasPassed(since, limits.arrivalTimeout())
-        && runTime.pauseBeforeRetry();
+        && !timeBudget.isOver()
+        && !timeBudget.hasPassed(firstAttemptNanos, limits.arrivalTimeout())
+        && timeBudget.pauseBeforeRetry();
   }
 
   private @Nullable Throwable awaitFailureOrNull(CompletableFuture<Receipt> send) {
     try {
-      runTime.awaitSend(send);
+      timeBudget.awaitSend(send);
       return null;
     } catch (ExecutionException failed) {
       return failed.getCause() == null ? failed : failed.getCause();

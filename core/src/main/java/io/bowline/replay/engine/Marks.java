@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The dead letters of a group that were replayed or discarded where they are. A broker with one
- * position for each lane cannot remove a letter from its middle, so a small record, the mark, is
- * appended for it. Confined to one thread.
+ * position for each lane cannot remove a letter from its middle, so a small record, the tombstone
+ * or mark, is appended for it. Confined to one thread.
  *
  * <p>A mark is in the lane of its letter and after it. So neither the group's position nor
  * retention removes it first, and a lost mark shows a letter again, but never hides another. It has
@@ -34,22 +34,25 @@ import org.jspecify.annotations.Nullable;
  * <p>A {@linkplain PositionMarks position mark} settles all letters of its lane before a position.
  */
 final class Marks {
-  /** A run adds no marks beyond this number: it writes the letters back, which removes all. */
-  static final int MAX_WRITTEN_MARKS = 10_000;
+  /**
+   * A replay adds no tombstones for settled dead letters beyond this number. It writes the
+   * remaining letters back instead, which removes all tombstones.
+   */
+  static final int MAX_WRITTEN_TOMBSTONES = 10_000;
 
   /**
-   * The most marks that are read, with room for those of concurrent runs. The letters of further
-   * marks are shown again.
+   * The most tombstones of settled dead letters that are read, with room for those of concurrent
+   * replays. The letters of further tombstones are shown again.
    */
-  private static final int MAX_READ_MARKS = 5 * MAX_WRITTEN_MARKS;
+  private static final int MAX_READ_TOMBSTONES = 5 * MAX_WRITTEN_TOMBSTONES;
 
   private static final String SETTLED_HEADER = DeadLetterHeaders.PREFIX + "settled";
-  private static final String POSITION_HEADER = SETTLED_HEADER + "-before";
+  private static final String SETTLED_BEFORE_HEADER = SETTLED_HEADER + "-before";
   private static final Pattern POSITION_PATTERN = Pattern.compile("([0-9]{1,18}) (.+)");
   private static final int MAX_ID_CHARS = 100;
 
   private final String topic;
-  private final String source;
+  private final String tombstoneSourceName;
   private final Set<String> settledLetters = new HashSet<>();
 
   /**
@@ -59,44 +62,48 @@ final class Marks {
   private final @Nullable ExpiringPositions expiringPositions;
 
   /** By lane: the highest position mark, and the position of the first record that was noted. */
-  private final Map<Integer, Long> settledBefore = new HashMap<>();
+  private final Map<Integer, Long> settledBeforePositionByLane = new HashMap<>();
 
   private final Map<Integer, Long> firstPositionByLane = new HashMap<>();
-  private @Nullable String logId;
+  private @Nullable String topicLogId;
 
   Marks(Selection selection, Transport transport) {
     this.expiringPositions = transport.capability(ExpiringPositions.class).orElse(null);
     this.topic = selection.topic();
-    this.source = selection.group() + ".settled";
+    this.tombstoneSourceName = selection.group() + ".settled";
   }
 
-  /** Notes a record if it is a mark of this group. Decodes no headers of most letters. */
-  void noteIfMark(Delivery record) {
+  /**
+   * Remembers a record if it is a tombstone for settled dead letters of this group. For most
+   * letters no headers are decoded.
+   */
+  void recordIfTombstone(Delivery record) {
     if (expiringPositions != null && !firstPositionByLane.containsKey(record.lane())) {
       firstPositionByLane.put(record.lane(), numericPosition(record.asReceived()));
     }
     if (record.body().length > 0
         || record.key() != null
-        || !source.equals(record.headers().get(DeadLetterHeaders.GROUP))) {
+        || !tombstoneSourceName.equals(record.headers().get(DeadLetterHeaders.GROUP))) {
       return;
     }
     String letter = record.headers().get(SETTLED_HEADER);
-    if (letter != null && settledLetters.size() < MAX_READ_MARKS) {
+    if (letter != null && settledLetters.size() < MAX_READ_TOMBSTONES) {
       settledLetters.add(letter);
     }
-    Matcher before = POSITION_PATTERN.matcher(record.headers().getOrDefault(POSITION_HEADER, ""));
-    if (expiringPositions != null && before.matches() && before.group(2).equals(logId())) {
+    Matcher before =
+        POSITION_PATTERN.matcher(record.headers().getOrDefault(SETTLED_BEFORE_HEADER, ""));
+    if (expiringPositions != null && before.matches() && before.group(2).equals(topicLogId())) {
       long position =
           Math.min(Long.parseLong(before.group(1)), numericPosition(record.asReceived()));
-      settledBefore.merge(record.lane(), position, Math::max);
+      settledBeforePositionByLane.merge(record.lane(), position, Math::max);
     }
   }
 
-  private String logId() {
-    if (logId == null) {
-      logId = Objects.requireNonNull(expiringPositions).logId(topic);
+  private String topicLogId() {
+    if (topicLogId == null) {
+      topicLogId = Objects.requireNonNull(expiringPositions).logId(topic);
     }
-    return logId;
+    return topicLogId;
   }
 
   /** The position of a record as a number. It works only for a broker whose positions expire. */
@@ -104,63 +111,81 @@ final class Marks {
     return Long.parseLong(record.origin().position());
   }
 
-  /** How many single letters are marked. */
-  int size() {
+  /**
+   * How many single dead letters have a tombstone, which says that they were replayed or discarded.
+   */
+  int letterTombstoneCount() {
     return settledLetters.size();
   }
 
-  /** Whether no mark of this group was noted. */
+  /** Whether no tombstone of this group was noted. */
   boolean isEmpty() {
-    return settledLetters.isEmpty() && settledBefore.isEmpty();
+    return settledLetters.isEmpty() && settledBeforePositionByLane.isEmpty();
   }
 
   /** Whether any of the noted records may be a settled letter. */
-  boolean mayHideAnyLetter() {
+  boolean mayHaveSeenSettledLetters() {
     return !settledLetters.isEmpty()
-        || (!settledBefore.isEmpty() && !forgottenPositions().isEmpty());
+        || (!settledBeforePositionByLane.isEmpty() && !positionsForgottenByBroker().isEmpty());
   }
 
-  /** The position marks that are ahead of where the reading began, by lane. */
-  Map<Integer, Long> forgottenPositions() {
-    Map<Integer, Long> ahead = new HashMap<>(settledBefore);
+  /**
+   * By lane, the positions saved in tombstones that are ahead of where reading began, which means
+   * that the broker has forgotten them.
+   */
+  Map<Integer, Long> positionsForgottenByBroker() {
+    Map<Integer, Long> ahead = new HashMap<>(settledBeforePositionByLane);
     ahead
         .entrySet()
         .removeIf(mark -> mark.getValue() <= firstPositionByLane.getOrDefault(mark.getKey(), 0L));
     return ahead;
   }
 
-  /** The highest position mark of a lane; 0 without one. */
-  long settledBefore(int lane) {
-    return settledBefore.getOrDefault(lane, 0L);
+  /**
+   * The position before which tombstones say that all dead letters of the lane are settled; 0 if
+   * none says so.
+   */
+  long settledBeforePosition(int lane) {
+    return settledBeforePositionByLane.getOrDefault(lane, 0L);
   }
 
-  /** Whether a record is a dead letter, of any group, that no noted mark has settled. */
+  /** Whether a record is a dead letter, of any group, that no known tombstone has settled. */
   boolean isUnsettledLetter(Received record) {
     return !Watermark.is(record)
         && (settledLetters.isEmpty() || !settledLetters.contains(identityOf(record)))
-        && (settledBefore.isEmpty()
-            || numericPosition(record) >= settledBefore(record.origin().lane()));
+        && (settledBeforePositionByLane.isEmpty()
+            || numericPosition(record) >= settledBeforePosition(record.origin().lane()));
   }
 
-  /** The mark of a letter. */
-  Outgoing createLetterMark(Received letter, Instant now) {
+  /** Creates the record which says that this dead letter was replayed or discarded. */
+  Outgoing createLetterTombstone(Received letter, Instant now) {
     Received.Origin at = letter.origin();
-    return createMarkRecord(at.lane(), at.position(), SETTLED_HEADER, identityOf(letter), now);
+    return createTombstoneRecord(at.lane(), at.position(), SETTLED_HEADER, identityOf(letter), now);
   }
 
-  /** The mark of all letters of a lane before a position. */
-  Outgoing createPositionMark(int lane, long position, Instant now) {
-    return createMarkRecord(
-        lane, "before-" + position, POSITION_HEADER, position + " " + logId(), now);
+  /**
+   * Creates the record which says that all dead letters of a lane before this position are settled.
+   */
+  Outgoing createPositionTombstone(int lane, long position, Instant now) {
+    return createTombstoneRecord(
+        lane, "before-" + position, SETTLED_BEFORE_HEADER, position + " " + topicLogId(), now);
   }
 
-  private Outgoing createMarkRecord(
+  private Outgoing createTombstoneRecord(
       int lane, String name, String header, String value, Instant now) {
     LaneNumber nothingSent = new LaneNumber(lane, 1, 0, List.of(), 0, LaneNumber.NOT_KNOWN);
-    Watermark last = new Watermark(source, 1, nothingSent, now.toEpochMilli(), 1, true);
+    Watermark last =
+        new Watermark(tombstoneSourceName, 1, nothingSent, now.toEpochMilli(), 1, true);
     Map<String, String> headers =
-        Map.of(Watermark.HEADER, last.text(), DeadLetterHeaders.GROUP, source, header, value);
-    return new Outgoing(source + "/" + lane + "/" + name, topic, lane, null, headers, new byte[0]);
+        Map.of(
+            Watermark.HEADER,
+            last.text(),
+            DeadLetterHeaders.GROUP,
+            tombstoneSourceName,
+            header,
+            value);
+    return new Outgoing(
+        tombstoneSourceName + "/" + lane + "/" + name, topic, lane, null, headers, new byte[0]);
   }
 
   /**

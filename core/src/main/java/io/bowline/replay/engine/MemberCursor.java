@@ -37,7 +37,7 @@ final class MemberCursor implements BacklogCursor, LaneListener {
   private final Set<Integer> lanes = new HashSet<>();
 
   /** How often each letter was returned, and how often the broker will deliver it again. */
-  private final Map<InLane, Integer> timesReturned = new HashMap<>();
+  private final Map<InLane, Integer> readCountByLetter = new HashMap<>();
 
   private final Map<InLane, Integer> expectedRedeliveries = new HashMap<>();
 
@@ -78,7 +78,9 @@ final class MemberCursor implements BacklogCursor, LaneListener {
         prefetching.isPresent()
             ? LETTERS_PER_POLL
             : (int)
-                Math.min(LETTERS_PER_POLL, limits.maxUnacknowledged() - countdown.passedCount());
+                Math.min(
+                    LETTERS_PER_POLL,
+                    limits.maxUnacknowledged() - countdown.processedRecordCount());
     failIfNoMoreCanArrive(room);
     prefetching.ifPresent(ahead -> ahead.reportDemand(true, Set.copyOf(lanes)));
     List<Delivery> fresh = new ArrayList<>();
@@ -88,16 +90,16 @@ final class MemberCursor implements BacklogCursor, LaneListener {
       if (expectedRedeliveries.getOrDefault(letter, 0) > 0) {
         expectedRedeliveries.merge(letter, -1, Integer::sum);
       } else {
-        timesReturned.merge(letter, 1, Integer::sum);
-        countdown.countPassedRecord(delivery.lane());
+        readCountByLetter.merge(letter, 1, Integer::sum);
+        countdown.countProcessedRecord(delivery.lane());
         fresh.add(delivery);
       }
     }
     return fresh;
   }
 
-  private void failIfNoMoreCanArrive(int room) {
-    if (room == 0) {
+  private void failIfNoMoreCanArrive(int pollCapacity) {
+    if (pollCapacity == 0) {
       throw incompleteReadFailure("no more are read without acknowledging them");
     }
     if (countdown.isKnown() && reader.isSilentFor(limits.quietTime())) {
@@ -110,7 +112,7 @@ final class MemberCursor implements BacklogCursor, LaneListener {
         throw incompleteReadFailure(
             "a lane delivers no more without acknowledgements, as " + limit.get());
       }
-      if (reader.isOverdue()) {
+      if (reader.isSilentPastTakeoverTimeout()) {
         throw incompleteReadFailure(
             subscription.readFailure().orElse("another reader may hold the rest"));
       }
@@ -122,14 +124,14 @@ final class MemberCursor implements BacklogCursor, LaneListener {
     return new TransportException(
         Verdict.UNKNOWN,
         "only %d%s dead letters were read: %s. A replay or discard without a dry run reads all"
-            .formatted(countdown.passedCount(), of, why));
+            .formatted(countdown.processedRecordCount(), of, why));
   }
 
   @Override
   public boolean isAtEnd() {
     return countdown.isKnown()
         ? reader.hasReadAllCounted(lane -> false)
-        : reader.isQuiet(lanes.isEmpty());
+        : reader.isSilentLongEnoughToEnd(lanes.isEmpty());
   }
 
   @Override
@@ -143,21 +145,21 @@ final class MemberCursor implements BacklogCursor, LaneListener {
   }
 
   @Override
-  public void assigned(Set<Integer> fresh) {
-    lanes.addAll(fresh);
+  public void assigned(Set<Integer> assignedLanes) {
+    lanes.addAll(assignedLanes);
     reader.recordProgress();
   }
 
   @Override
-  public void revoking(Set<Integer> leaving) {
-    lost(leaving);
+  public void revoking(Set<Integer> revokedLanes) {
+    lost(revokedLanes);
   }
 
   @Override
-  public void lost(Set<Integer> gone) {
-    timesReturned.forEach(
+  public void lost(Set<Integer> lostLanes) {
+    readCountByLetter.forEach(
         (letter, times) -> {
-          if (gone.contains(letter.lane)) {
+          if (lostLanes.contains(letter.lane)) {
             expectedRedeliveries.put(letter, times);
           }
         });

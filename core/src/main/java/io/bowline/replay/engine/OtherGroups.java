@@ -18,7 +18,8 @@ final class OtherGroups {
   private OtherGroups() {}
 
   /** Logs and returns a warning for each topic that has, or may have, other groups. */
-  static List<String> warn(BrokerAdmin admin, Collection<String> topics, String group) {
+  static List<String> warnThatReplayReachesOthers(
+      BrokerAdmin admin, Collection<String> topics, String group) {
     List<String> warnings =
         topics.stream()
             .flatMap(topic -> warningForTopic(admin, topic, group).stream())

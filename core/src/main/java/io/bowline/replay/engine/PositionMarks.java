@@ -31,48 +31,50 @@ final class PositionMarks {
   private static final Logger log = LoggerFactory.getLogger(PositionMarks.class);
 
   /**
-   * How many records before the position are searched for the last mark. Without that search,
-   * groups that share a topic would answer each other's marks with new ones.
+   * How many records before the group's position are searched for its last position tombstone.
+   * Without that search, each tombstone of one group would move the position of another group that
+   * shares the topic, which would then write a new tombstone too.
    */
   private static final int LOOK_BACK_RECORDS = 16;
 
   private final Connected broker;
   private final ExpiringPositions positions;
   private final Selection selection;
-  private final Marks marks;
+  private final Marks tombstones;
 
-  /** By lane: the position after the last acknowledged record, and how far a mark must reach. */
+  /** The position after the last record that the replay's group has acknowledged, by lane. */
   private final Map<Integer, Long> acknowledgedUpToByLane = new HashMap<>();
 
-  private final Map<Integer, Long> markNeededUpToByLane = new HashMap<>();
+  private final Map<Integer, Long> positionToSaveByLane = new HashMap<>();
 
   /**
    * Creates the position marks of one run.
    *
-   * @param marks has noted the records after the position that the run began with
+   * @param tombstones has noted the records after the position that the run began with
    */
-  PositionMarks(Connected broker, ExpiringPositions positions, Selection selection, Marks marks) {
+  PositionMarks(
+      Connected broker, ExpiringPositions positions, Selection selection, Marks tombstones) {
     this.broker = broker;
     this.positions = positions;
     this.selection = selection;
-    this.marks = marks;
+    this.tombstones = tombstones;
   }
 
   /** Gives the broker back the positions that it has forgotten; returns whether it did. */
   boolean restoreForgottenPositions() {
-    return tryAdvanceGroup(marks.forgottenPositions());
+    return tryAdvanceGroup(tombstones.positionsForgottenByBroker());
   }
 
   /**
    * Moves the group to these positions, and returns whether it did. The marks hide their letters
    * wherever the group stands, so a failure does no harm.
    */
-  private boolean tryAdvanceGroup(Map<Integer, Long> to) {
-    if (to.isEmpty()) {
+  private boolean tryAdvanceGroup(Map<Integer, Long> positionByLane) {
+    if (positionByLane.isEmpty()) {
       return false;
     }
     try {
-      positions.advanceGroup(selection.topic(), selection.readingGroup(), to);
+      positions.advanceGroup(selection.topic(), selection.readingGroup(), positionByLane);
       return true;
     } catch (TransportException failed) {
       log.debug("Group {} was not moved to its marks", selection.readingGroup(), failed);
@@ -81,12 +83,12 @@ final class PositionMarks {
   }
 
   /**
-   * Marks the present position, also one that an earlier run has left unmarked. That is done after
-   * a timeout or an interrupt too.
+   * Saves the group's present position as a tombstone in the dead-letter topic, also one that an
+   * earlier run has left unsaved. That is done after a timeout or an interrupt too.
    *
    * @return a warning if it failed
    */
-  Optional<String> markCurrentPosition(Duration timeout) {
+  Optional<String> savePositionInTopic(Duration timeout) {
     boolean interrupted = Thread.interrupted();
     Duration least = RunTime.DRAIN_TIMEOUT;
     RunTime time =
@@ -94,7 +96,7 @@ final class PositionMarks {
             broker.machine(), interrupted || timeout.compareTo(least) < 0 ? least : timeout);
     try {
       readLastAcknowledged(time);
-      writePositionMarks(time);
+      writePositionTombstones(time);
       return Optional.empty();
     } catch (ExecutionException failed) {
       return Optional.of(warnOfUnrecordedPosition(String.valueOf(failed.getCause())));
@@ -121,27 +123,32 @@ final class PositionMarks {
   }
 
   private boolean noteAcknowledgedRecord(Delivery delivery) {
-    marks.noteIfMark(delivery);
+    tombstones.recordIfTombstone(delivery);
     Received record = delivery.asReceived();
     long position = Marks.numericPosition(record);
     acknowledgedUpToByLane.put(delivery.lane(), position + 1);
-    markNeededUpToByLane.putIfAbsent(
+    positionToSaveByLane.putIfAbsent(
         delivery.lane(), position); // for the letters before those that are read
     if (!Watermark.is(record) && !selection.isOfOtherGroup(record)) {
-      markNeededUpToByLane.put(delivery.lane(), position + 1);
+      positionToSaveByLane.put(delivery.lane(), position + 1);
     }
     return true;
   }
 
-  /** Where a mark is the group's next record, the group passes it, so that no backlog is left. */
-  private void writePositionMarks(RunTime time) throws ExecutionException, TimeoutException {
+  /**
+   * Writes a position tombstone to each lane that needs one. If that is the group's next record,
+   * the group is moved past it, so that it does not count as backlog.
+   */
+  private void writePositionTombstones(RunTime time) throws ExecutionException, TimeoutException {
     Instant now = broker.machine().clock().instant();
     Map<CompletableFuture<Receipt>, Long> sends = new HashMap<>();
     acknowledgedUpToByLane.forEach(
         (lane, position) -> {
-          if (markNeededUpToByLane.getOrDefault(lane, 0L) > marks.settledBefore(lane)) {
+          if (positionToSaveByLane.getOrDefault(lane, 0L)
+              > tombstones.settledBeforePosition(lane)) {
             sends.put(
-                broker.transport().send(marks.createPositionMark(lane, position, now)), position);
+                broker.transport().send(tombstones.createPositionTombstone(lane, position, now)),
+                position);
           }
         });
     Map<Integer, Long> passed = new HashMap<>();
@@ -155,10 +162,10 @@ final class PositionMarks {
     var unused = tryAdvanceGroup(passed);
   }
 
-  private String warnOfUnrecordedPosition(String seen) {
+  private String warnOfUnrecordedPosition(String cause) {
     String warning =
         "The position of group %s could not be recorded in topic %s. Dead letters that were replayed or discarded will return if the broker deletes that idle group, as Kafka does after offsets.retention.minutes. Remove the cause, and run any replay or discard before then. The cause: %s"
-            .formatted(selection.readingGroup(), selection.topic(), seen);
+            .formatted(selection.readingGroup(), selection.topic(), cause);
     log.warn("{}", warning);
     return warning;
   }

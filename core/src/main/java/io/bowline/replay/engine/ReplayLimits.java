@@ -12,8 +12,8 @@ import java.time.Duration;
  * @param quietTime how long nothing new must arrive before the end is assumed
  * @param arrivalTimeout the same time while a lane or letter must still arrive
  * @param maxUnacknowledged how many letters a member reads without acknowledging them
- * @param needsCount whether it is refused if the broker cannot count the letters
- * @param needsGroup whether it fails for a group that neither the broker nor a letter names
+ * @param requiresBrokerCount whether it is refused if the broker cannot count the letters
+ * @param requiresKnownGroup whether it fails for a group that neither the broker nor a letter names
  */
 public record ReplayLimits(
     int maxLetters,
@@ -22,8 +22,8 @@ public record ReplayLimits(
     Duration quietTime,
     Duration arrivalTimeout,
     int maxUnacknowledged,
-    boolean needsCount,
-    boolean needsGroup) {
+    boolean requiresBrokerCount,
+    boolean requiresKnownGroup) {
 
   /** How long to wait for letters that the broker counts: longer than a killed member's session. */
   Duration takeoverTimeout() {

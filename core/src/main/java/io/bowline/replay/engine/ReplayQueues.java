@@ -62,7 +62,7 @@ final class ReplayQueues {
   }
 
   /** How many of the held letters have a send in flight. */
-  int inFlight() {
+  int inFlightCount() {
     return (int) all().stream().filter(letter -> letter.sendInFlight).count();
   }
 

@@ -50,9 +50,9 @@ final class ReplayRun implements LaneListener {
   private static final long READ_AHEAD_BYTES = 32L << 20;
 
   /** After this silence the broker is assumed to deliver no more without acknowledgements. */
-  private static final Duration READ_AHEAD_PAUSE = Duration.ofSeconds(3);
+  private static final Duration READ_AHEAD_IDLE_TIMEOUT = Duration.ofSeconds(3);
 
-  private static final Duration RECOUNT_PAUSE = Duration.ofSeconds(1);
+  private static final Duration BACKLOG_RECOUNT_INTERVAL = Duration.ofSeconds(1);
   private static final Duration IDLE_WAIT = RunTime.IDLE_WAIT;
   private static final Duration BUSY_WAIT = Duration.ofMillis(10);
   private static final Duration DRAIN_TIMEOUT = RunTime.DRAIN_TIMEOUT;
@@ -70,17 +70,17 @@ final class ReplayRun implements LaneListener {
   private final BrokerAdmin admin;
   private final Start startState;
   private final Countdown countdown;
-  private final Rotation rotation = new Rotation();
+  private final Rotation writeBackProgress = new Rotation();
   private final int readAheadLetters;
   private final Subscription subscription;
   private final GroupReader reader;
-  private boolean completingRotation;
-  private boolean givenUp;
+  private boolean isWritingBackRest;
+  private boolean hasGivenUpFinishing;
   private boolean interrupted;
   private boolean closing;
   private int selectedCount;
   private long writtenBackCount;
-  private long countedAtNanos;
+  private long backlogCountedAtNanos;
   private @Nullable End endReason;
   private @Nullable String failureText;
 
@@ -94,7 +94,7 @@ final class ReplayRun implements LaneListener {
    * @param brokerLostLetters whether the broker has removed letters. The run then stays for the
    *     quiet time, so that its position passes the loss, which is not reported again
    */
-  record Start(int lanes, Countdown countdown, Marks marks, boolean brokerLostLetters) {}
+  record Start(int lanes, Countdown countdown, Marks tombstones, boolean brokerLostLetters) {}
 
   ReplayRun(
       Connected broker,
@@ -126,22 +126,22 @@ final class ReplayRun implements LaneListener {
             .subscribe(
                 new SubscriptionSpec(selection.topic(), selection.readingGroup(), unsettled), this);
     this.reader = new GroupReader(subscription, limits, time, countdown);
-    this.countedAtNanos = clock.nanos();
+    this.backlogCountedAtNanos = clock.nanos();
   }
 
   Ending run(Duration timeout) {
     long deadline = clock.nanos() + SteadyClock.nanos(timeout);
     try {
-      readAhead(deadline - SteadyClock.nanos(timeout) / 2);
+      readAheadAndSort(deadline - SteadyClock.nanos(timeout) / 2);
       while (endReason == null) {
         runIteration();
         endReason = endReason == null ? findEndReason(deadline) : endReason;
       }
       awaitPendingSends(deadline);
-      completeRotation();
+      writeBackRestOfLanes();
     } catch (RuntimeException broken) {
       stopWithFailure("the run broke: " + broken, broken);
-      reportIncomplete();
+      reportIncompleteWriteBack();
     } finally {
       close();
     }
@@ -151,11 +151,13 @@ final class ReplayRun implements LaneListener {
   }
 
   /** Reads the whole backlog without acknowledging, if the broker allows it, and sorts it. */
-  private void readAhead(long until) {
+  private void readAheadAndSort(long deadlineNanos) {
     while (unreadLetters.size() < readAheadLetters
         && unreadLetters.bytes() < READ_AHEAD_BYTES
-        && !(unreadLetters.isEmpty() ? isQuiet() : reader.isSilentFor(READ_AHEAD_PAUSE))
-        && mayWait(until)
+        && !(unreadLetters.isEmpty()
+            ? isSilentLongEnoughToEnd()
+            : reader.isSilentFor(READ_AHEAD_IDLE_TIMEOUT))
+        && mayWait(deadlineNanos)
         && endReason == null) {
       int before = unreadLetters.size();
       pollIntoUnread(Math.min(WINDOW_LETTERS, readAheadLetters - before), IDLE_WAIT);
@@ -163,7 +165,7 @@ final class ReplayRun implements LaneListener {
         reader.recordProgress();
       }
     }
-    rotation.markLanesBegun(unreadLetters.sort());
+    writeBackProgress.requireFullPass(unreadLetters.sortAndGetReorderedLanes());
   }
 
   private void runIteration() {
@@ -174,26 +176,26 @@ final class ReplayRun implements LaneListener {
     int wanted = unreadLetters.isEmpty() ? roomInWindow() : 0;
     pollIntoUnread(
         wanted, wanted == 0 ? Duration.ZERO : heldLetters.size() > 0 ? BUSY_WAIT : IDLE_WAIT);
-    noteInterrupt();
+    stopIfInterrupted();
     while (!unreadLetters.isEmpty()
         && roomInWindow() > 0
-        && (endReason == null || completingRotation)) {
+        && (endReason == null || isWritingBackRest)) {
       processFirstUnread();
     }
     progressListener.accept(
-        new ReplayProgress(Step.CHANGING, countdown.passedCount(), countdown.total()));
+        new ReplayProgress(Step.CHANGING, countdown.processedRecordCount(), countdown.total()));
   }
 
   private int roomInWindow() {
     return heldLetters.bytes() < WINDOW_BYTES ? WINDOW_LETTERS - heldLetters.size() : 0;
   }
 
-  private void pollIntoUnread(int most, Duration wait) {
-    reader.poll(most, wait).forEach(unreadLetters::add);
+  private void pollIntoUnread(int maxLetters, Duration wait) {
+    reader.poll(maxLetters, wait).forEach(unreadLetters::add);
   }
 
-  private @Nullable End findEndReason(long deadline) {
-    if (clock.nanos() - deadline >= 0) {
+  private @Nullable End findEndReason(long deadlineNanos) {
+    if (clock.nanos() - deadlineNanos >= 0) {
       return End.TIMEOUT;
     }
     if (heldLetters.size() > 0 || !unreadLetters.isEmpty()) {
@@ -202,80 +204,83 @@ final class ReplayRun implements LaneListener {
     if (haveAllLanesReachedEnd()
         || (hasReadAllCounted()
             && !startState.brokerLostLetters
-            && !rotation.awaitsOwnCopy(false))) {
+            && !writeBackProgress.awaitsWrittenBackLetter(false))) {
       return End.DONE;
     }
-    if (!isQuiet()) {
+    if (!isSilentLongEnoughToEnd()) {
       return null;
     }
     if (!countdown.isKnown() || hasReadAllCounted() || isEmptyAtBroker()) {
       return End.DONE;
     }
-    if (reader.isOverdue()) {
+    if (reader.isSilentPastTakeoverTimeout()) {
       String why = subscription.readFailure().orElse("another replay may hold them; try again");
       stopWithFailure(
           "the broker has more dead letters than the %d that arrived: %s"
-              .formatted(countdown.passedCount(), why),
+              .formatted(countdown.processedRecordCount(), why),
           null);
     }
     return endReason;
   }
 
   private boolean haveAllLanesReachedEnd() {
-    return rotation.lanesAtEnd() >= startState.lanes;
+    return writeBackProgress.finishedLaneCount() >= startState.lanes;
   }
 
   private boolean hasReadAllCounted() {
-    return reader.hasReadAllCounted(rotation::isAtEnd);
+    return reader.hasReadAllCounted(writeBackProgress::isAtEnd);
   }
 
   /** Counts again, since lanes may have been lost, or letters removed. */
   private boolean isEmptyAtBroker() {
-    if (clock.nanos() - countedAtNanos < RECOUNT_PAUSE.toNanos()) {
+    if (clock.nanos() - backlogCountedAtNanos < BACKLOG_RECOUNT_INTERVAL.toNanos()) {
       return false;
     }
-    countedAtNanos = clock.nanos();
+    backlogCountedAtNanos = clock.nanos();
     try {
       Backlog left = admin.backlog(selection.topic(), selection.readingGroup());
       return subscription.readFailure().isEmpty()
           && (left.lanes().isEmpty()
               ? left.messages() <= writtenBackCount
-              : Countdown.of(left).hasReachedZero(rotation::isAtEnd));
+              : Countdown.of(left).hasReachedZero(writeBackProgress::isAtEnd));
     } catch (TransportException uncounted) {
       log.debug("The dead letters of {} cannot be counted now", selection.topic(), uncounted);
       return false;
     }
   }
 
-  private boolean isQuiet() {
-    return reader.isQuiet(awaitsOwnCopy());
+  private boolean isSilentLongEnoughToEnd() {
+    return reader.isSilentLongEnoughToEnd(awaitsWrittenBackLetter());
   }
 
-  private boolean awaitsOwnCopy() {
-    return rotation.awaitsOwnCopy(Capabilities.lanePausing(subscription).deliversAfterSettling());
+  private boolean awaitsWrittenBackLetter() {
+    return writeBackProgress.awaitsWrittenBackLetter(
+        Capabilities.lanePausing(subscription).deliversAfterSettling());
   }
 
   private void processFirstUnread() {
     Unread first = unreadLetters.first();
     int lane = first.delivery().lane();
-    if (selection.isOfThisRun(first.received())) {
-      rotation.markLaneAtEnd(lane);
+    if (selection.wasSentByThisReplay(first.received())) {
+      writeBackProgress.markLaneAtEnd(lane);
     }
     boolean needless =
-        completingRotation && !rotation.isBegun(lane) && subscription.holdsLanesAlone();
-    if (rotation.isAtEnd(lane) || needless) {
+        isWritingBackRest
+            && !writeBackProgress.needsFullPass(lane)
+            && subscription.holdsLanesAlone();
+    if (writeBackProgress.isAtEnd(lane) || needless) {
       unreadLetters.removeFirst(); // left as it is, for a later run
       return;
     }
     reader.recordProgress();
-    if (!startState.marks.isUnsettledLetter(first.received())) {
+    if (!startState.tombstones.isUnsettledLetter(first.received())) {
       unreadLetters.removeFirst();
       var unused = tryAcknowledge(first.delivery());
       return;
     }
     Fate fate;
     try {
-      fate = completingRotation ? Fate.NOT_SELECTED : selection.decideFate(first.received());
+      fate = isWritingBackRest ? Fate.NOT_SELECTED : selection.decideFate(first.received());
     } catch (RuntimeException ofUser) {
       stopWithFailure("the selection failed: " + ofUser, ofUser);
       return;
@@ -289,20 +294,20 @@ final class ReplayRun implements LaneListener {
 
   private void processLetter(Unread next, Fate fate) {
     Letter letter = new Letter(next.delivery(), next.received(), fate);
-    letter.keptForLaterRun = completingRotation;
+    letter.keptForLaterRun = isWritingBackRest;
     boolean discarded = fate == Fate.REPLAYED && selection.change().discards();
-    if (discarded || sender.isSpareCopy(letter.received)) {
+    if (discarded || sender.isRedundantCopyOfOtherGroup(letter.received)) {
       tallyAndAcknowledge(letter);
     } else {
-      checkOrder(next);
+      countAndWarnIfOutOfOrder(next);
       if (heldLetters.add(letter)) {
         startSend(letter);
       }
     }
   }
 
-  private void checkOrder(Unread letter) {
-    if (unreadLetters.wasOvertaken(letter) && tally.countOutOfOrder()) {
+  private void countAndWarnIfOutOfOrder(Unread letter) {
+    if (unreadLetters.recordAndCheckOvertaken(letter) && tally.countOutOfOrderAndCheckFirst()) {
       log.warn(
           "Dead letter {} of {} for {} in lane {} follows a newer one of its key: an earlier replay"
               + " wrote it back and did not complete, or ran while the key failed. Check the state"
@@ -329,8 +334,10 @@ final class ReplayRun implements LaneListener {
       startNextOfKey(letter);
       return;
     }
-    noteInterrupt();
-    if (completingRotation ? givenUp : endReason == End.TIMEOUT || endReason == End.TROUBLE) {
+    stopIfInterrupted();
+    if (isWritingBackRest
+        ? hasGivenUpFinishing
+        : endReason == End.TIMEOUT || endReason == End.TROUBLE) {
       return;
     }
     if (letter.goesToOrigin()) {
@@ -347,8 +354,8 @@ final class ReplayRun implements LaneListener {
                     sendResults.add(new Sent(letter, toOrigin, receipt, failure)));
   }
 
-  private void applySendResults(@Nullable Sent first) {
-    for (Sent next = first; next != null; next = sendResults.poll()) {
+  private void applySendResults(@Nullable Sent firstResult) {
+    for (Sent next = firstResult; next != null; next = sendResults.poll()) {
       if (next.toOrigin && next.letter.keptForLaterRun) {
         continue; // too late: the letter is being written back
       }
@@ -365,7 +372,7 @@ final class ReplayRun implements LaneListener {
   private void onSendConfirmed(Letter letter, Receipt receipt) {
     writtenBackCount += letter.goesToOrigin() ? 0 : 1;
     if (!letter.goesToOrigin() && letter.delivery.key() != null) {
-      rotation.onLetterWrittenBack(letter.delivery.lane(), receipt.lane());
+      writeBackProgress.onLetterWrittenBack(letter.delivery.lane(), receipt.lane());
     }
     tallyAndAcknowledge(letter);
     startNextOfKey(letter);
@@ -383,7 +390,7 @@ final class ReplayRun implements LaneListener {
   private boolean tryAcknowledge(Delivery delivery) {
     boolean accepted = subscription.accept(delivery);
     if (accepted) {
-      countdown.countPassedRecord(delivery.lane());
+      countdown.countProcessedRecord(delivery.lane());
     }
     return accepted;
   }
@@ -397,10 +404,10 @@ final class ReplayRun implements LaneListener {
    * stops.
    */
   private void onSendFailed(Letter letter, @Nullable Throwable failure) {
-    if (!letter.goesToOrigin() || !sender.noteRefusal(letter.received, failure)) {
+    if (!letter.goesToOrigin() || !sender.recordIfRefusal(letter.received, failure)) {
       stopWithFailure(
           "message " + letter.received.id() + " was not confirmed: " + failure, failure);
-      givenUp |= completingRotation;
+      hasGivenUpFinishing |= isWritingBackRest;
       return;
     }
     letter.fate = Fate.REFUSED;
@@ -423,47 +430,49 @@ final class ReplayRun implements LaneListener {
    * Stops the run at an interrupt. The thread's flag is cleared until the end, since sends and
    * acknowledgements must still be completed.
    */
-  private void noteInterrupt() {
+  private void stopIfInterrupted() {
     if (Thread.interrupted()) {
-      givenUp |= interrupted;
+      hasGivenUpFinishing |= interrupted;
       interrupted = true;
       stopWithFailure("the thread that replays was interrupted", null);
     }
   }
 
   /** Waits for sends in flight and, after a limit was reached, for the letters before it. */
-  private void awaitPendingSends(long deadline) {
+  private void awaitPendingSends(long deadlineNanos) {
     long until = clock.nanos() + DRAIN_TIMEOUT.toNanos();
     while (pendingLetterCount() > 0
-        && mayWait(endReason == End.LIMIT ? Math.max(until, deadline) : until)) {
+        && mayWait(endReason == End.LIMIT ? Math.max(until, deadlineNanos) : until)) {
       applySendResults(awaitSendResult(BUSY_WAIT));
       pollIntoUnread(0, Duration.ZERO);
     }
   }
 
   /** Writes back the rest of each lane that was begun, however long that takes with progress. */
-  private void completeRotation() {
-    if (endReason == End.DONE || rotation.incompleteLanes(heldLetters.lanes()).isEmpty()) {
-      if (awaitsOwnCopy()) {
-        reportIncomplete();
+  private void writeBackRestOfLanes() {
+    if (endReason == End.DONE || writeBackProgress.incompleteLanes(heldLetters.lanes()).isEmpty()) {
+      if (awaitsWrittenBackLetter()) {
+        reportIncompleteWriteBack();
       }
       return;
     }
     log.info("The replay of {} writes back the rest, to keep the order of keys", selection.topic());
-    completingRotation = true;
+    isWritingBackRest = true;
     reader.recordProgress();
-    keepHeldLetters();
-    while (!givenUp && !isRotationComplete() && !reader.isSilentFor(limits.arrivalTimeout())) {
+    writeBackHeldLetters();
+    while (!hasGivenUpFinishing
+        && !isWriteBackComplete()
+        && !reader.isSilentFor(limits.arrivalTimeout())) {
       runIteration();
     }
-    if (!isRotationComplete() || awaitsOwnCopy()) {
-      reportIncomplete();
+    if (!isWriteBackComplete() || awaitsWrittenBackLetter()) {
+      reportIncompleteWriteBack();
     }
   }
 
   /** A send to the original topic may never end, so it is no longer waited for. */
-  private void keepHeldLetters() {
-    rotation.markLanesBegun(heldLetters.lanes());
+  private void writeBackHeldLetters() {
+    writeBackProgress.requireFullPass(heldLetters.lanes());
     List<Letter> idle =
         heldLetters.firstLettersOfQueues().stream()
             .filter(head -> !head.sendInFlight || head.goesToOrigin())
@@ -473,13 +482,14 @@ final class ReplayRun implements LaneListener {
     idle.forEach(this::startSend);
   }
 
-  private boolean isRotationComplete() {
+  private boolean isWriteBackComplete() {
     return heldLetters.size() == 0
-        && (rotation.incompleteLanes(Set.of()).isEmpty() || (unreadLetters.isEmpty() && isQuiet()));
+        && (writeBackProgress.incompleteLanes(Set.of()).isEmpty()
+            || (unreadLetters.isEmpty() && isSilentLongEnoughToEnd()));
   }
 
-  private void reportIncomplete() {
-    Set<Integer> incomplete = rotation.incompleteLanes(heldLetters.lanes());
+  private void reportIncompleteWriteBack() {
+    Set<Integer> incomplete = writeBackProgress.incompleteLanes(heldLetters.lanes());
     if (incomplete.isEmpty()) {
       return;
     }
@@ -493,18 +503,18 @@ final class ReplayRun implements LaneListener {
     endReason = End.TROUBLE;
   }
 
-  private boolean mayWait(long until) {
-    noteInterrupt();
-    return clock.nanos() - until < 0 && !givenUp;
+  private boolean mayWait(long deadlineNanos) {
+    stopIfInterrupted();
+    return clock.nanos() - deadlineNanos < 0 && !hasGivenUpFinishing;
   }
 
   private int pendingLetterCount() {
-    return endReason == End.LIMIT ? heldLetters.size() : heldLetters.inFlight();
+    return endReason == End.LIMIT ? heldLetters.size() : heldLetters.inFlightCount();
   }
 
-  private @Nullable Sent awaitSendResult(Duration longest) {
+  private @Nullable Sent awaitSendResult(Duration timeout) {
     try {
-      return machine.poll(sendResults, longest);
+      return machine.poll(sendResults, timeout);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return sendResults.poll();
@@ -523,31 +533,31 @@ final class ReplayRun implements LaneListener {
   }
 
   @Override
-  public void assigned(Set<Integer> fresh) {
+  public void assigned(Set<Integer> assignedLanes) {
     reader.recordProgress();
   }
 
   @Override
-  public void revoking(Set<Integer> leaving) {
-    List<Letter> held = heldLetters.lettersOfLanes(leaving);
+  public void revoking(Set<Integer> revokedLanes) {
+    List<Letter> held = heldLetters.lettersOfLanes(revokedLanes);
     held.stream().filter(letter -> !letter.sendInFlight).forEach(letter -> letter.laneLost = true);
     long until = clock.nanos() + (closing ? 0 : DRAIN_TIMEOUT.toNanos());
     while (held.stream().anyMatch(letter -> letter.sendInFlight) && mayWait(until)) {
       applySendResults(awaitSendResult(BUSY_WAIT));
     }
-    dropLanes(leaving);
+    dropLanes(revokedLanes);
   }
 
   @Override
-  public void lost(Set<Integer> gone) {
-    countdown.onLanesLost(gone);
-    dropLanes(gone);
+  public void lost(Set<Integer> lostLanes) {
+    countdown.onLanesLost(lostLanes);
+    dropLanes(lostLanes);
   }
 
-  private void dropLanes(Set<Integer> gone) {
-    heldLetters.lettersOfLanes(gone).forEach(letter -> letter.laneLost = true);
-    unreadLetters.dropLanes(gone);
-    rotation.onLanesLost(gone);
+  private void dropLanes(Set<Integer> lanes) {
+    heldLetters.lettersOfLanes(lanes).forEach(letter -> letter.laneLost = true);
+    unreadLetters.dropLanes(lanes);
+    writeBackProgress.onLanesLost(lanes);
   }
 
   @Override

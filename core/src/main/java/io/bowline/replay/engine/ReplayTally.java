@@ -26,14 +26,14 @@ import org.slf4j.LoggerFactory;
  */
 final class ReplayTally {
   private static final Logger log = LoggerFactory.getLogger(ReplayTally.class);
-  private static final int MAX_TOPICS = 20;
+  private static final int MAX_REMEMBERED_TOPICS = 20;
 
   private final Selection selection;
   private final Consumer<Entry> resultListener;
   private final Map<Fate, Long> countsByFate = new EnumMap<>(Fate.class);
   private final List<Entry> entries = new ArrayList<>();
   private final List<Loss> losses = new ArrayList<>();
-  private final Set<String> topics = new TreeSet<>();
+  private final Set<String> replayTargetTopics = new TreeSet<>();
   private long unacknowledgedCount;
   private long outOfOrderCount;
   private @Nullable String firstRefusal;
@@ -49,8 +49,8 @@ final class ReplayTally {
       return;
     }
     Optional<String> topic = Optional.ofNullable(letter.headers().get(DeadLetterHeaders.TOPIC));
-    if (fate == Fate.REPLAYED && topics.size() < MAX_TOPICS) {
-      topic.ifPresent(topics::add);
+    if (fate == Fate.REPLAYED && replayTargetTopics.size() < MAX_REMEMBERED_TOPICS) {
+      topic.ifPresent(replayTargetTopics::add);
     }
     Entry entry = new Entry(letter.id(), topic, fate);
     if (entries.size() < ReplayReport.MAX_ENTRIES) {
@@ -72,8 +72,8 @@ final class ReplayTally {
   }
 
   /** The first topics to which letters were replayed. */
-  Set<String> topics() {
-    return topics;
+  Set<String> replayTargetTopics() {
+    return replayTargetTopics;
   }
 
   /** A letter was processed but not acknowledged. */
@@ -82,7 +82,7 @@ final class ReplayTally {
   }
 
   /** A letter came after a newer one of its key; returns whether it is the first such letter. */
-  boolean countOutOfOrder() {
+  boolean countOutOfOrderAndCheckFirst() {
     return ++outOfOrderCount == 1;
   }
 
@@ -112,7 +112,7 @@ final class ReplayTally {
   }
 
   /** The ids of the first letters that were replayed or discarded. */
-  List<String> changedIds() {
+  List<String> replayedOrDiscardedIds() {
     return entries.stream().filter(entry -> entry.fate() == Fate.REPLAYED).map(Entry::id).toList();
   }
 
@@ -129,7 +129,7 @@ final class ReplayTally {
     return new DiscardReport(
         dryRun,
         count(Fate.REPLAYED),
-        changedIds(),
+        replayedOrDiscardedIds(),
         unacknowledgedCount,
         ending.isComplete(),
         ending.end(),

@@ -11,20 +11,20 @@ import java.util.TreeSet;
  * of its key, until the rest of its lane has followed it. Pure; confined to the replaying thread.
  */
 final class Rotation {
-  private final Set<Integer> begunLanes = new HashSet<>();
-  private final Set<Integer> lanesWithOwnCopy = new HashSet<>();
+  private final Set<Integer> lanesNeedingFullPass = new HashSet<>();
+  private final Set<Integer> lanesWithWrittenBackLetter = new HashSet<>();
   private final Set<Integer> finishedLanes = new HashSet<>();
 
   /** These lanes must be processed to their ends. */
-  void markLanesBegun(Collection<Integer> lanes) {
-    begunLanes.addAll(lanes);
+  void requireFullPass(Collection<Integer> lanes) {
+    lanesNeedingFullPass.addAll(lanes);
   }
 
   /** A letter with a key was written back, into another lane if the lanes have changed. */
-  void onLetterWrittenBack(int from, int to) {
-    begunLanes.add(from);
-    if (from == to) {
-      lanesWithOwnCopy.add(from);
+  void onLetterWrittenBack(int fromLane, int toLane) {
+    lanesNeedingFullPass.add(fromLane);
+    if (fromLane == toLane) {
+      lanesWithWrittenBackLetter.add(fromLane);
     }
   }
 
@@ -38,15 +38,15 @@ final class Rotation {
     finishedLanes.removeAll(lanes);
   }
 
-  boolean isBegun(int lane) {
-    return begunLanes.contains(lane);
+  boolean needsFullPass(int lane) {
+    return lanesNeedingFullPass.contains(lane);
   }
 
   boolean isAtEnd(int lane) {
     return finishedLanes.contains(lane);
   }
 
-  int lanesAtEnd() {
+  int finishedLaneCount() {
     return finishedLanes.size();
   }
 
@@ -54,9 +54,9 @@ final class Rotation {
    * The lanes that are begun and have not reached their end, or of which the run still holds
    * letters.
    */
-  Set<Integer> incompleteLanes(Set<Integer> held) {
-    Set<Integer> lanes = new TreeSet<>(begunLanes);
-    lanes.removeIf(lane -> finishedLanes.contains(lane) && !held.contains(lane));
+  Set<Integer> incompleteLanes(Set<Integer> lanesWithHeldLetters) {
+    Set<Integer> lanes = new TreeSet<>(lanesNeedingFullPass);
+    lanes.removeIf(lane -> finishedLanes.contains(lane) && !lanesWithHeldLetters.contains(lane));
     return lanes;
   }
 
@@ -65,8 +65,8 @@ final class Rotation {
    *
    * @param sharedQueues whether the copy that ended one lane may hold back those of others
    */
-  boolean awaitsOwnCopy(boolean sharedQueues) {
-    return !finishedLanes.containsAll(lanesWithOwnCopy)
+  boolean awaitsWrittenBackLetter(boolean sharedQueues) {
+    return !finishedLanes.containsAll(lanesWithWrittenBackLetter)
         && (!sharedQueues || finishedLanes.isEmpty());
   }
 }

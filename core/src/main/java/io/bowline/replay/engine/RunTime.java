@@ -38,11 +38,14 @@ final class RunTime {
     return nowNanos() - deadlineNanos >= 0;
   }
 
-  boolean hasPassed(long since, Duration span) {
-    return nowNanos() - since >= SteadyClock.nanos(span);
+  boolean hasPassed(long sinceNanos, Duration span) {
+    return nowNanos() - sinceNanos >= SteadyClock.nanos(span);
   }
 
-  /** Waits a moment before a question is repeated; false if the thread is interrupted. */
+  /**
+   * Waits a moment before a request to the broker is repeated. Returns false if the thread is
+   * interrupted.
+   */
   boolean pauseBeforeRetry() {
     try {
       Threads.pause(machine, IDLE_WAIT);

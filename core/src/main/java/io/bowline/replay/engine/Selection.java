@@ -44,12 +44,12 @@ public record Selection(
    * Whether this run has sent the message, or its replayed message was dead-lettered again: then
    * all dead letters that existed when the run began are before it in its lane.
    */
-  boolean isOfThisRun(Received letter) {
+  boolean wasSentByThisReplay(Received letter) {
     return runId.equals(letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
   }
 
   /** The earlier run of this group that wrote the letter back; empty if a consumer wrote it. */
-  Optional<String> writtenBackBy(Received letter) {
+  Optional<String> idOfReplayThatWroteBack(Received letter) {
     return letter
         .stamp()
         .filter(stamp -> stamp.source().equals(readingGroup()))
@@ -106,14 +106,14 @@ public record Selection(
 
   private Message applyChange(Message copy) {
     Message corrected = change.correctedBody == null ? copy : copy.body(change.correctedBody);
-    return change.onlyToGroup ? forGroup(corrected) : corrected;
+    return change.onlyToGroup ? restrictToGroup(corrected) : corrected;
   }
 
-  Message forGroup(Message replayed) {
+  Message restrictToGroup(Message replayed) {
     return replayed.header(DeadLetterHeaders.REPLAY_FOR, group + " " + runId);
   }
 
-  Message forOtherGroups(Message replayed) {
+  Message restrictToOtherGroups(Message replayed) {
     return replayed.header(DeadLetterHeaders.REPLAY_NOT_FOR, group + " " + runId);
   }
 

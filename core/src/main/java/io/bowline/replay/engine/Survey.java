@@ -9,35 +9,36 @@ import java.util.Map;
 /** What a first pass finds out, to decide how dead letters are changed. Pure. */
 final class Survey {
   /**
-   * Up to this many letters that stay are written back, which leaves a true backlog and no marks.
+   * If at most this many dead letters are not selected, they are always written back to their
+   * topic. That leaves an accurate backlog and no tombstones.
    */
-  static final int ALWAYS_WRITE_BACK_UP_TO = 1_000;
+  static final int MAX_LETTERS_ALWAYS_WRITTEN_BACK = 1_000;
 
   private final Selection selection;
-  private final Marks marks;
+  private final Marks tombstones;
   private final UnreadLetters orderCheck;
   private final Map<Integer, Long> recordCountByLane = new HashMap<>();
   private long matchingCount;
   private long nonMatchingCount;
   private boolean outOfOrder;
 
-  Survey(Selection selection, Marks marks) {
+  Survey(Selection selection, Marks tombstones) {
     this.selection = selection;
-    this.marks = marks;
+    this.tombstones = tombstones;
     this.orderCheck = new UnreadLetters(selection);
   }
 
   void add(Delivery delivery, Received record) {
     recordCountByLane.merge(delivery.lane(), 1L, Long::sum);
-    marks.noteIfMark(delivery);
-    if (!marks.isUnsettledLetter(record) || selection.isOfOtherGroup(record)) {
+    tombstones.recordIfTombstone(delivery);
+    if (!tombstones.isUnsettledLetter(record) || selection.isOfOtherGroup(record)) {
       return;
     }
-    if (!selection.criteria().mayMatch(record)) {
+    if (!selection.criteria().matchesBuiltInConditions(record)) {
       nonMatchingCount++;
-    } else if (++matchingCount <= Marks.MAX_WRITTEN_MARKS) {
+    } else if (++matchingCount <= Marks.MAX_WRITTEN_TOMBSTONES) {
       orderCheck.add(delivery);
-      outOfOrder |= orderCheck.wasOvertaken(orderCheck.first());
+      outOfOrder |= orderCheck.recordAndCheckOvertaken(orderCheck.first());
       orderCheck.removeFirst();
     }
   }
@@ -47,16 +48,17 @@ final class Survey {
   }
 
   /**
-   * Whether marks cost less than writing back the letters that stay. Letters that are out of order
-   * are left to the run that sorts them. A mark follows its letter, so settled ones were counted.
+   * Whether tombstones cost less than writing back the letters that stay. Letters that are out of
+   * order are left to the run that sorts them. A tombstone follows its letter, so settled ones were
+   * counted.
    */
-  boolean favoursMarks() {
-    long staying = nonMatchingCount - marks.size();
+  boolean prefersTombstonesToWriteBack() {
+    long staying = nonMatchingCount - tombstones.letterTombstoneCount();
     if (matchingCount == 0) {
       return staying > 0;
     }
-    return staying > Math.max(ALWAYS_WRITE_BACK_UP_TO, matchingCount)
-        && marks.size() + matchingCount <= Marks.MAX_WRITTEN_MARKS
+    return staying > Math.max(MAX_LETTERS_ALWAYS_WRITTEN_BACK, matchingCount)
+        && tombstones.letterTombstoneCount() + matchingCount <= Marks.MAX_WRITTEN_TOMBSTONES
         && !outOfOrder;
   }
 

@@ -27,14 +27,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class UnreadLetters {
   /** The most keys whose order is checked, and the most earlier runs that are distinguished. */
-  static final int MAX_REMEMBERED = 100_000;
+  static final int MAX_TRACKED_KEYS_OR_REPLAYS = 100_000;
 
   /**
    * A polled letter.
    *
-   * @param rank higher for older letters; 0 if it was never written back
+   * @param ageRank higher for older letters; 0 if it was never written back
    */
-  record Unread(Delivery delivery, Received received, int rank) {
+  record Unread(Delivery delivery, Received received, int ageRank) {
     private InLane keyInLane() {
       return new InLane(delivery.lane(), delivery.key());
     }
@@ -53,8 +53,8 @@ final class UnreadLetters {
 
   private final Selection selection;
   private final Deque<Unread> letters = new ArrayDeque<>();
-  private final Map<InLane, Integer> ranksOfRuns = new HashMap<>();
-  private final Map<InLane, Integer> lowestRanksOfKeys = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<InLane, Integer> ageRankByReplay = new HashMap<>();
+  private final Map<InLane, Integer> lowestAgeRankByKey = new LinkedHashMap<>(16, 0.75f, true);
   private long bytes;
 
   UnreadLetters(Selection selection) {
@@ -65,28 +65,31 @@ final class UnreadLetters {
     Received received = delivery.asReceived();
     int rank =
         selection
-            .writtenBackBy(received)
-            .map(run -> rankOfRun(new InLane(delivery.lane(), run)))
+            .idOfReplayThatWroteBack(received)
+            .map(run -> ageRankOfReplay(new InLane(delivery.lane(), run)))
             .orElse(0);
     Unread letter = new Unread(delivery, received, rank);
     letters.add(letter);
     bytes += letter.sizeBytes();
   }
 
-  /** Runs appear in a lane in the order in which they ran. */
-  private int rankOfRun(InLane run) {
-    if (ranksOfRuns.size() < MAX_REMEMBERED) {
-      ranksOfRuns.putIfAbsent(run, ranksOfRuns.size() + 1);
+  /**
+   * Ranks an earlier replay by where its written-back letters first appear in the lane, which is
+   * the order in which the replays ran.
+   */
+  private int ageRankOfReplay(InLane run) {
+    if (ageRankByReplay.size() < MAX_TRACKED_KEYS_OR_REPLAYS) {
+      ageRankByReplay.putIfAbsent(run, ageRankByReplay.size() + 1);
     }
-    return ranksOfRuns.getOrDefault(run, 0);
+    return ageRankByReplay.getOrDefault(run, 0);
   }
 
   /** Puts the letters of each key into their true order; returns the lanes in which any moved. */
-  Set<Integer> sort() {
+  Set<Integer> sortAndGetReorderedLanes() {
     List<Unread> polled = new ArrayList<>(letters);
     Map<InLane, Queue<Unread>> ofKeys = new HashMap<>();
     polled.stream()
-        .sorted(Comparator.comparingInt(Unread::rank).reversed())
+        .sorted(Comparator.comparingInt(Unread::ageRank).reversed())
         .forEach(
             one -> ofKeys.computeIfAbsent(one.keyInLane(), key -> new ArrayDeque<>()).add(one));
     Set<Integer> moved = new HashSet<>();
@@ -95,7 +98,7 @@ final class UnreadLetters {
       Queue<Unread> ofKey = ofKeys.get(place.keyInLane());
       Unread letter = ofKey == null || place.delivery.key() == null ? place : ofKey.remove();
       letters.add(letter);
-      if (letter.rank != place.rank) {
+      if (letter.ageRank != place.ageRank) {
         moved.add(place.delivery.lane());
       }
     }
@@ -112,21 +115,21 @@ final class UnreadLetters {
   }
 
   /** Notes that it is this letter's turn; returns whether a newer one of its key came before. */
-  boolean wasOvertaken(Unread letter) {
+  boolean recordAndCheckOvertaken(Unread letter) {
     if (letter.delivery.key() == null) {
       return false;
     }
-    int lowest = lowestRanksOfKeys.merge(letter.keyInLane(), letter.rank, Math::min);
-    if (lowestRanksOfKeys.size() > MAX_REMEMBERED) {
-      lowestRanksOfKeys.remove(lowestRanksOfKeys.keySet().iterator().next());
+    int lowest = lowestAgeRankByKey.merge(letter.keyInLane(), letter.ageRank, Math::min);
+    if (lowestAgeRankByKey.size() > MAX_TRACKED_KEYS_OR_REPLAYS) {
+      lowestAgeRankByKey.remove(lowestAgeRankByKey.keySet().iterator().next());
     }
-    return lowest < letter.rank;
+    return lowest < letter.ageRank;
   }
 
   /** Forgets lanes, whose letters the broker delivers again. */
   void dropLanes(Set<Integer> lanes) {
     letters.removeIf(letter -> lanes.contains(letter.delivery.lane()));
-    lowestRanksOfKeys.keySet().removeIf(key -> lanes.contains(key.lane));
+    lowestAgeRankByKey.keySet().removeIf(key -> lanes.contains(key.lane));
     bytes = letters.stream().mapToLong(Unread::sizeBytes).sum();
   }
 

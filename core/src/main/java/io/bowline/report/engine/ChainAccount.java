@@ -18,11 +18,11 @@ public record ChainAccount(
     NumberSet unverified,
     NumberSet voided,
     NumberSet processed,
-    NumberSet setAside,
+    NumberSet deadLetteredOrShed,
     NumberSet missing,
-    NumberSet open,
+    NumberSet unfinished,
     long duplicates,
-    List<KeyNumbers> keys) {
+    List<KeyNumbers> keysWithMissingNumbers) {
 
   /**
    * Compares these numbers with the state of a group.

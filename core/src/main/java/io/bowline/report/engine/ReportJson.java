@@ -63,14 +63,14 @@ public final class ReportJson {
     return String.format(Locale.ROOT, template.replace('\'', '"'), values);
   }
 
-  private static <T> String formatArray(List<T> items, Function<T, String> json) {
-    return items.stream().map(json).collect(Collectors.joining(",", "[", "]"));
+  private static <T> String formatArray(List<T> items, Function<T, String> toJson) {
+    return items.stream().map(toJson).collect(Collectors.joining(",", "[", "]"));
   }
 
-  private static String quoteString(String any) {
+  private static String quoteString(String value) {
     StringBuilder text = new StringBuilder("\"");
-    for (int i = 0; i < any.length(); i++) {
-      char c = any.charAt(i);
+    for (int i = 0; i < value.length(); i++) {
+      char c = value.charAt(i);
       if (c == '"' || c == '\\') {
         text.append('\\').append(c);
       } else if (c < ' ' || Character.isSurrogate(c)) {

@@ -28,7 +28,7 @@ public final class ReportText {
           "missing");
 
   /** The first two columns are names, the others numbers. */
-  private static final int NAME_COLUMNS = 2;
+  private static final int LEFT_ALIGNED_COLUMN_COUNT = 2;
 
   private ReportText() {}
 
@@ -100,7 +100,7 @@ public final class ReportText {
     for (int column = 0; column < row.size(); column++) {
       int at = column;
       int width = table.stream().mapToInt(any -> any.get(at).length()).max().orElse(1);
-      String form = (column < NAME_COLUMNS ? "%-" : "%") + width + "s";
+      String form = (column < LEFT_ALIGNED_COLUMN_COUNT ? "%-" : "%") + width + "s";
       line.append(column == 0 ? "" : "  ").append(String.format(Locale.ROOT, form, row.get(at)));
     }
     return line.toString();

@@ -35,10 +35,10 @@ public final class Envelope {
   /**
    * The envelope of a delivery.
    *
-   * @param ofClient encodes header values that are neither text nor bytes
+   * @param clientValueEncoder encodes header values that are neither text nor bytes
    */
-  public static byte[] of(Delivery delivery, Function<Object, byte[]> ofClient) {
-    Writer out = new Writer(ofClient);
+  public static byte[] of(Delivery delivery, Function<Object, byte[]> clientValueEncoder) {
+    Writer out = new Writer(clientValueEncoder);
     out.write(VERSION);
     out.writeValue(delivery.topic());
     out.writeInt(delivery.lane());
@@ -63,11 +63,12 @@ public final class Envelope {
   /**
    * The delivery of an envelope, at its first attempt.
    *
-   * @param ofClient decodes header values that are neither text nor bytes
+   * @param clientValueDecoder decodes header values that are neither text nor bytes
    * @throws IllegalArgumentException if the envelope cannot be read
    */
-  public static Delivery read(byte[] envelope, byte[] body, Function<byte[], Object> ofClient) {
-    Reader in = new Reader(ByteBuffer.wrap(envelope), ofClient);
+  public static Delivery read(
+      byte[] envelope, byte[] body, Function<byte[], Object> clientValueDecoder) {
+    Reader in = new Reader(ByteBuffer.wrap(envelope), clientValueDecoder);
     try {
       int version = in.bytes.get();
       if (version != VERSION) {

@@ -17,5 +17,5 @@ public interface StoringConsumer {
   Optional<StoredKeys.Summary> lastStoreSummary();
 
   /** The keys that the consumer has parked, without those in the retry store. */
-  Set<String> parkedInMemory();
+  Set<String> keysParkedInMemory();
 }

@@ -30,12 +30,12 @@ final class AgentSpan {
 
   private final Observation.Context observationContext;
   private final Span span;
-  private final Context context;
+  private final Context traceContext;
 
   private AgentSpan(Observation.Context observationContext, SpanKind kind, Context parent) {
     this.observationContext = observationContext;
     this.span = TRACER.spanBuilder(spanName()).setSpanKind(kind).setParent(parent).startSpan();
-    this.context = parent.with(span);
+    this.traceContext = parent.with(span);
   }
 
   /**
@@ -60,7 +60,7 @@ final class AgentSpan {
   }
 
   private <C> void injectTraceHeaders(SenderContext<C> sender) {
-    PROPAGATOR.inject(context, sender.getCarrier(), sender.getSetter()::set);
+    PROPAGATOR.inject(traceContext, sender.getCarrier(), sender.getSetter()::set);
   }
 
   private String spanName() {
@@ -70,7 +70,7 @@ final class AgentSpan {
 
   @SuppressWarnings("MustBeClosedChecker") // the caller closes the scope
   TracingAgent.Scope openScope() {
-    return context.makeCurrent()::close;
+    return traceContext.makeCurrent()::close;
   }
 
   void addEvent(Observation.Event event) {

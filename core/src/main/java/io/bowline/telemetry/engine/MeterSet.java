@@ -48,7 +48,7 @@ public final class MeterSet implements AutoCloseable {
       new Meter.Id("unused", Tags.empty(), null, null, Meter.Type.OTHER);
 
   private final @Nullable MeterRegistry registry;
-  private final List<Use> uses = new ArrayList<>();
+  private final List<Use> retainedMeters = new ArrayList<>();
   private boolean closed;
   private boolean warnedOfRefusal;
 
@@ -92,7 +92,7 @@ public final class MeterSet implements AutoCloseable {
         : new NoopTimer(NO_OP_METER_ID);
   }
 
-  /** The id of a gauge, for {@link #addGauge} and {@link #addMaxGauge}. */
+  /** The id of a gauge, for {@link #addSumGauge} and {@link #addMaxGauge}. */
   public static Meter.Id gaugeId(
       String name, @Nullable String unit, String description, Tags tags) {
     return new Meter.Id(name, tags, unit, description, Meter.Type.GAUGE);
@@ -124,8 +124,8 @@ public final class MeterSet implements AutoCloseable {
    *
    * @param gauge its name, tags, unit and description
    */
-  public void addGauge(Meter.Id gauge, DoubleSupplier part) {
-    addAggregatedGauge(gauge, part, DoubleStream::sum);
+  public void addSumGauge(Meter.Id gauge, DoubleSupplier value) {
+    addAggregatedGauge(gauge, value, DoubleStream::sum);
   }
 
   /**
@@ -134,17 +134,19 @@ public final class MeterSet implements AutoCloseable {
    *
    * @param gauge its name, tags, unit and description
    */
-  public void addMaxGauge(Meter.Id gauge, DoubleSupplier part) {
+  public void addMaxGauge(Meter.Id gauge, DoubleSupplier value) {
     addAggregatedGauge(
-        gauge, part, parts -> parts.filter(known -> !Double.isNaN(known)).max().orElse(Double.NaN));
+        gauge,
+        value,
+        parts -> parts.filter(known -> !Double.isNaN(known)).max().orElse(Double.NaN));
   }
 
   private void addAggregatedGauge(
-      Meter.Id gauge, DoubleSupplier part, ToDoubleFunction<DoubleStream> aggregate) {
+      Meter.Id gauge, DoubleSupplier value, ToDoubleFunction<DoubleStream> aggregate) {
     synchronized (METERS_BY_REGISTRY) {
       try {
         if (isEnabled()) {
-          retainMeter(gauge, part, id -> registerGauge(id, aggregate));
+          retainMeter(gauge, value, id -> registerGauge(id, aggregate));
         }
       } catch (RuntimeException refused) {
         warnOfRefusalOnce(gauge, refused);
@@ -178,14 +180,16 @@ public final class MeterSet implements AutoCloseable {
   }
 
   private void retainMeter(
-      Meter.Id id, @Nullable DoubleSupplier part, Function<Meter.Id, Shared> first) {
-    Shared shared = metersInUse().computeIfAbsent(id, first);
+      Meter.Id id,
+      @Nullable DoubleSupplier gaugeValue,
+      Function<Meter.Id, Shared> registerIfAbsent) {
+    Shared shared = metersInUse().computeIfAbsent(id, registerIfAbsent);
     shared.userCount++;
-    if (part != null) {
-      shared.gaugeValues.add(part);
+    if (gaugeValue != null) {
+      shared.gaugeValues.add(gaugeValue);
     }
-    Use use = new Use(id, part);
-    uses.add(use);
+    Use use = new Use(id, gaugeValue);
+    retainedMeters.add(use);
     if (closed) {
       releaseMeter(use);
     }
@@ -214,8 +218,8 @@ public final class MeterSet implements AutoCloseable {
   @Override
   public void close() {
     synchronized (METERS_BY_REGISTRY) {
-      uses.forEach(this::releaseMeter);
-      uses.clear();
+      retainedMeters.forEach(this::releaseMeter);
+      retainedMeters.clear();
       closed = true;
     }
   }

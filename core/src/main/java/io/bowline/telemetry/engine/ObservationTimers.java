@@ -32,22 +32,23 @@ public final class ObservationTimers {
    * The number of meters that each registry has removed. The count is shared, since a registry's
    * listeners cannot be removed.
    */
-  private static final Map<MeterRegistry, AtomicInteger> REMOVAL_COUNTS =
+  private static final Map<MeterRegistry, AtomicInteger> REMOVED_METER_COUNTS =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  private final StockMetering stockMetering;
+  private final StockMetering metersOnlyConfig;
   private final Map<String, Named> timersByName = new ConcurrentHashMap<>();
 
   /** Counts the meters that the registry has removed, after which kept ones are looked up again. */
-  private final AtomicInteger removalCount;
+  private final AtomicInteger removedMeterCount;
 
-  private ObservationTimers(StockMetering stockMetering) {
-    this.stockMetering = stockMetering;
-    this.removalCount =
-        REMOVAL_COUNTS.computeIfAbsent(stockMetering.meters, ObservationTimers::countRemovals);
+  private ObservationTimers(StockMetering metersOnlyConfig) {
+    this.metersOnlyConfig = metersOnlyConfig;
+    this.removedMeterCount =
+        REMOVED_METER_COUNTS.computeIfAbsent(
+            metersOnlyConfig.meters, ObservationTimers::startCountingRemovedMeters);
   }
 
-  private static AtomicInteger countRemovals(MeterRegistry meters) {
+  private static AtomicInteger startCountingRemovedMeters(MeterRegistry meters) {
     AtomicInteger removed = new AtomicInteger();
     meters.config().onMeterRemoved(meter -> removed.incrementAndGet());
     return removed;
@@ -64,7 +65,7 @@ public final class ObservationTimers {
 
   /** False once the registry has got another handler, predicate, filter or convention. */
   public boolean canReplaceObservations() {
-    return stockMetering.isUnchanged();
+    return metersOnlyConfig.isRegistryUnchanged();
   }
 
   /** The meters of observations whose only attribute is the topic. */
@@ -86,7 +87,7 @@ public final class ObservationTimers {
   }
 
   private long nowNanos() {
-    return stockMetering.meters.config().clock().monotonicTime();
+    return metersOnlyConfig.meters.config().clock().monotonicTime();
   }
 
   /**
@@ -110,7 +111,7 @@ public final class ObservationTimers {
       this.name = name;
       this.startAttributes = startAttributes;
       this.successAttributes = successAttributes;
-      this.enabled = stockMetering.isEnabled(name);
+      this.enabled = metersOnlyConfig.isEnabled(name);
     }
 
     /** Starts to time an operation; null if the name is disabled, or the registry failed. */
@@ -125,7 +126,7 @@ public final class ObservationTimers {
 
     private Series seriesOf(String topic) {
       Series series = seriesByTopic.get(topic);
-      if (series == null || series.removalsBefore != removalCount.get()) {
+      if (series == null || series.removedMetersAtCreation != removedMeterCount.get()) {
         boolean known = series != null;
         series = new Series(this, startAttributes.apply(topic));
         if (known || seriesByTopic.size() < MAX_CACHED_TOPICS) {
@@ -138,7 +139,7 @@ public final class ObservationTimers {
 
   /** The meters of one name and topic. */
   private final class Series {
-    final int removalsBefore = removalCount.get();
+    final int removedMetersAtCreation = removedMeterCount.get();
     final Named owner;
     final KeyValues attributes;
     final @Nullable LongTaskTimer activeTimer;
@@ -152,8 +153,8 @@ public final class ObservationTimers {
       this.owner = owner;
       this.attributes = attributes;
       this.activeTimer =
-          stockMetering.hasLongTaskTimer
-              ? stockMetering
+          metersOnlyConfig.hasLongTaskTimer
+              ? metersOnlyConfig
                   .meters
                   .more()
                   .longTaskTimer(owner.name + ".active", toTags(attributes))
@@ -169,9 +170,10 @@ public final class ObservationTimers {
       return timer;
     }
 
-    Timer timer(KeyValues changed, String error) {
-      KeyValues ended = stockMetering.applyFilters(owner.name, attributes.and(changed));
-      return stockMetering.meters.timer(owner.name, toTags(ended.and("error", error)));
+    Timer timer(KeyValues changedAttributes, String error) {
+      KeyValues ended =
+          metersOnlyConfig.applyFilters(owner.name, attributes.and(changedAttributes));
+      return metersOnlyConfig.meters.timer(owner.name, toTags(ended.and("error", error)));
     }
   }
 
@@ -191,7 +193,7 @@ public final class ObservationTimers {
     public void countEvent(String event) {
       Watched.runLoggingFailure(
           () ->
-              stockMetering
+              metersOnlyConfig
                   .meters
                   .counter(series.owner.name + "." + event, toTags(series.attributes))
                   .increment());
@@ -203,8 +205,8 @@ public final class ObservationTimers {
     }
 
     /** Ends the operation, with the attributes that its failure changes. */
-    public void stop(@Nullable Throwable failure, KeyValues changed) {
-      recordDuration(failure, changed, 1);
+    public void stop(@Nullable Throwable failure, KeyValues changedAttributes) {
+      recordDuration(failure, changedAttributes, 1);
     }
 
     /** Ends the sample as this many successful operations, each with an equal share of the time. */
@@ -212,7 +214,8 @@ public final class ObservationTimers {
       recordDuration(null, KeyValues.empty(), operations);
     }
 
-    private void recordDuration(@Nullable Throwable failure, KeyValues changed, int operations) {
+    private void recordDuration(
+        @Nullable Throwable failure, KeyValues changedAttributes, int operations) {
       try {
         long nanos = nowNanos() - startNanos;
         if (activeSample != null) {
@@ -222,7 +225,7 @@ public final class ObservationTimers {
           Timer timer =
               failure == null
                   ? series.successTimer()
-                  : series.timer(changed, failure.getClass().getSimpleName());
+                  : series.timer(changedAttributes, failure.getClass().getSimpleName());
           timer.record(nanos / operations, TimeUnit.NANOSECONDS);
         }
       } catch (RuntimeException | LinkageError broken) {

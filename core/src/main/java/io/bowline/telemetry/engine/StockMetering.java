@@ -53,8 +53,8 @@ final class StockMetering {
   /** Whether running observations have a long task timer. */
   final boolean hasLongTaskTimer;
 
-  private final Parts parts;
-  private final int initialPartCount;
+  private final Parts registryComponents;
+  private final int initialComponentCount;
 
   /** The registry's own lists, which can only grow. */
   private record Parts(
@@ -68,11 +68,14 @@ final class StockMetering {
   }
 
   private StockMetering(
-      MeterRegistry meters, boolean hasLongTaskTimer, Parts parts, int initialPartCount) {
+      MeterRegistry meters,
+      boolean hasLongTaskTimer,
+      Parts registryComponents,
+      int initialComponentCount) {
     this.meters = meters;
     this.hasLongTaskTimer = hasLongTaskTimer;
-    this.parts = parts;
-    this.initialPartCount = initialPartCount;
+    this.registryComponents = registryComponents;
+    this.initialComponentCount = initialComponentCount;
   }
 
   /**
@@ -125,18 +128,19 @@ final class StockMetering {
     throw new NoSuchFieldException(name);
   }
 
-  private static Map<String, @Nullable Object> readFields(Object of) throws IllegalAccessException {
+  private static Map<String, @Nullable Object> readFields(Object target)
+      throws IllegalAccessException {
     Map<String, @Nullable Object> values = new HashMap<>();
-    for (Field field : of.getClass().getDeclaredFields()) {
+    for (Field field : target.getClass().getDeclaredFields()) {
       if (!Modifier.isStatic(field.getModifiers())) {
         field.setAccessible(true);
-        values.put(field.getName(), field.get(of));
+        values.put(field.getName(), field.get(target));
       }
     }
     return values;
   }
 
-  /** Spring Boot puts handlers into groups. */
+  /** Unwraps the composite handlers into which Spring Boot groups the observation handlers. */
   private static Stream<Object> flattenHandlers(Collection<?> handlers) {
     return handlers.stream()
         .flatMap(
@@ -148,19 +152,20 @@ final class StockMetering {
   }
 
   /** Whether nothing was added to the registry since it was read. */
-  boolean isUnchanged() {
-    return parts.size() == initialPartCount;
+  boolean isRegistryUnchanged() {
+    return registryComponents.size() == initialComponentCount;
   }
 
-  boolean isEnabled(String name) {
-    return parts.predicates.stream()
-        .allMatch(one -> ((ObservationPredicate) one).test(name, newContext(name)));
+  boolean isEnabled(String observationName) {
+    return registryComponents.predicates.stream()
+        .allMatch(
+            one -> ((ObservationPredicate) one).test(observationName, newContext(observationName)));
   }
 
   /** The tags of an ended observation, with those that filters add. */
   KeyValues applyFilters(String name, KeyValues tags) {
     Observation.Context context = newContext(name).addLowCardinalityKeyValues(tags);
-    for (Object filter : parts.filters) {
+    for (Object filter : registryComponents.filters) {
       context = ((ObservationFilter) filter).map(context);
     }
     return context.getLowCardinalityKeyValues();

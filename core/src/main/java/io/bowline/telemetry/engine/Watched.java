@@ -18,18 +18,18 @@ import org.slf4j.LoggerFactory;
  */
 public final class Watched {
   private static final Logger log = LoggerFactory.getLogger(Watched.class);
-  private static final AtomicBoolean WARNED = new AtomicBoolean();
+  private static final AtomicBoolean FIRST_FAILURE_LOGGED = new AtomicBoolean();
 
   /** Takes the place of the user's registry if there is none; null unless the agent needs spans. */
-  public static final @Nullable ObservationRegistry FALLBACK_REGISTRY =
+  public static final @Nullable ObservationRegistry AGENT_FALLBACK_REGISTRY =
       TracingAgent.isActive() ? newFallbackRegistry() : null;
 
   private final Observation observation;
-  private final @Nullable AgentSpan span;
+  private final @Nullable AgentSpan agentSpan;
 
   private Watched(Observation observation) {
     this.observation = observation;
-    this.span = TracingAgent.isActive() ? AgentSpan.start(observation.getContext()) : null;
+    this.agentSpan = TracingAgent.isActive() ? AgentSpan.start(observation.getContext()) : null;
   }
 
   /** A registry without a handler would create no observations. */
@@ -61,17 +61,17 @@ public final class Watched {
   /** Makes this observation the current one of the thread, until the scope is closed. */
   public Scope openScope() {
     if (!TracingAgent.isActive()) {
-      return openObservation();
+      return openMicrometerScope();
     }
-    TracingAgent.Scope outer = span == null ? TracingAgent.detach() : span.openScope();
-    Scope inner = openObservation();
+    TracingAgent.Scope outer = agentSpan == null ? TracingAgent.detach() : agentSpan.openScope();
+    Scope inner = openMicrometerScope();
     return () -> {
       inner.close();
       outer.close();
     };
   }
 
-  private Scope openObservation() {
+  private Scope openMicrometerScope() {
     try {
       Observation.Scope scope = observation.openScope();
       return () -> runLoggingFailure(scope::close);
@@ -83,8 +83,8 @@ public final class Watched {
 
   public void recordEvent(Observation.Event event) {
     runLoggingFailure(() -> observation.event(event));
-    if (span != null) {
-      runLoggingFailure(() -> span.addEvent(event));
+    if (agentSpan != null) {
+      runLoggingFailure(() -> agentSpan.addEvent(event));
     }
   }
 
@@ -94,8 +94,8 @@ public final class Watched {
       runLoggingFailure(() -> observation.error(failure));
     }
     runLoggingFailure(observation::stop);
-    if (span != null) {
-      runLoggingFailure(() -> span.end(failure));
+    if (agentSpan != null) {
+      runLoggingFailure(() -> agentSpan.end(failure));
     }
   }
 
@@ -107,11 +107,11 @@ public final class Watched {
     }
   }
 
-  static void logFailure(Throwable broken) {
-    if (WARNED.compareAndSet(false, true)) {
-      log.warn("An observation failed; the work continues, but may be missing in traces", broken);
+  static void logFailure(Throwable failure) {
+    if (FIRST_FAILURE_LOGGED.compareAndSet(false, true)) {
+      log.warn("An observation failed; the work continues, but may be missing in traces", failure);
     } else {
-      log.debug("An observation failed", broken);
+      log.debug("An observation failed", failure);
     }
   }
 

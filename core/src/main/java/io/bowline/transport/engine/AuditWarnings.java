@@ -52,12 +52,12 @@ final class AuditWarnings {
   }
 
   /** The first finding of a cause in full, and the names of the other checks. */
-  private static String describeFindings(List<Finding> same) {
-    if (same.size() == 1) {
-      return same.get(0).toString();
+  private static String describeFindings(List<Finding> findingsOfOneCause) {
+    if (findingsOfOneCause.size() == 1) {
+      return findingsOfOneCause.get(0).toString();
     }
     Map<String, String> others =
-        same.stream()
+        findingsOfOneCause.stream()
             .skip(1)
             .map(Finding::check)
             .collect(
@@ -67,6 +67,6 @@ final class AuditWarnings {
                     mapping(Finding.Check::name, joining(", "))));
     return others.entrySet().stream()
         .map(checks -> checks.getValue() + " of " + checks.getKey())
-        .collect(joining("; ", same.get(0) + "\n    Likewise: ", ""));
+        .collect(joining("; ", findingsOfOneCause.get(0) + "\n    Likewise: ", ""));
   }
 }

@@ -39,7 +39,7 @@ public final class Auditor {
    * The checks of settings that delete unread messages. Such a setting may be harmless while a
    * topic has a consumer, but not without one.
    */
-  private static final Set<String> UNREAD_DELETION_CHECKS =
+  private static final Set<String> UNREAD_DELETION_CHECK_NAMES =
       Set.of("expires", "message-ttl", "overflow");
 
   private final BrokerAdmin admin;
@@ -82,8 +82,10 @@ public final class Auditor {
     }
     topicUse
         .deadLetters()
-        .ifPresent(topic -> findings.add(checkRelatedTopic("dead-letters", topic)));
-    topicUse.parking().ifPresent(topic -> findings.add(checkRelatedTopic("parking", topic)));
+        .ifPresent(topic -> findings.add(checkDeadLetterOrParkingTopic("dead-letters", topic)));
+    topicUse
+        .parking()
+        .ifPresent(topic -> findings.add(checkDeadLetterOrParkingTopic("parking", topic)));
     topicUse.dedupeWindow().ifPresent(window -> findings.add(checkDedupeWindow(window)));
     topicUse.keepsSent().ifPresent(kept -> findings.add(checkOutboxRetention(kept)));
     return new TopicAudit(
@@ -102,7 +104,7 @@ public final class Auditor {
       String read = "backlog: %d (%s)".formatted(left.messages(), left.quality());
       return check.pass(read, "Messages sent now are kept for it.");
     } catch (TransportException e) {
-      String said = refusalReason(e);
+      String said = refusalReasonOrRethrow(e);
       // Without a right to read the retention, the groups cannot be read either.
       return brokerAudit.retention().value().isEmpty()
           ? check.unverifiable(said, brokerAudit.retention().remedy())
@@ -125,7 +127,7 @@ public final class Auditor {
       // its own.
       parts.removeAll(partsNotAsRequested(topic));
     } catch (TransportException e) {
-      return check.unverifiable(refusalReason(e), "correct that, and repeat the audit");
+      return check.unverifiable(refusalReasonOrRethrow(e), "correct that, and repeat the audit");
     }
     if (parts.isEmpty()) {
       return check.pass("as Bowline creates it", "It keeps order per key, and every attempt.");
@@ -151,7 +153,7 @@ public final class Auditor {
   }
 
   /** Returns why the broker refused to answer. Any other failure is no finding, and is rethrown. */
-  private static String refusalReason(TransportException e) {
+  private static String refusalReasonOrRethrow(TransportException e) {
     if (e.verdict() != Verdict.REFUSED) {
       throw e;
     }
@@ -173,75 +175,79 @@ public final class Auditor {
                         .judge(check, old -> backlogAgeFinding(check, kept, old)));
   }
 
-  private Fact<Boolean> hasUnreadOlderThan(String group, Duration time) {
+  private Fact<Boolean> hasUnreadOlderThan(String group, Duration age) {
     try {
-      return admin.unreadFor(topicUse.topic(), group, time);
+      return admin.unreadFor(topicUse.topic(), group, age);
     } catch (TransportException e) {
       return Fact.unknown(
-          refusalReason(e), "create the group, or correct that, and repeat the audit");
+          refusalReasonOrRethrow(e), "create the group, or correct that, and repeat the audit");
     }
   }
 
-  private static Finding backlogAgeFinding(Check check, Duration kept, boolean old) {
-    return old
+  private static Finding backlogAgeFinding(
+      Check check, Duration retention, boolean hasOldUnreadMessages) {
+    return hasOldUnreadMessages
         ? check.fail(
-            "there are unread messages older than half of the retention of %s".formatted(kept),
+            "there are unread messages older than half of the retention of %s".formatted(retention),
             UNREAD_DELETED_MESSAGE,
             "find out why the group is behind, or extend the retention")
         : check.pass(
-            "all unread messages are younger than half of the retention of " + kept,
+            "all unread messages are younger than half of the retention of " + retention,
             "The group reads them in time.");
   }
 
-  private static boolean isForEver(Duration kept) {
-    return kept.compareTo(TopicAudit.FOR_EVER) >= 0;
+  private static boolean isForEver(Duration retention) {
+    return retention.compareTo(TopicAudit.FOR_EVER) >= 0;
   }
 
   /** Checks that a dead-letter or parking topic is at least as safe as the audited one. */
-  private Finding checkRelatedTopic(String name, String topic) {
-    Check check = Check.critical(name, "topic " + topic);
+  private Finding checkDeadLetterOrParkingTopic(String checkName, String topic) {
+    Check check = Check.critical(checkName, "topic " + topic);
     TopicAudit other;
     try {
       other = admin.audit(topic);
     } catch (TransportException e) {
       return check.fail(
-          refusalReason(e),
+          refusalReasonOrRethrow(e),
           "A consumer that needs it does not start.",
           "create it: TopicSpec.deadLetters and ensure");
     }
-    return compareWithSourceTopic(check, other);
+    return compareSafetyWithAuditedTopic(check, other);
   }
 
-  private Finding compareWithSourceTopic(Check check, TopicAudit other) {
-    String read = "%s, its source %s".formatted(other.durability(), brokerAudit.durability());
-    if (other.durability() == Durability.UNVERIFIED
+  private Finding compareSafetyWithAuditedTopic(Check check, TopicAudit relatedTopic) {
+    String read =
+        "%s, its source %s".formatted(relatedTopic.durability(), brokerAudit.durability());
+    if (relatedTopic.durability() == Durability.UNVERIFIED
         || brokerAudit.durability() == Durability.UNVERIFIED) {
       return check.unverifiable(read, "audit both topics");
     }
     List<String> deleting =
-        failedCriticalChecks(other).stream().filter(UNREAD_DELETION_CHECKS::contains).toList();
+        failedCriticalChecks(relatedTopic).stream()
+            .filter(UNREAD_DELETION_CHECK_NAMES::contains)
+            .toList();
     if (!deleting.isEmpty()) {
       return check.fail(
           "%s; deletes unread messages by %s".formatted(read, String.join(", ", deleting)),
           "Messages wait there without a consumer, so they are deleted.",
-          "follow the audit of topic " + other.topic());
+          "follow the audit of topic " + relatedTopic.topic());
     }
-    List<String> worse = checksWorseThanSource(other);
+    List<String> worse = checksWorseThanAuditedTopic(relatedTopic);
     return worse.isEmpty()
         ? check.pass(read, "Messages are as safe there as before.")
         : check.fail(
             "%s; worse than its source: %s".formatted(read, String.join(", ", worse)),
             "Messages are less safe there than before.",
-            "follow the audit of topic " + other.topic());
+            "follow the audit of topic " + relatedTopic.topic());
   }
 
-  private List<String> checksWorseThanSource(TopicAudit other) {
+  private List<String> checksWorseThanAuditedTopic(TopicAudit relatedTopic) {
     List<String> ours = failedCriticalChecks(brokerAudit);
     List<String> worse =
-        failedCriticalChecks(other).stream()
+        failedCriticalChecks(relatedTopic).stream()
             .filter(check -> !ours.contains(check))
             .collect(Collectors.toCollection(ArrayList::new));
-    if (!other.durability().isAsGoodAs(brokerAudit.durability())) {
+    if (!relatedTopic.durability().isAsGoodAs(brokerAudit.durability())) {
       worse.add("durability");
     }
     return worse;
@@ -282,14 +288,14 @@ public final class Auditor {
             });
   }
 
-  private Finding checkOutboxRetention(Duration kept) {
+  private Finding checkOutboxRetention(Duration sentRetention) {
     Check check = Check.warning("outbox-retention", "the outbox of topic " + topicUse.topic());
     if (topicUse.dedupeWindow().isEmpty()) {
       return check.unverifiable("the dedupe window is not known", "pass it with dedupeWindow");
     }
     Duration window = topicUse.dedupeWindow().get();
-    String read = "sent messages kept for %s, remembered for %s".formatted(kept, window);
-    return kept.compareTo(window) <= 0
+    String read = "sent messages kept for %s, remembered for %s".formatted(sentRetention, window);
+    return sentRetention.compareTo(window) <= 0
         ? check.pass(read, "A message that the outbox sends again is recognized.")
         : check.fail(
             read,

@@ -15,26 +15,26 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Metrics of the connections of a transport: how often they are lost and restored, and how long the
- * broker accepts no messages. The first {@value #MAX_NAMES} connections and causes have tags of
- * their own, further ones share {@value #OVERFLOW_TAG}. Thread-safe; called in order by a {@link
- * BrokerState}.
+ * broker accepts no messages. The first {@value #MAX_DISTINCT_TAG_VALUES} connections and causes
+ * have tags of their own, further ones share {@value #OVERFLOW_TAG}. Thread-safe; called in order
+ * by a {@link BrokerState}.
  */
 public final class BrokerMeters implements BrokerEvents, AutoCloseable {
   /** The most connections, and the most causes, with a tag of their own. */
-  public static final int MAX_NAMES = 32;
+  public static final int MAX_DISTINCT_TAG_VALUES = 32;
 
   /** The tag that connections and causes beyond the limit share. */
   public static final String OVERFLOW_TAG = "(other)";
 
   private final MeterSet meters;
   private final String brokerKind;
-  private final Map<String, Connection> connections = new HashMap<>();
-  private final Map<String, Cause> causes = new HashMap<>();
+  private final Map<String, Connection> metersByConnection = new HashMap<>();
+  private final Map<String, Cause> metersByBlockingCause = new HashMap<>();
   private final Map<String, LongTaskTimer.Sample> activeSamplesByCause = new HashMap<>();
 
   private record Connection(Counter lostCounter, Counter restoredCounter) {}
 
-  private record Cause(LongTaskTimer activeTimer, Timer endedTimer) {}
+  private record Cause(LongTaskTimer ongoingBlockTimer, Timer endedBlockTimer) {}
 
   /**
    * Measures into a registry.
@@ -59,7 +59,7 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
   @Override
   public synchronized void blocked(String cause, String why) {
     if (!activeSamplesByCause.containsKey(cause)) {
-      activeSamplesByCause.put(cause, metersOfCause(cause).activeTimer.start());
+      activeSamplesByCause.put(cause, metersOfCause(cause).ongoingBlockTimer.start());
     }
   }
 
@@ -68,15 +68,16 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
     LongTaskTimer.Sample sample = activeSamplesByCause.remove(cause);
     if (sample != null) {
       long nanos = sample.stop();
-      metersOfCause(cause).endedTimer.record(nanos, TimeUnit.NANOSECONDS);
+      metersOfCause(cause).endedBlockTimer.record(nanos, TimeUnit.NANOSECONDS);
     }
   }
 
   private Connection metersOfConnection(String name) {
-    return connections.computeIfAbsent(nameOrOverflowTag(connections, name), this::newConnection);
+    return metersByConnection.computeIfAbsent(
+        nameOrOverflowTag(metersByConnection, name), this::registerConnectionMeters);
   }
 
-  private Connection newConnection(String name) {
+  private Connection registerConnectionMeters(String name) {
     Tags tags = Tags.of("broker", brokerKind, "connection", name);
     return new Connection(
         meters.counter("bowline.connection.lost", "Connections to the broker that were lost", tags),
@@ -87,10 +88,11 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
   }
 
   private Cause metersOfCause(String name) {
-    return causes.computeIfAbsent(nameOrOverflowTag(causes, name), this::newCause);
+    return metersByBlockingCause.computeIfAbsent(
+        nameOrOverflowTag(metersByBlockingCause, name), this::registerBlockingCauseMeters);
   }
 
-  private Cause newCause(String name) {
+  private Cause registerBlockingCauseMeters(String name) {
     Tags tags = Tags.of("broker", brokerKind, "cause", name);
     return new Cause(
         meters.add(
@@ -104,8 +106,10 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
             tags));
   }
 
-  private static String nameOrOverflowTag(Map<String, ?> known, String name) {
-    return known.containsKey(name) || known.size() < MAX_NAMES ? name : OVERFLOW_TAG;
+  private static String nameOrOverflowTag(Map<String, ?> metersByName, String name) {
+    return metersByName.containsKey(name) || metersByName.size() < MAX_DISTINCT_TAG_VALUES
+        ? name
+        : OVERFLOW_TAG;
   }
 
   /** Removes the meters from the registry. */

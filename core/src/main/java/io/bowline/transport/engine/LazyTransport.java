@@ -41,7 +41,7 @@ public final class LazyTransport implements Transport, AtRisk {
   private Transport awaitTransport() {
     Transport known = delegate;
     try {
-      return known != null ? known : joinOrStartAttempt().get();
+      return known != null ? known : joinOrStartConnectAttempt().get();
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw new TransportException(
@@ -58,7 +58,7 @@ public final class LazyTransport implements Transport, AtRisk {
    * Connects on a thread of its own, so that an interrupt or the closing ends a caller's wait at
    * once.
    */
-  private synchronized CompletableFuture<Transport> joinOrStartAttempt() {
+  private synchronized CompletableFuture<Transport> joinOrStartConnectAttempt() {
     if (closed) {
       throw unavailableError();
     }
@@ -83,9 +83,9 @@ public final class LazyTransport implements Transport, AtRisk {
     }
   }
 
-  private synchronized boolean adoptUnlessClosed(Transport fresh) {
+  private synchronized boolean adoptUnlessClosed(Transport openedTransport) {
     if (!closed) {
-      delegate = fresh;
+      delegate = openedTransport;
     }
     return !closed;
   }
@@ -165,8 +165,8 @@ public final class LazyTransport implements Transport, AtRisk {
   }
 
   @Override
-  public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
-    return awaitTransport().subscribe(spec, lanes);
+  public Subscription subscribe(SubscriptionSpec spec, LaneListener laneListener) {
+    return awaitTransport().subscribe(spec, laneListener);
   }
 
   /** Producers ask for {@link Growable} on threads that must not wait for the connection. */

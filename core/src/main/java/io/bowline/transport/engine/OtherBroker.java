@@ -17,17 +17,17 @@ import java.util.Optional;
  * silence or a closed connection there. Sends no secret.
  */
 public final class OtherBroker {
-  private static final int TIMEOUT_MILLIS = 1_000;
+  private static final int PROBE_TIMEOUT_MILLIS = 1_000;
   private static final int RESPONSE_PREFIX_BYTES = 8;
 
   /** The start of every AMQP connection. */
   private static final byte[] AMQP_PROTOCOL_HEADER = "AMQP\0\0\u0009\u0001".getBytes(US_ASCII);
 
-  private static final byte AMQP_METHOD = 1;
-  private static final byte HTTP2_SETTINGS = 4;
+  private static final byte AMQP_METHOD_FRAME_TYPE = 1;
+  private static final byte HTTP2_SETTINGS_FRAME_TYPE = 4;
 
   /** The key of the request ApiVersions, which Kafka answers without a login. */
-  private static final short API_VERSIONS = 18;
+  private static final short KAFKA_API_VERSIONS_KEY = 18;
 
   private static final int CORRELATION_ID = 0x626f776c;
 
@@ -49,30 +49,31 @@ public final class OtherBroker {
             "%s is a %s port: use the address %s://%s".formatted(host, scheme, scheme, host));
   }
 
-  private static String detectScheme(InetSocketAddress at) {
-    ByteBuffer amqp = sendProbe(at, AMQP_PROTOCOL_HEADER);
-    if (amqp.remaining() > 0 && amqp.get(0) == AMQP_METHOD) {
+  private static String detectScheme(InetSocketAddress endpoint) {
+    ByteBuffer amqp = sendProbe(endpoint, AMQP_PROTOCOL_HEADER);
+    if (amqp.remaining() > 0 && amqp.get(0) == AMQP_METHOD_FRAME_TYPE) {
       return "rabbitmq";
     }
     ByteBuffer question = ByteBuffer.allocate(14);
-    question.putInt(10).putShort(API_VERSIONS).putShort((short) 0).putInt(CORRELATION_ID);
+    question.putInt(10).putShort(KAFKA_API_VERSIONS_KEY).putShort((short) 0).putInt(CORRELATION_ID);
     question.putShort((short) -1);
-    ByteBuffer kafka = sendProbe(at, question.array());
+    ByteBuffer kafka = sendProbe(endpoint, question.array());
     if (kafka.remaining() == RESPONSE_PREFIX_BYTES && kafka.getInt(4) == CORRELATION_ID) {
       return "kafka";
     }
     // To AMQP's eight bytes a RocketMQ proxy says nothing: it waits for more.
-    boolean http2 = kafka.remaining() > 3 && kafka.get(0) == 0 && kafka.get(3) == HTTP2_SETTINGS;
+    boolean http2 =
+        kafka.remaining() > 3 && kafka.get(0) == 0 && kafka.get(3) == HTTP2_SETTINGS_FRAME_TYPE;
     return http2 ? "rocketmq" : "";
   }
 
   /** Sends a request, and returns the first bytes of the response; none if there is no response. */
-  private static ByteBuffer sendProbe(InetSocketAddress at, byte[] question) {
+  private static ByteBuffer sendProbe(InetSocketAddress endpoint, byte[] request) {
     ByteBuffer answer = ByteBuffer.allocate(RESPONSE_PREFIX_BYTES);
     try (Socket socket = new Socket()) {
-      socket.setSoTimeout(TIMEOUT_MILLIS);
-      socket.connect(at, TIMEOUT_MILLIS);
-      socket.getOutputStream().write(question);
+      socket.setSoTimeout(PROBE_TIMEOUT_MILLIS);
+      socket.connect(endpoint, PROBE_TIMEOUT_MILLIS);
+      socket.getOutputStream().write(request);
       InputStream in = socket.getInputStream();
       for (int next = in.read(); next >= 0; next = in.read()) {
         answer.put((byte) next);

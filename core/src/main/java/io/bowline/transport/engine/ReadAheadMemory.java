@@ -8,7 +8,7 @@ import io.bowline.transport.BrokerState;
 /** The part of a connection's {@link MemoryBudget} for what subscriptions read ahead of polls. */
 public final class ReadAheadMemory {
   /** The most bytes that one subscription may read ahead: 32 MiB. */
-  public static final long MAX_BYTES = 32L << 20;
+  public static final long MAX_BYTES_PER_SUBSCRIPTION = 32L << 20;
 
   private static final int HEAP_DIVISOR = 16;
 
@@ -20,6 +20,6 @@ public final class ReadAheadMemory {
   }
 
   public MemoryBudget.Share newSubscriptionShare() {
-    return budget.cacheShare(MAX_BYTES, HEAP_DIVISOR);
+    return budget.newCacheShare(MAX_BYTES_PER_SUBSCRIPTION, HEAP_DIVISOR);
   }
 }

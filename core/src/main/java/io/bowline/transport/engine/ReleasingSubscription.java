@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 public final class ReleasingSubscription implements Subscription {
   private final Subscription delegate;
   private final Predicate<Delivery> isUnsettled;
-  private final int maxWaiting;
+  private final int maxAwaitingRedelivery;
 
   /** The released messages that wait for their redelivery, in the order of their release. */
   private final List<Waiting> awaitingRedelivery = new ArrayList<>();
@@ -37,10 +37,10 @@ public final class ReleasingSubscription implements Subscription {
   private final IdentityHashMap<Delivery, Redelivery> latestRedeliveries = new IdentityHashMap<>();
 
   /** The last attempt of released messages, which the broker does not count. */
-  private final Map<String, Integer> lastAttempts;
+  private final Map<String, Integer> lastAttemptByMessage;
 
   /** The lane whose released messages go first. */
-  private int nextLane;
+  private int nextRoundRobinLane;
 
   private record Waiting(Redelivery delivery, long dueNanos) {}
 
@@ -53,8 +53,8 @@ public final class ReleasingSubscription implements Subscription {
       Subscription delegate, Predicate<Delivery> isUnsettled, SubscriptionSpec spec) {
     this.delegate = delegate;
     this.isUnsettled = isUnsettled;
-    this.maxWaiting = spec.maxUnsettled();
-    this.lastAttempts = new BoundedMap<>(maxWaiting);
+    this.maxAwaitingRedelivery = spec.maxUnsettled();
+    this.lastAttemptByMessage = new BoundedMap<>(maxAwaitingRedelivery);
   }
 
   @Override
@@ -66,13 +66,13 @@ public final class ReleasingSubscription implements Subscription {
     }
     Redelivery next = new Redelivery(original, delivery.attempt() + 1);
     latestRedeliveries.put(original, next);
-    lastAttempts.put(identityOf(delivery), delivery.attempt());
+    lastAttemptByMessage.put(identityOf(delivery), delivery.attempt());
     awaitingRedelivery.add(new Waiting(next, System.nanoTime() + Math.max(0, delay.toNanos())));
     return true;
   }
 
   private boolean hasNoReleasedMessages() {
-    return latestRedeliveries.isEmpty() && lastAttempts.isEmpty();
+    return latestRedeliveries.isEmpty() && lastAttemptByMessage.isEmpty();
   }
 
   @Override
@@ -86,42 +86,42 @@ public final class ReleasingSubscription implements Subscription {
   }
 
   @Override
-  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
+  public List<Delivery> poll(int max, IntUnaryOperator maxByLane, Duration timeout) {
     if (hasNoReleasedMessages() || max == 0) {
-      return delegate.poll(max, room, timeout);
+      return delegate.poll(max, maxByLane, timeout);
     }
     long end = System.nanoTime() + timeout.toNanos();
     List<Delivery> polled;
     do {
-      polled = pollOnce(max, room, end);
+      polled = pollOnce(max, maxByLane, end);
     } while (polled.isEmpty()
         && end - System.nanoTime() > 0
         && !Thread.currentThread().isInterrupted());
     return polled;
   }
 
-  private List<Delivery> pollOnce(int max, IntUnaryOperator room, long end) {
+  private List<Delivery> pollOnce(int max, IntUnaryOperator maxByLane, long deadlineNanos) {
     long now = System.nanoTime();
-    long wait = end - now;
+    long wait = deadlineNanos - now;
     List<Delivery> due = new ArrayList<>();
     Map<Integer, Integer> used = new HashMap<>();
     for (Waiting one : waitingInRoundRobinOrder()) {
       int lane = one.delivery.lane();
-      if (due.size() < max && used.getOrDefault(lane, 0) < room.applyAsInt(lane)) {
+      if (due.size() < max && used.getOrDefault(lane, 0) < maxByLane.applyAsInt(lane)) {
         wait = Math.min(wait, one.dueNanos - now);
         if (one.dueNanos - now <= 0) {
           due.add(one.delivery);
           used.merge(lane, 1, Integer::sum);
-          nextLane = lane + 1;
+          nextRoundRobinLane = lane + 1;
         }
       }
     }
-    Set<Integer> full = fullLanes();
+    Set<Integer> full = lanesAtRedeliveryLimit();
     IntUnaryOperator left =
         lane ->
             full.contains(lane)
                 ? 0
-                : Math.max(0, room.applyAsInt(lane) - used.getOrDefault(lane, 0));
+                : Math.max(0, maxByLane.applyAsInt(lane) - used.getOrDefault(lane, 0));
     List<Delivery> fresh =
         delegate.poll(max - due.size(), left, Duration.ofNanos(Math.max(0, wait)));
 
@@ -133,22 +133,26 @@ public final class ReleasingSubscription implements Subscription {
             taken.contains(one.delivery)
                 || !latestRedeliveries.containsKey(one.delivery.original()));
     due.removeIf(delivery -> !latestRedeliveries.containsKey(originalOf(delivery)));
-    return Stream.concat(due.stream(), fresh.stream()).map(this::countAttempt).toList();
+    return Stream.concat(due.stream(), fresh.stream()).map(this::withMonotonicAttempt).toList();
   }
 
   private List<Waiting> waitingInRoundRobinOrder() {
     return awaitingRedelivery.stream()
         .sorted(
-            Comparator.comparingLong(one -> Integer.toUnsignedLong(one.delivery.lane() - nextLane)))
+            Comparator.comparingLong(
+                one -> Integer.toUnsignedLong(one.delivery.lane() - nextRoundRobinLane)))
         .toList();
   }
 
-  /** At the bound, a lane with its share of the waiting messages gets no new ones. */
-  private Set<Integer> fullLanes() {
-    if (awaitingRedelivery.size() < maxWaiting) {
+  /**
+   * Once the limit of messages that await redelivery is reached, a lane that has its equal share of
+   * them gets no new messages.
+   */
+  private Set<Integer> lanesAtRedeliveryLimit() {
+    if (awaitingRedelivery.size() < maxAwaitingRedelivery) {
       return Set.of();
     }
-    int share = maxWaiting / Math.max(1, Capabilities.lanePausing(delegate).laneCount());
+    int share = maxAwaitingRedelivery / Math.max(1, Capabilities.lanePausing(delegate).laneCount());
     Map<Integer, Integer> counts = new HashMap<>();
     awaitingRedelivery.forEach(one -> counts.merge(one.delivery.lane(), 1, Integer::sum));
     counts.values().removeIf(count -> count < share);
@@ -156,8 +160,8 @@ public final class ReleasingSubscription implements Subscription {
   }
 
   /** Keeps the attempt number from falling when the broker itself delivers a message again. */
-  private Delivery countAttempt(Delivery delivery) {
-    Integer before = lastAttempts.get(identityOf(delivery));
+  private Delivery withMonotonicAttempt(Delivery delivery) {
+    Integer before = lastAttemptByMessage.get(identityOf(delivery));
     if (before == null) {
       return delivery;
     }
@@ -165,7 +169,7 @@ public final class ReleasingSubscription implements Subscription {
         delivery instanceof Redelivery || before < delivery.attempt()
             ? delivery
             : new Redelivery(delivery, before + 1);
-    lastAttempts.put(identityOf(delivery), counted.attempt());
+    lastAttemptByMessage.put(identityOf(delivery), counted.attempt());
     return counted;
   }
 
@@ -183,7 +187,7 @@ public final class ReleasingSubscription implements Subscription {
       return false;
     }
     if (isUnsettled.test(originalOf(delivery))) {
-      lastAttempts.remove(identityOf(delivery));
+      lastAttemptByMessage.remove(identityOf(delivery));
       latestRedeliveries.remove(originalOf(delivery));
     }
     return true;

@@ -56,13 +56,13 @@ public final class Seals {
   }
 
   /** Whether the value of a watermark header is that of a seal or a fence. */
-  public static boolean isSealOrFence(String watermark) {
-    return watermark.startsWith(SEAL_PREFIX) || watermark.startsWith(FENCE_PREFIX);
+  public static boolean isSealOrFence(String watermarkHeader) {
+    return watermarkHeader.startsWith(SEAL_PREFIX) || watermarkHeader.startsWith(FENCE_PREFIX);
   }
 
   /** The number of lanes after a growth, if the value is that of its final seal. */
-  public static OptionalInt parseFinalLaneCount(String watermark) {
-    Matcher fields = FINAL_SEAL_PATTERN.matcher(watermark);
+  public static OptionalInt parseFinalLaneCount(String watermarkHeader) {
+    Matcher fields = FINAL_SEAL_PATTERN.matcher(watermarkHeader);
     return fields.matches()
         ? OptionalInt.of(Integer.parseInt(fields.group(1)))
         : OptionalInt.empty();
@@ -80,22 +80,26 @@ public final class Seals {
   }
 
   /** Writes the seals after which no producer should use the old lanes of a key. */
-  public void writeFinal(String topic, Growth growth, Duration timeout) {
+  public void writeFinalSealsAndFences(String topic, Growth growth, Duration timeout) {
     writeSealsAndFences(
         topic, Set.of(growth.from()), growth.to(), ";final=" + growth.to(), timeout);
   }
 
   private void writeSealsAndFences(
-      String topic, Set<Integer> earlier, int lanes, String mark, Duration timeout) {
+      String topic,
+      Set<Integer> earlierLaneCounts,
+      int lanes,
+      String sealSuffix,
+      Duration timeout) {
     Instant end = clock.instant().plus(timeout);
     String id = Long.toHexString(machine.random().nextLong());
     List<Outgoing> seals = new ArrayList<>();
-    for (int lane = 0; lane < Collections.max(earlier); lane++) {
-      seals.add(newControlRecord(id + "-s" + lane, topic, lane, SEAL_PREFIX + id + mark));
+    for (int lane = 0; lane < Collections.max(earlierLaneCounts); lane++) {
+      seals.add(newControlRecord(id + "-s" + lane, topic, lane, SEAL_PREFIX + id + sealSuffix));
     }
     Receipt[] sealed = sendAndAwaitConfirms(seals, end);
     List<Outgoing> fences = new ArrayList<>();
-    for (int count : earlier) {
+    for (int count : earlierLaneCounts) {
       for (int lane = count; lane < lanes; lane++) {
         String at = ";l=" + (lane % count) + ";at=" + sealed[lane % count].position();
         fences.add(
@@ -109,33 +113,35 @@ public final class Seals {
     return new Outgoing(id, topic, lane, null, Map.of(Watermark.HEADER, value), NO_BODY, NULL_BODY);
   }
 
-  private Receipt[] sendAndAwaitConfirms(List<Outgoing> records, Instant end) {
+  private Receipt[] sendAndAwaitConfirms(List<Outgoing> records, Instant deadline) {
     List<CompletableFuture<Receipt>> sent = new ArrayList<>();
     for (Outgoing record : records) {
-      if (!clock.instant().isBefore(end)) { // a client may block for a lane that it does not know
+      if (!clock
+          .instant()
+          .isBefore(deadline)) { // a client may block for a lane that it does not know
         throw notConfirmedError(record, "no time was left for it", null);
       }
       sent.add(broker.send(record));
     }
     Receipt[] receipts = new Receipt[records.size()];
     for (int i = 0; i < receipts.length; i++) {
-      receipts[i] = awaitConfirmWithRetries(records.get(i), sent.get(i), end);
+      receipts[i] = awaitConfirmWithRetries(records.get(i), sent.get(i), deadline);
     }
     return receipts;
   }
 
   private Receipt awaitConfirmWithRetries(
-      Outgoing record, CompletableFuture<Receipt> first, Instant end) {
+      Outgoing record, CompletableFuture<Receipt> firstAttempt, Instant deadline) {
     try {
-      for (CompletableFuture<Receipt> sent = first; ; sent = broker.send(record)) {
+      for (CompletableFuture<Receipt> sent = firstAttempt; ; sent = broker.send(record)) {
         try {
-          return machine.get(sent, Duration.between(clock.instant(), end));
+          return machine.get(sent, Duration.between(clock.instant(), deadline));
         } catch (ExecutionException failed) {
           TransportException failure = TransportException.of(failed);
-          if (failure.verdict() == Verdict.REFUSED || !clock.instant().isBefore(end)) {
+          if (failure.verdict() == Verdict.REFUSED || !clock.instant().isBefore(deadline)) {
             throw failure;
           }
-          if (sent != first) {
+          if (sent != firstAttempt) {
             Threads.pause(machine, RETRY_PAUSE);
           }
         }

@@ -24,7 +24,7 @@ public final class SlowStart {
   private static final Logger log = LoggerFactory.getLogger(SlowStart.class);
 
   /** The most attempts, so the first connection takes at most that many timeouts. */
-  private static final int MAX_ATTEMPTS = 3;
+  private static final int MAX_FIRST_CONNECT_ATTEMPTS = 3;
 
   /** A JVM is still starting if it loads this many classes late in an attempt. */
   private static final int STILL_STARTING_CLASS_COUNT = 50;
@@ -34,7 +34,7 @@ public final class SlowStart {
 
   /** Creates an instance that watches the class loading of this JVM. */
   public SlowStart() {
-    this(SlowStart::countClassesAfter);
+    this(SlowStart::countLoadedClassesAfter);
   }
 
   /**
@@ -44,7 +44,7 @@ public final class SlowStart {
     this.classesLoadedAfter = classesLoadedAfter;
   }
 
-  private static CompletableFuture<Long> countClassesAfter(Duration delay) {
+  private static CompletableFuture<Long> countLoadedClassesAfter(Duration delay) {
     return CompletableFuture.supplyAsync(
         () -> ManagementFactory.getClassLoadingMXBean().getTotalLoadedClassCount(),
         CompletableFuture.delayedExecutor(delay.toMillis(), TimeUnit.MILLISECONDS, Runnable::run));
@@ -56,8 +56,8 @@ public final class SlowStart {
    * @param scheme identifies the client library
    * @param timeout how long an attempt waits for the broker
    */
-  public <T> T connect(String scheme, Duration timeout, Supplier<T> attempt) {
-    int most = attemptedSchemes.add(scheme) ? MAX_ATTEMPTS : 1;
+  public <T> T connectRetryingWhileJvmStarts(String scheme, Duration timeout, Supplier<T> attempt) {
+    int most = attemptedSchemes.add(scheme) ? MAX_FIRST_CONNECT_ATTEMPTS : 1;
     for (int tried = 1; tried < most; tried++) {
       var atHalf = classesLoadedAfter.apply(timeout.dividedBy(2));
       var nearEnd = classesLoadedAfter.apply(timeout.minus(timeout.dividedBy(10)));

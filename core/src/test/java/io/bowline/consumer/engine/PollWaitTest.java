@@ -18,11 +18,11 @@ final class PollWaitTest {
   void aBrokerThatWaitsForSettlementsHearsOfQuickHandlersSoonAndOfSlowOnesLater() {
     PollWait wait = new PollWait(true);
     wait.onDeliveries();
-    for (int i = 0; i < PollWait.EAGER_POLLS; i++) {
-      assertEquals(PollWait.EAGER_WAIT, wait.nextWait(1));
+    for (int i = 0; i < PollWait.SHORT_POLLS_AFTER_DELIVERY; i++) {
+      assertEquals(PollWait.WAIT_AFTER_DELIVERY, wait.nextWait(1));
     }
     assertEquals(PollWait.BUSY_WAIT, wait.nextWait(1));
     wait.onDeliveries();
-    assertEquals(PollWait.EAGER_WAIT, wait.nextWait(1));
+    assertEquals(PollWait.WAIT_AFTER_DELIVERY, wait.nextWait(1));
   }
 }

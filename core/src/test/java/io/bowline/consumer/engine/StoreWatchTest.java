@@ -45,7 +45,7 @@ class StoreWatchTest {
     }
 
     @Override
-    public boolean canExplain(Standstill standstill) {
+    public boolean couldOutageExplain(Standstill standstill) {
       return !standstill.handlerRunning();
     }
   }
@@ -81,7 +81,7 @@ class StoreWatchTest {
   }
 
   private boolean isLost() {
-    return watch.findLostStore(() -> IDLE).isPresent();
+    return watch.findUnreachableStore(() -> IDLE).isPresent();
   }
 
   @Test
@@ -110,12 +110,13 @@ class StoreWatchTest {
     store.cutOff = true;
     standStill(20);
     assertTrue(watch.hasUnansweredProbe(store));
-    assertFalse(isLost() || watch.isLost(store));
+    assertFalse(isLost() || watch.isUnreachable(store));
 
     standStill(6);
-    assertTrue(isLost() && watch.isLost(store));
+    assertTrue(isLost() && watch.isUnreachable(store));
     assertEquals(
-        Optional.empty(), watch.findLostStore(() -> new Standstill(true, false, lane -> false)));
+        Optional.empty(),
+        watch.findUnreachableStore(() -> new Standstill(true, false, lane -> false)));
 
     watch.recordProgress();
     standStill(24);

@@ -122,7 +122,7 @@ class BaselineTest {
     }
     arrive(97);
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 7, 0);
-    assertEquals(List.of(new GapNews.Unchecked(chain, 90, 97, 2)), detector.takeNews(now));
+    assertEquals(List.of(new GapNews.Unchecked(chain, 90, 97, 2)), detector.takeGapEvents(now));
   }
 
   @Test

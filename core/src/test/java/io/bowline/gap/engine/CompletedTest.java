@@ -49,7 +49,8 @@ class CompletedTest {
   void numberTooFarAheadLeavesHolesThatAreFilledLater() {
     add(1, 3, 5 + Completed.WINDOW_BITS);
     assertEquals(5, completed.watermark());
-    assertEquals(List.of(new Range(2, 2), new Range(4, 5)), completed.holes().ranges());
+    assertEquals(
+        List.of(new Range(2, 2), new Range(4, 5)), completed.uncompletedBelowWatermark().ranges());
     assertFalse(completed.contains(4, explained));
     add(4);
     assertTrue(completed.contains(4, explained));

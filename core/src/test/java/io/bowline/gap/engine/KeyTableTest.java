@@ -18,7 +18,7 @@ class KeyTableTest {
     long hash = KeyTable.hash("a", 1);
     long sequence = (7L << 32) - 3;
     table.add(hash, sequence, 1);
-    assertTrue(table.find(hash));
+    assertTrue(table.findAndSelectEntry(hash));
     assertEquals(sequence, table.lastKeySequence(sequence + 9));
     assertEquals(sequence, table.lastKeySequence(sequence - 9));
     assertEquals(1, table.lastLaneSequence(50));
@@ -27,8 +27,8 @@ class KeyTableTest {
   @Test
   void keysOfOtherChainsAreOthers() {
     table.add(KeyTable.hash("a", 1), 5, 5);
-    assertFalse(table.find(KeyTable.hash("a", 2)));
-    assertFalse(table.find(KeyTable.hash("b", 1)));
+    assertFalse(table.findAndSelectEntry(KeyTable.hash("a", 2)));
+    assertFalse(table.findAndSelectEntry(KeyTable.hash("b", 1)));
   }
 
   @Test
@@ -39,7 +39,7 @@ class KeyTableTest {
       String key = "key-" + random.nextInt(20_000);
       long hash = KeyTable.hash(key, 3);
       Long known = model.get(key);
-      if (table.find(hash)) {
+      if (table.findAndSelectEntry(hash)) {
         assertEquals(known, Long.valueOf(table.lastKeySequence(i)), key);
         table.updateFoundEntry(i, i);
       } else {
@@ -58,12 +58,12 @@ class KeyTableTest {
     table.add(busy, 1, 1);
     for (int i = 0; i < 8 * KeyTable.MAX_KEYS; i++) {
       table.add(KeyTable.hash("other-" + i, 1), 1, 1);
-      if (!table.find(busy)) {
+      if (!table.findAndSelectEntry(busy)) {
         table.add(busy, 1, 1);
       }
     }
-    assertFalse(table.find(silent));
-    assertTrue(table.find(busy));
-    assertTrue(table.find(KeyTable.hash("other-" + (8 * KeyTable.MAX_KEYS - 1), 1)));
+    assertFalse(table.findAndSelectEntry(silent));
+    assertTrue(table.findAndSelectEntry(busy));
+    assertTrue(table.findAndSelectEntry(KeyTable.hash("other-" + (8 * KeyTable.MAX_KEYS - 1), 1)));
   }
 }

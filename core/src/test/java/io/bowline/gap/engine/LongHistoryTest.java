@@ -74,7 +74,7 @@ class LongHistoryTest {
 
   private List<GapNews> afterGrace() {
     now += GRACE.toMillis();
-    return detector.takeNews(now);
+    return detector.takeGapEvents(now);
   }
 
   private List<String> gapsAfterGrace() {
@@ -154,7 +154,7 @@ class LongHistoryTest {
 
     long dropped =
         afterGrace().stream()
-            .filter(news -> news instanceof GapNews.Dropped gap && gap.stored())
+            .filter(news -> news instanceof GapNews.Dropped gap && gap.isStillInStore())
             .count();
 
     assertEquals(ChainTable.MAX_CHAINS / 10, dropped);

@@ -14,7 +14,7 @@ class SnowflakeBitsTest {
     long tick = (5L << 12) | 3;
     assertEquals((5L << 22) | (1_023L << 12) | 3, SnowflakeBits.composeId(tick, 1_023));
     assertEquals(0, SnowflakeBits.composeId(0, 0));
-    long last = (SnowflakeBits.END_MILLIS << 12) - 1;
+    long last = (SnowflakeBits.TIMESTAMP_LIMIT_MILLIS << 12) - 1;
     assertEquals(Long.MAX_VALUE, SnowflakeBits.composeId(last, 1_023), "the sign bit stays 0");
   }
 
@@ -22,7 +22,7 @@ class SnowflakeBitsTest {
   void partsOfAnIdSurviveARoundTrip() {
     SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < 10_000; i++) {
-      long millis = random.nextLong(SnowflakeBits.END_MILLIS);
+      long millis = random.nextLong(SnowflakeBits.TIMESTAMP_LIMIT_MILLIS);
       int worker = random.nextInt(SnowflakeBits.WORKER_ID_COUNT);
       long id = SnowflakeBits.composeId((millis << 12) | random.nextInt(4_096), worker);
       assertTrue(id >= 0);

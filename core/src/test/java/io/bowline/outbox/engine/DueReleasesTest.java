@@ -46,7 +46,7 @@ final class DueReleasesTest {
   private int countsInTenMinutes() {
     counts = 0;
     for (int second = 0; second < 600; second++) {
-      assertFalse(releases.releaseBatch());
+      assertFalse(releases.releaseDueScheduledBatch());
       now += Duration.ofSeconds(1).toNanos();
     }
     return counts;
@@ -63,10 +63,10 @@ final class DueReleasesTest {
   void aFailedReleaseIsReportedUntilOneSucceeds() {
     overdue = MINUTE;
     fails = true;
-    assertFalse(releases.releaseBatch());
+    assertFalse(releases.releaseDueScheduledBatch());
     assertTrue(releases.healthProblems(MINUTE).get(0).contains("IllegalStateException"));
     fails = false;
-    assertTrue(releases.releaseBatch());
+    assertTrue(releases.releaseDueScheduledBatch());
     assertEquals(List.of(), releases.healthProblems(MINUTE));
     assertEquals(1, releases.healthProblems(MINUTE.minusMillis(1)).size());
   }

@@ -36,7 +36,7 @@ final class PendingCountsTest {
   private Pending next(long rows, int oldestSeconds, int parked) {
     waiting = new Pending(rows, Duration.ofSeconds(oldestSeconds), parked);
     now += OutboxRelay.COUNTED_EVERY.toNanos();
-    return counts.count();
+    return counts.refreshCount();
   }
 
   @Test

@@ -28,7 +28,7 @@ final class SharedThreadTest {
 
   @Test
   void collectedTasksStartTogetherAndPrecedeThoseThatTheyAdd() {
-    thread.collectTasksOf(
+    thread.runDeferringNewTasks(
         () -> {
           tasks.execute(() -> add("send"));
           add("second lane");
@@ -45,7 +45,7 @@ final class SharedThreadTest {
     tasks.execute(
         () -> {
           add("behind it");
-          now += SharedThread.LONGEST_WAIT.toNanos() - 1;
+          now += SharedThread.MAX_WAIT_BEFORE_FALLBACK.toNanos() - 1;
           timer.remove().run();
           assertEquals(0, fallback.size());
           now++;

@@ -98,9 +98,9 @@ final class SelectionTest {
 
   @Test
   void copiesOfThisRunAreRecognisedByItsName() {
-    assertTrue(all.isOfThisRun(letter(dead("bowline-replay-run", "run-1"))));
-    assertFalse(all.isOfThisRun(letter(dead("bowline-replay-run", "run-0"))));
-    assertFalse(all.isOfThisRun(letter(dead())));
+    assertTrue(all.wasSentByThisReplay(letter(dead("bowline-replay-run", "run-1"))));
+    assertFalse(all.wasSentByThisReplay(letter(dead("bowline-replay-run", "run-0"))));
+    assertFalse(all.wasSentByThisReplay(letter(dead())));
   }
 
   @Test

@@ -29,7 +29,7 @@ final class MeterSetTest {
   }
 
   private static void gauge(MeterSet set, DoubleSupplier part) {
-    set.addGauge(new Meter.Id("in flight", Tags.empty(), null, null, Meter.Type.GAUGE), part);
+    set.addSumGauge(new Meter.Id("in flight", Tags.empty(), null, null, Meter.Type.GAUGE), part);
   }
 
   @Test

@@ -61,11 +61,12 @@ final class BrokerMetersTest {
 
   @Test
   void namesAreBounded() {
-    for (int i = 0; i < BrokerMeters.MAX_NAMES + 10; i++) {
+    for (int i = 0; i < BrokerMeters.MAX_DISTINCT_TAG_VALUES + 10; i++) {
       meters.lost("connection " + i, "reset");
     }
     assertEquals(
-        BrokerMeters.MAX_NAMES + 1, registry.find("bowline.connection.lost").counters().size());
+        BrokerMeters.MAX_DISTINCT_TAG_VALUES + 1,
+        registry.find("bowline.connection.lost").counters().size());
     assertEquals(10, count("bowline.connection.lost", BrokerMeters.OVERFLOW_TAG));
   }
 

@@ -23,7 +23,8 @@ final class SlowStartTest {
   private int attemptsUntilGivenUp(SlowStart start, Verdict verdict) {
     attempts = 0;
     assertThrows(
-        TransportException.class, () -> start.connect("some", TIMEOUT, () -> fail(verdict)));
+        TransportException.class,
+        () -> start.connectRetryingWhileJvmStarts("some", TIMEOUT, () -> fail(verdict)));
     return attempts;
   }
 
@@ -37,7 +38,8 @@ final class SlowStartTest {
     assertEquals(
         "connected",
         loading(80)
-            .connect("some", TIMEOUT, () -> attempts == 0 ? fail(Verdict.UNKNOWN) : "connected"));
+            .connectRetryingWhileJvmStarts(
+                "some", TIMEOUT, () -> attempts == 0 ? fail(Verdict.UNKNOWN) : "connected"));
   }
 
   @Test

@@ -15,13 +15,13 @@ record Fault(String name, Runnable begin, Runnable end) {
     return new Fault("freeze " + target, pause, resume);
   }
 
-  static List<Fault> ofServer(String name, BrokerServer server) {
+  static List<Fault> killAndFreezeFaults(String name, BrokerServer server) {
     return List.of(
         kill(name, server::kill, server::start), freeze(name, server::pause, server::resume));
   }
 
   /** Lost answers are the harder case: the server has done what its client cannot know. */
-  static List<Fault> ofLink(String target, FaultProxy link) {
+  static List<Fault> networkFaults(String target, FaultProxy link) {
     return List.of(
         new Fault(
             "cut the link to " + target,

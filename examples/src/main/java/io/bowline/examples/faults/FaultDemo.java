@@ -30,28 +30,29 @@ public final class FaultDemo {
           Installation::startRocketmq);
 
   /** Longer than sessions and leases last, so that others take over from a frozen process. */
-  private static final Duration LONG_FAULT = Duration.ofSeconds(15);
+  private static final Duration LONG_FAULT_DURATION = Duration.ofSeconds(15);
 
   private static final Duration RUN_TIME_AFTER_FAULTS = Duration.ofSeconds(2);
 
   private FaultDemo() {}
 
-  private record Options(String broker, int faults, int messages, int rate, int batch, int seed) {
-    static Optional<Options> parse(List<String> words) {
-      if (words.size() % 2 == 0 || !BROKERS.containsKey(words.get(0))) {
+  private record Options(
+      String broker, int faultCount, int messages, int messagesPerSecond, int batch, int seed) {
+    static Optional<Options> parse(List<String> arguments) {
+      if (arguments.size() % 2 == 0 || !BROKERS.containsKey(arguments.get(0))) {
         return Optional.empty();
       }
       Map<String, Integer> given = new HashMap<>();
-      for (int at = 1; at < words.size(); at += 2) {
-        if (!words.get(at).matches("--(faults|messages|rate|batch|seed)")
-            || !words.get(at + 1).matches("[1-9]\\d{0,8}")) {
+      for (int at = 1; at < arguments.size(); at += 2) {
+        if (!arguments.get(at).matches("--(faults|messages|rate|batch|seed)")
+            || !arguments.get(at + 1).matches("[1-9]\\d{0,8}")) {
           return Optional.empty();
         }
-        given.put(words.get(at), Integer.valueOf(words.get(at + 1)));
+        given.put(arguments.get(at), Integer.valueOf(arguments.get(at + 1)));
       }
       return Optional.of(
           new Options(
-              words.get(0),
+              arguments.get(0),
               given.getOrDefault("--faults", 10),
               given.getOrDefault("--messages", 30_000),
               given.getOrDefault("--rate", 200),
@@ -81,9 +82,14 @@ public final class FaultDemo {
             Files.createDirectories(Path.of("target")), "faults-" + options.broker + "-");
     Proof proof =
         new Proof(
-            program, broker.address(), database.address(), options.rate, options.batch, folder);
+            program,
+            broker.address(),
+            database.address(),
+            options.messagesPerSecond,
+            options.batch,
+            folder);
     List<Fault> possible =
-        Stream.of(broker.faults(), database.faults(), proof.faults())
+        Stream.of(broker.faults(), database.faults(), proof.childProcessFaults())
             .flatMap(List::stream)
             .toList();
     boolean complete;
@@ -91,7 +97,7 @@ public final class FaultDemo {
     try {
       complete = injectFaults(proof, possible, options);
     } finally {
-      status = proof.finish();
+      status = proof.stopAndAwaitExitStatus();
     }
     if (!complete) {
       System.out.printf("RESULT failed: the traffic did not recover with seed %d%n", options.seed);
@@ -99,25 +105,25 @@ public final class FaultDemo {
     }
     System.out.printf(
         "RESULT %s after %d faults with seed %d%n",
-        status == 0 ? "clean" : "not clean", options.faults, options.seed);
+        status == 0 ? "clean" : "not clean", options.faultCount, options.seed);
     return status;
   }
 
   /** Spreads the faults over the messages. Each kind occurs once before any is repeated. */
-  private static boolean injectFaults(Proof proof, List<Fault> possible, Options options)
+  private static boolean injectFaults(Proof proof, List<Fault> possibleFaults, Options options)
       throws IOException {
     Random random = new Random(options.seed);
     List<Fault> left = new ArrayList<>();
-    for (long number = 1; number <= options.faults; number++) {
-      if (!proof.awaitTraffic(options.messages * number / (options.faults + 1))) {
+    for (long number = 1; number <= options.faultCount; number++) {
+      if (!proof.awaitTraffic(options.messages * number / (options.faultCount + 1))) {
         return false;
       }
       if (left.isEmpty()) {
-        left.addAll(possible);
+        left.addAll(possibleFaults);
       }
       Fault fault = left.remove(random.nextInt(left.size()));
       Duration length =
-          random.nextInt(8) == 0 ? LONG_FAULT : Duration.ofSeconds(random.nextInt(1, 5));
+          random.nextInt(8) == 0 ? LONG_FAULT_DURATION : Duration.ofSeconds(random.nextInt(1, 5));
       proof.appendNote("Fault %d: %s (%d s)".formatted(number, fault.name(), length.toSeconds()));
       fault.begin().run();
       proof.waitWhileRunning(length);

@@ -37,7 +37,7 @@ record Installation(String address, List<Fault> faults) {
                         cluster.awaitReady(id);
                       }));
               faults.add(Fault.freeze(node, () -> cluster.pause(id), () -> cluster.resume(id)));
-              faults.addAll(Fault.ofLink(node, cluster.proxies().get(id - 1)));
+              faults.addAll(Fault.networkFaults(node, cluster.proxies().get(id - 1)));
             });
     // A killed member is noticed after 10 s instead of 45 s.
     return new Installation(cluster.address() + "?session.timeout.ms=10000", faults);
@@ -70,7 +70,7 @@ record Installation(String address, List<Fault> faults) {
                         cluster.awaitReady(id);
                       }));
               faults.add(Fault.freeze(node, () -> cluster.pause(id), () -> cluster.resume(id)));
-              faults.addAll(Fault.ofLink(node, links.get(id - 1)));
+              faults.addAll(Fault.networkFaults(node, links.get(id - 1)));
             });
     return new Installation(address, faults);
   }
@@ -91,10 +91,10 @@ record Installation(String address, List<Fault> faults) {
                 .broker("waitTimeMillsInSendQueue", "5000"));
     LocalRocketReplica replica = LocalRocketReplica.of(master);
     BrokerServer.Proxied link = master.proxied().orElseThrow();
-    List<Fault> faults = new ArrayList<>(Fault.ofServer("RocketMQ's master", master));
+    List<Fault> faults = new ArrayList<>(Fault.killAndFreezeFaults("RocketMQ's master", master));
     faults.add(Fault.kill("RocketMQ's replica", replica::kill, replica::start));
     faults.add(Fault.freeze("RocketMQ's replica", replica::pause, replica::resume));
-    faults.addAll(Fault.ofLink("RocketMQ's proxy", link.proxy()));
+    faults.addAll(Fault.networkFaults("RocketMQ's proxy", link.proxy()));
     // The messages of a killed member return after 10 s instead of 30 s.
     return new Installation(link.address() + "&invisible=10s", faults);
   }
@@ -104,9 +104,9 @@ record Installation(String address, List<Fault> faults) {
     BrokerServer postgres = LocalPostgres.startNew();
     BrokerServer pooler = LocalPgBouncer.startNew(postgres, "server_login_retry=1");
     BrokerServer.Proxied link = pooler.proxied().orElseThrow();
-    List<Fault> faults = new ArrayList<>(Fault.ofServer("PostgreSQL", postgres));
+    List<Fault> faults = new ArrayList<>(Fault.killAndFreezeFaults("PostgreSQL", postgres));
     faults.add(Fault.kill("PgBouncer", pooler::kill, pooler::start));
-    faults.addAll(Fault.ofLink("PgBouncer", link.proxy()));
+    faults.addAll(Fault.networkFaults("PgBouncer", link.proxy()));
     return new Installation(link.address(), faults);
   }
 }

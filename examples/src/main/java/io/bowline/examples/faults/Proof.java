@@ -20,16 +20,16 @@ import java.util.stream.Stream;
 /** A running {@code bowline prove}, as its operator sees it: by its processes and its files. */
 final class Proof {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
-  private static final Duration LONGEST_SILENCE = Duration.ofMinutes(5);
+  private static final Duration MAX_WAIT_FOR_TRAFFIC = Duration.ofMinutes(5);
 
   /** The entries of the ledger that show traffic on each path. */
-  private static final Set<String> TRAFFIC_MARKERS =
+  private static final Set<String> LEDGER_ENTRIES_SHOWING_TRAFFIC =
       Set.of(" sender-1 CONFIRMED ", " sender-2 CONFIRMED ", " HANDLED ");
 
   private final Process process;
   private final Path folder;
-  private final Set<String> seenMarkers = new HashSet<>();
-  private long ledgerOffset;
+  private final Set<String> seenTrafficEntries = new HashSet<>();
+  private long ledgerBytesRead;
   private long confirmedCount;
 
   Proof(String program, String broker, String database, int rate, int batch, Path folder)
@@ -55,7 +55,7 @@ final class Proof {
   /**
    * The faults of the processes of {@code bowline prove}, which restarts a killed one by itself.
    */
-  List<Fault> faults() {
+  List<Fault> childProcessFaults() {
     return Stream.concat(
             Stream.of("sender-1", "sender-2", "member-1")
                 .map(
@@ -115,19 +115,19 @@ final class Proof {
    *
    * @return false if the command has ended, or the traffic has stopped for good
    */
-  boolean awaitTraffic(long total) throws IOException {
+  boolean awaitTraffic(long minConfirmedMessages) throws IOException {
     do {
       readNewLedgerLines();
-      seenMarkers.clear();
+      seenTrafficEntries.clear();
       long since = System.nanoTime();
-      while (!seenMarkers.containsAll(TRAFFIC_MARKERS)) {
+      while (!seenTrafficEntries.containsAll(LEDGER_ENTRIES_SHOWING_TRAFFIC)) {
         if (!waitWhileRunning(POLL_INTERVAL)
-            || System.nanoTime() - since > LONGEST_SILENCE.toNanos()) {
+            || System.nanoTime() - since > MAX_WAIT_FOR_TRAFFIC.toNanos()) {
           return false;
         }
         readNewLedgerLines();
       }
-    } while (confirmedCount < total);
+    } while (confirmedCount < minConfirmedMessages);
     return true;
   }
 
@@ -137,17 +137,19 @@ final class Proof {
       return;
     }
     try (InputStream in = Files.newInputStream(ledger)) {
-      in.skipNBytes(ledgerOffset);
+      in.skipNBytes(ledgerBytesRead);
       String added = new String(in.readAllBytes(), US_ASCII);
       String whole = added.substring(0, added.lastIndexOf('\n') + 1);
-      ledgerOffset += whole.length();
+      ledgerBytesRead += whole.length();
       confirmedCount += whole.lines().filter(line -> line.contains(" CONFIRMED ")).count();
-      TRAFFIC_MARKERS.stream().filter(whole::contains).forEach(seenMarkers::add);
+      LEDGER_ENTRIES_SHOWING_TRAFFIC.stream()
+          .filter(whole::contains)
+          .forEach(seenTrafficEntries::add);
     }
   }
 
   /** Ends the sending, waits for the report, and returns the exit status. */
-  int finish() {
+  int stopAndAwaitExitStatus() {
     process.destroy();
     return process.onExit().join().exitValue();
   }

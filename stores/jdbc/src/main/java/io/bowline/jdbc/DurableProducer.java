@@ -47,12 +47,16 @@ public final class DurableProducer implements AutoCloseable {
   private final Telemetry telemetry;
 
   DurableProducer(
-      H2File file, JdbcOutbox outbox, BrokerLink brokerLink, boolean forced, Telemetry telemetry) {
+      H2File file,
+      JdbcOutbox outbox,
+      BrokerLink brokerLink,
+      boolean syncsToDisk,
+      Telemetry telemetry) {
     this.telemetry = telemetry;
     this.file = file;
     this.outbox = outbox;
     this.brokerLink = brokerLink;
-    this.writer = new DurableWriter(file, outbox, forced);
+    this.writer = new DurableWriter(file, outbox, syncsToDisk);
   }
 
   /**
@@ -85,7 +89,8 @@ public final class DurableProducer implements AutoCloseable {
    * @return their ids
    */
   public List<String> send(List<Message> messages) {
-    return AppendObservations.observeAppend(telemetry, List.copyOf(messages), writer::store);
+    return AppendObservations.observeAppend(
+        telemetry, List.copyOf(messages), writer::storeAndAwaitWrite);
   }
 
   /** How many messages wait, and for how long. */

@@ -22,7 +22,7 @@ public final class DurableProducerBuilder {
   private final Path path;
   private final String source;
   private long maxPending = JdbcOutbox.DEFAULT_MAX_PENDING;
-  private Duration sentRetention = Duration.ZERO;
+  private Duration sentMessageRetention = Duration.ZERO;
   private boolean syncsToDisk = true;
   private Telemetry telemetry = Telemetry.NONE;
 
@@ -37,8 +37,8 @@ public final class DurableProducerBuilder {
    * operating system has it: the process may crash without a loss, but a power failure or crash of
    * the machine may lose the last seconds.
    */
-  public DurableProducerBuilder forced(boolean toTheDisk) {
-    this.syncsToDisk = toTheDisk;
+  public DurableProducerBuilder forced(boolean waitsForDiskSync) {
+    this.syncsToDisk = waitsForDiskSync;
     return this;
   }
 
@@ -49,7 +49,7 @@ public final class DurableProducerBuilder {
    * @throws IllegalArgumentException unless it is at least 1 and at most 10,000,000
    */
   public DurableProducerBuilder maxPending(long messages) {
-    OutboxBound.checkLimit(messages);
+    OutboxBound.requireValidLimit(messages);
     this.maxPending = messages;
     return this;
   }
@@ -70,11 +70,11 @@ public final class DurableProducerBuilder {
    *
    * @throws IllegalArgumentException unless it is above 0
    */
-  public DurableProducerBuilder keepSent(Duration atLeast) {
-    if (atLeast.isNegative() || atLeast.isZero()) {
-      throw new IllegalArgumentException("keepSent is above 0, but it was " + atLeast);
+  public DurableProducerBuilder keepSent(Duration minRetention) {
+    if (minRetention.isNegative() || minRetention.isZero()) {
+      throw new IllegalArgumentException("keepSent is above 0, but it was " + minRetention);
     }
-    this.sentRetention = atLeast;
+    this.sentMessageRetention = minRetention;
     return this;
   }
 
@@ -89,24 +89,25 @@ public final class DurableProducerBuilder {
    * connecting is retried in the background, at least every {@link
    * DurableProducer#CONNECTS_AT_LEAST_EVERY}.
    *
-   * @param broker connects, such as {@code () -> Bowline.connect("kafka://…")}. The connection is
-   *     closed with the producer
+   * @param brokerConnector connects, such as {@code () -> Bowline.connect("kafka://…")}. The
+   *     connection is closed with the producer
    * @throws IllegalStateException if H2 is not on the class path or has version 2.5, which can lose
    *     messages, or if this process has the file open
    * @throws JdbcStoreException if the file cannot be opened: another process has it, it is damaged,
    *     or it cannot be written
    */
-  public DurableProducer open(Supplier<Bowline> broker) {
-    Objects.requireNonNull(broker);
+  public DurableProducer open(Supplier<Bowline> brokerConnector) {
+    Objects.requireNonNull(brokerConnector);
     H2File file = new H2File(path, H2File.DRIVER_CLASS_NAME);
     try {
       JdbcSchema.of(file).create();
       JdbcOutbox outbox =
           JdbcOutbox.in(file, OUTBOX_NAME).keySequences(source).maxPending(maxPending);
-      JdbcOutbox keeping = sentRetention.isZero() ? outbox : outbox.keepSent(sentRetention);
+      JdbcOutbox keeping =
+          sentMessageRetention.isZero() ? outbox : outbox.keepSent(sentMessageRetention);
       // Any leases belong to an earlier process, which no longer has the file.
-      keeping.freeLanes();
-      BrokerLink link = new BrokerLink(keeping, source, broker);
+      keeping.releaseAllLaneLeases();
+      BrokerLink link = new BrokerLink(keeping, source, brokerConnector);
       return new DurableProducer(file, keeping, link, syncsToDisk, telemetry);
     } catch (RuntimeException failure) {
       file.close();

@@ -64,7 +64,7 @@ public final class JakartaTransactions implements ManagedTransactions {
     return database.suspendingDataSource();
   }
 
-  JtaOutbox forOutbox() {
+  JtaOutbox newOutboxTransactions() {
     return new JtaOutbox(database);
   }
 
@@ -73,8 +73,8 @@ public final class JakartaTransactions implements ManagedTransactions {
    * meanwhile.
    */
   @Override
-  public void run(Duration silence, Work work) throws Exception {
-    transactions.run(silence, work);
+  public void run(Duration networkTimeout, Work work) throws Exception {
+    transactions.run(networkTimeout, work);
   }
 
   /**

@@ -53,15 +53,15 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
   private static final String DELETE_ATTEMPTS = "delete from " + TABLE + " where message_key = ?";
 
   private final Transactions transactions;
-  private final Sweep sweep;
+  private final Sweep expiredCountSweep;
   private final Purge purge;
 
   private JdbcAttemptStore(DataSource database) {
     String columns = "message_key, topic, group_name, message_id, attempts, touched_at";
     transactions = new Transactions(database, new Table(TABLE, columns));
     AgedRows rows = AgedRows.of(TABLE, Time.timestampColumn("touched_at"), "message_key");
-    sweep = new Sweep(transactions, rows, KEPT, DROPPED_AT_ONCE);
-    purge = new Purge().addTask(TABLE, sweep);
+    expiredCountSweep = new Sweep(transactions, rows, KEPT, DROPPED_AT_ONCE);
+    purge = new Purge().addTask(TABLE, expiredCountSweep);
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -95,15 +95,15 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
    * Counts an attempt and returns the new count. If another transaction inserts the message's row
    * at the same time, this transaction is repeated.
    */
-  private static int countAttempt(Transaction transaction, AttemptKey message, byte[] key)
+  private static int countAttempt(Transaction transaction, AttemptKey message, byte[] rowKey)
       throws SQLException {
     String now = transaction.dialect().nowTimestampSql();
-    if (transaction.update(INCREMENT_ATTEMPTS.formatted(now), key) > 0) {
-      return transaction.queryFirst(SELECT_ATTEMPTS, row -> row.getInt(1), key).orElse(1);
+    if (transaction.update(INCREMENT_ATTEMPTS.formatted(now), rowKey) > 0) {
+      return transaction.queryFirst(SELECT_ATTEMPTS, row -> row.getInt(1), rowKey).orElse(1);
     }
     transaction.update(
         INSERT_FIRST_ATTEMPT.formatted(now),
-        key,
+        rowKey,
         RowKey.truncateName(message.topic()),
         RowKey.truncateName(message.group()),
         RowKey.truncateName(message.messageId()));
@@ -137,10 +137,10 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
    * #DROPPED_AT_ONCE} in a transaction, and returns their number. Not necessary, since the store
    * deletes them in the background too; use it to do so at a quiet time.
    *
-   * @param untouched longer than a message may wait for its next delivery
+   * @param minIdleTime longer than a message may wait for its next delivery
    */
-  public int drop(Duration untouched) {
-    return (int) sweep.deleteOlderThan(untouched);
+  public int drop(Duration minIdleTime) {
+    return (int) expiredCountSweep.deleteOlderThan(minIdleTime);
   }
 
   /**
@@ -151,7 +151,7 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
   @Internal
   @Override
   public List<String> risks() {
-    return transactions.risks();
+    return transactions.unsafeSettingWarnings();
   }
 
   /**

@@ -31,9 +31,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records processed messages in the table {@code bowline_dedupe} ({@link JdbcSchema}). Leases are
- * measured by the database's clock. Rows that are older than {@link #retention} are deleted in the
- * background while the store is in use, {@value #DROPPED_AT_ONCE} at a time. A store deletes only
- * rows of the groups that use it, so each group of each topic may have another time. Thread-safe.
+ * measured by the database's clock. Rows that are older than {@link #remembers()} are deleted in
+ * the background while the store is in use, {@value #DROPPED_AT_ONCE} at a time. A store deletes
+ * only rows of the groups that use it, so each group of each topic may have another time.
+ * Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if its {@link
  * JdbcStoreException#unknown()} is true for a claim, the claim may exist until its lease ends. If
@@ -54,16 +55,16 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   public static final int DROPPED_AT_ONCE = 100;
 
   /** Marks the claim tokens of those versions of Bowline that support derived ids. */
-  private static final String TOKEN_PREFIX = "v2-";
+  private static final String CLAIM_TOKEN_VERSION_PREFIX = "v2-";
 
   private final Transactions transactions;
   private final Duration lease;
   private final Duration retention;
 
-  /** One entry for each topic and group that has used this store. */
+  /** The sweeps that delete expired rows, one for each topic and group that has used this store. */
   private final Map<Group, Sweep> sweepsByGroup = new ConcurrentHashMap<>();
 
-  private final Sweep sweepWithoutRange;
+  private final Sweep abandonedAndLegacyRowSweep;
   private final Purge purge = new Purge();
 
   private record Group(String topic, String name) {}
@@ -72,7 +73,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
     this.transactions = transactions;
     this.lease = lease;
     this.retention = retention;
-    this.sweepWithoutRange = addSweep(DedupeRows.rowsWithoutRange());
+    this.abandonedAndLegacyRowSweep = addSweepToPurge(DedupeRows.abandonedAndLegacyRows());
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -88,9 +89,9 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    *
    * @throws IllegalArgumentException unless it is at least 1 ms
    */
-  public JdbcDedupeStore lease(Duration other) {
+  public JdbcDedupeStore lease(Duration leaseDuration) {
     return new JdbcDedupeStore(
-        transactions, Durations.requireAtLeastOneMilli("lease", other), retention);
+        transactions, Durations.requireAtLeastOneMilli("lease", leaseDuration), retention);
   }
 
   /**
@@ -98,9 +99,9 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    *
    * @throws IllegalArgumentException unless it is at least 1 ms
    */
-  public JdbcDedupeStore remembers(Duration other) {
+  public JdbcDedupeStore remembers(Duration newRetention) {
     return new JdbcDedupeStore(
-        transactions, lease, Durations.requireAtLeastOneMilli("time to remember", other));
+        transactions, lease, Durations.requireAtLeastOneMilli("time to remember", newRetention));
   }
 
   @Override
@@ -123,28 +124,31 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
     addGroupToPurge(message);
     purge.throttleWriter(1);
     Claim claim =
-        new Claim(message, LeaseOwner.formatWithLength(TOKEN_PREFIX + UUID.randomUUID(), lease));
+        new Claim(
+            message,
+            LeaseOwner.formatWithLeaseDuration(
+                CLAIM_TOKEN_VERSION_PREFIX + UUID.randomUUID(), lease));
     return transactions.run(
         "Claiming " + message,
         transaction -> {
           DedupeRows rows = new DedupeRows(transaction);
           Optional<Found> earlier = findLegacyRow(rows, message);
           if (earlier.isPresent()) {
-            return toAnswer(earlier);
+            return toDoneOrBusyAnswer(earlier);
           }
           if (rows.tryClaimNew(claim, lease)) {
             return new Answer.Mine(claim);
           }
           Optional<Found> found = rows.findRow(message);
-          if (found.filter(Found::isExpired).isEmpty()) {
+          if (found.filter(Found::isExpiredClaim).isEmpty()) {
             if (found.isPresent()) {
               rows.shortenOverlongLease(message, found.get());
             }
-            return toAnswer(found);
+            return toDoneOrBusyAnswer(found);
           }
-          return rows.tryTakeOver(claim, lease)
+          return rows.tryTakeOverExpiredClaim(claim, lease)
               ? new Answer.Mine(claim)
-              : toAnswer(rows.findRow(message));
+              : toDoneOrBusyAnswer(rows.findRow(message));
         });
   }
 
@@ -155,20 +159,22 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
     if (id == null) {
       return Optional.empty();
     }
-    return rows.findRow(new DedupeKey(message.topic(), message.group(), id.base()))
-        .filter(row -> !row.token().startsWith(TOKEN_PREFIX) && !row.isExpired())
-        .filter(row -> !row.done() || !id.isNewerThan(row.untilMillis()));
+    return rows.findRow(new DedupeKey(message.topic(), message.group(), id.baseId()))
+        .filter(
+            row ->
+                !row.claimToken().startsWith(CLAIM_TOKEN_VERSION_PREFIX) && !row.isExpiredClaim())
+        .filter(row -> !row.done() || !id.isNewerThan(row.leaseEndOrDoneAtMillis()));
   }
 
   /**
    * Answers a claim that failed. If the row is gone, the message was released during this call, and
    * the next call may claim it.
    */
-  private static Answer toAnswer(Optional<Found> found) {
-    return found.isPresent() && found.get().done()
+  private static Answer toDoneOrBusyAnswer(Optional<Found> existingRow) {
+    return existingRow.isPresent() && existingRow.get().done()
         ? new Answer.Done()
         : new Answer.Busy(
-            Duration.ofMillis(Math.max(0, found.map(Found::leaseLeftMillis).orElse(0L))));
+            Duration.ofMillis(Math.max(0, existingRow.map(Found::leaseLeftMillis).orElse(0L))));
   }
 
   @Override
@@ -216,21 +222,21 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
         new Group(message.topic(), message.group()),
         group -> {
           String owner = AgedRows.ownerKeyOf(group.topic, group.name);
-          Sweep sweep = addSweep(DedupeRows.processedRowsOf(group.topic, group.name));
-          sweep.addOwner(owner);
-          sweepWithoutRange.addOwner(owner);
+          Sweep sweep = addSweepToPurge(DedupeRows.processedRowsOf(group.topic, group.name));
+          sweep.includeRowsOfOwner(owner);
+          abandonedAndLegacyRowSweep.includeRowsOfOwner(owner);
           return sweep;
         });
   }
 
-  private Sweep addSweep(AgedRows rows) {
+  private Sweep addSweepToPurge(AgedRows rows) {
     Sweep sweep = new Sweep(transactions, rows, retention, DROPPED_AT_ONCE);
     purge.addTask(DedupeRows.TABLE_NAME, sweep);
     return sweep;
   }
 
   /**
-   * Deletes the messages that are older than this store {@link #retention}, {@value
+   * Deletes the messages that are older than this store {@link #remembers()}, {@value
    * #DROPPED_AT_ONCE} in a transaction, and returns their number. It does so for the groups that
    * have used this object, since others may remember for longer. Not necessary, since the store
    * deletes them in the background too; use it to do so at a quiet time.
@@ -252,7 +258,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    */
   int deleteOlderThan(Duration age) {
     return (int)
-        (sweepWithoutRange.deleteOlderThan(age)
+        (abandonedAndLegacyRowSweep.deleteOlderThan(age)
             + sweepsByGroup.values().stream().mapToLong(own -> own.deleteOlderThan(age)).sum());
   }
 
@@ -264,7 +270,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   @Internal
   @Override
   public List<String> risks() {
-    return transactions.risks();
+    return transactions.unsafeSettingWarnings();
   }
 
   /**

@@ -42,7 +42,7 @@ public final class JdbcFence {
   private final String realm;
   private final LockWait lockWait;
   private volatile @Nullable Dialect dialect;
-  private volatile boolean safetyChecked;
+  private volatile boolean databaseSettingsChecked;
 
   private JdbcFence(String realm, Duration lockTimeout) {
     this.realm = realm;
@@ -64,11 +64,11 @@ public final class JdbcFence {
    * A copy with this limit on the wait for open transactions that passed under the same name. The
    * default is 20 s. A shorter lock timeout of PostgreSQL, MariaDB or MySQL applies too.
    *
-   * @param longest rounded up to whole seconds
+   * @param maxWait rounded up to whole seconds
    * @throws IllegalArgumentException unless it is above 0 and at most a day
    */
-  public JdbcFence lockTimeout(Duration longest) {
-    return new JdbcFence(realm, longest);
+  public JdbcFence lockTimeout(Duration maxWait) {
+    return new JdbcFence(realm, maxWait);
   }
 
   /**
@@ -76,15 +76,15 @@ public final class JdbcFence {
    * it throws. A deadlock undoes the check together with the rest of the transaction: code that
    * catches SQL exceptions in a transaction of its own calls it again before the commit.
    *
-   * @param business the connection of the writing transaction, not in auto-commit mode
+   * @param businessConnection the connection of the writing transaction, not in auto-commit mode
    * @throws FencedOff if a higher token was used
    * @throws IllegalStateException if the connection is in auto-commit mode, which would prove
    *     nothing; or if the table or a setting of the database is unsafe
    * @throws SQLException if the database fails, the table is missing, or the {@link #lockTimeout}
    *     is over
    */
-  public void pass(Connection business, HeldLock lock) throws SQLException {
-    if (business.getAutoCommit()) {
+  public void pass(Connection businessConnection, HeldLock lock) throws SQLException {
+    if (businessConnection.getAutoCommit()) {
       throw new IllegalStateException(
           "Comparing the token of lock "
               + lock.name()
@@ -92,56 +92,58 @@ public final class JdbcFence {
               + " transaction; call setAutoCommit(false) first");
     }
     byte[] key = RowKey.of(realm, lock.name());
-    Dialect known = detectDialect(business);
+    Dialect known = detectDialect(businessConnection);
     Supplier<String> what = () -> "Passing the fence " + realm + " under lock " + lock.name();
-    if (!lockWait.runWithLockTimeout(business, known, what, t -> tryRaiseFence(t, key, lock))) {
+    if (!lockWait.runWithLockTimeout(
+        businessConnection, known, what, t -> tryRaiseFence(t, key, lock))) {
       throw new FencedOff(
           ("Writing under lock %s with token %d is refused, because token %s was used since. The"
                   + " holder has lost the lock without noticing: roll this transaction back")
               .formatted(
                   lock.name(),
                   lock.token(),
-                  readTokenText(new Transaction(business, known), SELECT_TOKEN, key)));
+                  readTokenText(new Transaction(businessConnection, known), SELECT_TOKEN, key)));
     }
     // After the lock wait, since an earlier read could pin an older snapshot.
-    if (!safetyChecked) {
-      UnsafeDatabase.checkSettings(business, known, List.of("bowline_fence"));
-      safetyChecked = true;
+    if (!databaseSettingsChecked) {
+      UnsafeDatabase.checkSettings(businessConnection, known, List.of("bowline_fence"));
+      databaseSettingsChecked = true;
     }
   }
 
-  private boolean tryRaiseFence(Transaction business, byte[] key, HeldLock lock)
+  private boolean tryRaiseFence(Transaction transaction, byte[] fenceKey, HeldLock lock)
       throws SQLException {
-    Optional<String> raise = business.dialect().raiseFenceSql();
+    Optional<String> raise = transaction.dialect().raiseFenceSql();
     long token = lock.token();
     String shown = RowKey.truncateName(realm + ": " + lock.name());
     if (raise.isPresent()) {
-      business.update(business.withoutSnapshotCheck(raise.get()), key, shown, token);
+      transaction.update(transaction.withoutSnapshotCheck(raise.get()), fenceKey, shown, token);
       // At REPEATABLE READ only a locking read returns the newest token.
       return readTokenText(
-              business, business.withoutSnapshotCheck(SELECT_TOKEN + " for update"), key)
+              transaction, transaction.withoutSnapshotCheck(SELECT_TOKEN + " for update"), fenceKey)
           .equals(Long.toString(token));
     }
-    String now = business.dialect().nowTimestampSql();
-    if (business.update(RAISE_TOKEN.formatted(now), token, key, token) > 0) {
+    String now = transaction.dialect().nowTimestampSql();
+    if (transaction.update(RAISE_TOKEN.formatted(now), token, fenceKey, token) > 0) {
       return true;
     }
-    business.insertIfAbsent(INSERT_FENCE.formatted(now), key, shown, token);
-    return business.update(RAISE_TOKEN.formatted(now), token, key, token) > 0;
+    transaction.insertIfAbsent(INSERT_FENCE.formatted(now), fenceKey, shown, token);
+    return transaction.update(RAISE_TOKEN.formatted(now), token, fenceKey, token) > 0;
   }
 
-  private Dialect detectDialect(Connection business) throws SQLException {
+  private Dialect detectDialect(Connection connection) throws SQLException {
     Dialect known = dialect;
     if (known == null) {
-      known = Dialects.of(business.getMetaData()).forSession(business);
+      known = Dialects.of(connection.getMetaData()).forSession(connection);
       dialect = known;
     }
     return known;
   }
 
-  private String readTokenText(Transaction business, String query, byte[] key) throws SQLException {
-    return business
-        .queryFirst(query, row -> Long.toString(row.getLong(1)), key)
+  private String readTokenText(Transaction transaction, String query, byte[] fenceKey)
+      throws SQLException {
+    return transaction
+        .queryFirst(query, row -> Long.toString(row.getLong(1)), fenceKey)
         .orElse("a higher one");
   }
 }

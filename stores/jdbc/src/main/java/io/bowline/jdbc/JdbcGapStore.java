@@ -52,11 +52,11 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
    * Precedes the name of the group in a lane that serves as an index: it has a row for each chain
    * that was saved with missing numbers. The row may be outdated until the next claim.
    */
-  private static final String INDEX_GROUP_PREFIX = "bowline-open:";
+  private static final String GAP_INDEX_GROUP_PREFIX = "bowline-open:";
 
   /**
-   * Stays below 1,000, since MariaDB turns a list of that many values into a join, which may lock
-   * other rows.
+   * The most lanes that one transaction saves. It stays below 1,000, since MariaDB turns a list of
+   * that many values into a join, which may lock other rows.
    */
   private static final int MAX_LANES_PER_SAVE = 512;
 
@@ -70,7 +70,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
       "insert into "
           + LANE_TABLE
           + " (lane_key, topic, group_name, lane, claim) values (?, ?, ?, ?, 1)";
-  private static final String UPDATE_CLAIM =
+  private static final String UPDATE_LANE_CLAIM_NUMBER =
       "update " + LANE_TABLE + " set claim = ? where lane_key = ?";
   private static final String SELECT_CHAINS_OF_LANE =
       "select state from " + CHAIN_TABLE + " where lane_key = ? order by saved_at desc, chain_key";
@@ -87,8 +87,9 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
           + CHAIN_TABLE
           + " c on c.lane_key = l.lane_key where l.topic = ? and l.group_name = ?";
 
-  private static final List<String> KEY_COLUMNS = List.of("lane_key", "chain_key");
-  private static final List<String> VALUE_COLUMNS = List.of("source", "epoch", "state", "saved_at");
+  private static final List<String> CHAIN_KEY_COLUMNS = List.of("lane_key", "chain_key");
+  private static final List<String> CHAIN_VALUE_COLUMNS =
+      List.of("source", "epoch", "state", "saved_at");
 
   private final Transactions transactions;
   private final PlacementStore placements;
@@ -112,18 +113,21 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     return transactions.run(
         "Claiming " + lane,
         transaction ->
-            new Claim(lane, incrementClaim(transaction, lane), deleteOldChains(transaction, lane)));
+            new Claim(
+                lane,
+                lockLaneAndIncrementClaim(transaction, lane),
+                deleteOldChainsAndReturnRest(transaction, lane)));
   }
 
   @Override
-  public Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
+  public Claim claimPart(GroupLane lane, Set<Gap.Chain> wantedChains) {
     return transactions.run(
         "Claiming " + lane,
         transaction -> {
-          long number = incrementClaim(transaction, lane);
-          Set<ByteBuffer> indexed = readIndexedKeys(transaction, lane);
+          long number = lockLaneAndIncrementClaim(transaction, lane);
+          Set<ByteBuffer> indexed = readChainKeysInGapIndex(transaction, lane);
           Set<ByteBuffer> keys = new HashSet<>(indexed);
-          wanted.forEach(
+          wantedChains.forEach(
               chain -> keys.add(ByteBuffer.wrap(chainKey(chain.source(), chain.epoch()))));
           List<ChainState> chains =
               IdList.queryInParts(
@@ -132,7 +136,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
                   JdbcGapStore::readChainState,
                   toByteArrays(keys),
                   laneKey(lane));
-          updateIndex(transaction, lane, indexed, chains);
+          updateGapIndex(transaction, lane, indexed, chains);
           return new Claim(lane, number, chains);
         });
   }
@@ -157,17 +161,18 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
         "Removing old chains of " + lane,
         transaction ->
             transaction.queryLong(LOCK_LANE, laneKey(lane)) == claim.number()
-                ? deleteOldChains(transaction, lane)
+                ? deleteOldChainsAndReturnRest(transaction, lane)
                 : List.of());
   }
 
-  private static long incrementClaim(Transaction transaction, GroupLane lane) throws SQLException {
+  private static long lockLaneAndIncrementClaim(Transaction transaction, GroupLane lane)
+      throws SQLException {
     long number = transaction.queryLong(LOCK_LANE, laneKey(lane)) + 1;
     if (number == 1) {
       // If another transaction inserts the lane at the same time, this transaction is repeated.
       transaction.update(INSERT_FIRST_CLAIM, toLaneRow(lane));
     } else {
-      transaction.update(UPDATE_CLAIM, number, laneKey(lane));
+      transaction.update(UPDATE_LANE_CLAIM_NUMBER, number, laneKey(lane));
     }
     return number;
   }
@@ -194,8 +199,8 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   }
 
   /** Deletes the old chains of a locked lane, and returns the others. */
-  private static List<ChainState> deleteOldChains(Transaction transaction, GroupLane lane)
-      throws SQLException {
+  private static List<ChainState> deleteOldChainsAndReturnRest(
+      Transaction transaction, GroupLane lane) throws SQLException {
     List<ChainState> chains =
         transaction.queryList(SELECT_CHAINS_OF_LANE, JdbcGapStore::readChainState, laneKey(lane));
     Set<ChainState> surplus = ChainRetention.chainsToRemove(chains);
@@ -204,22 +209,22 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     IdList.updateInParts(transaction, DELETE_CHAINS, keys, laneKey(lane));
     chains.removeIf(surplus::contains);
     if (chains.stream().anyMatch(ChainRetention::hasMissingNumbers) || !surplus.isEmpty()) {
-      updateIndex(transaction, lane, readIndexedKeys(transaction, lane), chains);
+      updateGapIndex(transaction, lane, readChainKeysInGapIndex(transaction, lane), chains);
     }
     return chains;
   }
 
-  private static GroupLane indexLaneOf(GroupLane lane) {
-    return new GroupLane(lane.topic(), INDEX_GROUP_PREFIX + lane.group(), lane.lane());
+  private static GroupLane gapIndexLaneOf(GroupLane lane) {
+    return new GroupLane(lane.topic(), GAP_INDEX_GROUP_PREFIX + lane.group(), lane.lane());
   }
 
-  private static Set<ByteBuffer> readIndexedKeys(Transaction transaction, GroupLane lane)
+  private static Set<ByteBuffer> readChainKeysInGapIndex(Transaction transaction, GroupLane lane)
       throws SQLException {
     return new HashSet<>(
         transaction.queryList(
             SELECT_CHAIN_KEYS,
             row -> ByteBuffer.wrap(row.getBytes(1)),
-            laneKey(indexLaneOf(lane))));
+            laneKey(gapIndexLaneOf(lane))));
   }
 
   /**
@@ -227,10 +232,13 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
    *
    * @param chains includes all indexed ones that exist
    */
-  private static void updateIndex(
-      Transaction transaction, GroupLane lane, Set<ByteBuffer> indexed, List<ChainState> chains)
+  private static void updateGapIndex(
+      Transaction transaction,
+      GroupLane lane,
+      Set<ByteBuffer> indexedChainKeys,
+      List<ChainState> chains)
       throws SQLException {
-    Set<ByteBuffer> closed = new HashSet<>(indexed);
+    Set<ByteBuffer> closed = new HashSet<>(indexedChainKeys);
     List<ChainState> unlisted = new ArrayList<>();
     for (ChainState chain : chains) {
       if (ChainRetention.hasMissingNumbers(chain)
@@ -239,21 +247,21 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
       }
     }
     IdList.updateInParts(
-        transaction, DELETE_CHAINS, toByteArrays(closed), laneKey(indexLaneOf(lane)));
-    upsertChains(transaction, prepareIndexRows(transaction, lane, unlisted));
+        transaction, DELETE_CHAINS, toByteArrays(closed), laneKey(gapIndexLaneOf(lane)));
+    upsertChains(transaction, prepareGapIndexRows(transaction, lane, unlisted));
   }
 
   /** Returns an index row for each given chain that is open. Creates the index's lane if needed. */
-  private static List<List<?>> prepareIndexRows(
+  private static List<List<?>> prepareGapIndexRows(
       Transaction transaction, GroupLane lane, List<ChainState> chains) throws SQLException {
     List<List<?>> rows = new ArrayList<>();
     for (ChainState chain : chains) {
       if (ChainRetention.hasMissingNumbers(chain)) {
-        rows.add(toChainRow(laneKey(indexLaneOf(lane)), chain));
+        rows.add(toChainRow(laneKey(gapIndexLaneOf(lane)), chain));
       }
     }
-    if (!rows.isEmpty() && transaction.queryLong(LOCK_LANE, laneKey(indexLaneOf(lane))) == 0) {
-      transaction.update(INSERT_FIRST_CLAIM, toLaneRow(indexLaneOf(lane)));
+    if (!rows.isEmpty() && transaction.queryLong(LOCK_LANE, laneKey(gapIndexLaneOf(lane))) == 0) {
+      transaction.update(INSERT_FIRST_CLAIM, toLaneRow(gapIndexLaneOf(lane)));
     }
     return rows;
   }
@@ -265,14 +273,14 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   private static void upsertChains(Transaction transaction, List<List<?>> rows)
       throws SQLException {
     transaction.executeBatch(
-        transaction.dialect().upsertSql(CHAIN_TABLE, KEY_COLUMNS, VALUE_COLUMNS),
+        transaction.dialect().upsertSql(CHAIN_TABLE, CHAIN_KEY_COLUMNS, CHAIN_VALUE_COLUMNS),
         rows,
         values -> values);
   }
 
   @Override
-  public boolean save(Claim claim, List<ChainState> changed) {
-    return saveAll(List.of(new Change(claim, changed))).isEmpty();
+  public boolean save(Claim claim, List<ChainState> changedChains) {
+    return saveAll(List.of(new Change(claim, changedChains))).isEmpty();
   }
 
   @Override
@@ -280,14 +288,15 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     Set<GroupLane> refused = new HashSet<>();
     for (List<Change> some : IdList.partition(changes, MAX_LANES_PER_SAVE)) {
       String what = "Saving " + some.get(0).claim().lane() + (some.size() > 1 ? " and others" : "");
-      refused.addAll(transactions.run(what, transaction -> saveChanges(transaction, some)));
+      refused.addAll(
+          transactions.run(what, transaction -> saveAndReturnRefusedLanes(transaction, some)));
     }
     return refused;
   }
 
   /** Saves the changes whose claims are current, and returns the lanes that have another claim. */
-  private static Set<GroupLane> saveChanges(Transaction transaction, List<Change> changes)
-      throws SQLException {
+  private static Set<GroupLane> saveAndReturnRefusedLanes(
+      Transaction transaction, List<Change> changes) throws SQLException {
     List<byte[]> keys = changes.stream().map(change -> laneKey(change.claim().lane())).toList();
     Map<ByteBuffer, Long> claims = new HashMap<>();
     IdList.queryInParts(
@@ -303,15 +312,15 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
         continue;
       }
       change.chains().forEach(chain -> rows.add(toChainRow(key, chain)));
-      rows.addAll(prepareIndexRows(transaction, change.claim().lane(), change.chains()));
+      rows.addAll(prepareGapIndexRows(transaction, change.claim().lane(), change.chains()));
     }
     upsertChains(transaction, rows);
     return refused;
   }
 
-  private static List<?> toChainRow(byte[] key, ChainState chain) {
+  private static List<?> toChainRow(byte[] laneKey, ChainState chain) {
     return List.of(
-        key,
+        laneKey,
         chainKey(chain.source(), chain.epoch()),
         RowKey.truncateName(chain.source()),
         chain.epoch(),
@@ -352,7 +361,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   }
 
   /**
-   * The records of the broker that this state belongs to.
+   * The store that records which broker the saved gap state belongs to.
    *
    * @hidden for Bowline's engine
    */
@@ -370,6 +379,6 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   @Internal
   @Override
   public List<String> risks() {
-    return transactions.risks();
+    return transactions.unsafeSettingWarnings();
   }
 }

@@ -48,15 +48,15 @@ public final class JdbcIdBlocks implements IdBlocks {
   private static final int ROWS_BETWEEN_CLEANUPS = 100;
 
   private final Transactions transactions;
-  private final Way strategy;
+  private final Way reservationStrategy;
 
   private interface Way {
     IdBlock reserve(Transaction transaction, int maxNumbers) throws SQLException;
   }
 
-  private JdbcIdBlocks(Transactions transactions, Way strategy) {
+  private JdbcIdBlocks(Transactions transactions, Way reservationStrategy) {
     this.transactions = transactions;
-    this.strategy = strategy;
+    this.reservationStrategy = reservationStrategy;
   }
 
   /**
@@ -81,12 +81,12 @@ public final class JdbcIdBlocks implements IdBlocks {
   }
 
   @Override
-  public IdBlock reserve(int most) {
+  public IdBlock reserve(int maxNumbers) {
     return transactions.run(
         "Reserving numbers for ids",
         transaction -> {
           transaction.requireDurableCommit();
-          return strategy.reserve(transaction, most);
+          return reservationStrategy.reserve(transaction, maxNumbers);
         });
   }
 
@@ -110,7 +110,7 @@ public final class JdbcIdBlocks implements IdBlocks {
   private static IdBlock reserveFromNewRow(Transaction transaction, int maxNumbers)
       throws SQLException {
     long high;
-    try (PreparedStatement insert = transaction.prepareForKeys(INSERT_BLOCK_ROW)) {
+    try (PreparedStatement insert = transaction.prepareReturningGeneratedKeys(INSERT_BLOCK_ROW)) {
       insert.executeUpdate();
       try (ResultSet keys = insert.getGeneratedKeys()) {
         if (!keys.next()) {

@@ -48,14 +48,14 @@ import javax.sql.DataSource;
  * the consequences and the limits. Thread-safe.
  */
 public final class JdbcInbox implements AutoCloseable {
-  private static final String DESCRIPTION = "The inbox in table " + InboxRows.TABLE_NAME;
+  private static final String DESCRIPTION_IN_ERRORS = "The inbox in table " + InboxRows.TABLE_NAME;
 
   /** How much later than the time in its row an effect may be committed: 1 hour. */
-  private static final Duration MAX_HANDLER_TIME = Duration.ofHours(1);
+  private static final Duration PURGE_MARGIN_FOR_SLOW_HANDLERS = Duration.ofHours(1);
 
   private final InboxRows rows;
-  private final InboxRun runner;
-  private final List<Sweep> sweeps;
+  private final InboxRun transactionRunner;
+  private final List<Sweep> expiredRowSweeps;
   private final Purge purge = new Purge();
   private final Duration retention;
   private final ServedGroups servedGroups;
@@ -64,25 +64,28 @@ public final class JdbcInbox implements AutoCloseable {
   JdbcInbox(JdbcInboxBuilder settings) {
     InboxRows rows = new InboxRows(settings.group);
     this.rows = rows;
-    this.runner =
+    this.transactionRunner =
         new InboxRun(
-            newTransactions(settings), DESCRIPTION, settings.timeout, settings.transactionManager);
+            newTransactions(settings),
+            DESCRIPTION_IN_ERRORS,
+            settings.timeout,
+            settings.transactionManager);
     this.retention = settings.retention;
     this.placements = new PlacementRows(settings.database);
-    this.servedGroups = new ServedGroups(DESCRIPTION, settings.group);
+    this.servedGroups = new ServedGroups(DESCRIPTION_IN_ERRORS, settings.group);
     Transactions purging = newTransactions(settings);
-    this.sweeps =
+    this.expiredRowSweeps =
         rows.purgeableRows().stream()
             .map(aged -> new Sweep(purging, aged, purgeAge(), Sweep.DEFAULT_PAGE_SIZE))
             .toList();
-    sweeps.forEach(sweep -> purge.addTask(InboxRows.TABLE_NAME, sweep));
+    expiredRowSweeps.forEach(sweep -> purge.addTask(InboxRows.TABLE_NAME, sweep));
     if (settings.purgeInterval != null) {
       purge.scheduleEvery(settings.purgeInterval);
     }
   }
 
   private Duration purgeAge() {
-    return retention.plus(MAX_HANDLER_TIME);
+    return retention.plus(PURGE_MARGIN_FOR_SLOW_HANDLERS);
   }
 
   /**
@@ -91,7 +94,7 @@ public final class JdbcInbox implements AutoCloseable {
    */
   private void addTopicToPurge(String topic) {
     String owner = RowKey.truncateName(topic);
-    sweeps.forEach(sweep -> sweep.addOwner(owner));
+    expiredRowSweeps.forEach(sweep -> sweep.includeRowsOfOwner(owner));
   }
 
   private static Transactions newTransactions(JdbcInboxBuilder settings) {
@@ -131,7 +134,7 @@ public final class JdbcInbox implements AutoCloseable {
 
   /** How many duplicates this object has received. */
   public long duplicates() {
-    return runner.duplicates();
+    return transactionRunner.duplicateCount();
   }
 
   /**
@@ -144,10 +147,10 @@ public final class JdbcInbox implements AutoCloseable {
    * @throws JdbcStoreException if the database fails; rows deleted before stay deleted
    */
   public long purge() {
-    return sweeps.stream()
+    return expiredRowSweeps.stream()
         .mapToLong(
             sweep ->
-                sweep.ownsNothing()
+                sweep.hasNoOwnerToPurge()
                     ? sweep.deleteForAllOwners(purgeAge())
                     : sweep.deleteOlderThan(purgeAge()))
         .sum();
@@ -176,7 +179,7 @@ public final class JdbcInbox implements AutoCloseable {
 
     @Override
     public String memory() {
-      return DESCRIPTION;
+      return DESCRIPTION_IN_ERRORS;
     }
 
     @Override
@@ -191,7 +194,7 @@ public final class JdbcInbox implements AutoCloseable {
 
     @Override
     public NeededStore database() {
-      return inbox.runner;
+      return inbox.transactionRunner;
     }
 
     @Override
@@ -212,10 +215,10 @@ public final class JdbcInbox implements AutoCloseable {
 
     @Override
     public void handle(Received message) throws Exception {
-      CurrentCall.announceHandler(this, inbox);
+      CurrentCall.registerDeduplicatingHandler(this, inbox);
       inbox.addTopicToPurge(message.topic());
       inbox.purge.throttleWriter(1);
-      inbox.runner.processOnce(
+      inbox.transactionRunner.processOnce(
           List.of(message), inbox.rows, (fresh, connection) -> work.handle(message, connection));
     }
   }
@@ -230,10 +233,10 @@ public final class JdbcInbox implements AutoCloseable {
 
     @Override
     public void handle(List<Received> messages) throws Exception {
-      CurrentCall.announceHandler(this, inbox);
+      CurrentCall.registerDeduplicatingHandler(this, inbox);
       messages.forEach(message -> inbox.addTopicToPurge(message.topic()));
       inbox.purge.throttleWriter(messages.size());
-      inbox.runner.processOnce(messages, inbox.rows, work::handle);
+      inbox.transactionRunner.processOnce(messages, inbox.rows, work::handle);
     }
   }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Settings of a {@link JdbcInbox}, each with a safe default. Not thread-safe. */
 public final class JdbcInboxBuilder {
   /**
-   * The default {@link #retention}: 15 days. The broker may redeliver a message for 7 days, Kafka's
+   * The default {@link #remembers}: 15 days. The broker may redeliver a message for 7 days, Kafka's
    * default retention; it may be replayed from the dead letters for 7 more, and then wait behind
    * others.
    */
@@ -18,7 +18,7 @@ public final class JdbcInboxBuilder {
   /** The default {@link #timeout}: 30 s. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The default {@link #purgeInterval}: 1 min. */
+  /** The default {@link #purgeEvery}: 1 min. */
   public static final Duration DEFAULT_PURGE_EVERY = Duration.ofMinutes(1);
 
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
@@ -46,8 +46,8 @@ public final class JdbcInboxBuilder {
    *
    * @throws IllegalArgumentException unless it is above 0
    */
-  public JdbcInboxBuilder remembers(Duration least) {
-    this.retention = requirePositiveAndCap("remembers", least);
+  public JdbcInboxBuilder remembers(Duration minRetention) {
+    this.retention = requirePositiveAndCap("remembers", minRetention);
     return this;
   }
 
@@ -59,11 +59,11 @@ public final class JdbcInboxBuilder {
    *
    * @throws IllegalArgumentException unless it is at least 1 ms and at most a day
    */
-  public JdbcInboxBuilder timeout(Duration longest) {
-    Duration checked = requirePositiveAndCap("timeout", longest);
+  public JdbcInboxBuilder timeout(Duration handlerTimeout) {
+    Duration checked = requirePositiveAndCap("timeout", handlerTimeout);
     if (checked.toMillis() < 1 || checked.compareTo(Duration.ofDays(1)) > 0) {
       throw new IllegalArgumentException(
-          "The timeout of an inbox is from 1 ms to a day, but it was " + longest);
+          "The timeout of an inbox is from 1 ms to a day, but it was " + handlerTimeout);
     }
     this.timeout = checked;
     return this;
@@ -75,8 +75,8 @@ public final class JdbcInboxBuilder {
    *
    * @throws IllegalArgumentException unless it is above 0
    */
-  public JdbcInboxBuilder purgeEvery(Duration pause) {
-    this.purgeInterval = requirePositiveAndCap("purgeEvery", pause);
+  public JdbcInboxBuilder purgeEvery(Duration interval) {
+    this.purgeInterval = requirePositiveAndCap("purgeEvery", interval);
 
     return this;
   }
@@ -94,9 +94,9 @@ public final class JdbcInboxBuilder {
    * Uses a transaction manager, such as {@link JakartaTransactions}, for the transactions of the
    * handlers. The default is transactions of its own. The manager must use the same database.
    */
-  public JdbcInboxBuilder transactions(ManagedTransactions by) {
-    this.transactionManager = Objects.requireNonNull(by);
-    if (by instanceof JakartaTransactions jakarta) {
+  public JdbcInboxBuilder transactions(ManagedTransactions manager) {
+    this.transactionManager = Objects.requireNonNull(manager);
+    if (manager instanceof JakartaTransactions jakarta) {
       this.database = jakarta.outside();
     }
     return this;

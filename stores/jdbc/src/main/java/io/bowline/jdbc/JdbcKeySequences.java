@@ -33,13 +33,13 @@ public final class JdbcKeySequences implements KeySequences {
   /**
    * Assigns numbers, as {@link KeySequences#next} describes.
    *
-   * @param longest the time limit of each statement, rounded up to whole seconds and at most 5 s.
-   *     The data source itself limits how long getting a connection takes
+   * @param statementTimeout the time limit of each statement, rounded up to whole seconds and at
+   *     most 5 s. The data source itself limits how long getting a connection takes
    * @throws JdbcStoreException if the database fails
    * @throws IllegalStateException if the table is missing; it names the statements to run
    */
   @Override
-  public List<Long> next(String source, List<SequenceKey> keys, Duration longest) {
+  public List<Long> next(String source, List<SequenceKey> keys, Duration statementTimeout) {
     if (keys.isEmpty()) {
       return List.of();
     }
@@ -49,7 +49,7 @@ public final class JdbcKeySequences implements KeySequences {
             + (keys.size() > 1 ? " and others" : "")
             + " of source "
             + source,
-        longest,
+        statementTimeout,
         transaction -> {
           transaction.requireDurableCommit();
           return KeySequenceRows.assignNextNumbers(transaction, source, keys);

@@ -99,18 +99,18 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   }
 
   @Override
-  public Optional<LockLease> take(String name, String owner, Duration length) {
+  public Optional<LockLease> take(String name, String owner, Duration leaseDuration) {
     purge.startPassIfDue();
     LockLease asked = new LockLease(name, owner, 0);
     return transactions.run(
         "Taking the lock of " + name,
         transaction -> {
           transaction.requireDurableCommit();
-          return tryAcquire(transaction, asked, length);
+          return tryAcquire(transaction, asked, leaseDuration);
         });
   }
 
-  private record Row(String owner, long token, long freeAtMillis) {}
+  private record Row(String owner, long fencingToken, long freeAtMillis) {}
 
   private static Optional<Row> readRow(Transaction transaction, String query, byte[] key)
       throws SQLException {
@@ -122,23 +122,25 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
    * Acquires the lock if it is free. A call that is repeated after an unanswered commit finds its
    * own owner in the row, and returns that lease.
    */
-  private Optional<LockLease> tryAcquire(Transaction transaction, LockLease asked, Duration length)
+  private Optional<LockLease> tryAcquire(
+      Transaction transaction, LockLease requestedLease, Duration leaseDuration)
       throws SQLException {
-    byte[] key = rowKey(asked.name());
-    String owner = LeaseOwner.formatWithLength(asked.owner(), length);
+    byte[] key = rowKey(requestedLease.name());
+    String owner = LeaseOwner.formatWithLeaseDuration(requestedLease.owner(), leaseDuration);
     long now = transaction.queryNowMillis();
     long least = Math.multiplyExact(now, 1_000);
-    long end = now + length.toMillis();
+    long end = now + leaseDuration.toMillis();
     Optional<Row> found = readRow(transaction, SELECT_LOCK, key);
     if (found.isEmpty()) {
-      String shown = RowKey.truncateName(realm + ": " + asked.name());
+      String shown = RowKey.truncateName(realm + ": " + requestedLease.name());
       // If another transaction inserts the lock's row too, this transaction is repeated.
       transaction.update(INSERT_LOCK, key, shown, owner, least, end);
-      return Optional.of(new LockLease(asked.name(), asked.owner(), least));
+      return Optional.of(new LockLease(requestedLease.name(), requestedLease.owner(), least));
     }
     Row row = found.get();
-    if (LeaseOwner.isOwnedBy(row.owner, asked.owner())) {
-      return Optional.of(new LockLease(asked.name(), asked.owner(), row.token));
+    if (LeaseOwner.isOwnedBy(row.owner, requestedLease.owner())) {
+      return Optional.of(
+          new LockLease(requestedLease.name(), requestedLease.owner(), row.fencingToken));
     }
     if (row.freeAtMillis > now) {
       long latest = LeaseOwner.latestEndMillis(row.owner, row.freeAtMillis, now);
@@ -147,21 +149,22 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
       }
       return Optional.empty();
     }
-    long token = Math.max(row.token + 1, least);
-    return transaction.update(TAKE_OVER_LOCK, owner, token, end, key, row.token, row.freeAtMillis)
+    long token = Math.max(row.fencingToken + 1, least);
+    return transaction.update(
+                TAKE_OVER_LOCK, owner, token, end, key, row.fencingToken, row.freeAtMillis)
             == 1
-        ? Optional.of(new LockLease(asked.name(), asked.owner(), token))
+        ? Optional.of(new LockLease(requestedLease.name(), requestedLease.owner(), token))
         : Optional.empty();
   }
 
   @Override
-  public boolean renew(LockLease lease, Duration length) {
+  public boolean renew(LockLease lease, Duration leaseDuration) {
     return transactions.run(
         "Renewing the lock of " + lease.name(),
         transaction -> {
           transaction.requireDurableCommit();
-          long end = transaction.queryNowMillis() + length.toMillis();
-          return updateIfOwner(transaction, lease, RENEW_LEASE, end);
+          long end = transaction.queryNowMillis() + leaseDuration.toMillis();
+          return updateLeaseEndIfOwner(transaction, lease, RENEW_LEASE, end);
         });
   }
 
@@ -170,19 +173,19 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
     transactions.run(
         "Releasing the lock of " + lease.name(),
         transaction ->
-            updateIfOwner(transaction, lease, RELEASE_LOCK, transaction.queryNowMillis()));
+            updateLeaseEndIfOwner(transaction, lease, RELEASE_LOCK, transaction.queryNowMillis()));
   }
 
   /** Changes the end of the lease, if this owner still has it. */
-  private boolean updateIfOwner(Transaction transaction, LockLease lease, String sql, long freeAt)
-      throws SQLException {
+  private boolean updateLeaseEndIfOwner(
+      Transaction transaction, LockLease lease, String sql, long freeAtMillis) throws SQLException {
     byte[] key = rowKey(lease.name());
     boolean ours =
         readRow(transaction, SELECT_LOCK + " for update", key)
             .filter(row -> LeaseOwner.isOwnedBy(row.owner, lease.owner()))
             .isPresent();
     if (ours) {
-      transaction.update(sql, freeAt, key);
+      transaction.update(sql, freeAtMillis, key);
     }
     return ours;
   }

@@ -87,23 +87,26 @@ public final class JdbcMessageSearch {
    * @param key null for any
    * @throws IllegalArgumentException if both are null
    */
-  public Optional<List<Found>> scheduled(@Nullable String id, @Nullable String key, int most) {
+  public Optional<List<Found>> scheduled(
+      @Nullable String id, @Nullable String key, int maxResults) {
     requireIdOrKey(id, key);
-    return searchTable(
-        OutboxTables.SCHEDULED, t -> new OutboxSearch(t, topic, id, key).findScheduled(most));
+    return searchTableIfExists(
+        OutboxTables.SCHEDULED, t -> new OutboxSearch(t, topic, id, key).findScheduled(maxResults));
   }
 
   /** The first messages that wait in any outbox; parameters as for {@link #scheduled}. */
-  public Optional<List<Found>> outbox(@Nullable String id, @Nullable String key, int most) {
+  public Optional<List<Found>> outbox(@Nullable String id, @Nullable String key, int maxResults) {
     requireIdOrKey(id, key);
-    return searchTable(
-        OutboxTables.ROWS, t -> new OutboxSearch(t, topic, id, key).findWaiting(most));
+    return searchTableIfExists(
+        OutboxTables.PENDING_MESSAGES,
+        t -> new OutboxSearch(t, topic, id, key).findWaiting(maxResults));
   }
 
   /** The first messages of any group in the retry store; parameters as for {@link #scheduled}. */
-  public Optional<List<Found>> retries(@Nullable String id, @Nullable String key, int most) {
+  public Optional<List<Found>> retries(@Nullable String id, @Nullable String key, int maxResults) {
     requireIdOrKey(id, key);
-    return searchTable(MessageRows.TABLE, t -> RetrySearch.find(t, topic, id, key, most));
+    return searchTableIfExists(
+        MessageRows.TABLE, t -> RetrySearch.find(t, topic, id, key, maxResults));
   }
 
   /** Finds which of the given messages the inboxes of these groups still remember as processed. */
@@ -126,14 +129,14 @@ public final class JdbcMessageSearch {
   }
 
   private Optional<List<Found>> findProcessed(
-      Table table, Collection<String> groups, Collection<String> ids, DoneAt doneAt) {
-    return searchTable(
+      Table table, Collection<String> groups, Collection<String> ids, DoneAt processedTimeLookup) {
+    return searchTableIfExists(
         table,
         transaction -> {
           List<Found> found = new ArrayList<>();
           for (String group : groups) {
             for (String id : ids) {
-              doneAt
+              processedTimeLookup
                   .findProcessedAt(transaction, new DedupeKey(topic, group, id))
                   .ifPresent(
                       at ->
@@ -150,7 +153,8 @@ public final class JdbcMessageSearch {
     }
   }
 
-  private Optional<List<Found>> searchTable(Table table, Transactions.Work<List<Found>> work) {
+  private Optional<List<Found>> searchTableIfExists(
+      Table table, Transactions.Work<List<Found>> work) {
     String what =
         "Searching %s for messages of %s".formatted(table.name(), RowKey.truncateName(topic));
     try {

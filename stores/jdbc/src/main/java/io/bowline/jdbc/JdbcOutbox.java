@@ -85,21 +85,23 @@ public final class JdbcOutbox extends RelayOperations {
   /** The default {@link #lockTimeout}: 20 s. */
   public static final Duration DEFAULT_LOCK_TIMEOUT = LockWait.DEFAULT;
 
-  private static final String LOCK_TIMEOUT_LABEL = "lockTimeout of the outbox";
+  private static final String LOCK_TIMEOUT_NAME_IN_ERRORS = "lockTimeout of the outbox";
 
   /**
-   * Checks only the tables of an append, since the account may have no permission on the others.
+   * The transactions for appends. They check only the tables that an append uses, since the
+   * database account may have no permission on the others.
    */
   private final Transactions appendTransactions;
 
   /**
-   * Checks only the tables of scheduling, since the account may have no permission on the others.
+   * The transactions for scheduled sends. They check only the tables that scheduling uses, since
+   * the database account may have no permission on the others.
    */
   private final Transactions scheduleTransactions;
 
   private final DeferrableOutbox deferrableOutbox;
 
-  private volatile @Nullable UnservedTables unservedTables;
+  private volatile @Nullable UnservedTables tablesWithoutRelayWatch;
 
   private JdbcOutbox(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
@@ -109,13 +111,14 @@ public final class JdbcOutbox extends RelayOperations {
     this.deferrableOutbox =
         new DeferrableOutbox(
             name,
-            settings.source(),
+            settings.keySequenceSource(),
             (connection, messages, work) ->
-                joinTransaction(connection, appendTransactions, describeAppend(messages), work));
+                runInCallersTransaction(
+                    connection, appendTransactions, describeAppend(messages), work));
   }
 
-  private JdbcOutbox withSettings(OutboxSettings changed) {
-    return new JdbcOutbox(database, name, listeners, changed);
+  private JdbcOutbox withSettings(OutboxSettings newSettings) {
+    return new JdbcOutbox(database, name, relayWakeCallbacks, newSettings);
   }
 
   /**
@@ -130,7 +133,7 @@ public final class JdbcOutbox extends RelayOperations {
     DataSource pool = CallersTransaction.unwrapSpringProxy(Objects.requireNonNull(database));
     OutboxBound bound =
         new OutboxBound(ShortName.requireValid("an outbox", name), DEFAULT_MAX_PENDING, true);
-    LockWait wait = LockWait.of(LOCK_TIMEOUT_LABEL, DEFAULT_LOCK_TIMEOUT);
+    LockWait wait = LockWait.of(LOCK_TIMEOUT_NAME_IN_ERRORS, DEFAULT_LOCK_TIMEOUT);
     return new JdbcOutbox(
         pool,
         name,
@@ -169,12 +172,13 @@ public final class JdbcOutbox extends RelayOperations {
    * dead-letters messages with numbers that it has seen. A {@linkplain #schedule scheduled} message
    * uses its key when it is released.
    *
-   * @param idle by the database's clock
+   * @param minIdleTime by the database's clock
    * @throws IllegalArgumentException unless it is above 0
    * @throws IllegalStateException without {@link #keySequences}
    */
-  public JdbcOutbox forgetKeys(String topic, Duration idle) {
-    return withSettings(settings.withKeyIdleTime(Names.requireNonBlank("topic", topic), idle));
+  public JdbcOutbox forgetKeys(String topic, Duration minIdleTime) {
+    return withSettings(
+        settings.withKeyIdleTime(Names.requireNonBlank("topic", topic), minIdleTime));
   }
 
   /**
@@ -187,8 +191,8 @@ public final class JdbcOutbox extends RelayOperations {
     return withSettings(settings.withScheduling());
   }
 
-  private Transactions requireScheduling() {
-    if (!settings.scheduling()) {
+  private Transactions requireScheduleTransactions() {
+    if (!settings.schedulingEnabled()) {
       throw new IllegalStateException(
           "Outbox "
               + name
@@ -236,13 +240,14 @@ public final class JdbcOutbox extends RelayOperations {
   /**
    * Limits how many messages may wait.
    *
-   * @param refuse whether an append beyond the limit fails; otherwise it is logged
+   * @param refusesWhenFull whether an append beyond the limit fails; otherwise it is logged
    * @deprecated use {@link #maxPending}, and {@link #warnWhenFull} in place of {@code false}
    */
   @Deprecated
-  public JdbcOutbox mostPending(long messages, boolean refuse) {
+  public JdbcOutbox mostPending(long messages, boolean refusesWhenFull) {
     return withSettings(
-        settings.withPendingLimit(settings.pendingLimit().withLimit(messages).withRefusal(refuse)));
+        settings.withPendingLimit(
+            settings.pendingLimit().withLimit(messages).withRefusal(refusesWhenFull)));
   }
 
   /**
@@ -251,11 +256,11 @@ public final class JdbcOutbox extends RelayOperations {
    * default is off. All relays must use the same setting. To find the messages of a gap, they also
    * write the table of the script {@code bowline/resend-….sql}; without it they log a warning.
    *
-   * @param atLeast how long they are kept, by the database's clock
+   * @param minRetention how long they are kept, by the database's clock
    * @throws IllegalArgumentException unless it is above 0
    */
-  public JdbcOutbox keepSent(Duration atLeast) {
-    return withSettings(settings.withSentRetention(atLeast));
+  public JdbcOutbox keepSent(Duration minRetention) {
+    return withSettings(settings.withSentRetention(minRetention));
   }
 
   /**
@@ -263,11 +268,11 @@ public final class JdbcOutbox extends RelayOperations {
    * an append waits for open transactions that appended to the same key. A shorter lock timeout of
    * PostgreSQL, MariaDB or MySQL applies too.
    *
-   * @param longest rounded up to whole seconds
+   * @param maxWait rounded up to whole seconds
    * @throws IllegalArgumentException unless it is above 0 and at most a day
    */
-  public JdbcOutbox lockTimeout(Duration longest) {
-    return withSettings(settings.withLockWait(LockWait.of(LOCK_TIMEOUT_LABEL, longest)));
+  public JdbcOutbox lockTimeout(Duration maxWait) {
+    return withSettings(settings.withLockWait(LockWait.of(LOCK_TIMEOUT_NAME_IN_ERRORS, maxWait)));
   }
 
   /**
@@ -275,12 +280,15 @@ public final class JdbcOutbox extends RelayOperations {
    * the manager allows that. The default is a transaction of its own. With {@link
    * JakartaTransactions}, an append needs no connection.
    */
-  public JdbcOutbox transactions(ManagedTransactions by) {
-    if (by instanceof JakartaTransactions jakarta) {
+  public JdbcOutbox transactions(ManagedTransactions manager) {
+    if (manager instanceof JakartaTransactions jakarta) {
       return new JdbcOutbox(
-          jakarta.outside(), name, listeners, settings.withManager(jakarta.forOutbox()));
+          jakarta.outside(),
+          name,
+          relayWakeCallbacks,
+          settings.withTransactionManager(jakarta.newOutboxTransactions()));
     }
-    return withSettings(settings.withManager(Objects.requireNonNull(by)));
+    return withSettings(settings.withTransactionManager(Objects.requireNonNull(manager)));
   }
 
   /**
@@ -288,7 +296,7 @@ public final class JdbcOutbox extends RelayOperations {
    * #keepSent}.
    */
   public OutboxLedger sent() {
-    return newLedger();
+    return newSentMessageLedger();
   }
 
   /**
@@ -309,7 +317,7 @@ public final class JdbcOutbox extends RelayOperations {
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
   public List<String> append(List<Message> messages) {
-    if (settings.manager() instanceof JtaOutbox jakarta) {
+    if (settings.transactionManager() instanceof JtaOutbox jakarta) {
       return jakarta.append(this, messages);
     }
     throw new IllegalStateException(
@@ -349,11 +357,11 @@ public final class JdbcOutbox extends RelayOperations {
         settings.telemetry(),
         named,
         traced ->
-            joinTransaction(
+            runInCallersTransaction(
                 connection,
                 appendTransactions,
                 describeAppend(named),
-                t -> appendWithinLimit(connection, t, traced)));
+                t -> appendOrThrowIfFull(connection, t, traced)));
     // The rows are not committed yet, but the relay queries again after growing pauses.
     wake();
     return named.stream().map(message -> message.id().orElseThrow()).toList();
@@ -363,14 +371,16 @@ public final class JdbcOutbox extends RelayOperations {
     return () -> "Appending " + OutboxAppend.describeMessages(messages) + " to outbox " + name;
   }
 
-  private boolean appendWithinLimit(
+  private boolean appendOrThrowIfFull(
       Connection connection, Transaction transaction, List<Message> messages) throws SQLException {
     OutboxBound bound = settings.pendingLimit();
     if (!bound.tryAdmit(
-        new OutboxRows(transaction, name)::countUpTo, this::countInBackground, messages.size())) {
+        new OutboxRows(transaction, name)::countUpTo,
+        this::countPendingInBackground,
+        messages.size())) {
       throw new OutboxFull(name, bound.maxPending());
     }
-    return writeMessages(
+    return runWriteAndRecordTable(
         transaction,
         t -> {
           deferrableOutbox.append(connection, t, messages);
@@ -378,10 +388,12 @@ public final class JdbcOutbox extends RelayOperations {
         });
   }
 
-  private <T> T writeMessages(Transaction transaction, Transactions.Work<T> write)
+  private <T> T runWriteAndRecordTable(Transaction transaction, Transactions.Work<T> write)
       throws SQLException {
-    UnservedTables watch = unservedTables;
-    return watch == null ? write.runIn(transaction) : watch.observeWrite(transaction, write);
+    UnservedTables watch = tablesWithoutRelayWatch;
+    return watch == null
+        ? write.runIn(transaction)
+        : watch.runWriteAndRecordTable(transaction, write);
   }
 
   /**
@@ -394,12 +406,12 @@ public final class JdbcOutbox extends RelayOperations {
   public synchronized UnservedTables watchTables() {
     UnservedTables watch =
         Objects.requireNonNullElseGet(
-            unservedTables, () -> new UnservedTables(name, new Transactions(database)));
-    unservedTables = watch;
+            tablesWithoutRelayWatch, () -> new UnservedTables(name, new Transactions(database)));
+    tablesWithoutRelayWatch = watch;
     return watch;
   }
 
-  private CompletableFuture<Long> countInBackground(long maxRows) {
+  private CompletableFuture<Long> countPendingInBackground(long maxRows) {
     return CompletableFuture.supplyAsync(
         () ->
             appendTransactions.run(
@@ -408,20 +420,23 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /** Runs statements in the transaction of the caller. */
-  private <T> T joinTransaction(
-      Connection connection, Transactions tables, Supplier<String> what, Transactions.Work<T> work)
+  private <T> T runInCallersTransaction(
+      Connection connection,
+      Transactions dialectDetector,
+      Supplier<String> description,
+      Transactions.Work<T> work)
       throws SQLException {
-    OutboxTransaction.requireOpenTransaction(connection, what);
+    OutboxTransaction.requireOpenTransaction(connection, description);
     try {
-      Dialect dialect = tables.detectDialect(connection);
+      Dialect dialect = dialectDetector.detectDialectAndCheckTables(connection);
       try {
-        return settings.lockWait().runWithLockTimeout(connection, dialect, what, work);
+        return settings.lockWait().runWithLockTimeout(connection, dialect, description, work);
       } catch (SQLException failure) {
-        throw OutboxTransaction.withConflictAdvice(failure, dialect, what);
+        throw OutboxTransaction.withConflictAdvice(failure, dialect, description);
       }
     } catch (SQLException | RuntimeException failure) {
-      if (settings.manager() instanceof JtaOutbox jakarta) {
-        jakarta.preventCommit(failure);
+      if (settings.transactionManager() instanceof JtaOutbox jakarta) {
+        jakarta.markRollbackOnly(failure);
       }
       throw failure;
     }
@@ -433,7 +448,7 @@ public final class JdbcOutbox extends RelayOperations {
    * messages of its key, and its key number. Messages of a key are released by due time, then in
    * the order in which they were scheduled. Until then they do not count for {@link #maxPending}.
    *
-   * @param due by the database's clock, rounded up to a millisecond. The message is never sent
+   * @param dueAt by the database's clock, rounded up to a millisecond. The message is never sent
    *     earlier, and about a second later while relays keep up; a time in the past is released by
    *     their next round, so a later append of the key may overtake it. A time before 1970 counts
    *     as 1970
@@ -446,8 +461,9 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalStateException if the connection is in auto-commit mode, or {@link #scheduling}
    *     or its table is missing
    */
-  public String schedule(Connection connection, Message message, Instant due) throws SQLException {
-    long millis = ScheduledSends.dueMillis(due);
+  public String schedule(Connection connection, Message message, Instant dueAt)
+      throws SQLException {
+    long millis = ScheduledSends.toDueEpochMillis(dueAt);
     ScheduledSends.checkSize(message.topic(), message.headers(), message.body());
     List<Message> named = List.of(prepareMessage(message));
     Supplier<String> what =
@@ -456,16 +472,16 @@ public final class JdbcOutbox extends RelayOperations {
         settings.telemetry(),
         named,
         traced ->
-            joinTransaction(
+            runInCallersTransaction(
                 connection,
-                requireScheduling(),
+                requireScheduleTransactions(),
                 what,
                 t ->
-                    writeMessages(
+                    runWriteAndRecordTable(
                         t,
                         same ->
                             new ScheduledRows(t, name)
-                                .schedule(traced.get(0), millis, settings.source()))));
+                                .schedule(traced.get(0), millis, settings.keySequenceSource()))));
   }
 
   /**
@@ -474,11 +490,11 @@ public final class JdbcOutbox extends RelayOperations {
    *
    * @return false, and nothing is changed, if the message is released, cancelled or unknown
    */
-  public boolean reschedule(Connection connection, String id, Instant due) throws SQLException {
-    long millis = ScheduledSends.dueMillis(due);
-    return joinTransaction(
+  public boolean reschedule(Connection connection, String id, Instant dueAt) throws SQLException {
+    long millis = ScheduledSends.toDueEpochMillis(dueAt);
+    return runInCallersTransaction(
         connection,
-        requireScheduling(),
+        requireScheduleTransactions(),
         describeOperation("Rescheduling", id),
         t -> new ScheduledRows(t, name).reschedule(id, millis));
   }
@@ -492,9 +508,9 @@ public final class JdbcOutbox extends RelayOperations {
    *     is released, cancelled or unknown
    */
   public boolean cancel(Connection connection, String id) throws SQLException {
-    return joinTransaction(
+    return runInCallersTransaction(
         connection,
-        requireScheduling(),
+        requireScheduleTransactions(),
         describeOperation("Cancelling", id),
         t -> new ScheduledRows(t, name).cancel(id));
   }
@@ -508,7 +524,8 @@ public final class JdbcOutbox extends RelayOperations {
   public Optional<Instant> dueAt(Connection connection, String id) throws SQLException {
     Names.requireNonBlank("message id", id);
     Transaction transaction =
-        new Transaction(connection, requireScheduling().detectDialect(connection));
+        new Transaction(
+            connection, requireScheduleTransactions().detectDialectAndCheckTables(connection));
     return new ScheduledRows(transaction, name).findDueTime(id);
   }
 
@@ -523,20 +540,20 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalArgumentException if the number is negative
    * @throws IllegalStateException if {@link #scheduling} or its table is missing
    */
-  public List<Scheduled> scheduled(int most) {
-    if (most < 0) {
+  public List<Scheduled> scheduled(int maxMessages) {
+    if (maxMessages < 0) {
       throw new IllegalArgumentException(
-          "The number of messages to list must not be negative, but it was " + most);
+          "The number of messages to list must not be negative, but it was " + maxMessages);
     }
-    return requireScheduling()
+    return requireScheduleTransactions()
         .run(
             "Listing scheduled messages of outbox " + name,
-            t -> new ScheduledRows(t, name).listEarliestDue(most));
+            t -> new ScheduledRows(t, name).listEarliestDue(maxMessages));
   }
 
   @Override
-  public long countScheduled(long most) {
-    return schedule.countScheduled(most);
+  public long countScheduled(long maxCount) {
+    return schedule.countScheduled(maxCount);
   }
 
   @Override
@@ -558,11 +575,15 @@ public final class JdbcOutbox extends RelayOperations {
    */
   public void verify(Connection connection, Message message, String id) throws SQLException {
     OutboxTransaction.verifyWouldCommit(
-        connection, settings, name, message.id(id), own -> DeferredAppends.isMarked(own, id));
+        connection,
+        settings,
+        name,
+        message.id(id),
+        own -> DeferredAppends.hasDeferredAppendRow(own, id));
   }
 
-  private Message prepareMessage(Message given) {
-    return OutboxMessages.prepareForStorage(name, settings.interceptors(), given);
+  private Message prepareMessage(Message message) {
+    return OutboxMessages.prepareForStorage(name, settings.interceptors(), message);
   }
 
   /**
@@ -576,7 +597,7 @@ public final class JdbcOutbox extends RelayOperations {
    *     been committed
    */
   public <T> T inTransaction(OutboxWork<T> work) throws Exception {
-    ManagedTransactions manager = settings.manager();
+    ManagedTransactions manager = settings.transactionManager();
     T result =
         manager == null
             ? OutboxTransaction.runWithRetries(appendTransactions, work)
@@ -587,7 +608,7 @@ public final class JdbcOutbox extends RelayOperations {
 
   /** Notifies a relay in this process of new messages, for example after a commit. */
   public void wake() {
-    listeners.forEach(Runnable::run);
+    relayWakeCallbacks.forEach(Runnable::run);
   }
 
   @Override
@@ -596,33 +617,37 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   @Override
-  public List<Parked> parked(int most) {
+  public List<Parked> parked(int maxKeys) {
     return transactions.run(
-        "Listing parked keys of outbox " + name, t -> new OutboxParking(t, name).listParked(most));
+        "Listing parked keys of outbox " + name,
+        t -> new OutboxParking(t, name).listParked(maxKeys));
   }
 
   @Override
-  public List<Parked> parkedFor(String reasonPrefix, int ofEachReason, int most) {
+  public List<Parked> parkedFor(String reasonPrefix, int maxKeysPerReason, int maxKeys) {
     return transactions.run(
         "Listing parked keys of outbox " + name,
-        t -> new OutboxParking(t, name).listParkedByReason(reasonPrefix, ofEachReason, most));
+        t ->
+            new OutboxParking(t, name).listParkedByReason(reasonPrefix, maxKeysPerReason, maxKeys));
   }
 
   @Override
   public boolean unpark(String token) {
     byte[] keyDigest = HexFormat.of().parseHex(token);
     Part first = unparkNextPart(keyDigest, null);
-    for (Part part = first; part.hasMore(); ) {
+    for (Part part = first; part.hasMoreRowsToUnpark(); ) {
       part = unparkNextPart(keyDigest, part);
     }
     return first.keyFound();
   }
 
-  private Part unparkNextPart(byte[] keyDigest, @Nullable Part before) {
+  private Part unparkNextPart(byte[] keyDigest, @Nullable Part previousPart) {
     Part part =
         runUsingIndexes(
             "Unparking in outbox " + name,
-            t -> new OutboxParking(t, name).unparkNextPart(keyDigest, settings.source(), before));
+            t ->
+                new OutboxParking(t, name)
+                    .unparkNextPart(keyDigest, settings.keySequenceSource(), previousPart));
     wake();
     return part;
   }
@@ -636,60 +661,61 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   @Override
-  public List<OutboxRow> parkedRows(String token, int most, long bytes) {
+  public List<OutboxRow> parkedRows(String token, int maxRows, long maxBytes) {
     byte[] keyDigest = HexFormat.of().parseHex(token);
     return transactions.run(
         "Reading parked messages of outbox " + name,
-        t -> new ParkedRows(t, name, keyDigest).readFirstMessages(most, bytes));
+        t -> new ParkedRows(t, name, keyDigest).readFirstMessages(maxRows, maxBytes));
   }
 
   @Override
-  public boolean correct(String token, Message corrected, String who) {
+  public boolean correct(String token, Message corrected, String operatorName) {
     String id = Names.requireNonBlank("message id", corrected.id().orElse(""));
     byte[] keyDigest = HexFormat.of().parseHex(token);
     return Arrays.equals(keyDigest, OutboxMessages.keyDigest(corrected))
-        && replaceParkedMessage(keyDigest, id, corrected, who);
+        && replaceOrDropAndUnpark(keyDigest, id, corrected, operatorName);
   }
 
   @Override
-  public boolean drop(String token, String messageId, String who) {
-    return replaceParkedMessage(HexFormat.of().parseHex(token), messageId, null, who);
+  public boolean drop(String token, String messageId, String operatorName) {
+    return replaceOrDropAndUnpark(HexFormat.of().parseHex(token), messageId, null, operatorName);
   }
 
   /**
    * Replaces a refused message, or deletes it if the replacement is null. The same transaction
    * releases the first rows of its key.
    */
-  private boolean replaceParkedMessage(
-      byte[] keyDigest, String id, @Nullable Message replacement, String who) {
-    Objects.requireNonNull(who);
+  private boolean replaceOrDropAndUnpark(
+      byte[] keyDigest, String id, @Nullable Message replacement, String operatorName) {
+    Objects.requireNonNull(operatorName);
     Released first =
         transactions.run(
             "Changing a parked message of outbox " + name,
             t -> {
               boolean found =
                   new ParkedRows(t, name, keyDigest)
-                      .replaceRefusedMessage(id, replacement, settings.source());
+                      .replaceOrDeleteRefusedMessage(id, replacement, settings.keySequenceSource());
               Part part =
                   found
                       ? new OutboxParking(t, name)
-                          .unparkNextPart(keyDigest, settings.source(), null)
+                          .unparkNextPart(keyDigest, settings.keySequenceSource(), null)
                       : null;
               return new Released(part, Instant.ofEpochMilli(t.queryNowMillis()));
             });
-    if (first.part == null) {
+    if (first.firstUnparkedPart == null) {
       return false;
     }
     String verb = replacement == null ? "dropped" : "corrected";
-    ChangeLog.record(who, first.releasedAt, "%s message %s of outbox %s".formatted(verb, id, name));
-    for (Part part = first.part; part.hasMore(); ) {
+    ChangeLog.logOperatorAction(
+        operatorName, first.releasedAt, "%s message %s of outbox %s".formatted(verb, id, name));
+    for (Part part = first.firstUnparkedPart; part.hasMoreRowsToUnpark(); ) {
       part = unparkNextPart(keyDigest, part);
     }
     wake();
     return true;
   }
 
-  private record Released(@Nullable Part part, Instant releasedAt) {}
+  private record Released(@Nullable Part firstUnparkedPart, Instant releasedAt) {}
 
   @Override
   public Pending pending() {

@@ -70,7 +70,7 @@ public final class JdbcRetryStore implements RetryStore, AtRisk, PlacementStore.
   }
 
   /**
-   * The records of the broker that this state belongs to.
+   * The store that records which broker the stored retries belong to.
    *
    * @hidden for Bowline's engine
    */
@@ -88,6 +88,6 @@ public final class JdbcRetryStore implements RetryStore, AtRisk, PlacementStore.
   @Internal
   @Override
   public List<String> risks() {
-    return transactions.risks();
+    return transactions.unsafeSettingWarnings();
   }
 }

@@ -30,7 +30,7 @@ import javax.sql.DataSource;
  * features in use need their tables: see {@link #only}. Thread-safe.
  */
 public final class JdbcSchema {
-  static final List<String> FEATURES =
+  static final List<String> ALL_FEATURE_NAMES =
       List.of(
           "outbox",
           "inbox",
@@ -68,15 +68,15 @@ public final class JdbcSchema {
    */
   public JdbcSchema only(String... features) {
     List<String> named = List.of(features);
-    if (named.isEmpty() || !FEATURES.containsAll(named)) {
+    if (named.isEmpty() || !ALL_FEATURE_NAMES.containsAll(named)) {
       throw new IllegalArgumentException(
-          "Cannot choose the tables of %s: name some of %s".formatted(named, FEATURES));
+          "Cannot choose the tables of %s: name some of %s".formatted(named, ALL_FEATURE_NAMES));
     }
     return new JdbcSchema(database, named);
   }
 
   private String ddlOfChosenFeatures(Dialect dialect) {
-    return dialect.completeScript(
+    return dialect.patchReleasedScript(
         features.isEmpty()
             ? ddl(dialect)
             : features.stream()
@@ -148,7 +148,7 @@ public final class JdbcSchema {
       Dialect dialect = Dialects.of(connection.getMetaData());
       boolean autoCommit = connection.getAutoCommit();
       if (!autoCommit) {
-        CallersTransaction.requireNoneOpen(connection, dialect);
+        CallersTransaction.requireNoOpenTransaction(connection, dialect);
       }
       connection.setAutoCommit(true);
       try (Statement statement = connection.createStatement()) {

@@ -65,7 +65,7 @@ public final class JdbcSentLog implements SentLog, Purging {
 
   private final Transactions transactions;
   private final SentMarkRows markRows = new SentMarkRows();
-  private final Sweep sweep;
+  private final Sweep expiredMarkSweep;
   private final Purge purge;
 
   private JdbcSentLog(DataSource database) {
@@ -74,8 +74,8 @@ public final class JdbcSentLog implements SentLog, Purging {
             database,
             new Table(CHAIN_TABLE, "chain_key, topic_key, topic, lane, source, epoch"),
             new Table(MARK_TABLE, "chain_key, marked, last_number"));
-    sweep = new Sweep(transactions, SentMarkRows.purgeableRows(), KEPT, DROPPED_AT_ONCE);
-    purge = new Purge().addTask(MARK_TABLE, sweep);
+    expiredMarkSweep = new Sweep(transactions, SentMarkRows.purgeableRows(), KEPT, DROPPED_AT_ONCE);
+    purge = new Purge().addTask(MARK_TABLE, expiredMarkSweep);
   }
 
   /** A log in this database, which is not used before the first call. */
@@ -120,7 +120,8 @@ public final class JdbcSentLog implements SentLog, Purging {
                 chain.source().getBytes(UTF_8),
                 chain.epoch()));
     for (SentChain chain : sorted) {
-      markRows.insertOrRaise(transaction, chainKey(chain), byChain.getOrDefault(chain, List.of()));
+      markRows.insertOrRaiseLastNumbers(
+          transaction, chainKey(chain), byChain.getOrDefault(chain, List.of()));
     }
   }
 
@@ -169,8 +170,8 @@ public final class JdbcSentLog implements SentLog, Purging {
    * in a transaction, and returns their number. Not necessary, since the log deletes them in the
    * background too; use it to do so at a quiet time.
    */
-  public int drop(Duration older) {
-    return (int) sweep.deleteOlderThan(older);
+  public int drop(Duration minAge) {
+    return (int) expiredMarkSweep.deleteOlderThan(minAge);
   }
 
   /**

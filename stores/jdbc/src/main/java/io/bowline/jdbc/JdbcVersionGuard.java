@@ -70,44 +70,46 @@ import org.slf4j.LoggerFactory;
  */
 public final class JdbcVersionGuard {
   private static final Logger log = LoggerFactory.getLogger(JdbcVersionGuard.class);
-  private static final String DESCRIPTION = "The version guard in table " + VersionRows.TABLE_NAME;
+  private static final String DESCRIPTION_IN_ERRORS =
+      "The version guard in table " + VersionRows.TABLE_NAME;
 
   private final String group;
-  private final boolean passesUnnumbered;
+  private final boolean acceptsUnnumberedMessages;
   private final VersionRule rule;
   private final VersionRows rows;
-  private final VersionProofs proofs;
-  private final Sweep sweep;
+  private final VersionProofs processedMessageRecords;
+  private final Sweep expiredRecordSweep;
   private final Purge purge;
   private final Transactions transactions;
-  private final InboxRun runner;
+  private final InboxRun transactionRunner;
   private final VersionRetries retries = new VersionRetries();
   private final ServedGroups servedGroups;
   private final PlacementStore placements;
-  private final LongAdder duplicates = new LongAdder();
-  private final LongAdder assumedDuplicates = new LongAdder();
+  private final LongAdder duplicateCount = new LongAdder();
+  private final LongAdder assumedDuplicateCount = new LongAdder();
   private final LongAdder refusedCount = new LongAdder();
-  private final LongAdder appliedPastHoleCount = new LongAdder();
+  private final LongAdder appliedPastMissingNumberCount = new LongAdder();
   private final OncePerMinute warningLimiter = new OncePerMinute();
-  private final AtomicBoolean warnedOfProducerCounts = new AtomicBoolean();
+  private final AtomicBoolean warnedOfInMemoryNumbering = new AtomicBoolean();
 
   JdbcVersionGuard(JdbcVersionGuardBuilder settings) {
     this.group = settings.group;
-    this.passesUnnumbered = settings.passesUnnumbered;
+    this.acceptsUnnumberedMessages = settings.acceptsUnnumberedMessages;
     this.rule = settings.buildRule();
     this.rows = new VersionRows(group);
     this.transactions = new Transactions(settings.database, VersionRows.TABLE);
-    this.proofs = new VersionProofs(group, settings.retention);
-    this.sweep =
+    this.processedMessageRecords = new VersionProofs(group, settings.retention);
+    this.expiredRecordSweep =
         new Sweep(
             transactions,
             VersionProofs.purgeableRows(group),
             settings.retention,
             Sweep.DEFAULT_PAGE_SIZE);
-    this.purge = new Purge().addTask(VersionRows.TABLE_NAME, sweep);
-    this.runner = new InboxRun(transactions, DESCRIPTION, settings.timeout, null);
+    this.purge = new Purge().addTask(VersionRows.TABLE_NAME, expiredRecordSweep);
+    this.transactionRunner =
+        new InboxRun(transactions, DESCRIPTION_IN_ERRORS, settings.timeout, null);
     this.placements = new PlacementRows(settings.database);
-    this.servedGroups = new ServedGroups(DESCRIPTION, group);
+    this.servedGroups = new ServedGroups(DESCRIPTION_IN_ERRORS, group);
   }
 
   /**
@@ -136,7 +138,7 @@ public final class JdbcVersionGuard {
 
     @Override
     public void handle(Received message) throws Exception {
-      CurrentCall.announceHandler(this, JdbcVersionGuard.this);
+      CurrentCall.registerDeduplicatingHandler(this, JdbcVersionGuard.this);
       JdbcVersionGuard.this.handle(message, work);
     }
 
@@ -157,7 +159,7 @@ public final class JdbcVersionGuard {
 
     @Override
     public NeededStore database() {
-      return runner;
+      return transactionRunner;
     }
 
     @Override
@@ -176,40 +178,41 @@ public final class JdbcVersionGuard {
     }
     KeyOfSource of =
         new KeyOfSource(message.topic(), stamp.get().source(), stamp.get().epoch(), key.get());
-    warnOnceOfProducerCounts();
+    warnOnceOfInMemoryNumbering();
     purge.throttleWriter(1);
     VersionClaim claim =
-        new VersionClaim(rows, proofs, rule, retries, of, stamp.get(), message.origin());
+        new VersionClaim(
+            rows, processedMessageRecords, rule, retries, of, stamp.get(), message.origin());
     try {
-      runner.processOnce(
+      transactionRunner.processOnce(
           List.of(message), claim, (fresh, connection) -> work.handle(message, connection));
     } catch (Throwable failure) {
       claim.onFailed();
-      if (!(failure instanceof Postponed) && claim.mayBeOvertaken()) {
-        recordFailure(claim, failure);
+      if (!(failure instanceof Postponed) && claim.mayBeOvertakenAfterFailure()) {
+        storeFailureOrPostpone(claim, failure);
       }
       throw failure;
     }
     claim.onCommitted();
     // For other topics the group may have a guard that remembers for longer.
-    sweep.addOwner(RowKey.truncateName(message.topic()));
+    expiredRecordSweep.includeRowsOfOwner(RowKey.truncateName(message.topic()));
     purge.startPassIfDue();
-    reportVerdict(claim, UserText.escape(RowKey.truncateName(message.id())));
+    reportVerdictOrThrow(claim, UserText.escape(RowKey.truncateName(message.id())));
   }
 
   /** A message must not become a dead letter before later messages know that they must wait. */
-  private void recordFailure(VersionClaim claim, Throwable failure) {
+  private void storeFailureOrPostpone(VersionClaim claim, Throwable failure) {
     boolean interrupted = Thread.interrupted(); // a pool gives an interrupted thread no connection
     try {
       transactions.run(
           "Recording the failure of " + claim.describeMessage(),
           transaction -> {
-            claim.recordUnapplied(transaction);
+            claim.recordArrivedButUnapplied(transaction);
             return true;
           });
     } catch (JdbcStoreException unrecorded) {
       unrecorded.addSuppressed(failure);
-      throw new Postponed(DESCRIPTION + ": " + unrecorded.getMessage(), unrecorded);
+      throw new Postponed(DESCRIPTION_IN_ERRORS + ": " + unrecorded.getMessage(), unrecorded);
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();
@@ -217,9 +220,9 @@ public final class JdbcVersionGuard {
     }
   }
 
-  private void warnOnceOfProducerCounts() {
+  private void warnOnceOfInMemoryNumbering() {
     if (rule.epochMode() == VersionRule.Epochs.APART
-        && warnedOfProducerCounts.compareAndSet(false, true)) {
+        && warnedOfInMemoryNumbering.compareAndSet(false, true)) {
       log.warn(
           "Group {}: the version guard follows the numbers that each producer counts in its memory."
               + " It keeps no order across a restart of the producer, and misses a lost message if"
@@ -243,13 +246,13 @@ public final class JdbcVersionGuard {
   }
 
   private void handleUnnumbered(Received message, InboxHandler work) throws Exception {
-    if (!passesUnnumbered) {
+    if (!acceptsUnnumberedMessages) {
       throw new Unprocessable(
           "A version guard orders messages by the sequence numbers of their keys, but this one has"
               + " none: it has no key, or no readable stamp. Send it with a key by a producer of"
               + " Bowline, or accept such messages by passUnnumbered()");
     }
-    runner.processOnce(
+    transactionRunner.processOnce(
         List.of(message),
         (transaction, all) -> all,
         (fresh, connection) -> work.handle(message, connection));
@@ -259,31 +262,31 @@ public final class JdbcVersionGuard {
    * Counts and logs the verdict that was committed for a message, and throws if the message is
    * refused or must wait.
    */
-  private void reportVerdict(VersionClaim claim, String id) {
+  private void reportVerdictOrThrow(VersionClaim claim, String messageId) {
     switch (claim.verdict()) {
       case APPLY -> {}
       case APPLY_PAST_HOLE -> {
-        appliedPastHoleCount.increment();
+        appliedPastMissingNumberCount.increment();
         if (warningLimiter.allows("hole")) {
           log.warn(
               "Group {}: {} was processed although numbers after {} are missing, as configured."
                   + " Logged at most once a minute",
               group,
               claim.describeMessage(),
-              claim.stateBefore().lastNumber());
+              claim.keyStateBeforeMessage().lastNumber());
         }
       }
       case APPLY_ADMITTED ->
           log.info(
               "Group {}: message {}, {}, was admitted and is processed out of order",
               group,
-              id,
+              messageId,
               claim.describeMessage());
-      case DUPLICATE -> duplicates.increment();
-      case ASSUMED_DUPLICATE -> reportAssumedDuplicate(claim, id);
-      case USED -> throw reportRefusal(claim, id, describeUsedNumber(claim));
-      case LATE -> throw reportRefusal(claim, id, describeLateMessage(claim));
-      case BACK -> throw reportRefusal(claim, id, describeNumberReset(claim));
+      case DUPLICATE -> duplicateCount.increment();
+      case ASSUMED_DUPLICATE -> reportAssumedDuplicate(claim, messageId);
+      case USED -> throw reportRefusal(claim, messageId, describeUsedNumber(claim));
+      case LATE -> throw reportRefusal(claim, messageId, describeLateMessage(claim));
+      case BACK -> throw reportRefusal(claim, messageId, describeNumberReset(claim));
       case WAIT -> throw new OutOfTurn("Too early: " + describeMissingNumbers(claim));
       case MISSING ->
           throw new VersionMissing(
@@ -294,9 +297,9 @@ public final class JdbcVersionGuard {
     }
   }
 
-  private void reportAssumedDuplicate(VersionClaim claim, String id) {
-    duplicates.increment();
-    assumedDuplicates.increment();
+  private void reportAssumedDuplicate(VersionClaim claim, String messageId) {
+    duplicateCount.increment();
+    assumedDuplicateCount.increment();
     if (warningLimiter.allows("assumed")) {
       log.warn(
           "Group {}: message {}, {}, is acknowledged as a duplicate by its number alone, since an"
@@ -304,21 +307,24 @@ public final class JdbcVersionGuard {
               + " of the sender went back, it may be a new message: check its effect. Logged at"
               + " most once a minute",
           group,
-          id,
+          messageId,
           claim.describeMessage());
     }
   }
 
-  private Unprocessable reportRefusal(VersionClaim claim, String id, String why) {
+  private Unprocessable reportRefusal(VersionClaim claim, String messageId, String explanation) {
     refusedCount.increment();
     String reason =
-        why
+        explanation
             + ". If its effect is missing, call admit(\""
-            + id
+            + messageId
             + "\") of the version guard and replay it: it is then processed once, out of order";
     if (warningLimiter.allows(claim.verdict().name())) {
       log.warn(
-          "Group {}: message {} is refused: {}. Logged at most once a minute", group, id, reason);
+          "Group {}: message {} is refused: {}. Logged at most once a minute",
+          group,
+          messageId,
+          reason);
     }
     return new Unprocessable(reason);
   }
@@ -330,30 +336,30 @@ public final class JdbcVersionGuard {
             + " than %s ago (remembers)")
         .formatted(
             claim.describeMessage(),
-            claim.stateBefore().lastNumber(),
-            Durations.format(proofs.retention()));
+            claim.keyStateBeforeMessage().lastNumber(),
+            Durations.format(processedMessageRecords.retention()));
   }
 
   private static String describeMissingNumbers(VersionClaim claim) {
     return "%s was received, but some numbers after %d are missing"
-        .formatted(claim.describeMessage(), claim.stateBefore().lastNumber());
+        .formatted(claim.describeMessage(), claim.keyStateBeforeMessage().lastNumber());
   }
 
   private static String describeLateMessage(VersionClaim claim) {
     return "%s comes late: it was skipped, by its producer or here, and the key is at number %d"
-        .formatted(claim.describeMessage(), claim.stateBefore().lastNumber());
+        .formatted(claim.describeMessage(), claim.keyStateBeforeMessage().lastNumber());
   }
 
   private static String describeNumberReset(VersionClaim claim) {
     return ("%s is of a later producer than number %d, but not above it: either its producer does"
             + " not take numbers from a store (keySequences), as throughEpochs() requires, or"
             + " that store was reset")
-        .formatted(claim.describeMessage(), claim.stateBefore().lastNumber());
+        .formatted(claim.describeMessage(), claim.keyStateBeforeMessage().lastNumber());
   }
 
   /** How many duplicates this object has received. */
   public long duplicates() {
-    return duplicates.sum();
+    return duplicateCount.sum();
   }
 
   /**
@@ -361,7 +367,7 @@ public final class JdbcVersionGuard {
    * processed by an earlier version of Bowline, which kept no ids.
    */
   public long assumedDuplicates() {
-    return assumedDuplicates.sum();
+    return assumedDuplicateCount.sum();
   }
 
   /** How often this object refused a message because its number was used or skipped. */
@@ -373,7 +379,7 @@ public final class JdbcVersionGuard {
    * Allows a message that was refused because its number was used or skipped to be processed once,
    * out of order, when it arrives again: call this, then replay its dead letter. It holds for all
    * members of the group. Check first that the effect is missing: a duplicate that is older than
-   * {@link JdbcVersionGuardBuilder#retention} is refused in the same way.
+   * {@link JdbcVersionGuardBuilder#remembers} is refused in the same way.
    *
    * @return true if it is admitted, also by an earlier call; false, and nothing is changed, if the
    *     group has not refused such a message within {@code remembers}; after a replay it is refused
@@ -384,60 +390,61 @@ public final class JdbcVersionGuard {
     Objects.requireNonNull(messageId);
     return transactions.run(
         "Admitting message " + messageId + " in group " + group,
-        transaction -> proofs.admit(transaction, messageId));
+        transaction -> processedMessageRecords.admitRefusedMessage(transaction, messageId));
   }
 
   /** How often this object processed a message although earlier numbers were missing. */
   public long pastHoles() {
-    return appliedPastHoleCount.sum();
+    return appliedPastMissingNumberCount.sum();
   }
 
   /**
    * The keys that wait for a missing number, the longest first; including those whose later
    * messages went to the dead letters meanwhile.
    *
-   * @param most the most keys to return, at least 1
+   * @param maxKeys the most keys to return, at least 1
    * @throws JdbcStoreException if the database fails
-   * @throws IllegalArgumentException unless {@code most} is at least 1
+   * @throws IllegalArgumentException unless {@code maxKeys} is at least 1
    */
-  public List<WaitingKey> waiting(int most) {
-    if (most < 1) {
+  public List<WaitingKey> waiting(int maxKeys) {
+    if (maxKeys < 1) {
       throw new IllegalArgumentException(
-          "The number of keys must be at least 1, but it was " + most);
+          "The number of keys must be at least 1, but it was " + maxKeys);
     }
     return transactions.run(
         "Looking for waiting keys of group " + group,
-        transaction -> rows.listWaitingKeys(transaction, most));
+        transaction -> rows.listWaitingKeys(transaction, maxKeys));
   }
 
   /**
    * Skips missing numbers of a key: the next one after them is expected. A message with a skipped
    * number is not processed if it arrives, unless it is {@linkplain #admit admitted}.
    *
-   * @param upTo the last number to skip: {@code key.lowest() - 1} lets the lowest waiting one
-   *     continue
+   * @param lastNumberToSkip the last number to skip: {@code key.lowest() - 1} lets the lowest
+   *     waiting one continue
    * @return whether anything was skipped: false if these numbers were processed or skipped before
    * @throws JdbcStoreException if the database fails
    * @throws IllegalArgumentException if the key was not returned by {@link #waiting}
    */
-  public boolean skip(WaitingKey key, long upTo) {
+  public boolean skip(WaitingKey key, long lastNumberToSkip) {
     byte[] row = HexFormat.of().parseHex(key.id());
     return transactions.run(
-        "Skipping numbers of key " + key.key() + " up to " + upTo,
+        "Skipping numbers of key " + key.key() + " up to " + lastNumberToSkip,
         transaction -> {
           VersionRows.Row known =
               rows.readAndLock(transaction, row)
                   .orElseThrow(() -> new IllegalArgumentException("Unknown key: " + key));
           VersionState before = known.state();
-          if (upTo <= before.lastNumber()) {
+          if (lastNumberToSkip <= before.lastNumber()) {
             return false;
           }
-          NumberRanges skipped = before.skippedNumbers().withRange(before.lastNumber() + 1, upTo);
+          NumberRanges skipped =
+              before.skippedNumbers().withRange(before.lastNumber() + 1, lastNumberToSkip);
           rows.save(
               transaction,
               row,
               known,
-              before.advanceTo(upTo, before.epoch(), skipped, known.readAtMillis()));
+              before.advanceTo(lastNumberToSkip, before.epoch(), skipped, known.readAtMillis()));
           return true;
         });
   }

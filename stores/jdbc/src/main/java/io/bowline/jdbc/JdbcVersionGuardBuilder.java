@@ -9,13 +9,13 @@ import javax.sql.DataSource;
 
 /** Settings of a {@link JdbcVersionGuard}, each with a safe default. Not thread-safe. */
 public final class JdbcVersionGuardBuilder {
-  /** The default {@link #maxWait}: 5 min, longer than a successful send can take. */
+  /** The default {@link #waits}: 5 min, longer than a successful send can take. */
   public static final Duration DEFAULT_WAITS = Duration.ofMinutes(5);
 
   /** The default {@link #timeout}: 30 s. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The default {@link #retention}: 15 days, as for an inbox. */
+  /** The default {@link #remembers}: 15 days, as for an inbox. */
   public static final Duration DEFAULT_REMEMBERS = JdbcInboxBuilder.DEFAULT_REMEMBERS;
 
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
@@ -25,11 +25,11 @@ public final class JdbcVersionGuardBuilder {
   final String group;
   Duration timeout = DEFAULT_TIMEOUT;
   Duration retention = DEFAULT_REMEMBERS;
-  boolean passesUnnumbered;
-  private Duration maxWait = DEFAULT_WAITS;
+  boolean acceptsUnnumberedMessages;
+  private Duration maxWaitForMissingNumber = DEFAULT_WAITS;
   private Epochs epochMode = Epochs.APART;
   private boolean acceptsAnyFirstNumber;
-  private boolean acceptsHoles;
+  private boolean skipsMissingNumbersAfterWait;
 
   JdbcVersionGuardBuilder(DataSource database, String group) {
     this.database = Objects.requireNonNull(database);
@@ -78,12 +78,12 @@ public final class JdbcVersionGuardBuilder {
    *
    * @throws IllegalArgumentException if it is negative
    */
-  public JdbcVersionGuardBuilder waits(Duration longest) {
-    if (longest.isNegative()) {
+  public JdbcVersionGuardBuilder waits(Duration waitLimit) {
+    if (waitLimit.isNegative()) {
       throw new IllegalArgumentException(
-          "waits of a version guard is not negative, but it was " + longest);
+          "waits of a version guard is not negative, but it was " + waitLimit);
     }
-    this.maxWait = longest.compareTo(MAX_DURATION) < 0 ? longest : MAX_DURATION;
+    this.maxWaitForMissingNumber = waitLimit.compareTo(MAX_DURATION) < 0 ? waitLimit : MAX_DURATION;
     return this;
   }
 
@@ -95,12 +95,12 @@ public final class JdbcVersionGuardBuilder {
    *
    * @throws IllegalArgumentException unless it is at least 1 ms
    */
-  public JdbcVersionGuardBuilder remembers(Duration least) {
-    if (least.compareTo(Duration.ofMillis(1)) < 0) {
+  public JdbcVersionGuardBuilder remembers(Duration minRetention) {
+    if (minRetention.compareTo(Duration.ofMillis(1)) < 0) {
       throw new IllegalArgumentException(
-          "remembers of a version guard is at least 1 ms, but it was " + least);
+          "remembers of a version guard is at least 1 ms, but it was " + minRetention);
     }
-    this.retention = least.compareTo(MAX_DURATION) < 0 ? least : MAX_DURATION;
+    this.retention = minRetention.compareTo(MAX_DURATION) < 0 ? minRetention : MAX_DURATION;
     return this;
   }
 
@@ -111,7 +111,7 @@ public final class JdbcVersionGuardBuilder {
    * admitted}. The default is off.
    */
   public JdbcVersionGuardBuilder acceptHoles() {
-    this.acceptsHoles = true;
+    this.skipsMissingNumbersAfterWait = true;
     return this;
   }
 
@@ -121,7 +121,7 @@ public final class JdbcVersionGuardBuilder {
    * default is off.
    */
   public JdbcVersionGuardBuilder passUnnumbered() {
-    this.passesUnnumbered = true;
+    this.acceptsUnnumberedMessages = true;
     return this;
   }
 
@@ -131,17 +131,21 @@ public final class JdbcVersionGuardBuilder {
    *
    * @throws IllegalArgumentException unless it is at least 1 ms and at most a day
    */
-  public JdbcVersionGuardBuilder timeout(Duration longest) {
-    if (longest.toMillis() < 1 || longest.compareTo(Duration.ofDays(1)) > 0) {
+  public JdbcVersionGuardBuilder timeout(Duration handlerTimeout) {
+    if (handlerTimeout.toMillis() < 1 || handlerTimeout.compareTo(Duration.ofDays(1)) > 0) {
       throw new IllegalArgumentException(
-          "The timeout of a version guard is from 1 ms to a day, but it was " + longest);
+          "The timeout of a version guard is from 1 ms to a day, but it was " + handlerTimeout);
     }
-    this.timeout = longest;
+    this.timeout = handlerTimeout;
     return this;
   }
 
   VersionRule buildRule() {
-    return new VersionRule(epochMode, acceptsAnyFirstNumber, maxWait.toMillis(), acceptsHoles);
+    return new VersionRule(
+        epochMode,
+        acceptsAnyFirstNumber,
+        maxWaitForMissingNumber.toMillis(),
+        skipsMissingNumbersAfterWait);
   }
 
   /** Creates the guard. The database is not used before the first message. */

@@ -22,11 +22,11 @@ public final class JdbcWorkerLeases implements WorkerLeases {
       new Table("bowline_worker_lease", "name, worker, owner, free_at, used_up_to");
 
   private final Transactions transactions;
-  private final String name;
+  private final String workerIdPoolName;
 
-  private JdbcWorkerLeases(Transactions transactions, String name) {
+  private JdbcWorkerLeases(Transactions transactions, String workerIdPoolName) {
     this.transactions = transactions;
-    this.name = name;
+    this.workerIdPoolName = workerIdPoolName;
   }
 
   /**
@@ -44,29 +44,29 @@ public final class JdbcWorkerLeases implements WorkerLeases {
   @Override
   public Optional<WorkerLease> take(WorkerRange range, String owner, LeaseTerms terms) {
     return transactions.run(
-        "Taking a worker id of " + name,
+        "Taking a worker id of " + workerIdPoolName,
         transaction -> {
           transaction.requireDurableCommit();
-          return new LeaseRows(transaction, name).acquireWorkerId(range, owner, terms);
+          return new LeaseRows(transaction, workerIdPoolName).acquireWorkerId(range, owner, terms);
         });
   }
 
   @Override
   public boolean renew(WorkerLease lease, LeaseTerms terms) {
     return transactions.run(
-        "Renewing worker id " + lease.worker() + " of " + name,
+        "Renewing worker id " + lease.worker() + " of " + workerIdPoolName,
         transaction -> {
           transaction.requireDurableCommit();
-          return new LeaseRows(transaction, name).renew(lease, terms);
+          return new LeaseRows(transaction, workerIdPoolName).renew(lease, terms);
         });
   }
 
   @Override
   public void giveBack(WorkerLease lease, LeaseTerms terms) {
     transactions.run(
-        "Releasing worker id " + lease.worker() + " of " + name,
+        "Releasing worker id " + lease.worker() + " of " + workerIdPoolName,
         transaction -> {
-          new LeaseRows(transaction, name).release(lease, terms);
+          new LeaseRows(transaction, workerIdPoolName).release(lease, terms);
           return true;
         });
   }

@@ -29,11 +29,11 @@ public interface ManagedTransactions {
    * Runs work in a transaction and commits it; if the work throws, the transaction is rolled back.
    * For an inbox it is a new transaction, at READ COMMITTED or a stricter level.
    *
-   * @param silence how long the network may be silent, where the driver can limit that
+   * @param networkTimeout how long the network may be silent, where the driver can limit that
    * @throws Exception what the work threw, or the failure of the manager. If the database failed,
    *     its {@link java.sql.SQLException} is the exception or one of its causes
    */
-  void run(Duration silence, Work work) throws Exception;
+  void run(Duration networkTimeout, Work work) throws Exception;
 
   /**
    * Whether {@link #run} is known to roll back after every exception, and to throw whenever it has

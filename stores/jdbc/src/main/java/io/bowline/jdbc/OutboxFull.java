@@ -10,8 +10,10 @@ import io.bowline.outbox.TooManyPending;
 public final class OutboxFull extends TooManyPending {
   private static final long serialVersionUID = 1;
 
-  /** A refusal by the outbox of this name, in which at most {@code max} messages may wait. */
-  public OutboxFull(String outbox, long max) {
-    super(outbox, max);
+  /**
+   * A refusal by the outbox of this name, in which at most {@code maxPending} messages may wait.
+   */
+  public OutboxFull(String outbox, long maxPending) {
+    super(outbox, maxPending);
   }
 }

@@ -24,11 +24,12 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OutboxKeys {
   private final Transactions transactions;
-  private final String outbox;
+  private final String outboxName;
 
-  private OutboxKeys(DataSource database, String outbox) {
-    this.transactions = new Transactions(database, OutboxTables.ROWS, OutboxTables.PARKED);
-    this.outbox = ShortName.requireValid("an outbox", outbox);
+  private OutboxKeys(DataSource database, String outboxName) {
+    this.transactions =
+        new Transactions(database, OutboxTables.PENDING_MESSAGES, OutboxTables.PARKED_KEYS);
+    this.outboxName = ShortName.requireValid("an outbox", outboxName);
   }
 
   /**
@@ -45,9 +46,9 @@ public final class OutboxKeys {
    *
    * @throws JdbcStoreException if the database fails
    */
-  public static List<String> outboxes(DataSource database, int most) {
-    return new Transactions(database, OutboxTables.ROWS, OutboxTables.PARKED)
-        .run("Listing the outboxes", t -> OutboxSearch.listOutboxNames(t, most));
+  public static List<String> outboxes(DataSource database, int maxNames) {
+    return new Transactions(database, OutboxTables.PENDING_MESSAGES, OutboxTables.PARKED_KEYS)
+        .run("Listing the outboxes", t -> OutboxSearch.listOutboxNames(t, maxNames));
   }
 
   /**
@@ -65,8 +66,8 @@ public final class OutboxKeys {
     Names.requireNonBlank("reason", reason);
     Objects.requireNonNull(key);
     return transactions.run(
-        "Parking a key of outbox " + outbox,
-        t -> new OutboxParking(t, outbox).park(topic, key, reason));
+        "Parking a key of outbox " + outboxName,
+        t -> new OutboxParking(t, outboxName).park(topic, key, reason));
   }
 
   /**
@@ -77,11 +78,11 @@ public final class OutboxKeys {
    */
   public boolean known() {
     return transactions.run(
-        "Looking for outbox " + outbox,
+        "Looking for outbox " + outboxName,
         t ->
-            new OutboxLanes(t, outbox).hasLanes()
-                || new OutboxRows(t, outbox).countUpTo(1) > 0
-                || !new OutboxParking(t, outbox).listParked(1).isEmpty());
+            new OutboxLanes(t, outboxName).hasLanes()
+                || new OutboxRows(t, outboxName).countUpTo(1) > 0
+                || !new OutboxParking(t, outboxName).listParked(1).isEmpty());
   }
 
   /** The token under which a key is listed while it is parked. Does not use the database. */
@@ -100,7 +101,7 @@ public final class OutboxKeys {
   public boolean isNumberedBy(String token, @Nullable String source) {
     byte[] keyDigest = HexFormat.of().parseHex(token);
     return transactions.run(
-        "Reading the numbers of a parked key of outbox " + outbox,
-        t -> new ParkedRows(t, outbox, keyDigest).isNumberedBy(source));
+        "Reading the numbers of a parked key of outbox " + outboxName,
+        t -> new ParkedRows(t, outboxName, keyDigest).isUnnumberedOrNumberedBy(source));
   }
 }

@@ -47,32 +47,35 @@ public final class OutboxLedger {
   private static final int MAX_GAP_MESSAGES = 100_000;
 
   private final Transactions transactions;
-  private final String outbox;
-  private final @Nullable String source;
+  private final String outboxName;
+  private final @Nullable String keySequenceSource;
   private final Runnable wakeRelays;
   private final boolean dryRun;
 
   OutboxLedger(
-      Transactions transactions, String outbox, @Nullable String source, Runnable wakeRelays) {
-    this(transactions, outbox, source, wakeRelays, false);
+      Transactions transactions,
+      String outboxName,
+      @Nullable String keySequenceSource,
+      Runnable wakeRelays) {
+    this(transactions, outboxName, keySequenceSource, wakeRelays, false);
   }
 
   private OutboxLedger(
       Transactions transactions,
-      String outbox,
-      @Nullable String source,
+      String outboxName,
+      @Nullable String keySequenceSource,
       Runnable wakeRelays,
       boolean dryRun) {
     this.dryRun = dryRun;
     this.transactions = transactions;
-    this.outbox = outbox;
-    this.source = source;
+    this.outboxName = outboxName;
+    this.keySequenceSource = keySequenceSource;
     this.wakeRelays = wakeRelays;
   }
 
   /** A ledger whose {@code resend} methods change nothing, and return what they would resend. */
   public OutboxLedger dryRun() {
-    return new OutboxLedger(transactions, outbox, source, () -> {}, true);
+    return new OutboxLedger(transactions, outboxName, keySequenceSource, () -> {}, true);
   }
 
   /**
@@ -88,40 +91,42 @@ public final class OutboxLedger {
   public Resent<KeyNumbers> resend(Gap gap) {
     SortedMap<Long, String> recorded =
         transactions.run(
-            "Looking for the messages of a gap in outbox " + outbox,
-            t -> new NumberRows(t, outbox).findMessageIds(gap, MAX_GAP_MESSAGES + 1));
+            "Looking for the messages of a gap in outbox " + outboxName,
+            t -> new NumberRows(t, outboxName).findMessageIds(gap, MAX_GAP_MESSAGES + 1));
     if (recorded.size() > MAX_GAP_MESSAGES) {
       throw cannotResendError(
           gap,
           "it has more than %d messages. Resend them by time, in parts"
               .formatted(MAX_GAP_MESSAGES));
     }
-    return recorded.isEmpty() ? resendByKeys(gap) : resendRecorded(gap, recorded);
+    return recorded.isEmpty() ? resendByKeyNumbers(gap) : resendByLaneNumbers(gap, recorded);
   }
 
-  private Resent<KeyNumbers> resendRecorded(Gap gap, SortedMap<Long, String> recorded) {
+  private Resent<KeyNumbers> resendByLaneNumbers(
+      Gap gap, SortedMap<Long, String> messageIdsByLaneNumber) {
     List<Resent<String>> parts = new ArrayList<>();
     for (List<String> some :
-        IdList.partition(recorded.values().stream().distinct().toList(), ROWS_AT_ONCE)) {
+        IdList.partition(
+            messageIdsByLaneNumber.values().stream().distinct().toList(), ROWS_AT_ONCE)) {
       parts.add(
-          runResend(
+          resendAndWakeRelays(
               some.size() + " messages",
-              t -> new SentRows(t, outbox, dryRun).resend(gap.topic(), some)));
+              t -> new SentRows(t, outboxName, dryRun).resend(gap.topic(), some)));
     }
     Resent<String> all = mergeResults(parts);
-    recorded.values().removeIf(Set.copyOf(all.missing())::contains);
+    messageIdsByLaneNumber.values().removeIf(Set.copyOf(all.missing())::contains);
     NumberSet missing = new NumberSet();
     missing.add(gap.from(), gap.to());
-    recorded.keySet().forEach(number -> missing.remove(number, number));
+    messageIdsByLaneNumber.keySet().forEach(number -> missing.remove(number, number));
     return new Resent<>(
         all.resent(),
         all.waiting(),
-        missing.ranges(missing.rangeCount()).stream()
+        missing.lowestRanges(missing.rangeCount()).stream()
             .map(range -> new KeyNumbers("", range.from(), range.to()))
             .toList());
   }
 
-  private Resent<KeyNumbers> resendByKeys(Gap gap) {
+  private Resent<KeyNumbers> resendByKeyNumbers(Gap gap) {
     if (gap.keys().isEmpty()) {
       throw cannotResendError(
           gap,
@@ -129,8 +134,9 @@ public final class OutboxLedger {
               + " revealed, another sender, or a database without the table bowline_outbox_number."
               + " Resend what was sent at that time");
     }
-    if (source != null && !source.equals(gap.source())) {
-      throw cannotResendError(gap, "the numbers of this outbox are those of source " + source);
+    if (keySequenceSource != null && !keySequenceSource.equals(gap.source())) {
+      throw cannotResendError(
+          gap, "the numbers of this outbox are those of source " + keySequenceSource);
     }
     long named = gap.keys().stream().mapToLong(key -> key.to() - key.from() + 1).sum();
     if (named < gap.to() - gap.from() + 1) {
@@ -143,9 +149,9 @@ public final class OutboxLedger {
     return mergeResults(gap.keys().stream().map(numbers -> resend(gap.topic(), numbers)).toList());
   }
 
-  private IllegalArgumentException cannotResendError(Gap gap, String why) {
+  private IllegalArgumentException cannotResendError(Gap gap, String reason) {
     return new IllegalArgumentException(
-        "Nothing of " + gap + " was resent from outbox " + outbox + ": " + why);
+        "Nothing of " + gap + " was resent from outbox " + outboxName + ": " + reason);
   }
 
   /**
@@ -174,15 +180,16 @@ public final class OutboxLedger {
       long to = Math.min(numbers.to(), from + ROWS_AT_ONCE - 1);
       KeyNumbers some = new KeyNumbers(numbers.key(), from, to);
       parts.add(
-          runResend("key " + some.key(), t -> new SentRows(t, outbox, dryRun).resend(topic, some)));
+          resendAndWakeRelays(
+              "key " + some.key(), t -> new SentRows(t, outboxName, dryRun).resend(topic, some)));
     }
     Resent<Long> all = mergeResults(parts);
     return new Resent<>(all.resent(), all.waiting(), toRanges(numbers.key(), all.missing()));
   }
 
-  private static List<KeyNumbers> toRanges(String key, List<Long> ascending) {
+  private static List<KeyNumbers> toRanges(String key, List<Long> ascendingNumbers) {
     List<KeyNumbers> ranges = new ArrayList<>();
-    for (long number : ascending) {
+    for (long number : ascendingNumbers) {
       int last = ranges.size() - 1;
       if (last >= 0 && ranges.get(last).to() == number - 1) {
         ranges.set(last, new KeyNumbers(key, ranges.get(last).from(), number));
@@ -214,7 +221,8 @@ public final class OutboxLedger {
     List<Resent<String>> parts = new ArrayList<>();
     for (List<String> some : IdList.partition(sortBySendOrder(ids), ROWS_AT_ONCE)) {
       parts.add(
-          runResend(some.size() + " messages", t -> new SentRows(t, outbox, dryRun).resend(some)));
+          resendAndWakeRelays(
+              some.size() + " messages", t -> new SentRows(t, outboxName, dryRun).resend(some)));
     }
     return mergeResults(parts);
   }
@@ -225,26 +233,26 @@ public final class OutboxLedger {
    *
    * @param from by the database's clock; a message is recorded shortly after its confirm
    * @param until excluded
-   * @throws IllegalArgumentException if the topic is blank, or {@code most} is negative
+   * @throws IllegalArgumentException if the topic is blank, or {@code maxIds} is negative
    * @throws JdbcStoreException if the database fails
    */
-  public List<String> ids(String topic, Instant from, Instant until, int most) {
+  public List<String> ids(String topic, Instant from, Instant until, int maxIds) {
     Names.requireNonBlank("topic", topic);
-    if (most < 0) {
+    if (maxIds < 0) {
       throw new IllegalArgumentException(
-          "The number of ids to list must not be negative, but it was " + most);
+          "The number of ids to list must not be negative, but it was " + maxIds);
     }
     return transactions.run(
-        "Looking for sent messages of outbox " + outbox,
-        t -> new SentRows(t, outbox).findIdsSentBetween(topic, from, until, most));
+        "Looking for sent messages of outbox " + outboxName,
+        t -> new SentRows(t, outboxName).findIdsSentBetween(topic, from, until, maxIds));
   }
 
   private List<String> sortBySendOrder(List<String> ids) {
     return ids.size() <= ROWS_AT_ONCE
         ? ids
         : transactions.run(
-            "Looking for sent messages of outbox " + outbox,
-            t -> new SentRows(t, outbox).sortBySendOrder(ids));
+            "Looking for sent messages of outbox " + outboxName,
+            t -> new SentRows(t, outboxName).sortBySendOrder(ids));
   }
 
   private static <T> Resent<T> mergeResults(List<Resent<T>> parts) {
@@ -259,9 +267,11 @@ public final class OutboxLedger {
     return new Resent<>(resent, waiting, missing);
   }
 
-  private <T> Resent<T> runResend(String what, Transactions.Work<Resent<T>> work) {
+  private <T> Resent<T> resendAndWakeRelays(
+      String messagesDescription, Transactions.Work<Resent<T>> work) {
     Resent<T> answer =
-        transactions.run("Sending " + what + " of outbox " + outbox + " again", work);
+        transactions.run(
+            "Sending " + messagesDescription + " of outbox " + outboxName + " again", work);
     wakeRelays.run();
     return answer;
   }
@@ -274,38 +284,41 @@ public final class OutboxLedger {
    * @throws IllegalStateException after {@link #dryRun}
    * @throws JdbcStoreException if the database fails; rows deleted before stay deleted
    */
-  public long purge(Duration older) {
+  public long purge(Duration minAge) {
     if (dryRun) {
-      throw new IllegalStateException("Purging outbox " + outbox + " has no dry run");
+      throw new IllegalStateException("Purging outbox " + outboxName + " has no dry run");
     }
-    if (older.isNegative()) {
+    if (minAge.isNegative()) {
       throw new IllegalArgumentException(
-          "The age of messages to purge must not be negative, but it was " + older);
+          "The age of messages to purge must not be negative, but it was " + minAge);
     }
-    if (hasNumberTable()) {
-      newSweep(NumberRows.purgeableRows(outbox), older).deleteOlderThan(older);
+    if (hasLaneNumberTable()) {
+      newSweep(NumberRows.purgeableRows(outboxName), minAge).deleteOlderThan(minAge);
     }
-    return newSweep(SentRows.purgeableRows(outbox), older).deleteOlderThan(older);
+    return newSweep(SentRows.purgeableRows(outboxName), minAge).deleteOlderThan(minAge);
   }
 
   /** Whether the optional table of lane numbers can be read. */
-  private boolean hasNumberTable() {
+  private boolean hasLaneNumberTable() {
     return transactions.run(
-        "Looking for the lane numbers of outbox " + outbox, OutboxTables.NUMBERS::isReadable);
+        "Looking for the lane numbers of outbox " + outboxName,
+        OutboxTables.SENT_LANE_NUMBERS::isReadable);
   }
 
-  private Sweep newSweep(AgedRows rows, Duration older) {
-    return new Sweep(transactions, rows, older, Sweep.DEFAULT_PAGE_SIZE);
+  private Sweep newSweep(AgedRows rows, Duration minAge) {
+    return new Sweep(transactions, rows, minAge, Sweep.DEFAULT_PAGE_SIZE);
   }
 
   /** Starts to delete sent messages in the background once their retention has passed. */
   Purge startPurge(Duration retention, Duration interval) {
-    Sweep numbers = newSweep(NumberRows.purgeableRows(outbox), retention);
+    Sweep numbers = newSweep(NumberRows.purgeableRows(outboxName), retention);
     return new Purge()
-        .addTask(OutboxTables.SENT.name(), newSweep(SentRows.purgeableRows(outbox), retention))
         .addTask(
-            OutboxTables.NUMBERS.name(),
-            () -> hasNumberTable() ? numbers.runStep() : Purge.Step.DONE)
+            OutboxTables.SENT_MESSAGES.name(),
+            newSweep(SentRows.purgeableRows(outboxName), retention))
+        .addTask(
+            OutboxTables.SENT_LANE_NUMBERS.name(),
+            () -> hasLaneNumberTable() ? numbers.runStep() : Purge.Step.DONE)
         .scheduleEvery(interval);
   }
 }

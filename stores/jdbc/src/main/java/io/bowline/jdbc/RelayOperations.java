@@ -50,22 +50,23 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
 
   final DataSource database;
   final String name;
-  final Set<Runnable> listeners;
+  final Set<Runnable> relayWakeCallbacks;
   final OutboxSettings settings;
   final Transactions transactions;
   final OutboxSchedule schedule;
-  private final Transactions numberTransactions;
-  private final AbandonedMarks abandonedMarks;
+  private final Transactions laneNumberTransactions;
+  private final AbandonedMarks abandonedAppendRecovery;
 
   RelayOperations(
-      DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
+      DataSource database, String name, Set<Runnable> relayWakeCallbacks, OutboxSettings settings) {
     this.database = database;
     this.name = name;
-    this.listeners = listeners;
+    this.relayWakeCallbacks = relayWakeCallbacks;
     this.settings = settings;
     this.transactions = new Transactions(database, settings.tablesForRelay());
-    this.numberTransactions = new Transactions(database, OutboxTables.NUMBERS);
-    this.abandonedMarks = new AbandonedMarks(transactions, name, settings.source());
+    this.laneNumberTransactions = new Transactions(database, OutboxTables.SENT_LANE_NUMBERS);
+    this.abandonedAppendRecovery =
+        new AbandonedMarks(transactions, name, settings.keySequenceSource());
     this.schedule = new OutboxSchedule(database, name, settings);
   }
 
@@ -73,21 +74,21 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    * Runs a transaction on the waiting rows. Their table is nearly always analyzed while it is
    * almost empty, and plans for such a table would scan all of a backlog for each lane.
    */
-  final <T> T runUsingIndexes(String what, Transactions.Work<T> work) {
+  final <T> T runUsingIndexes(String description, Transactions.Work<T> work) {
     return transactions.run(
-        what,
+        description,
         t -> {
           t.forceIndexes();
           return work.runIn(t);
         });
   }
 
-  final OutboxLedger newLedger() {
+  final OutboxLedger newSentMessageLedger() {
     return new OutboxLedger(
-        new Transactions(database, OutboxTables.ROWS, OutboxTables.SENT),
+        new Transactions(database, OutboxTables.PENDING_MESSAGES, OutboxTables.SENT_MESSAGES),
         name,
-        settings.source(),
-        () -> listeners.forEach(Runnable::run));
+        settings.keySequenceSource(),
+        () -> relayWakeCallbacks.forEach(Runnable::run));
   }
 
   /**
@@ -95,22 +96,22 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public Listening listen(Runnable woken) {
-    Runnable own = () -> woken.run(); // a separate object for each relay
-    listeners.add(own);
+  public Listening listen(Runnable wakeRelay) {
+    Runnable own = () -> wakeRelay.run(); // a separate object for each relay
+    relayWakeCallbacks.add(own);
     List<Purge> purges = new ArrayList<>();
     Duration kept = settings.sentRetention();
     if (kept != null) {
-      purges.add(newLedger().startPurge(kept, PURGE_INTERVAL));
+      purges.add(newSentMessageLedger().startPurge(kept, PURGE_INTERVAL));
     }
-    String source = settings.source();
+    String source = settings.keySequenceSource();
     if (source != null && !settings.keyIdleTimeByTopic().isEmpty()) {
       purges.add(IdleKeys.startPurge(transactions, name, source, settings.keyIdleTimeByTopic()));
     }
     if (source != null && !(database instanceof H2File)) {
-      purges.add(abandonedMarks.startSearches());
+      purges.add(abandonedAppendRecovery.startSearches());
     }
-    return new RelayPurges(purges, () -> listeners.remove(own));
+    return new RelayPurges(purges, () -> relayWakeCallbacks.remove(own));
   }
 
   /** The purges that run as long as a relay listens. */
@@ -134,7 +135,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public int lanes() {
-    return OutboxMessages.LANES;
+    return OutboxMessages.LANE_COUNT;
   }
 
   /**
@@ -143,7 +144,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public boolean numbered() {
-    return settings.source() != null;
+    return settings.keySequenceSource() != null;
   }
 
   /**
@@ -162,10 +163,10 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public boolean isUnchanged(String relay, Standing known) {
+  public boolean isUnchanged(String relay, Standing lastStanding) {
     return transactions.run(
         "Reading the lanes of outbox " + name,
-        t -> new OutboxLanes(t, name).isUnchanged(relay, known));
+        t -> new OutboxLanes(t, name).isRelayStandingUnchanged(relay, lastStanding));
   }
 
   /**
@@ -173,10 +174,10 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public List<LaneLease> take(String relay, int most, Duration lease) {
+  public List<LaneLease> take(String relay, int maxLanes, Duration lease) {
     return transactions.run(
         "Taking lanes of outbox " + name,
-        t -> new OutboxLanes(t, name).acquireFreeLanes(relay, most, lease));
+        t -> new OutboxLanes(t, name).acquireFreeLanes(relay, maxLanes, lease));
   }
 
   /**
@@ -211,7 +212,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   }
 
   /** Ends all leases: their owners cannot be running any more. */
-  void freeLanes() {
+  void releaseAllLaneLeases() {
     transactions.run("Freeing outbox " + name, t -> new OutboxLanes(t, name).deregisterAllRelays());
   }
 
@@ -230,8 +231,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-    return readFirst(List.of(lease), most, bytes).getOrDefault(lease, List.of());
+  public List<OutboxRow> read(LaneLease lease, int maxRows, long maxBytes) {
+    return readFirst(List.of(lease), maxRows, maxBytes).getOrDefault(lease, List.of());
   }
 
   /**
@@ -239,8 +240,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long bytes) {
-    return readFrom(lanes.stream().map(LaneSeek::fromStart).toList(), bytes).rows();
+  public Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long maxBytes) {
+    return readFrom(lanes.stream().map(LaneSeek::fromStart).toList(), maxBytes).rows();
   }
 
   /**
@@ -248,8 +249,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public LanePages readFrom(List<LaneSeek> seeks, long bytes) {
-    return runUsingIndexes("Reading outbox " + name, t -> new LaneScan(t, name).read(seeks, bytes));
+  public LanePages readFrom(List<LaneSeek> seeks, long maxBytes) {
+    return runUsingIndexes(
+        "Reading outbox " + name, t -> new LaneScan(t, name).read(seeks, maxBytes));
   }
 
   /**
@@ -257,9 +259,11 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
+  public Map<LaneLease, List<OutboxRow>> readFirst(
+      List<LaneLease> leases, int maxRowsPerLane, long maxBytes) {
     return readUnknown(
-        leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, most)).toList(), bytes);
+        leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, maxRowsPerLane)).toList(),
+        maxBytes);
   }
 
   /**
@@ -268,10 +272,10 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readAfter(
-      Map<LaneLease, Long> positions, int most, long bytes) {
+      Map<LaneLease, Long> positions, int maxRowsPerLane, long maxBytes) {
     List<LaneSeek> seeks = new ArrayList<>();
-    positions.forEach((lease, id) -> seeks.add(Seeks.after(lease, id, Set.of(), most)));
-    return readFrom(seeks, bytes).rows();
+    positions.forEach((lease, id) -> seeks.add(Seeks.after(lease, id, Set.of(), maxRowsPerLane)));
+    return readFrom(seeks, maxBytes).rows();
   }
 
   /**
@@ -280,8 +284,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public List<OutboxRow> readExcept(
-      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
-    return readFrom(List.of(Seeks.after(lease, after, keys, most)), bytes)
+      LaneLease lease, Set<SequenceKey> excludedKeys, long afterRowId, int maxRows, long maxBytes) {
+    return readFrom(List.of(Seeks.after(lease, afterRowId, excludedKeys, maxRows)), maxBytes)
         .rows()
         .getOrDefault(lease, List.of());
   }
@@ -291,10 +295,10 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public long sumOfIds(LaneLease lease, long last) {
+  public long sumOfIds(LaneLease lease, long lastRowId) {
     return runUsingIndexes(
         "Checking lane " + lease.lane() + " of outbox " + name,
-        t -> new LaneScan(t, name).sumOfIds(lease.lane(), last, List.of()));
+        t -> new LaneScan(t, name).sumOfIds(lease.lane(), lastRowId, List.of()));
   }
 
   /**
@@ -302,8 +306,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public boolean finish(LaneLease lease, List<Long> ids) {
-    return finishAll(Map.of(lease, ids)).isEmpty();
+  public boolean finish(LaneLease lease, List<Long> confirmedRowIds) {
+    return finishAll(Map.of(lease, confirmedRowIds)).isEmpty();
   }
 
   /**
@@ -311,10 +315,10 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
+  public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmedRowIds) {
     return runUsingIndexes(
         "Deleting sent messages of outbox " + name,
-        t -> new ConfirmedDeletion(t, name, keepsSent()).deleteByIds(confirmed));
+        t -> new ConfirmedDeletion(t, name, keepsSent()).deleteByIds(confirmedRowIds));
   }
 
   /**
@@ -322,10 +326,13 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+  public Set<LaneLease> finishMessages(
+      Map<LaneLease, Map<Long, String>> confirmedMessageIdsByRowId) {
     return runUsingIndexes(
         "Deleting sent messages of outbox " + name,
-        t -> new ConfirmedDeletion(t, name, keepsSent()).deleteIfUnchanged(confirmed));
+        t ->
+            new ConfirmedDeletion(t, name, keepsSent())
+                .deleteIfUnchanged(confirmedMessageIdsByRowId));
   }
 
   /**
@@ -342,10 +349,10 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public void recordNumbers(Map<SentChain, Map<Long, String>> confirmed) {
-    numberTransactions.run(
+  public void recordNumbers(Map<SentChain, Map<Long, String>> messageIdsByLaneNumber) {
+    laneNumberTransactions.run(
         "Recording the lane numbers of outbox " + name,
-        t -> new NumberRows(t, name).recordNumbers(confirmed));
+        t -> new NumberRows(t, name).recordNumbers(messageIdsByLaneNumber));
   }
 
   /**
@@ -364,11 +371,12 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    */
   @Internal
   @Override
-  public Pending pending(int most) {
+  public Pending pending(int maxCountedRows) {
     Pending pending =
-        runUsingIndexes("Counting outbox " + name, t -> new OutboxRows(t, name).countPending(most));
+        runUsingIndexes(
+            "Counting outbox " + name, t -> new OutboxRows(t, name).countPending(maxCountedRows));
     if (pending.rows() > 0) {
-      abandonedMarks.requestSearch();
+      abandonedAppendRecovery.requestSearch();
     }
     return pending;
   }
@@ -383,7 +391,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   }
 
   /**
-   * The records of the broker that this state belongs to.
+   * The store that records which broker the messages of this outbox belong to.
    *
    * @hidden for Bowline's engine
    */
@@ -403,6 +411,6 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public List<String> risks() {
-    return transactions.risks();
+    return transactions.unsafeSettingWarnings();
   }
 }

@@ -190,7 +190,7 @@ final class AgedStoresIT {
     Handler handler = JdbcVersionGuard.in(database, GROUP).open().handler((message, c) -> {});
     Sweep purge =
         new Sweep(new Transactions(database), VersionProofs.purgeableRows(GROUP), DAY, 10);
-    purge.addOwner(TOPIC);
+    purge.includeRowsOfOwner(TOPIC);
     return id -> {
       handler.handle(message(id));
       handler.handle(message(id));

@@ -358,7 +358,7 @@ final class JakartaTransactionsIT {
       beginOrder();
       outbox.append(message);
       outbox.append(message);
-      outbox.listeners.add(wakes::incrementAndGet);
+      outbox.relayWakeCallbacks.add(wakes::incrementAndGet);
       MANAGER.commit();
 
       assertEquals(1, wakes.get());

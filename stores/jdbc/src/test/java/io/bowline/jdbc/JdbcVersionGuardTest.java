@@ -331,7 +331,7 @@ final class JdbcVersionGuardTest {
     account.setUser("service");
     Handler handler = JdbcVersionGuard.in(account, "billing").open().handler(fixture::apply);
     try (Warnings warnings = new Warnings(Purge.class)) {
-      for (int use = 0; use < Purge.USES_BEFORE_FIRST_PASS; use++) {
+      for (int use = 0; use < Purge.STORE_USES_BEFORE_FIRST_PASS; use++) {
         handler.handle(fixture.message("a", 2));
       }
       Patience.until("the failure is logged", () -> warnings.contain("table bowline_version"));

@@ -102,7 +102,7 @@ final class NeighboursIT {
     JdbcDedupeStore stats = JdbcDedupeStore.in(database).remembers(SHORT);
     DedupeKey recent = new DedupeKey(CLICK.topic(), CLICK.group(), "m2");
     Answer.Mine mine = assertInstanceOf(Answer.Mine.class, stats.claim(recent));
-    for (int use = 0; use < Purge.USES_BEFORE_FIRST_PASS; use++) {
+    for (int use = 0; use < Purge.STORE_USES_BEFORE_FIRST_PASS; use++) {
       assertTrue(stats.done(mine.claim()));
     }
     String old = "bowline_dedupe where message_id = 'm1'";
@@ -204,7 +204,7 @@ final class NeighboursIT {
         "update bowline_version set waits_since = waits_since + ? where waits_since < 0",
         AGE.toMillis());
     Handler hasty = guard(SHORT);
-    for (int use = 0; use < Purge.USES_BEFORE_FIRST_PASS; use++) {
+    for (int use = 0; use < Purge.STORE_USES_BEFORE_FIRST_PASS; use++) {
       hasty.handle(message("clicks", 2));
     }
     Patience.until(

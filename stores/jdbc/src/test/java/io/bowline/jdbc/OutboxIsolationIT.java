@@ -123,7 +123,7 @@ final class OutboxIsolationIT {
   private static List<String> keys(String prefix, int count, Predicate<String> which) {
     return IntStream.iterate(0, i -> i + 1)
         .mapToObj(i -> prefix + i)
-        .filter(key -> Lanes.of(key, OutboxMessages.LANES) == 0 && which.test(key))
+        .filter(key -> Lanes.of(key, OutboxMessages.LANE_COUNT) == 0 && which.test(key))
         .limit(count)
         .toList();
   }
@@ -198,7 +198,7 @@ final class OutboxIsolationIT {
   private void assertPassesOfflineTopic(List<String> keys, int rows) throws Exception {
     broker.doesNotAnswer(message -> message.topic().equals(AUDIT));
     lanesWithRows =
-        keys.stream().map(key -> Lanes.of(key, OutboxMessages.LANES)).distinct().count();
+        keys.stream().map(key -> Lanes.of(key, OutboxMessages.LANE_COUNT)).distinct().count();
     append(AUDIT, keys, rows, "stuck");
     append(ORDERS, keys, 200, "first");
     start(relay());
@@ -288,7 +288,7 @@ final class OutboxIsolationIT {
   void aLaneThatCannotBeReadDelaysNoOther() throws Exception {
     open(TestDatabases.H2);
     unreadableLane = 0;
-    Predicate<String> readable = key -> Lanes.of(key, OutboxMessages.LANES) != 0;
+    Predicate<String> readable = key -> Lanes.of(key, OutboxMessages.LANE_COUNT) != 0;
     append(ORDERS, keys("k", 3), 3, "stuck");
     append(
         ORDERS,

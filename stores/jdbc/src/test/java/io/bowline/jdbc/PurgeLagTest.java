@@ -79,7 +79,7 @@ final class PurgeLagTest {
     assertEquals(0, lag.value());
     run("create table pinned as select %s from %s where %s".formatted(key, table, row));
     run("alter table pinned add foreign key (%1$s) references %2$s (%1$s)".formatted(key, table));
-    for (int i = 0; i < Purge.USES_BEFORE_FIRST_PASS; i++) {
+    for (int i = 0; i < Purge.STORE_USES_BEFORE_FIRST_PASS; i++) {
       use.run();
     }
     Patience.until("it is behind", () -> lag.value() > 0);

@@ -101,7 +101,7 @@ final class RelayBatchingTest {
     try (OutboxRelay relay = relay(blocking).threads(1).start()) {
       try {
         Patience.until("it deletes", () -> blocked.getCount() == 0);
-        outbox.freeLanes();
+        outbox.releaseAllLaneLeases();
         for (LaneLease lease : outbox.take("other", outbox.lanes(), Duration.ofHours(1))) {
           outbox.finish(lease, outbox.read(lease, 9, 999).stream().map(OutboxRow::id).toList());
         }

@@ -57,8 +57,8 @@ final class ReleasedPlacementsAndNumbersIT {
     assertEquals(
         Set.copyOf(PLACEMENTS.subList(1, 3)),
         Set.copyOf(store.read(Placement.Owner.outbox("placed"))));
-    Placement moved = MOVING.movedTo(Objects.requireNonNull(MOVING.other()), 8);
-    assertTrue(store.replace(MOVING, moved));
+    Placement moved = MOVING.movedTo(Objects.requireNonNull(MOVING.otherBrokerOfMove()), 8);
+    assertTrue(store.compareAndSet(MOVING, moved));
     assertEquals(List.of(moved), store.read(MOVING.owner()));
   }
 

@@ -107,7 +107,7 @@ final class ReleasedTablesIT {
         outbox.inTransaction(c -> outbox.append(c, message("user-1", "appended-now")));
         assertEquals(List.of("sent-1"), outbox.sent().resend(List.of("sent-1")).resent());
         Patience.until("nothing waits", () -> outbox.pending().rows() == 0);
-        assertEquals(OutboxMessages.LANES, relay.lanes());
+        assertEquals(OutboxMessages.LANE_COUNT, relay.lanes());
       }
       assertEquals(
           List.of("refused:1", "behind-refused:2", "after-parking:3"), sent(broker, "user-2"));
@@ -135,9 +135,10 @@ final class ReleasedTablesIT {
     JdbcOutbox outbox = ReleasedTablesWriter.leased(database);
     renewLeases();
     Standing now = outbox.beat("relay-of-now", MINUTE);
-    assertEquals(new Standing(List.of(), 2, OutboxMessages.LANES - 2), now);
+    assertEquals(new Standing(List.of(), 2, OutboxMessages.LANE_COUNT - 2), now);
     assertEquals(
-        OutboxMessages.LANES - 2, outbox.take("relay-of-now", OutboxMessages.LANES, MINUTE).size());
+        OutboxMessages.LANE_COUNT - 2,
+        outbox.take("relay-of-now", OutboxMessages.LANE_COUNT, MINUTE).size());
     List<LaneLease> theirs = outbox.beat(OLD_RELAY, MINUTE).mine();
     assertEquals(List.of(new LaneLease(0, OLD_RELAY, 1), new LaneLease(1, OLD_RELAY, 1)), theirs);
     Parked byPerson = outbox.parked(10).get(0);

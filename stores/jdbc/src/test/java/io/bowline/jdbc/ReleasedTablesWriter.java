@@ -158,7 +158,8 @@ final class ReleasedTablesWriter {
     storeScheduled(database);
     storeRetries(database);
     storeNumbered(database);
-    PLACEMENTS.forEach(placement -> assertTrue(placements(database).replace(null, placement)));
+    PLACEMENTS.forEach(
+        placement -> assertTrue(placements(database).compareAndSet(null, placement)));
     Path folder = Files.createDirectories(Path.of("target", "released"));
     String script = SqlScript.of(database);
     Path file = folder.resolve(ReleasedTables.file(kind, ReleasedTables.NEWEST));

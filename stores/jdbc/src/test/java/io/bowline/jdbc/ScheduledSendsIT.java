@@ -175,7 +175,7 @@ final class ScheduledSendsIT {
 
   @Test
   void theLargestMessagesAreReleasedOneByOne() throws Exception {
-    Message large = Message.to("beans").body(new byte[ScheduledSends.MAX_BYTES]);
+    Message large = Message.to("beans").body(new byte[ScheduledSends.MAX_MESSAGE_BYTES]);
     for (int i = 0; i < 2; i++) {
       outbox.inTransaction(connection -> outbox.schedule(connection, large, PAST));
     }
@@ -203,7 +203,7 @@ final class ScheduledSendsIT {
   @Test
   void badInputIsRefusedAndTheTransactionContinues() throws Exception {
     Class<IllegalArgumentException> bad = IllegalArgumentException.class;
-    Message large = message("k-2").body(new byte[ScheduledSends.MAX_BYTES]).header("a", "");
+    Message large = message("k-2").body(new byte[ScheduledSends.MAX_MESSAGE_BYTES]).header("a", "");
     try (Connection c = fixture.begin()) {
       outbox.schedule(c, message("k-1"), Instant.MIN);
       assertRefused(bad, "Message k-1", () -> outbox.schedule(c, message("k-1"), FUTURE));

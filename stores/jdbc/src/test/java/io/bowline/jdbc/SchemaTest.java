@@ -84,7 +84,7 @@ final class SchemaTest {
     for (String dialect : List.of("postgresql", "mysql", "h2")) {
       assertEquals(
           statementsOf(List.of("schema", "retry", "scheduled", "resend"), dialect),
-          statementsOf(JdbcSchema.FEATURES, dialect));
+          statementsOf(JdbcSchema.ALL_FEATURE_NAMES, dialect));
     }
   }
 

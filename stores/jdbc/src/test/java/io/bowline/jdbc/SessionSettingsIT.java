@@ -131,9 +131,9 @@ final class SessionSettingsIT {
               "A test",
               t -> {
                 t.forceIndexes();
-                t.pollRows(settings, note);
+                t.forEachRowWithEarlyCommit(settings, note);
                 t.forEachRow(settings, note);
-                t.pollRows(settings, note); // it must not commit what came before
+                t.forEachRowWithEarlyCommit(settings, note); // it must not commit what came before
                 t.forEachRow(settings, note);
                 return true;
               });

@@ -92,9 +92,10 @@ final class SweepIT {
     transactions.run(
         "A test", t -> t.update("update bowline_lock set name = 'own' where token = 1"));
     Sweep sweep = sweep(LOCKS.withOwnerColumns("name"));
-    sweep.addOwner("own");
+    sweep.includeRowsOfOwner("own");
     Purge.Step step = sweep.runStep();
-    assertEquals(List.of(1, PAGE - 2), List.of(step.deletedRows(), step.foreignRows()));
+    assertEquals(
+        List.of(1, PAGE - 2), List.of(step.deletedRows(), step.skippedRowsOfOtherOwners()));
   }
 
   @Test

@@ -98,7 +98,7 @@ final class UnparkingIT {
   void aRelaySendsTheFirstPartWhileTheRestIsParked() throws Exception {
     List<Long> numbers = new ArrayList<>();
     Part part = unparkSome(null);
-    assertTrue(part.hasMore());
+    assertTrue(part.hasMoreRowsToUnpark());
     append(ROWS, ROWS + 5);
     List<OutboxRow> first = read(lane);
     assertNext(first, 0, PART);
@@ -107,7 +107,7 @@ final class UnparkingIT {
     Parked still = outbox.parked(9).get(0);
     assertEquals("", still.messageId());
     assertEquals("too large", still.reason());
-    while (part.hasMore()) {
+    while (part.hasMoreRowsToUnpark()) {
       part = unparkSome(part);
     }
     append(ROWS + 5, ROWS + 6);
@@ -156,7 +156,7 @@ final class UnparkingIT {
         .run(
             "A test",
             t -> KeySequenceRows.decrementCounter(t, name, new SequenceKey("beans", "k")));
-    assertTrue(unparkSome(null).hasMore());
+    assertTrue(unparkSome(null).hasMoreRowsToUnpark());
     List<OutboxRow> rows = outbox.parkedRows(HexFormat.of().formatHex(line), ROWS, Long.MAX_VALUE);
     assertEquals(ROWS - 1, rows.get(ROWS - 1).number(), "the last row is not rewritten yet");
     append(ROWS, ROWS + 1);
@@ -216,7 +216,7 @@ final class UnparkingIT {
 
   @Test
   void anUnparkingThatWasCutShortIsTakenUpAgain() throws Exception {
-    assertTrue(unparkSome(null).hasMore());
+    assertTrue(unparkSome(null).hasMoreRowsToUnpark());
     assertTrue(outbox.unpark(HexFormat.of().formatHex(line)));
     assertNext(read(lane), 0, ROWS);
   }
@@ -244,7 +244,7 @@ final class UnparkingIT {
               "update bowline_outbox set lane = " + aside + " where outbox = '" + name + "'");
       assertTrue(moved >= PART);
     }
-    assertFalse(unparkSome(part).hasMore());
+    assertFalse(unparkSome(part).hasMoreRowsToUnpark());
     assertNext(read(lane), 0, ROWS);
   }
 }

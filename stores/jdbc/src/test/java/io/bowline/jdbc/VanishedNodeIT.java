@@ -57,7 +57,10 @@ final class VanishedNodeIT {
   void anIdleLimitIsInForceAfterEachStatementOfEachStore() throws Exception {
     for (String store : stores()) {
       Set<Boolean> limited = new HashSet<>();
-      use(store, kind.pooled(), connection -> limited.add(VanishingNode.hasIdleLimit(connection)));
+      use(
+          store,
+          kind.pooled(),
+          connection -> limited.add(VanishingNode.hasIdleTransactionTimeout(connection)));
       assertEquals(Set.of(true), limited, store);
     }
   }

@@ -166,7 +166,7 @@ final class VersionReuseIT {
     first.handle(message("a", "m2", 2));
     age(Duration.ofDays(14));
     Handler later = guard().open().handler(fixture::apply);
-    for (int use = 0; use < Purge.USES_BEFORE_FIRST_PASS; use++) {
+    for (int use = 0; use < Purge.STORE_USES_BEFORE_FIRST_PASS; use++) {
       later.handle(message("a", "m3", 3));
     }
     Patience.until("the old proofs are purged", () -> proofs() == 2);

@@ -47,8 +47,8 @@ final class WatchedAppendsIT {
     }
     // The age of these rows must not depend on the speed of the machine.
     assertEquals(6 * ROUNDS, shiftAppendTimes(database, 3_600_000));
-    tables.checkTables();
-    assertEquals(List.of(), tables.problems());
+    tables.checkAndLogMissingRelays();
+    assertEquals(List.of(), tables.missingRelayWarnings());
     return tables;
   }
 
@@ -103,8 +103,9 @@ final class WatchedAppendsIT {
       UnservedTables tables = assertAppendsWithoutAlarm(pool);
 
       shiftAppendTimes(pool, -7_200_000);
-      tables.checkTables();
-      assertEquals(1, tables.problems().size(), "the background check passes the wall too");
+      tables.checkAndLogMissingRelays();
+      assertEquals(
+          1, tables.missingRelayWarnings().size(), "the background check passes the wall too");
     }
   }
 
@@ -127,9 +128,9 @@ final class WatchedAppendsIT {
     UnservedTables tables = assertAppendsWithoutAlarm(database);
 
     shiftAppendTimes(database, -7_200_000);
-    tables.checkTables();
+    tables.checkAndLogMissingRelays();
 
-    String report = tables.problems().toString();
+    String report = tables.missingRelayWarnings().toString();
     assertTrue(report.contains("no relay"), report);
     assertFalse(report.contains("BowlineDatabases"), report);
   }
@@ -155,14 +156,14 @@ final class WatchedAppendsIT {
       connection.setAutoCommit(false);
       outbox.append(connection, UNKEYED);
       connection.commit();
-      tables.checkTables();
+      tables.checkAndLogMissingRelays();
 
       statement.execute("use " + ofTenant.getCatalog());
       outbox.append(connection, UNKEYED);
       connection.commit();
-      tables.checkTables();
+      tables.checkAndLogMissingRelays();
 
-      String report = tables.problems().toString();
+      String report = tables.missingRelayWarnings().toString();
       assertTrue(report.contains(ofTenant.getCatalog()), report);
     }
   }

@@ -80,27 +80,31 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
   public Claim claim(GroupLane lane) {
     return mongo.runTransaction(
         "Claiming " + lane,
-        session -> new Claim(lane, incrementClaim(session, lane), deleteOldChains(session, lane)));
+        session ->
+            new Claim(
+                lane,
+                incrementLaneClaimNumber(session, lane),
+                deleteOldChainsAndReturnRest(session, lane)));
   }
 
   @Override
-  public Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
+  public Claim claimPart(GroupLane lane, Set<Gap.Chain> wantedChains) {
     List<Binary> ids =
-        wanted.stream().map(chain -> chainId(lane, chain.source(), chain.epoch())).toList();
+        wantedChains.stream().map(chain -> chainId(lane, chain.source(), chain.epoch())).toList();
     Bson some = or(Filters.in("_id", ids), and(eq("lane", laneId(lane)), eq("open", true)));
     return mongo.runTransaction(
         "Claiming " + lane,
         session ->
             new Claim(
                 lane,
-                incrementClaim(session, lane),
+                incrementLaneClaimNumber(session, lane),
                 chains
                     .find(session, some)
                     .map(MongoGapStore::decodeState)
                     .into(new ArrayList<>())));
   }
 
-  private long incrementClaim(ClientSession session, GroupLane lane) {
+  private long incrementLaneClaimNumber(ClientSession session, GroupLane lane) {
     Document names =
         new Document("group", NameDigest.of(lane.topic(), lane.group()))
             .append("topicName", lane.topic())
@@ -116,7 +120,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
   }
 
   /** Deletes the old chains of a lane whose document is written, and returns the others. */
-  private List<ChainState> deleteOldChains(ClientSession session, GroupLane lane) {
+  private List<ChainState> deleteOldChainsAndReturnRest(ClientSession session, GroupLane lane) {
     List<ChainState> all =
         chains
             .find(session, eq("lane", laneId(lane)))
@@ -157,13 +161,13 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     mongo.runTransaction(
         "Removing old chains of " + claim.lane(),
         session ->
-            lockLanesOfValidClaims(session, List.of(claim)).isEmpty()
-                ? deleteOldChains(session, claim.lane())
+            lockLanesAndReturnRefused(session, List.of(claim)).isEmpty()
+                ? deleteOldChainsAndReturnRest(session, claim.lane())
                 : List.of());
   }
 
   /** Writes the lanes of the valid claims, so that a newer claim conflicts; returns the others. */
-  private Set<GroupLane> lockLanesOfValidClaims(ClientSession session, List<Claim> claims) {
+  private Set<GroupLane> lockLanesAndReturnRefused(ClientSession session, List<Claim> claims) {
     Bson valid =
         or(
             claims.stream()
@@ -182,8 +186,8 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
   }
 
   @Override
-  public boolean save(Claim claim, List<ChainState> changed) {
-    return saveAll(List.of(new Change(claim, changed))).isEmpty();
+  public boolean save(Claim claim, List<ChainState> changedChains) {
+    return saveAll(List.of(new Change(claim, changedChains))).isEmpty();
   }
 
   @Override
@@ -191,12 +195,13 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     return changes.isEmpty()
         ? Set.of()
         : mongo.runTransaction(
-            "Saving " + changes.get(0).claim().lane(), session -> saveChanges(session, changes));
+            "Saving " + changes.get(0).claim().lane(),
+            session -> saveAndReturnRefusedLanes(session, changes));
   }
 
-  private Set<GroupLane> saveChanges(ClientSession session, List<Change> changes) {
+  private Set<GroupLane> saveAndReturnRefusedLanes(ClientSession session, List<Change> changes) {
     Set<GroupLane> refused =
-        lockLanesOfValidClaims(session, changes.stream().map(Change::claim).toList());
+        lockLanesAndReturnRefused(session, changes.stream().map(Change::claim).toList());
     List<UpdateOneModel<Document>> writes = new ArrayList<>();
     for (Change change : changes) {
       GroupLane lane = change.claim().lane();
@@ -246,7 +251,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
   }
 
   /**
-   * The records of the broker that this state belongs to.
+   * The store that records which broker the saved gap state belongs to.
    *
    * @hidden for Bowline's engine
    */

@@ -45,13 +45,13 @@ import org.jspecify.annotations.Nullable;
  * that change a setting return a new object for the same records.
  */
 public final class MongoInbox {
-  /** The default {@link #retention}: 15 days, which covers a week at the broker and a replay. */
+  /** The default {@link #remembers}: 15 days, which covers a week at the broker and a replay. */
   public static final Duration DEFAULT_REMEMBERS = Duration.ofDays(15);
 
   /** The default {@link #timeout}: 30 s. */
   public static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final String DESCRIPTION = "The inbox in collection bowline_inbox";
+  private static final String DESCRIPTION_IN_ERRORS = "The inbox in collection bowline_inbox";
 
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
   private static final Duration MAX_DURATION = Duration.ofDays(3_650);
@@ -63,8 +63,8 @@ public final class MongoInbox {
   private final String group;
   private final Duration retention;
   private final Duration timeout;
-  private final @Nullable MongoTransactions manager;
-  private final InboxRun runner;
+  private final @Nullable MongoTransactions transactionManager;
+  private final InboxRun transactionRunner;
   private final ServedGroups servedGroups;
 
   /** Processes a message in the transaction of the inbox. */
@@ -90,17 +90,21 @@ public final class MongoInbox {
       String group,
       Duration retention,
       Duration timeout,
-      @Nullable MongoTransactions manager) {
+      @Nullable MongoTransactions transactionManager) {
     this.mongo = mongo;
     this.group = group;
     this.retention = retention;
     this.timeout = timeout;
-    this.manager = manager;
+    this.transactionManager = transactionManager;
     InboxRecords records = new InboxRecords(mongo, group, retention.plus(MAX_HANDLER_TIME));
-    this.runner =
+    this.transactionRunner =
         new InboxRun(
-            mongo, records, manager == null ? InboxRun.ownTransactions(mongo, timeout) : manager);
-    this.servedGroups = new ServedGroups(DESCRIPTION, group);
+            mongo,
+            records,
+            transactionManager == null
+                ? InboxRun.bowlineManagedTransactions(mongo, timeout)
+                : transactionManager);
+    this.servedGroups = new ServedGroups(DESCRIPTION_IN_ERRORS, group);
   }
 
   /**
@@ -127,12 +131,17 @@ public final class MongoInbox {
    *
    * @throws IllegalArgumentException unless it is above 0
    */
-  public MongoInbox remembers(Duration least) {
-    if (least.isNegative() || least.isZero()) {
-      throw new IllegalArgumentException("remembers of an inbox is above 0, but it was " + least);
+  public MongoInbox remembers(Duration minRetention) {
+    if (minRetention.isNegative() || minRetention.isZero()) {
+      throw new IllegalArgumentException(
+          "remembers of an inbox is above 0, but it was " + minRetention);
     }
     return new MongoInbox(
-        mongo, group, least.compareTo(MAX_DURATION) < 0 ? least : MAX_DURATION, timeout, manager);
+        mongo,
+        group,
+        minRetention.compareTo(MAX_DURATION) < 0 ? minRetention : MAX_DURATION,
+        timeout,
+        transactionManager);
   }
 
   /**
@@ -141,19 +150,20 @@ public final class MongoInbox {
    *
    * @throws IllegalArgumentException unless it is from 1 ms to an hour
    */
-  public MongoInbox timeout(Duration longest) {
-    if (longest.compareTo(Duration.ofMillis(1)) < 0 || longest.compareTo(MAX_HANDLER_TIME) > 0) {
+  public MongoInbox timeout(Duration transactionTimeout) {
+    if (transactionTimeout.compareTo(Duration.ofMillis(1)) < 0
+        || transactionTimeout.compareTo(MAX_HANDLER_TIME) > 0) {
       throw new IllegalArgumentException(
-          "The timeout of an inbox is from 1 ms to an hour, but it was " + longest);
+          "The timeout of an inbox is from 1 ms to an hour, but it was " + transactionTimeout);
     }
-    return new MongoInbox(mongo, group, retention, longest, manager);
+    return new MongoInbox(mongo, group, retention, transactionTimeout, transactionManager);
   }
 
   /**
    * Uses a manager for the transactions of the handlers. The default is transactions of its own.
    */
-  public MongoInbox transactions(MongoTransactions by) {
-    return new MongoInbox(mongo, group, retention, timeout, Objects.requireNonNull(by));
+  public MongoInbox transactions(MongoTransactions newManager) {
+    return new MongoInbox(mongo, group, retention, timeout, Objects.requireNonNull(newManager));
   }
 
   /** A consumer's handler of single messages, for {@code start}. */
@@ -171,14 +181,14 @@ public final class MongoInbox {
 
   /** How many duplicates the handlers of this object have received. */
   public long duplicates() {
-    return runner.duplicates();
+    return transactionRunner.duplicateCount();
   }
 
   /** What a consumer needs to know of the inbox. */
   private abstract class Memory implements Remembers, DeduplicatingHandler, PlacementStore.Source {
     final void processOnce(List<Received> messages, InboxRun.Work work) throws Exception {
-      CurrentCall.announceHandler(this, MongoInbox.this);
-      runner.processOnce(messages, work);
+      CurrentCall.registerDeduplicatingHandler(this, MongoInbox.this);
+      transactionRunner.processOnce(messages, work);
     }
 
     @Override
@@ -188,7 +198,7 @@ public final class MongoInbox {
 
     @Override
     public String memory() {
-      return DESCRIPTION;
+      return DESCRIPTION_IN_ERRORS;
     }
 
     @Override
@@ -198,7 +208,7 @@ public final class MongoInbox {
 
     @Override
     public NeededStore database() {
-      return runner;
+      return transactionRunner;
     }
 
     @Override

@@ -81,7 +81,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
 
   private final Mongo mongo;
   private final String name;
-  private final Set<Runnable> listeners;
+  private final Set<Runnable> relayWakeCallbacks;
   private final Settings settings;
   private final OutboxAppend appender;
   private final OutboxLanes lanes;
@@ -92,7 +92,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
 
   private record Settings(
       OutboxBound pendingLimit,
-      @Nullable String source,
+      @Nullable String keySequenceSource,
       Telemetry telemetry,
       MessageInterceptors interceptors) {}
 
@@ -103,16 +103,17 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
     T in(ClientSession session) throws Exception;
   }
 
-  private MongoOutbox(Mongo mongo, String name, Set<Runnable> listeners, Settings settings) {
+  private MongoOutbox(
+      Mongo mongo, String name, Set<Runnable> relayWakeCallbacks, Settings settings) {
     this.mongo = mongo;
     this.name = name;
-    this.listeners = listeners;
+    this.relayWakeCallbacks = relayWakeCallbacks;
     this.settings = settings;
     this.appender = new OutboxAppend(mongo, name);
     this.lanes = new OutboxLanes(mongo, name);
     this.rows = new OutboxRows(mongo, name, lanes);
     this.parking = new OutboxParking(mongo, name, lanes);
-    this.parkedRows = new ParkedRows(mongo, name, parking, settings.source);
+    this.parkedRows = new ParkedRows(mongo, name, parking, settings.keySequenceSource);
     this.laneScan = new LaneScan(mongo, name, parking);
   }
 
@@ -120,7 +121,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    * An outbox in a database of the business data's replica set, which is not used before the first
    * call.
    *
-   * @param client the one whose sessions are passed to {@link #appender}
+   * @param client the one whose sessions are passed to {@link #append}
    * @param name separates its messages from those of other outboxes in this database
    * @throws IllegalArgumentException unless the name has from 1 to 64 printable ASCII characters
    *     without spaces
@@ -149,7 +150,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
       Telemetry telemetry,
       MessageInterceptors interceptors) {
     return new MongoOutbox(
-        mongo, name, listeners, new Settings(bound, source, telemetry, interceptors));
+        mongo, name, relayWakeCallbacks, new Settings(bound, source, telemetry, interceptors));
   }
 
   /**
@@ -172,7 +173,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   public MongoOutbox observations(ObservationRegistry registry) {
     return withSettings(
         settings.pendingLimit,
-        settings.source,
+        settings.keySequenceSource,
         settings.telemetry.observations(registry),
         settings.interceptors);
   }
@@ -181,7 +182,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   public MongoOutbox intercept(MessageInterceptor interceptor) {
     return withSettings(
         settings.pendingLimit,
-        settings.source,
+        settings.keySequenceSource,
         settings.telemetry,
         settings.interceptors.followedBy(interceptor));
   }
@@ -195,7 +196,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   public MongoOutbox maxPending(long messages) {
     return withSettings(
         settings.pendingLimit.withLimit(messages),
-        settings.source,
+        settings.keySequenceSource,
         settings.telemetry,
         settings.interceptors);
   }
@@ -204,7 +205,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   public MongoOutbox warnWhenFull() {
     return withSettings(
         settings.pendingLimit.withRefusal(false),
-        settings.source,
+        settings.keySequenceSource,
         settings.telemetry,
         settings.interceptors);
   }
@@ -237,30 +238,33 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
               .formatted(name));
     }
     try {
-      return messages.isEmpty() ? List.of() : appendAndNotify(session, messages);
+      return messages.isEmpty() ? List.of() : appendAndWakeRelays(session, messages);
     } catch (RuntimeException | Error failure) {
       appender.preventCommit(session);
       throw failure;
     }
   }
 
-  private List<String> appendAndNotify(ClientSession session, List<Message> messages) {
+  private List<String> appendAndWakeRelays(ClientSession session, List<Message> messages) {
     mongo.checkSetupIfDue();
     List<Message> named =
         messages.stream()
             .map(one -> OutboxMessages.prepareForStorage(name, settings.interceptors, one))
             .toList();
-    if (!settings.pendingLimit.tryAdmit(rows::countUpTo, this::countInBackground, named.size())) {
+    if (!settings.pendingLimit.tryAdmit(
+        rows::countUpTo, this::countPendingInBackground, named.size())) {
       throw new TooManyPending(name, settings.pendingLimit.maxPending());
     }
     AppendObservations.observeAppend(
-        settings.telemetry, named, traced -> appender.append(session, traced, settings.source));
+        settings.telemetry,
+        named,
+        traced -> appender.append(session, traced, settings.keySequenceSource));
     // The rows are not committed yet, but the relay queries again after growing pauses.
     wake();
     return named.stream().map(message -> message.id().orElseThrow()).toList();
   }
 
-  private CompletableFuture<Long> countInBackground(long maxRows) {
+  private CompletableFuture<Long> countPendingInBackground(long maxRows) {
     return CompletableFuture.supplyAsync(
         () -> rows.countUpTo(maxRows), task -> Threads.start("bowline-outbox-count-" + name, task));
   }
@@ -297,7 +301,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    * Notifies the relays of this object after a commit; otherwise they find its messages by polling.
    */
   public void wake() {
-    listeners.forEach(Runnable::run);
+    relayWakeCallbacks.forEach(Runnable::run);
   }
 
   private static Binary parseKeyDigest(String token) {
@@ -305,8 +309,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   }
 
   @Override
-  public List<Parked> parked(int most) {
-    return parking.listParked(most);
+  public List<Parked> parked(int maxKeys) {
+    return parking.listParked(maxKeys);
   }
 
   @Override
@@ -315,8 +319,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   }
 
   @Override
-  public List<OutboxRow> parkedRows(String token, int most, long bytes) {
-    return parkedRows.readFirstRows(parseKeyDigest(token), most, bytes);
+  public List<OutboxRow> parkedRows(String token, int maxRows, long maxBytes) {
+    return parkedRows.readFirstRows(parseKeyDigest(token), maxRows, maxBytes);
   }
 
   @Override
@@ -327,26 +331,27 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   }
 
   @Override
-  public boolean correct(String token, Message corrected, String who) {
+  public boolean correct(String token, Message corrected, String operatorName) {
     String id = Names.requireNonBlank("message id", corrected.id().orElse(""));
     return parseKeyDigest(token).equals(new Binary(OutboxMessages.keyDigest(corrected)))
-        && replaceParkedMessage(token, id, corrected, who);
+        && replaceOrDropAndUnpark(token, id, corrected, operatorName);
   }
 
   @Override
-  public boolean drop(String token, String messageId, String who) {
-    return replaceParkedMessage(token, messageId, null, who);
+  public boolean drop(String token, String messageId, String operatorName) {
+    return replaceOrDropAndUnpark(token, messageId, null, operatorName);
   }
 
-  private boolean replaceParkedMessage(
-      String token, String id, @Nullable Message replacement, String who) {
-    Objects.requireNonNull(who);
+  private boolean replaceOrDropAndUnpark(
+      String token, String id, @Nullable Message replacement, String operatorName) {
+    Objects.requireNonNull(operatorName);
     Instant now =
         Instant.ofEpochMilli(mongo.runOperation("Reading the time", mongo::queryNowMillis));
     boolean replaced = parkedRows.replaceAndUnpark(parseKeyDigest(token), id, replacement);
     if (replaced) {
       String verb = replacement == null ? "dropped" : "corrected";
-      ChangeLog.record(who, now, "%s message %s of outbox %s".formatted(verb, id, name));
+      ChangeLog.logOperatorAction(
+          operatorName, now, "%s message %s of outbox %s".formatted(verb, id, name));
       wake();
     }
     return replaced;
@@ -362,8 +367,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public Pending pending(int most) {
-    return rows.countPending(most);
+  public Pending pending(int maxCountedRows) {
+    return rows.countPending(maxCountedRows);
   }
 
   @Override
@@ -377,7 +382,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public int lanes() {
-    return OutboxMessages.LANES;
+    return OutboxMessages.LANE_COUNT;
   }
 
   /**
@@ -386,7 +391,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public boolean numbered() {
-    return settings.source != null;
+    return settings.keySequenceSource != null;
   }
 
   /**
@@ -394,10 +399,10 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public Listening listen(Runnable woken) {
-    Runnable own = () -> woken.run(); // a separate object for each relay
-    listeners.add(own);
-    return () -> listeners.remove(own);
+  public Listening listen(Runnable wakeRelay) {
+    Runnable own = () -> wakeRelay.run(); // a separate object for each relay
+    relayWakeCallbacks.add(own);
+    return () -> relayWakeCallbacks.remove(own);
   }
 
   /**
@@ -414,8 +419,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public boolean isUnchanged(String relay, Standing known) {
-    return lanes.isUnchanged(relay, known);
+  public boolean isUnchanged(String relay, Standing lastStanding) {
+    return lanes.isRelayStandingUnchanged(relay, lastStanding);
   }
 
   /**
@@ -423,8 +428,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public List<LaneLease> take(String relay, int most, Duration lease) {
-    return lanes.acquireFreeLanes(relay, most, lease);
+  public List<LaneLease> take(String relay, int maxLanes, Duration lease) {
+    return lanes.acquireFreeLanes(relay, maxLanes, lease);
   }
 
   /**
@@ -459,8 +464,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-    return readFirst(List.of(lease), most, bytes).getOrDefault(lease, List.of());
+  public List<OutboxRow> read(LaneLease lease, int maxRows, long maxBytes) {
+    return readFirst(List.of(lease), maxRows, maxBytes).getOrDefault(lease, List.of());
   }
 
   /**
@@ -468,9 +473,11 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public Map<LaneLease, List<OutboxRow>> readFirst(List<LaneLease> leases, int most, long bytes) {
+  public Map<LaneLease, List<OutboxRow>> readFirst(
+      List<LaneLease> leases, int maxRowsPerLane, long maxBytes) {
     return readUnknown(
-        leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, most)).toList(), bytes);
+        leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, maxRowsPerLane)).toList(),
+        maxBytes);
   }
 
   /**
@@ -478,8 +485,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> reads, long bytes) {
-    return readFrom(reads.stream().map(LaneSeek::fromStart).toList(), bytes).rows();
+  public Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> reads, long maxBytes) {
+    return readFrom(reads.stream().map(LaneSeek::fromStart).toList(), maxBytes).rows();
   }
 
   /**
@@ -487,8 +494,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public LanePages readFrom(List<LaneSeek> seeks, long bytes) {
-    return laneScan.read(seeks, bytes);
+  public LanePages readFrom(List<LaneSeek> seeks, long maxBytes) {
+    return laneScan.read(seeks, maxBytes);
   }
 
   /**
@@ -497,10 +504,10 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public Map<LaneLease, List<OutboxRow>> readAfter(
-      Map<LaneLease, Long> positions, int most, long bytes) {
+      Map<LaneLease, Long> positions, int maxRowsPerLane, long maxBytes) {
     List<LaneSeek> seeks = new ArrayList<>();
-    positions.forEach((lease, id) -> seeks.add(Seeks.after(lease, id, Set.of(), most)));
-    return readFrom(seeks, bytes).rows();
+    positions.forEach((lease, id) -> seeks.add(Seeks.after(lease, id, Set.of(), maxRowsPerLane)));
+    return readFrom(seeks, maxBytes).rows();
   }
 
   /**
@@ -509,8 +516,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public List<OutboxRow> readExcept(
-      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
-    return readFrom(List.of(Seeks.after(lease, after, keys, most)), bytes)
+      LaneLease lease, Set<SequenceKey> excludedKeys, long afterRowId, int maxRows, long maxBytes) {
+    return readFrom(List.of(Seeks.after(lease, afterRowId, excludedKeys, maxRows)), maxBytes)
         .rows()
         .getOrDefault(lease, List.of());
   }
@@ -520,8 +527,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public long sumOfIds(LaneLease lease, long last) {
-    return laneScan.sumOfIds(lease.lane(), last);
+  public long sumOfIds(LaneLease lease, long lastRowId) {
+    return laneScan.sumOfIds(lease.lane(), lastRowId);
   }
 
   /**
@@ -529,8 +536,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public boolean finish(LaneLease lease, List<Long> ids) {
-    return finishAll(Map.of(lease, ids)).isEmpty();
+  public boolean finish(LaneLease lease, List<Long> confirmedRowIds) {
+    return finishAll(Map.of(lease, confirmedRowIds)).isEmpty();
   }
 
   /**
@@ -538,8 +545,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmed) {
-    return rows.deleteByIds(confirmed);
+  public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmedRowIds) {
+    return rows.deleteByIds(confirmedRowIds);
   }
 
   /**
@@ -547,8 +554,9 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   @Override
-  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
-    return rows.deleteIfUnchanged(confirmed);
+  public Set<LaneLease> finishMessages(
+      Map<LaneLease, Map<Long, String>> confirmedMessageIdsByRowId) {
+    return rows.deleteIfUnchanged(confirmedMessageIdsByRowId);
   }
 
   /**
@@ -599,7 +607,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   }
 
   /**
-   * The records of the broker that this state belongs to.
+   * The store that records which broker the messages of this outbox belong to.
    *
    * @hidden for Bowline's engine
    */

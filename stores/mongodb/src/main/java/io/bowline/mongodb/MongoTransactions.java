@@ -26,7 +26,7 @@ public interface MongoTransactions {
    */
   @Internal
   static ClientSession adopt(ClientSession session, Duration timeout) {
-    Transactions.setTimeout(session, timeout);
+    Transactions.restartWithTimeout(session, timeout);
     return Transactions.withCommitRetries(session);
   }
 

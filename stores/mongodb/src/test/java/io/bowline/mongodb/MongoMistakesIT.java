@@ -113,7 +113,7 @@ final class MongoMistakesIT {
             MongoClientSettings.getDefaultCodecRegistry());
     try (MongoClient client =
         MongoClients.create(TestDatabase.settings().codecRegistry(codecs).build())) {
-      assertEquals(Duration.ofSeconds(60), new Mongo(client, name).transactionLifetime());
+      assertEquals(Duration.ofSeconds(60), new Mongo(client, name).queryTransactionLifetimeLimit());
     }
   }
 }

@@ -147,7 +147,7 @@ final class ReleasedCollectionsWriter {
     inbox.batchHandler((messages, session) -> {}).handle(processed());
     MongoGapStore gaps = MongoGapStore.in(TestDatabase.client(), TestDatabase.NAME);
     assertTrue(gaps.save(gaps.claim(LANE), CHAINS));
-    assertTrue(gaps.placements().orElseThrow().replace(null, MOVING));
+    assertTrue(gaps.placements().orElseThrow().compareAndSet(null, MOVING));
 
     Path folder = Files.createDirectories(Path.of("target", "released"));
     Files.write(

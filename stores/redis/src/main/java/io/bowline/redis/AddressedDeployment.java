@@ -87,11 +87,12 @@ final class AddressedDeployment implements Deployment {
   }
 
   @Override
-  public List<Object> run(Script script, String[] keys, byte[][] values) throws TimeoutException {
+  public List<Object> runScript(Script script, String[] keys, byte[][] values)
+      throws TimeoutException {
     try {
-      return detectedDeployment.run(script, keys, values);
+      return detectedDeployment.runScript(script, keys, values);
     } catch (ClusterFound nothingSent) {
-      return switchToCluster().run(script, keys, values);
+      return switchToCluster().runScript(script, keys, values);
     }
   }
 

@@ -32,7 +32,7 @@ final class Cluster implements Deployment {
    * The longest time for which calls to a silent node fail at once: 15 s. A thread that renews
    * leases one after another would otherwise wait so often that those on healthy shards expire.
    */
-  private static final Duration FAIL_FAST_PERIOD = Duration.ofSeconds(15);
+  private static final Duration SILENT_NODE_FAIL_FAST_PERIOD = Duration.ofSeconds(15);
 
   private final RedisClusterClient client;
   private final DurabilityWarnings durabilityWarnings = new DurabilityWarnings();
@@ -40,7 +40,7 @@ final class Cluster implements Deployment {
       new CurrentLink<>(this::connect);
 
   /** Since when nodes are silent, by {@link System#nanoTime}. */
-  private final Map<Node, Long> silentSinceNanos = new ConcurrentHashMap<>();
+  private final Map<Node, Long> silentSinceNanosByNode = new ConcurrentHashMap<>();
 
   private volatile boolean hasEverConnected;
   private boolean reconnecting;
@@ -71,12 +71,13 @@ final class Cluster implements Deployment {
       throw unreachable;
     }
     hasEverConnected = true;
-    probePrimaries(connection);
+    probePrimariesInBackground(connection);
     return new Link<>(connection, connection.async());
   }
 
   @Override
-  public List<Object> run(Script script, String[] keys, byte[][] values) throws TimeoutException {
+  public List<Object> runScript(Script script, String[] keys, byte[][] values)
+      throws TimeoutException {
     try (Link<StatefulRedisClusterConnection<String, byte[]>> link = currentLink.acquire()) {
       try {
         return runOnPrimaryOfSlot(link, script, keys, values);
@@ -101,7 +102,7 @@ final class Cluster implements Deployment {
       throw new IllegalStateException("no node of the cluster serves slot " + slot);
     }
     Node node = Node.of(primary);
-    Long since = silentSinceNanos.get(node);
+    Long since = silentSinceNanosByNode.get(node);
     if (since != null && isInFailFastPeriod(since)) {
       throw new IllegalStateException("the cluster's node " + node + " does not answer");
     }
@@ -111,13 +112,13 @@ final class Cluster implements Deployment {
       }
       return link.run(script, keys, values);
     } catch (TimeoutException | RedisConnectionException unreachable) {
-      silentSinceNanos.put(node, System.nanoTime());
+      silentSinceNanosByNode.put(node, System.nanoTime());
       throw unreachable;
     }
   }
 
   private static boolean isInFailFastPeriod(long sinceNanos) {
-    return System.nanoTime() - sinceNanos < FAIL_FAST_PERIOD.toNanos();
+    return System.nanoTime() - sinceNanos < SILENT_NODE_FAIL_FAST_PERIOD.toNanos();
   }
 
   /**
@@ -130,19 +131,20 @@ final class Cluster implements Deployment {
             .anyMatch(String.valueOf(failure.getMessage())::startsWith);
   }
 
-  private void reconnectInBackground(Link<StatefulRedisClusterConnection<String, byte[]>> old) {
-    if (!currentLink.isCurrent(old) || !tryBeginReconnect()) {
+  private void reconnectInBackground(
+      Link<StatefulRedisClusterConnection<String, byte[]>> failedLink) {
+    if (!currentLink.isCurrent(failedLink) || !tryBeginReconnect()) {
       return;
     }
-    silentSinceNanos.values().removeIf(since -> !isInFailFastPeriod(since));
+    silentSinceNanosByNode.values().removeIf(since -> !isInFailFastPeriod(since));
     var unused =
         CompletableFuture.completedFuture(client)
             .thenCompose(RedisClusterClient::refreshPartitionsAsync)
             .thenCompose(refreshed -> client.connectAsync(RedisAccess.CODEC))
             .thenAccept(
                 next -> {
-                  currentLink.replace(old, new Link<>(next, next.async()));
-                  probePrimaries(next);
+                  currentLink.replace(failedLink, new Link<>(next, next.async()));
+                  probePrimariesInBackground(next);
                 })
             .whenComplete((renewed, failure) -> endReconnect(failure));
   }
@@ -164,7 +166,8 @@ final class Cluster implements Deployment {
   }
 
   /** Finds out in the background which primaries answer, and whether they may lose data. */
-  private void probePrimaries(StatefulRedisClusterConnection<String, byte[]> connection) {
+  private void probePrimariesInBackground(
+      StatefulRedisClusterConnection<String, byte[]> connection) {
     for (RedisClusterNode member : connection.getPartitions()) {
       if (member.is(RedisClusterNode.NodeFlag.UPSTREAM) && !member.hasNoSlots()) {
         Node node = Node.of(member);
@@ -176,7 +179,7 @@ final class Cluster implements Deployment {
                     (info, failure) -> {
                       if (failure == null
                           || failure.getCause() instanceof RedisCommandExecutionException) {
-                        silentSinceNanos.remove(node);
+                        silentSinceNanosByNode.remove(node);
                         durabilityWarnings.logNewRisks(failure == null ? info : "");
                       }
                     });

@@ -68,12 +68,12 @@ final class CurrentLink<C extends StatefulConnection<String, byte[]>> {
     }
   }
 
-  synchronized boolean isCurrent(Link<C> open) {
-    return linkFuture != null && linkFuture.getNow(null) == open;
+  synchronized boolean isCurrent(Link<C> link) {
+    return linkFuture != null && linkFuture.getNow(null) == link;
   }
 
   /** Makes the next caller open a new connection, unless this one has been replaced already. */
-  void discard(Link<C> old) {
+  void discardIfCurrent(Link<C> old) {
     if (swapIfCurrent(old, null)) {
       old.close();
     }

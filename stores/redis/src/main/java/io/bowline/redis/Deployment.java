@@ -11,7 +11,7 @@ interface Deployment {
   Duration MIN_RECONNECT_INTERVAL = Duration.ofSeconds(1);
 
   /** Runs a script at most once, on the primary that has its keys. */
-  List<Object> run(Script script, String[] keys, byte[][] values) throws TimeoutException;
+  List<Object> runScript(Script script, String[] keys, byte[][] values) throws TimeoutException;
 
   /** Whether the keys are known to be on several servers, which fail independently. */
   boolean isSharded();

@@ -23,7 +23,10 @@ final class Link<C extends StatefulConnection<String, byte[]>> implements AutoCl
   final C connection;
   private final RedisScriptingAsyncCommands<String, byte[]> scriptCommands;
 
-  /** The running calls, and one more until the link is replaced. */
+  /**
+   * The number of running calls that use this connection, plus one until the connection is
+   * replaced.
+   */
   private final AtomicInteger referenceCount = new AtomicInteger(1);
 
   private volatile long lastAnswerNanos = System.nanoTime();
@@ -53,14 +56,14 @@ final class Link<C extends StatefulConnection<String, byte[]>> implements AutoCl
   }
 
   /** Whether no answer arrived since this time of {@link System#nanoTime}. */
-  boolean isSilentSince(long nanos) {
-    return lastAnswerNanos - nanos < 0;
+  boolean isSilentSince(long sinceNanos) {
+    return lastAnswerNanos - sinceNanos < 0;
   }
 
   /** Waits at most {@link RedisAccess#ANSWER_WITHIN}, or the client's own timeout. */
-  static <T> T awaitAnswer(Future<T> asked) throws TimeoutException {
+  static <T> T awaitAnswer(Future<T> pendingAnswer) throws TimeoutException {
     try {
-      return asked.get(RedisAccess.ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
+      return pendingAnswer.get(RedisAccess.ANSWER_WITHIN.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("Interrupted while waiting for its answer", e);
@@ -75,8 +78,8 @@ final class Link<C extends StatefulConnection<String, byte[]>> implements AutoCl
     } catch (CancellationException e) {
       throw new IllegalStateException("cancelled, because the connection is closed", e);
     } finally {
-      if (asked instanceof RedisFuture) {
-        asked.cancel(true); // a command that was not written yet is then never written
+      if (pendingAnswer instanceof RedisFuture) {
+        pendingAnswer.cancel(true); // a command that was not written yet is then never written
       }
     }
   }

@@ -95,19 +95,20 @@ public final class RedisAccess implements AutoCloseable {
   /**
    * Runs a script.
    *
-   * @param what the operation, for error messages: {@code "Saving lane 3"}
+   * @param description the operation, for error messages: {@code "Saving lane 3"}
    * @param keys all in one slot of a cluster
    * @return its answer: texts as bytes, numbers as Long
    * @throws RedisStoreException if it failed, or its result is unknown
    */
-  List<Object> runScript(String what, Script script, List<String> keys, Object... arguments) {
+  List<Object> runScript(
+      String description, Script script, List<String> keys, Object... arguments) {
     String[] names = keys.toArray(String[]::new);
     byte[][] values = Values.encodeArguments(arguments);
     try {
-      return deployment.run(script, names, values);
+      return deployment.runScript(script, names, values);
     } catch (RuntimeException | TimeoutException failure) {
       throw new RedisStoreException(
-          what + " in Redis failed: " + describeFailure(failure), failure);
+          description + " in Redis failed: " + describeFailure(failure), failure);
     }
   }
 

@@ -25,7 +25,7 @@ final class RedisAddress {
    * Matches an address with several hosts. Its groups are the scheme with the login, the
    * comma-separated hosts, and the rest.
    */
-  private static final Pattern SEVERAL_NODES =
+  private static final Pattern MULTI_HOST_ADDRESS =
       Pattern.compile("(rediss?://(?:[^/?#]*@)?)([^/?#@,]*,[^/?#@]*)((?:[/?#].*)?)");
 
   private RedisAddress() {}
@@ -35,9 +35,9 @@ final class RedisAddress {
    *
    * @throws IllegalArgumentException if the address is invalid
    */
-  static List<RedisURI> parse(String typed) {
-    String address = TypedText.cleanAddress(typed);
-    Matcher several = SEVERAL_NODES.matcher(address);
+  static List<RedisURI> parse(String rawAddress) {
+    String address = TypedText.cleanAddress(rawAddress);
+    Matcher several = MULTI_HOST_ADDRESS.matcher(address);
     if (!several.matches()) {
       return List.of(parseUri(address));
     }

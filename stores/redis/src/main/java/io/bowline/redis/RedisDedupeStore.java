@@ -24,7 +24,7 @@ public final class RedisDedupeStore implements DedupeStore {
   /** The default lease: 1 min. */
   public static final Duration DEFAULT_LEASE = Duration.ofMinutes(1);
 
-  /** The default of {@link #retention}: 30 days. */
+  /** The default of {@link #remembers(Duration)}: 30 days. */
   public static final Duration DEFAULT_REMEMBERS = Duration.ofDays(30);
 
   /**
@@ -47,7 +47,7 @@ public final class RedisDedupeStore implements DedupeStore {
    * Claims a message. ARGV: token, lease, how long a key is kept. Returns 0, the remaining time of
    * another lease, or -1 if the message was processed.
    */
-  private static final Script CLAIM =
+  private static final Script CLAIM_MESSAGE =
       Script.of(
           SCRIPT_PRELUDE
               + """
@@ -106,10 +106,10 @@ public final class RedisDedupeStore implements DedupeStore {
               return {}
               """);
 
-  private static final long RESULT_PROCESSED = -1;
+  private static final long RESULT_ALREADY_PROCESSED = -1;
 
   /** Marks the claim tokens of those versions of Bowline that support derived ids. */
-  private static final String TOKEN_PREFIX = "v2-";
+  private static final String CLAIM_TOKEN_VERSION_PREFIX = "v2-";
 
   private final RedisAccess redis;
   private final Duration lease;
@@ -133,8 +133,9 @@ public final class RedisDedupeStore implements DedupeStore {
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
-  public RedisDedupeStore lease(Duration other) {
-    return new RedisDedupeStore(redis, Durations.requireAtLeastOneMilli("lease", other), retention);
+  public RedisDedupeStore lease(Duration leaseDuration) {
+    return new RedisDedupeStore(
+        redis, Durations.requireAtLeastOneMilli("lease", leaseDuration), retention);
   }
 
   /**
@@ -143,9 +144,9 @@ public final class RedisDedupeStore implements DedupeStore {
    *
    * @throws IllegalArgumentException if it is shorter than 1 ms
    */
-  public RedisDedupeStore remembers(Duration other) {
+  public RedisDedupeStore remembers(Duration newRetention) {
     return new RedisDedupeStore(
-        redis, lease, Durations.requireAtLeastOneMilli("time to remember", other));
+        redis, lease, Durations.requireAtLeastOneMilli("time to remember", newRetention));
   }
 
   @Override
@@ -163,10 +164,10 @@ public final class RedisDedupeStore implements DedupeStore {
     return "the dedupe store in Redis";
   }
 
-  private List<Object> runForClaim(String what, Script script, Claim claim) {
+  private List<Object> runScriptForClaim(String operation, Script script, Claim claim) {
     DedupeKey message = claim.message();
     return redis.runScript(
-        what + " " + message,
+        operation + " " + message,
         script,
         List.of(Keys.of("dedupe", message.topic(), message.group(), message.messageId())),
         claim.token(),
@@ -176,33 +177,42 @@ public final class RedisDedupeStore implements DedupeStore {
 
   @Override
   public Answer claim(DedupeKey message) {
-    Claim claim = new Claim(message, TOKEN_PREFIX + UUID.randomUUID() + "/" + lease.toMillis());
+    Claim claim =
+        new Claim(message, CLAIM_TOKEN_VERSION_PREFIX + UUID.randomUUID() + "/" + lease.toMillis());
     long result =
-        DerivedId.parse(message.messageId()).map(id -> readLegacyRecord(message, id)).orElse(0L);
+        DerivedId.parse(message.messageId())
+            .map(id -> readLegacyClaimResult(message, id))
+            .orElse(0L);
     if (result == 0) {
-      result = Values.toLong(runForClaim("Claiming", CLAIM, claim).get(0));
+      result = Values.toLong(runScriptForClaim("Claiming", CLAIM_MESSAGE, claim).get(0));
     }
-    if (result == RESULT_PROCESSED) {
+    if (result == RESULT_ALREADY_PROCESSED) {
       return new Answer.Done();
     }
     return result == 0 ? new Answer.Mine(claim) : new Answer.Busy(Duration.ofMillis(result));
   }
 
   /**
-   * What an earlier version recorded for a message with a derived id, as {@link #CLAIM} says it.
+   * What an earlier version recorded for a message with a derived id, as {@link #CLAIM_MESSAGE}
+   * says it.
    */
-  private long readLegacyRecord(DedupeKey message, DerivedId id) {
-    DedupeKey base = new DedupeKey(message.topic(), message.group(), id.base());
+  private long readLegacyClaimResult(DedupeKey message, DerivedId id) {
+    DedupeKey base = new DedupeKey(message.topic(), message.group(), id.baseId());
     List<Object> found =
-        runForClaim("Looking up", READ_LEGACY_RECORD, new Claim(base, TOKEN_PREFIX));
+        runScriptForClaim(
+            "Looking up", READ_LEGACY_RECORD, new Claim(base, CLAIM_TOKEN_VERSION_PREFIX));
     long result = Values.toLong(found.get(0));
-    return result == RESULT_PROCESSED && id.isNewerThan(Values.toLong(found.get(1))) ? 0 : result;
+    return result == RESULT_ALREADY_PROCESSED && id.isNewerThan(Values.toLong(found.get(1)))
+        ? 0
+        : result;
   }
 
   /** Whether a message is still remembered as processed. Changes nothing. */
   public boolean isDone(DedupeKey message) {
     return Values.toLong(
-            runForClaim("Looking up", IS_PROCESSED, new Claim(message, TOKEN_PREFIX)).get(0))
+            runScriptForClaim(
+                    "Looking up", IS_PROCESSED, new Claim(message, CLAIM_TOKEN_VERSION_PREFIX))
+                .get(0))
         == 1;
   }
 
@@ -211,7 +221,7 @@ public final class RedisDedupeStore implements DedupeStore {
     RedisStoreException first = null;
     for (Claim claim : claims) { // the claims may be in different slots of a cluster
       try {
-        runForClaim("Extending", EXTEND_LEASE, claim);
+        runScriptForClaim("Extending", EXTEND_LEASE, claim);
       } catch (RedisStoreException failure) {
         if (!redis.isSharded()) {
           throw failure;
@@ -226,11 +236,12 @@ public final class RedisDedupeStore implements DedupeStore {
 
   @Override
   public boolean done(Claim claim) {
-    return Values.toLong(runForClaim("Recording as processed", MARK_PROCESSED, claim).get(0)) == 1;
+    return Values.toLong(runScriptForClaim("Recording as processed", MARK_PROCESSED, claim).get(0))
+        == 1;
   }
 
   @Override
   public void release(Claim claim) {
-    runForClaim("Releasing", RELEASE_CLAIM, claim);
+    runScriptForClaim("Releasing", RELEASE_CLAIM, claim);
   }
 }

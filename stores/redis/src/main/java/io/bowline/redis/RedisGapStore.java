@@ -40,7 +40,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
    * The score of a chain with missing numbers, which is above every age. Open chains are found by
    * this score, and earlier versions, which remove the lowest scores, keep them too.
    */
-  private static final long OPEN_CHAIN_SCORE = 1L << 52;
+  private static final long SORT_SCORE_OF_CHAIN_WITH_GAPS = 1L << 52;
 
   private static final long RESULT_CLAIM_LOST = 0;
 
@@ -149,23 +149,26 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   @Override
   public Claim claim(GroupLane lane) {
     Claim all = registerLaneAndClaim(lane, 0, List.of());
-    return new Claim(lane, all.number(), deleteOldChains(all, all.chains()));
+    return new Claim(lane, all.number(), deleteOldChainsAndReturnRest(all, all.chains()));
   }
 
   @Override
-  public Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
+  public Claim claimPart(GroupLane lane, Set<Gap.Chain> wantedChains) {
     return registerLaneAndClaim(
         lane,
-        OPEN_CHAIN_SCORE,
-        wanted.stream().map(chain -> chainField(chain.source(), chain.epoch())).toList());
+        SORT_SCORE_OF_CHAIN_WITH_GAPS,
+        wantedChains.stream()
+            .map(chain -> hashFieldOfChain(chain.source(), chain.epoch()))
+            .toList());
   }
 
-  private Claim registerLaneAndClaim(GroupLane lane, long lowestScore, List<String> wanted) {
+  private Claim registerLaneAndClaim(
+      GroupLane lane, long minScoreOfChainsToRead, List<String> extraChainFields) {
     String what = "Claiming " + lane;
     redis.runScript(
         what, REGISTER_LANE, List.of(lanesKey(lane.topic(), lane.group())), lane.lane());
-    List<Object> values = new ArrayList<>(List.of(ownerId, lowestScore));
-    values.addAll(wanted);
+    List<Object> values = new ArrayList<>(List.of(ownerId, minScoreOfChainsToRead));
+    values.addAll(extraChainFields);
     List<Object> found = redis.runScript(what, CLAIM_LANE, redisKeysOfLane(lane), values.toArray());
     List<ChainState> chains = decodeChains(found.subList(1, found.size()));
     return new Claim(lane, (Long) found.get(0), chains.stream().distinct().toList());
@@ -174,7 +177,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   @Override
   public Optional<ChainState> find(Gap.Chain chain) {
     List<String> keys = redisKeysOfLane(new GroupLane(chain.topic(), chain.group(), chain.lane()));
-    String field = chainField(chain.source(), chain.epoch());
+    String field = hashFieldOfChain(chain.source(), chain.epoch());
     return decodeChains(redis.runScript("Reading " + chain, FIND_CHAIN, keys, field)).stream()
         .findFirst();
   }
@@ -183,23 +186,24 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   public void trim(Claim claim) {
     GroupLane lane = claim.lane();
     var unused =
-        deleteOldChains(
+        deleteOldChainsAndReturnRest(
             claim,
             decodeChains(
                 redis.runScript("Reading " + lane, READ_CHAINS_BY_AGE, redisKeysOfLane(lane))));
   }
 
   /** Removes the old ones of a lane's chains, and returns the others. */
-  private List<ChainState> deleteOldChains(Claim claim, List<ChainState> oldestFirst) {
+  private List<ChainState> deleteOldChainsAndReturnRest(Claim claim, List<ChainState> oldestFirst) {
     List<ChainState> newestFirst = new ArrayList<>(oldestFirst);
     Collections.reverse(newestFirst);
     Set<ChainState> surplus = ChainRetention.chainsToRemove(newestFirst);
     List<ChainState> open = oldestFirst.stream().filter(ChainRetention::hasMissingNumbers).toList();
     if (!surplus.isEmpty() || !open.isEmpty()) {
       List<Object> values =
-          new ArrayList<>(List.of(claim.number(), ownerId, OPEN_CHAIN_SCORE, surplus.size()));
+          new ArrayList<>(
+              List.of(claim.number(), ownerId, SORT_SCORE_OF_CHAIN_WITH_GAPS, surplus.size()));
       Stream.concat(surplus.stream(), open.stream())
-          .forEach(chain -> values.add(chainField(chain.source(), chain.epoch())));
+          .forEach(chain -> values.add(hashFieldOfChain(chain.source(), chain.epoch())));
       GroupLane lane = claim.lane();
       redis.runScript(
           "Removing old chains of " + lane, TRIM_CHAINS, redisKeysOfLane(lane), values.toArray());
@@ -207,12 +211,12 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
     return oldestFirst.stream().filter(chain -> !surplus.contains(chain)).toList();
   }
 
-  private static String chainField(String source, long epoch) {
+  private static String hashFieldOfChain(String source, long epoch) {
     return Long.toHexString(epoch) + "/" + source;
   }
 
-  private static List<ChainState> decodeChains(List<Object> found) {
-    return found.stream().map(state -> ChainStateCodec.read((byte[]) state)).toList();
+  private static List<ChainState> decodeChains(List<Object> encodedStates) {
+    return encodedStates.stream().map(state -> ChainStateCodec.read((byte[]) state)).toList();
   }
 
   private static String lanesKey(String topic, String group) {
@@ -225,17 +229,17 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   }
 
   @Override
-  public boolean save(Claim claim, List<ChainState> changed) {
-    return save(claim, changed, saveCounter.incrementAndGet());
+  public boolean save(Claim claim, List<ChainState> changedChains) {
+    return save(claim, changedChains, saveCounter.incrementAndGet());
   }
 
   /** Saves chains under a save number, and does nothing if a later save came first. */
-  boolean save(Claim claim, List<ChainState> changed, long saveNumber) {
+  boolean save(Claim claim, List<ChainState> changedChains, long saveNumber) {
     List<Object> values = new ArrayList<>(List.of(claim.number(), ownerId, saveNumber));
-    for (ChainState chain : changed) {
-      values.add(chainField(chain.source(), chain.epoch()));
+    for (ChainState chain : changedChains) {
+      values.add(hashFieldOfChain(chain.source(), chain.epoch()));
       values.add(ChainStateCodec.write(chain));
-      values.add(ChainRetention.hasMissingNumbers(chain) ? OPEN_CHAIN_SCORE : 0);
+      values.add(ChainRetention.hasMissingNumbers(chain) ? SORT_SCORE_OF_CHAIN_WITH_GAPS : 0);
     }
     GroupLane lane = claim.lane();
     List<Object> saved =
@@ -260,7 +264,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   }
 
   /**
-   * The records of the broker that this state belongs to.
+   * The store that records which broker the saved gap state belongs to.
    *
    * @hidden for Bowline's engine
    */

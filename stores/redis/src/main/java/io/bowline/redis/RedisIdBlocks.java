@@ -17,7 +17,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * Redis's clock is not set back.
  */
 public final class RedisIdBlocks implements IdBlocks {
-  /** Lua counts exactly up to 2^53: in microseconds, until the year 2305. */
+  /**
+   * Reserves a block of numbers, and returns its last one. Lua counts exactly up to 2^53, which as
+   * microseconds since 2020 lasts until the year 2305.
+   */
   private static final Script RESERVE_BLOCK =
       Script.of(
           """
@@ -53,16 +56,16 @@ public final class RedisIdBlocks implements IdBlocks {
   }
 
   @Override
-  public IdBlock reserve(int most) {
+  public IdBlock reserve(int maxNumbers) {
     List<Object> result =
         redis.runScript(
             "Reserving numbers for ids",
             RESERVE_BLOCK,
             List.of(counterKey),
-            most,
+            maxNumbers,
             highestReserved.get());
     long last = Values.toLong(result.get(0));
     highestReserved.accumulateAndGet(last, Math::max);
-    return new IdBlock(last - most + 1, most);
+    return new IdBlock(last - maxNumbers + 1, maxNumbers);
   }
 }

@@ -50,12 +50,12 @@ public final class RedisKeySequences implements KeySequences {
   /**
    * {@inheritDoc}
    *
-   * @param longest is ignored: the limit is {@link RedisAccess#ANSWER_WITHIN}, 5 s
+   * @param timeout is ignored: the limit is {@link RedisAccess#ANSWER_WITHIN}, 5 s
    * @throws RedisStoreException if Redis fails or does not answer in time; the numbers may be used
    *     up
    */
   @Override
-  public List<Long> next(String source, List<SequenceKey> keys, Duration longest) {
+  public List<Long> next(String source, List<SequenceKey> keys, Duration timeout) {
     if (keys.isEmpty()) {
       return List.of();
     }

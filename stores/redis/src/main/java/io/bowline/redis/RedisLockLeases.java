@@ -105,14 +105,14 @@ public final class RedisLockLeases implements LockLeases {
   }
 
   @Override
-  public Optional<LockLease> take(String name, String owner, Duration length) {
+  public Optional<LockLease> take(String name, String owner, Duration leaseDuration) {
     List<Object> result =
         redis.runScript(
             "Taking the lock of " + name,
             ACQUIRE_LOCK,
             redisKeysOfLock(name),
             owner,
-            length.toMillis(),
+            leaseDuration.toMillis(),
             KEPT.toMillis());
     return result.isEmpty()
         ? Optional.empty()
@@ -120,14 +120,14 @@ public final class RedisLockLeases implements LockLeases {
   }
 
   @Override
-  public boolean renew(LockLease lease, Duration length) {
+  public boolean renew(LockLease lease, Duration leaseDuration) {
     List<Object> result =
         redis.runScript(
             "Renewing the lock of " + lease.name(),
             RENEW_LEASE,
             redisKeysOfLock(lease.name()),
             lease.owner(),
-            length.toMillis(),
+            leaseDuration.toMillis(),
             KEPT.toMillis());
     return Values.toLong(result.get(0)) == 1;
   }

@@ -54,7 +54,7 @@ final class RedisPlacements implements PlacementStore {
 
   /** Compares the stored bytes, which may have fields of a later version. */
   @Override
-  public boolean replace(@Nullable Placement expected, Placement next) {
+  public boolean compareAndSet(@Nullable Placement expected, Placement next) {
     List<Object> found = readEncoded(next.owner());
     if (!decodePlacements(found).equals(Stream.ofNullable(expected).toList())) {
       return false;

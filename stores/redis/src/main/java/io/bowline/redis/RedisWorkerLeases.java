@@ -101,13 +101,13 @@ public final class RedisWorkerLeases implements WorkerLeases {
   private static final long RESULT_BLOCKED_AFTER_RESTART = -2;
 
   private final RedisAccess redis;
-  private final String name;
+  private final String workerIdPoolName;
   private final String hashKey;
 
-  private RedisWorkerLeases(RedisAccess redis, String name) {
+  private RedisWorkerLeases(RedisAccess redis, String workerIdPoolName) {
     this.redis = redis;
-    this.name = name;
-    this.hashKey = "bowline:workers:" + name;
+    this.workerIdPoolName = workerIdPoolName;
+    this.hashKey = "bowline:workers:" + workerIdPoolName;
   }
 
   /**
@@ -136,7 +136,7 @@ public final class RedisWorkerLeases implements WorkerLeases {
     int count = range.last() - range.first() + 1;
     List<Object> result =
         redis.runScript(
-            "Taking a worker id of " + name,
+            "Taking a worker id of " + workerIdPoolName,
             ACQUIRE_WORKER_ID,
             List.of(hashKey),
             leaseAndCoolDownMillis(terms),
@@ -150,7 +150,7 @@ public final class RedisWorkerLeases implements WorkerLeases {
     if (worker == RESULT_BLOCKED_AFTER_RESTART) {
       throw new IllegalStateException(
           "Redis was restarted or failed over, and may have lost leases of worker ids of "
-              + name
+              + workerIdPoolName
               + ": none is assigned for the next "
               + Values.toLong(result.get(1))
               + " ms, until they have expired");
@@ -164,7 +164,7 @@ public final class RedisWorkerLeases implements WorkerLeases {
   public boolean renew(WorkerLease lease, LeaseTerms terms) {
     List<Object> result =
         redis.runScript(
-            "Renewing worker id " + lease.worker() + " of " + name,
+            "Renewing worker id " + lease.worker() + " of " + workerIdPoolName,
             RENEW_LEASE,
             List.of(hashKey),
             leaseAndCoolDownMillis(terms),
@@ -177,7 +177,7 @@ public final class RedisWorkerLeases implements WorkerLeases {
   @Override
   public void giveBack(WorkerLease lease, LeaseTerms terms) {
     redis.runScript(
-        "Releasing worker id " + lease.worker() + " of " + name,
+        "Releasing worker id " + lease.worker() + " of " + workerIdPoolName,
         RELEASE_LEASE,
         List.of(hashKey),
         leaseAndCoolDownMillis(terms),

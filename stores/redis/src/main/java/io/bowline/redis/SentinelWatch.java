@@ -27,19 +27,19 @@ final class SentinelWatch {
   private static final String FAILOVER_CHANNEL = "+switch-master";
 
   /** How often a subscription is tested while Redis is in use: every 5 s. */
-  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+  private static final Duration SUBSCRIPTION_CHECK_INTERVAL = Duration.ofSeconds(5);
 
   private final AtomicLong primaryChangeCount = new AtomicLong();
-  private final List<Listener> listeners;
+  private final List<Listener> sentinelSubscriptions;
 
   /** Creates a watch that never reports a failover, for a Redis without known sentinels. */
   SentinelWatch() {
-    listeners = List.of();
+    sentinelSubscriptions = List.of();
   }
 
   /** Watches the sentinels of a URI, if it has any. Connects on first use. */
   SentinelWatch(RedisClient client, RedisURI uri) {
-    listeners =
+    sentinelSubscriptions =
         uri.getSentinels().stream()
             .map(sentinel -> new Listener(client, sentinel, uri.getSentinelMasterId()))
             .toList();
@@ -47,12 +47,12 @@ final class SentinelWatch {
 
   /** A number that rises whenever the primary may have changed. Does not wait. */
   long pollPrimaryChangeCount() {
-    listeners.forEach(Listener::checkIfDue);
+    sentinelSubscriptions.forEach(Listener::subscribeOrPingIfDue);
     return primaryChangeCount.get();
   }
 
   void close() {
-    listeners.forEach(Listener::close);
+    sentinelSubscriptions.forEach(Listener::close);
   }
 
   /** The subscription to one sentinel. */
@@ -61,7 +61,7 @@ final class SentinelWatch {
     private final RedisURI sentinel;
     private final String primaryName;
     private @Nullable CompletableFuture<StatefulRedisPubSubConnection<String, String>> connection;
-    private long nextCheckNanos = System.nanoTime();
+    private long nextSubscriptionCheckNanos = System.nanoTime();
     private boolean checkInProgress;
     private boolean lastCheckFailed;
     private boolean closed;
@@ -72,8 +72,8 @@ final class SentinelWatch {
       this.primaryName = primaryName;
     }
 
-    synchronized void checkIfDue() {
-      if (closed || checkInProgress || System.nanoTime() - nextCheckNanos < 0) {
+    synchronized void subscribeOrPingIfDue() {
+      if (closed || checkInProgress || System.nanoTime() - nextSubscriptionCheckNanos < 0) {
         return;
       }
       CompletableFuture<?> answer;
@@ -90,9 +90,10 @@ final class SentinelWatch {
               .whenComplete((ignored, failure) -> onCheckCompleted(failure));
     }
 
-    private RedisFuture<Void> subscribe(StatefulRedisPubSubConnection<String, String> open) {
-      open.addListener(this);
-      return open.async().subscribe(FAILOVER_CHANNEL);
+    private RedisFuture<Void> subscribe(
+        StatefulRedisPubSubConnection<String, String> openConnection) {
+      openConnection.addListener(this);
+      return openConnection.async().subscribe(FAILOVER_CHANNEL);
     }
 
     private synchronized void onCheckCompleted(@Nullable Throwable failure) {
@@ -111,7 +112,7 @@ final class SentinelWatch {
       }
       lastCheckFailed = failure != null;
       checkInProgress = false;
-      nextCheckNanos = System.nanoTime() + CHECK_INTERVAL.toNanos();
+      nextSubscriptionCheckNanos = System.nanoTime() + SUBSCRIPTION_CHECK_INTERVAL.toNanos();
     }
 
     /**

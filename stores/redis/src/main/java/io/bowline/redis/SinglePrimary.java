@@ -26,7 +26,7 @@ final class SinglePrimary implements Deployment {
    * How many changes of the primary the sentinels had reported before the current connection asked
    * them for the primary.
    */
-  private volatile long changeCountAtConnect;
+  private volatile long primaryChangeCountAtConnect;
 
   private long earliestReconnectNanos = System.nanoTime();
 
@@ -39,7 +39,7 @@ final class SinglePrimary implements Deployment {
   private Link<StatefulRedisConnection<String, byte[]>> connect() {
     long changes = sentinels.pollPrimaryChangeCount();
     StatefulRedisConnection<String, byte[]> connection = connector.get();
-    changeCountAtConnect = changes;
+    primaryChangeCountAtConnect = changes;
     durabilityWarnings.logNewRisks(readInfo(connection));
     return new Link<>(connection, connection.async());
   }
@@ -54,34 +54,35 @@ final class SinglePrimary implements Deployment {
   }
 
   @Override
-  public List<Object> run(Script script, String[] keys, byte[][] values) throws TimeoutException {
+  public List<Object> runScript(Script script, String[] keys, byte[][] values)
+      throws TimeoutException {
     try (Link<StatefulRedisConnection<String, byte[]>> link = currentLink.acquire()) {
       try {
-        if (keepIfUsable(link)) {
-          return runDiscardingIfSilent(link, script, keys, values);
+        if (keepIfUsableElseDiscard(link)) {
+          return runAndDiscardLinkIfSilent(link, script, keys, values);
         }
       } catch (RedisCommandExecutionException refused) {
         // The wrong server has written nothing, so the command can be repeated.
-        if (!isWrongServer(refused) || !tryDiscardLink(link, "its server is not the primary")) {
+        if (!isNotPrimaryError(refused) || !tryDiscardLink(link, "its server is not the primary")) {
           throw refused;
         }
       }
     }
     try (Link<StatefulRedisConnection<String, byte[]>> next = currentLink.acquire()) {
-      return runDiscardingIfSilent(next, script, keys, values);
+      return runAndDiscardLinkIfSilent(next, script, keys, values);
     }
   }
 
-  private boolean keepIfUsable(Link<StatefulRedisConnection<String, byte[]>> link) {
-    if (sentinels.pollPrimaryChangeCount() != changeCountAtConnect) {
-      currentLink.discard(link);
+  private boolean keepIfUsableElseDiscard(Link<StatefulRedisConnection<String, byte[]>> link) {
+    if (sentinels.pollPrimaryChangeCount() != primaryChangeCountAtConnect) {
+      currentLink.discardIfCurrent(link);
       return false;
     }
     // Lettuce waits up to 30 s between its own attempts, and a caller's client may make none.
     return link.connection.isOpen() || !tryDiscardLink(link, "the connection was closed");
   }
 
-  private List<Object> runDiscardingIfSilent(
+  private List<Object> runAndDiscardLinkIfSilent(
       Link<StatefulRedisConnection<String, byte[]>> link,
       Script script,
       String[] keys,
@@ -98,7 +99,7 @@ final class SinglePrimary implements Deployment {
     }
   }
 
-  private static boolean isWrongServer(RedisCommandExecutionException refused) {
+  private static boolean isNotPrimaryError(RedisCommandExecutionException refused) {
     String answer = String.valueOf(refused.getMessage());
     return answer.contains("READONLY")
         || answer.startsWith("MASTERDOWN")
@@ -117,7 +118,7 @@ final class SinglePrimary implements Deployment {
     }
     earliestReconnectNanos = now + MIN_RECONNECT_INTERVAL.toNanos();
     log.warn("Reconnecting to Redis, because {}", reason);
-    currentLink.discard(old);
+    currentLink.discardIfCurrent(old);
     return true;
   }
 

@@ -100,8 +100,8 @@ final class ReleasedKeysIT {
     Placement moving = ReleasedKeysWriter.MOVING;
     Placement stored = version >= ReleasedKeys.WITH_PLACEMENTS ? moving : null;
     assertEquals(Stream.ofNullable(stored).toList(), store.read(moving.owner()));
-    Placement moved = moving.movedTo(Objects.requireNonNull(moving.other()), 8);
-    assertTrue(store.replace(stored, moved));
+    Placement moved = moving.movedTo(Objects.requireNonNull(moving.otherBrokerOfMove()), 8);
+    assertTrue(store.compareAndSet(stored, moved));
     assertEquals(List.of(moved), store.read(moving.owner()));
   }
 

@@ -122,7 +122,7 @@ final class ReleasedKeysWriter {
 
     RedisGapStore gaps = RedisGapStore.in(redis);
     assertTrue(gaps.save(gaps.claim(LANE), List.of(PLAIN_CHAIN, RICH_CHAIN)));
-    assertTrue(gaps.placements().orElseThrow().replace(null, MOVING));
+    assertTrue(gaps.placements().orElseThrow().compareAndSet(null, MOVING));
   }
 
   private static Claim claim(RedisDedupeStore store, String id) {

@@ -39,14 +39,14 @@ final class Answer implements BackgroundCallback {
   }
 
   @Override
-  public void processResult(CuratorFramework client, CuratorEvent answered) {
-    if (!answerFuture.complete(answered)) {
-      lateAnswerHandler.accept(resultCodeOf(answered));
+  public void processResult(CuratorFramework client, CuratorEvent event) {
+    if (!answerFuture.complete(event)) {
+      lateAnswerHandler.accept(resultCodeOf(event));
     }
   }
 
-  static Code resultCodeOf(CuratorEvent answered) {
-    Code code = Code.get(answered.getResultCode());
+  static Code resultCodeOf(CuratorEvent event) {
+    Code code = Code.get(event.getResultCode());
     return code == null ? Code.SYSTEMERROR : code;
   }
 
@@ -55,13 +55,13 @@ final class Answer implements BackgroundCallback {
    *
    * @throws ZooKeeperStoreException if none arrives in time
    */
-  CuratorEvent sendAndAwait(Question question, Duration within) {
+  CuratorEvent sendAndAwait(Question request, Duration timeout) {
     try {
-      question.send(this);
-      return answerFuture.get(within.toMillis(), TimeUnit.MILLISECONDS);
+      request.send(this);
+      return answerFuture.get(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException late) {
       return failUnlessAnswered(
-          "no answer within " + within.toMillis() + " ms, so it may have succeeded");
+          "no answer within " + timeout.toMillis() + " ms, so it may have succeeded");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return failUnlessAnswered("interrupted while waiting for the answer");
@@ -73,21 +73,21 @@ final class Answer implements BackgroundCallback {
   }
 
   /** Gives up the wait by throwing, unless the answer has arrived at the last moment. */
-  private CuratorEvent failUnlessAnswered(String why) {
-    ZooKeeperStoreException failure = operationFailure(why);
+  private CuratorEvent failUnlessAnswered(String reason) {
+    ZooKeeperStoreException failure = operationFailure(reason);
     if (answerFuture.completeExceptionally(failure)) {
       throw failure;
     }
     return answerFuture.join();
   }
 
-  private ZooKeeperStoreException operationFailure(String why) {
-    return new ZooKeeperStoreException(operation + " in ZooKeeper failed: " + why, null);
+  private ZooKeeperStoreException operationFailure(String reason) {
+    return new ZooKeeperStoreException(operation + " in ZooKeeper failed: " + reason, null);
   }
 
   /** The exception for an unexpected answer. */
-  ZooKeeperStoreException unexpectedAnswerError(CuratorEvent answered) {
-    Code code = resultCodeOf(answered);
+  ZooKeeperStoreException unexpectedAnswerError(CuratorEvent event) {
+    Code code = resultCodeOf(event);
     String advice =
         switch (code) {
           case CONNECTIONLOSS, OPERATIONTIMEOUT -> ", so it may have succeeded";

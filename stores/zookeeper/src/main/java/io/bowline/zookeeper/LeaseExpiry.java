@@ -13,7 +13,10 @@ import java.util.Map;
  * class from after it first saw that write. So the holder has given up when the node is deleted.
  */
 final class LeaseExpiry {
-  /** The most nodes that are remembered: 10,000. A forgotten one gets a whole lease again. */
+  /**
+   * The most lock nodes whose last renewal is tracked: 10,000. A node that is dropped from tracking
+   * must go a whole lease without renewal again before it is deleted.
+   */
   private static final int MAX_TRACKED_NODES = 10_000;
 
   private final LockNodes nodes;
@@ -24,33 +27,33 @@ final class LeaseExpiry {
    */
   private final Map<String, Seen> firstSeenByPath = new LinkedHashMap<>();
 
-  private record Seen(int version, long firstSeenNanos) {}
+  private record Seen(int nodeVersion, long firstSeenNanos) {}
 
   LeaseExpiry(LockNodes nodes) {
     this.nodes = nodes;
   }
 
   /** Deletes the expired nodes of a name, and returns whether it has no others. */
-  boolean deleteExpiredNodes(String what, String lockPath) {
+  boolean deleteExpiredAndCheckLockFree(String operation, String lockPath) {
     boolean free = true;
-    for (String node : nodes.listChildren(what, lockPath)) {
-      free &= deleteIfExpired(what, lockPath + "/" + node);
+    for (String node : nodes.listChildren(operation, lockPath)) {
+      free &= deleteIfExpired(operation, lockPath + "/" + node);
     }
     return free;
   }
 
-  private boolean deleteIfExpired(String what, String path) {
+  private boolean deleteIfExpired(String operation, String path) {
     return nodes
-        .readLastRenewal(what, path)
-        .filter(last -> trackUnchangedTime(path, last.version()).compareTo(last.lease()) > 0)
-        .map(last -> nodes.deleteUnlessRenewed(what, path, last))
+        .readLastRenewal(operation, path)
+        .filter(last -> trackTimeSinceLastRenewal(path, last.version()).compareTo(last.lease()) > 0)
+        .map(last -> nodes.deleteUnlessRenewed(operation, path, last))
         .orElse(false);
   }
 
-  private synchronized Duration trackUnchangedTime(String path, int version) {
+  private synchronized Duration trackTimeSinceLastRenewal(String path, int version) {
     long now = System.nanoTime();
     Seen first = firstSeenByPath.remove(path);
-    if (first == null || first.version != version) {
+    if (first == null || first.nodeVersion != version) {
       first = new Seen(version, now);
     }
     firstSeenByPath.put(path, first);

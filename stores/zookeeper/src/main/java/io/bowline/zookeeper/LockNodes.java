@@ -25,7 +25,7 @@ final class LockNodes {
   private static final Logger log = LoggerFactory.getLogger(LockNodes.class);
 
   /** The most characters of a lock's name in the data of its node, where only people read it. */
-  private static final int MAX_NAME_CHARS = 200;
+  private static final int MAX_LOCK_NAME_CHARS_IN_DATA = 200;
 
   /**
    * Ends the name of a node whose data begins with its lease. Other nodes last for their session.
@@ -52,10 +52,10 @@ final class LockNodes {
   }
 
   /** The answer to a request about a node; empty if the node does not exist. */
-  private static Optional<CuratorEvent> sendRequest(
-      String what, Answer.Question question, Duration within) {
-    Answer answer = new Answer(what, unused -> {});
-    CuratorEvent event = answer.sendAndAwait(question, within);
+  private static Optional<CuratorEvent> sendAndAwaitAnswer(
+      String operation, Answer.Question question, Duration timeout) {
+    Answer answer = new Answer(operation, unused -> {});
+    CuratorEvent event = answer.sendAndAwait(question, timeout);
     return switch (Answer.resultCodeOf(event)) {
       case OK -> Optional.of(event);
       case NONODE -> Optional.empty();
@@ -64,9 +64,11 @@ final class LockNodes {
   }
 
   /** The children of a node; empty if the node does not exist. */
-  List<String> listChildren(String what, String parentPath) {
-    return sendRequest(
-            what, to -> client.getChildren().inBackground(to).forPath(parentPath), REQUEST_TIMEOUT)
+  List<String> listChildren(String operation, String parentPath) {
+    return sendAndAwaitAnswer(
+            operation,
+            to -> client.getChildren().inBackground(to).forPath(parentPath),
+            REQUEST_TIMEOUT)
         .map(CuratorEvent::getChildren)
         .orElse(List.of());
   }
@@ -75,12 +77,12 @@ final class LockNodes {
    * Creates an ephemeral node. If the result is unknown, a node that was created after all would
    * lock its name for the whole session, so it is deleted.
    */
-  Stat createEphemeral(String what, String path, String name, Duration lease) {
-    return createWithRetries(what, path, encodeNodeData(name, lease), MAX_CREATE_ATTEMPTS);
+  Stat createEphemeral(String operation, String path, String lockName, Duration lease) {
+    return createWithRetries(operation, path, encodeNodeData(lockName, lease), MAX_CREATE_ATTEMPTS);
   }
 
-  private Stat createWithRetries(String what, String path, byte[] data, int attempts) {
-    Answer answer = new Answer(what, code -> deleteIfPossiblyCreated(path, code));
+  private Stat createWithRetries(String operation, String path, byte[] data, int attemptsLeft) {
+    Answer answer = new Answer(operation, code -> deleteIfPossiblyCreated(path, code));
     Stat stat = new Stat();
     CuratorEvent event =
         answer.sendAndAwait(
@@ -94,8 +96,8 @@ final class LockNodes {
                     .forPath(path, data),
             REQUEST_TIMEOUT);
     Code code = Answer.resultCodeOf(event);
-    if (code == Code.NONODE && attempts > 1) {
-      return createWithRetries(what, path, data, attempts - 1);
+    if (code == Code.NONODE && attemptsLeft > 1) {
+      return createWithRetries(operation, path, data, attemptsLeft - 1);
     }
     if (code != Code.OK) {
       deleteIfPossiblyCreated(path, code);
@@ -105,8 +107,10 @@ final class LockNodes {
   }
 
   /** The lease in milliseconds, a space, and the beginning of the name. */
-  private static byte[] encodeNodeData(String name, Duration lease) {
-    return (lease.toMillis() + " " + name.substring(0, Math.min(name.length(), MAX_NAME_CHARS)))
+  private static byte[] encodeNodeData(String lockName, Duration lease) {
+    return (lease.toMillis()
+            + " "
+            + lockName.substring(0, Math.min(lockName.length(), MAX_LOCK_NAME_CHARS_IN_DATA)))
         .getBytes(UTF_8);
   }
 
@@ -126,31 +130,33 @@ final class LockNodes {
   }
 
   /** Removes the node and waits for that; without a connection it throws, and removes it later. */
-  void deleteAndAwait(String what, String path) {
+  void deleteAndAwait(String operation, String path) {
     if (!isConnected()) {
       deleteInBackground(path);
       throw new ZooKeeperStoreException(
-          what + " in ZooKeeper is delayed until there is a connection", null);
+          operation + " in ZooKeeper is delayed until there is a connection", null);
     }
-    sendRequest(
-        what, to -> client.delete().guaranteed().inBackground(to).forPath(path), REQUEST_TIMEOUT);
+    sendAndAwaitAnswer(
+        operation,
+        to -> client.delete().guaranteed().inBackground(to).forPath(path),
+        REQUEST_TIMEOUT);
   }
 
   /** Whether a node exists and was created before ours. */
-  boolean isOlder(String what, String path, Stat ours) {
-    return sendRequest(
-            what, to -> client.checkExists().inBackground(to).forPath(path), REQUEST_TIMEOUT)
-        .filter(event -> event.getStat().getCzxid() < ours.getCzxid())
+  boolean existsAndWasCreatedBefore(String operation, String path, Stat ownNode) {
+    return sendAndAwaitAnswer(
+            operation, to -> client.checkExists().inBackground(to).forPath(path), REQUEST_TIMEOUT)
+        .filter(event -> event.getStat().getCzxid() < ownNode.getCzxid())
         .isPresent();
   }
 
   /** Writes a node; empty if it does not exist. */
   Optional<Stat> writeRenewal(
-      String what, String path, String name, Duration lease, Duration within) {
-    return sendRequest(
-            what,
-            to -> client.setData().inBackground(to).forPath(path, encodeNodeData(name, lease)),
-            within)
+      String operation, String path, String lockName, Duration lease, Duration timeout) {
+    return sendAndAwaitAnswer(
+            operation,
+            to -> client.setData().inBackground(to).forPath(path, encodeNodeData(lockName, lease)),
+            timeout)
         .map(CuratorEvent::getStat);
   }
 
@@ -161,11 +167,12 @@ final class LockNodes {
    * Reads the last renewal of a node; empty if the node does not exist, or does not state its
    * lease.
    */
-  Optional<Renewal> readLastRenewal(String what, String path) {
+  Optional<Renewal> readLastRenewal(String operation, String path) {
     if (!path.endsWith(LEASED_NODE_SUFFIX)) {
       return Optional.empty();
     }
-    return sendRequest(what, to -> client.getData().inBackground(to).forPath(path), REQUEST_TIMEOUT)
+    return sendAndAwaitAnswer(
+            operation, to -> client.getData().inBackground(to).forPath(path), REQUEST_TIMEOUT)
         .flatMap(LockNodes::parseRenewal);
   }
 
@@ -179,11 +186,11 @@ final class LockNodes {
   }
 
   /** Deletes a node unless it was renewed again, and returns whether it is gone. */
-  boolean deleteUnlessRenewed(String what, String path, Renewal last) {
-    Answer answer = new Answer(what, unused -> {});
+  boolean deleteUnlessRenewed(String operation, String path, Renewal lastRenewal) {
+    Answer answer = new Answer(operation, unused -> {});
     CuratorEvent event =
         answer.sendAndAwait(
-            to -> client.delete().withVersion(last.version).inBackground(to).forPath(path),
+            to -> client.delete().withVersion(lastRenewal.version).inBackground(to).forPath(path),
             REQUEST_TIMEOUT);
     return switch (Answer.resultCodeOf(event)) {
       case OK, NONODE -> true;

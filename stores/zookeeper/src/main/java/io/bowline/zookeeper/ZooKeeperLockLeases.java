@@ -56,7 +56,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
 
   private final CuratorFramework client;
   private final LockNodes nodes;
-  private final LeaseExpiry expiry;
+  private final LeaseExpiry expiredNodeRemover;
   private final String realmPath;
 
   private final Map<String, Granted> leasesByOwner = new ConcurrentHashMap<>();
@@ -76,7 +76,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
   private ZooKeeperLockLeases(CuratorFramework client, String realm) {
     this.client = client;
     nodes = new LockNodes(client);
-    expiry = new LeaseExpiry(nodes);
+    expiredNodeRemover = new LeaseExpiry(nodes);
     realmPath = ROOT_PATH + NodeName.of(realm) + "/";
   }
 
@@ -92,19 +92,19 @@ public final class ZooKeeperLockLeases implements LockLeases {
   }
 
   @Override
-  public Optional<LockLease> take(String name, String owner, Duration length) {
+  public Optional<LockLease> take(String name, String owner, Duration leaseDuration) {
     String what = "Taking the lock of " + name;
     String place = realmPath + NodeName.of(name);
-    if (!expiry.deleteExpiredNodes(what, place)) {
+    if (!expiredNodeRemover.deleteExpiredAndCheckLockFree(what, place)) {
       return Optional.empty(); // most calls end here, without a write
     }
     ZooKeeper session = currentSession(what);
-    requireSessionOutlastsLease(what, session, length);
+    requireSessionOutlastsLease(what, session, leaseDuration);
     // The path is unique, so a delayed request does no harm.
     String path = place + "/" + UUID.randomUUID() + LockNodes.LEASED_NODE_SUFFIX;
-    Stat own = nodes.createEphemeral(what, path, name, length);
+    Stat own = nodes.createEphemeral(what, path, name, leaseDuration);
     try {
-      if (!isOldest(what, place, path, own)) {
+      if (!isOldestNodeOfLock(what, place, path, own)) {
         nodes.deleteInBackground(path);
         return Optional.empty();
       }
@@ -118,54 +118,60 @@ public final class ZooKeeperLockLeases implements LockLeases {
     return Optional.of(lease);
   }
 
-  /** Older nodes were created before ours, so our session sees them by now. */
-  private boolean isOldest(String what, String place, String path, Stat own) {
-    for (String node : nodes.listChildren(what, place)) {
-      String other = place + "/" + node;
-      if (!other.equals(path) && nodes.isOlder(what, other, own)) {
+  /**
+   * Whether our node is the oldest one below the lock's node. Any older node was created before
+   * ours, so our session sees it by now.
+   */
+  private boolean isOldestNodeOfLock(
+      String operation, String lockPath, String ownPath, Stat ownNode) {
+    for (String node : nodes.listChildren(operation, lockPath)) {
+      String other = lockPath + "/" + node;
+      if (!other.equals(ownPath) && nodes.existsAndWasCreatedBefore(operation, other, ownNode)) {
         return false;
       }
     }
     return true;
   }
 
-  private ZooKeeper currentSession(String what) {
+  private ZooKeeper currentSession(String operation) {
     try {
       return client.getZookeeperClient().getZooKeeper();
     } catch (Exception e) {
-      throw new ZooKeeperStoreException(what + " in ZooKeeper failed: " + e.getMessage(), e);
+      throw new ZooKeeperStoreException(operation + " in ZooKeeper failed: " + e.getMessage(), e);
     }
   }
 
-  private static void requireSessionOutlastsLease(String what, ZooKeeper session, Duration length) {
+  private static void requireSessionOutlastsLease(
+      String operation, ZooKeeper session, Duration leaseDuration) {
     long millis = session.getSessionTimeout();
     if (millis <= 0) { // the session was replaced a moment ago, and is not connected yet
-      throw notConnectedError(what);
+      throw notConnectedError(operation);
     }
-    if (length.toMillis() * 3 > millis * 2) {
+    if (leaseDuration.toMillis() * 3 > millis * 2) {
       throw new IllegalStateException(
           "%s: a lease of %d ms needs a session of %d ms, but this one has %d ms, as the client"
-                  .formatted(what, length.toMillis(), length.toMillis() * 3 / 2, millis)
+                  .formatted(
+                      operation, leaseDuration.toMillis(), leaseDuration.toMillis() * 3 / 2, millis)
               + " asked for (sessionTimeoutMs) or the server allows (maxSessionTimeout). Give"
               + " LeasedLocks.in a lease of at most %d ms".formatted(millis * 2 / 3));
     }
   }
 
-  private void requireSameSession(String what, ZooKeeper session, Stat own) {
-    if (!isOwnedByCurrentSession(session, own)) {
+  private void requireSameSession(String operation, ZooKeeper session, Stat ownNode) {
+    if (!isOwnedByCurrentSession(session, ownNode)) {
       throw new ZooKeeperStoreException(
-          what + " in ZooKeeper failed: its session ended, so retry", null);
+          operation + " in ZooKeeper failed: its session ended, so retry", null);
     }
   }
 
   /** Whether this is still the client's session, and owns the node. */
-  private boolean isOwnedByCurrentSession(ZooKeeper session, Stat own) {
+  private boolean isOwnedByCurrentSession(ZooKeeper session, Stat ownNode) {
     return currentSession("Reading the session") == session
-        && session.getSessionId() == own.getEphemeralOwner();
+        && session.getSessionId() == ownNode.getEphemeralOwner();
   }
 
   @Override
-  public boolean renew(LockLease lease, Duration length) {
+  public boolean renew(LockLease lease, Duration leaseDuration) {
     Granted held = leasesByOwner.get(lease.owner());
     if (held == null || !held.maySessionBeAlive()) {
       return false;
@@ -177,13 +183,15 @@ public final class ZooKeeperLockLeases implements LockLeases {
     if (currentSession(what) != held.session) {
       return false;
     }
-    Duration within = Durations.min(ANSWER_WITHIN, length.dividedBy(3));
-    Optional<Stat> written = nodes.writeRenewal(what, held.path, lease.name(), length, within);
+    Duration within = Durations.min(ANSWER_WITHIN, leaseDuration.dividedBy(3));
+    Optional<Stat> written =
+        nodes.writeRenewal(what, held.path, lease.name(), leaseDuration, within);
     return written.isPresent() && isOwnedByCurrentSession(held.session, written.get());
   }
 
-  private static ZooKeeperStoreException notConnectedError(String what) {
-    return new ZooKeeperStoreException(what + " in ZooKeeper failed: there is no connection", null);
+  private static ZooKeeperStoreException notConnectedError(String operation) {
+    return new ZooKeeperStoreException(
+        operation + " in ZooKeeper failed: there is no connection", null);
   }
 
   @Override
@@ -197,13 +205,13 @@ public final class ZooKeeperLockLeases implements LockLeases {
 
   /** Curator reports LOST for a session that ended, and for one that it gave up itself. */
   @Override
-  public Runnable tellWhatIsOver(Consumer<LockLease> over) {
+  public Runnable tellWhatIsOver(Consumer<LockLease> onLeaseLost) {
     ConnectionStateListener listener =
         (unused, state) -> {
           if (state == ConnectionState.LOST || state == ConnectionState.RECONNECTED) {
             leasesByOwner.values().stream()
                 .filter(held -> !held.maySessionBeAlive())
-                .forEach(held -> over.accept(held.lease));
+                .forEach(held -> onLeaseLost.accept(held.lease));
           }
         };
     client.getConnectionStateListenable().addListener(listener);

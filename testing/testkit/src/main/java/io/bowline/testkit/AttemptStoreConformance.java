@@ -29,7 +29,7 @@ public abstract class AttemptStoreConformance {
 
   private final String topic = "topic-" + UUID.randomUUID();
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its attempt store. */
   protected AttemptStoreConformance() {}
 
   /**
@@ -38,11 +38,11 @@ public abstract class AttemptStoreConformance {
    */
   protected abstract AttemptStore open();
 
-  private AttemptKey attemptKey(String id) {
-    return new AttemptKey(topic, "billing", id);
+  private AttemptKey attemptKey(String messageId) {
+    return new AttemptKey(topic, "billing", messageId);
   }
 
-  private static int beginAttempt(AttemptStore store, AttemptKey message) {
+  private static int beginAttemptAndGetCount(AttemptStore store, AttemptKey message) {
     List<Integer> counts = store.begin(List.of(message));
     assertEquals(1, counts.size(), "one answer for one message");
     return counts.get(0);
@@ -52,26 +52,26 @@ public abstract class AttemptStoreConformance {
   final void attemptsAreCountedFromOne() {
     AttemptStore store = open();
     for (int attempt = 1; attempt <= 5; attempt++) {
-      assertEquals(attempt, beginAttempt(store, attemptKey("m")));
+      assertEquals(attempt, beginAttemptAndGetCount(store, attemptKey("m")));
     }
   }
 
   @Test
   final void eachMessageOfEachGroupAndTopicIsCountedForItself() {
     AttemptStore store = open();
-    assertEquals(1, beginAttempt(store, attemptKey("m")));
-    assertEquals(1, beginAttempt(store, attemptKey("M")));
-    assertEquals(1, beginAttempt(store, new AttemptKey(topic, "shipping", "m")));
-    assertEquals(1, beginAttempt(store, new AttemptKey(topic + "-2", "billing", "m")));
-    assertEquals(2, beginAttempt(store, attemptKey("m")));
+    assertEquals(1, beginAttemptAndGetCount(store, attemptKey("m")));
+    assertEquals(1, beginAttemptAndGetCount(store, attemptKey("M")));
+    assertEquals(1, beginAttemptAndGetCount(store, new AttemptKey(topic, "shipping", "m")));
+    assertEquals(1, beginAttemptAndGetCount(store, new AttemptKey(topic + "-2", "billing", "m")));
+    assertEquals(2, beginAttemptAndGetCount(store, attemptKey("m")));
   }
 
   @Test
   final void attemptCountsCarryOverToTheNextProcess() {
-    assertEquals(1, beginAttempt(open(), attemptKey("m")));
-    assertEquals(2, beginAttempt(open(), attemptKey("m")));
+    assertEquals(1, beginAttemptAndGetCount(open(), attemptKey("m")));
+    assertEquals(2, beginAttemptAndGetCount(open(), attemptKey("m")));
     open().clear(List.of(attemptKey("m")));
-    assertEquals(1, beginAttempt(open(), attemptKey("m")));
+    assertEquals(1, beginAttemptAndGetCount(open(), attemptKey("m")));
   }
 
   @Test
@@ -93,7 +93,7 @@ public abstract class AttemptStoreConformance {
     store.begin(List.of(attemptKey("m")));
     store.begin(List.of(attemptKey("m")));
     store.forgive(List.of(attemptKey("m")));
-    assertEquals(2, beginAttempt(store, attemptKey("m")));
+    assertEquals(2, beginAttemptAndGetCount(store, attemptKey("m")));
   }
 
   @Test
@@ -101,7 +101,7 @@ public abstract class AttemptStoreConformance {
     AttemptStore store = open();
     store.forgive(List.of(attemptKey("m")));
     store.forgive(List.of(attemptKey("m")));
-    assertEquals(1, beginAttempt(store, attemptKey("m")));
+    assertEquals(1, beginAttemptAndGetCount(store, attemptKey("m")));
   }
 
   @Test
@@ -111,7 +111,7 @@ public abstract class AttemptStoreConformance {
     store.begin(List.of(attemptKey("m")));
     store.begin(List.of(attemptKey("m")));
     store.clear(List.of(attemptKey("m")));
-    assertEquals(1, beginAttempt(store, attemptKey("m")));
+    assertEquals(1, beginAttemptAndGetCount(store, attemptKey("m")));
   }
 
   @Test
@@ -120,8 +120,8 @@ public abstract class AttemptStoreConformance {
     String odd = "orders/3/17 'quoted' \"twice\"; -- \u00e4\u4e2d \\ % _";
     String longOne = odd + "x".repeat(200);
     for (String id : List.of(odd, longOne, longOne + "x")) {
-      assertEquals(1, beginAttempt(store, attemptKey(id)));
-      assertEquals(2, beginAttempt(open(), attemptKey(id)));
+      assertEquals(1, beginAttemptAndGetCount(store, attemptKey(id)));
+      assertEquals(2, beginAttemptAndGetCount(open(), attemptKey(id)));
     }
   }
 
@@ -129,7 +129,8 @@ public abstract class AttemptStoreConformance {
   final void noCountIsLostBetweenThreadsAndProcesses() throws Exception {
     List<AttemptStore> stores = List.of(open(), open());
     List<Integer> all =
-        Concurrently.collect(THREADS, thread -> beginManyAttempts(stores.get(thread % 2)));
+        Concurrently.callAllAndFlatten(
+            THREADS, thread -> beginManyAttempts(stores.get(thread % 2)));
     assertEquals(
         IntStream.rangeClosed(1, THREADS * ATTEMPTS_PER_THREAD).boxed().toList(),
         all.stream().sorted().toList());
@@ -137,7 +138,7 @@ public abstract class AttemptStoreConformance {
 
   private List<Integer> beginManyAttempts(AttemptStore store) {
     return IntStream.range(0, ATTEMPTS_PER_THREAD)
-        .mapToObj(i -> beginAttempt(store, attemptKey("m")))
+        .mapToObj(i -> beginAttemptAndGetCount(store, attemptKey("m")))
         .toList();
   }
 }

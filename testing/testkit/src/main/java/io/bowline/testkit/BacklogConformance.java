@@ -30,17 +30,17 @@ abstract class BacklogConformance extends SharingConformance {
   }
 
   /** Waits until the backlog has this size, since a broker may count with a delay. */
-  private void awaitBacklog(Place place, long messages) {
+  private void awaitBacklog(Place place, long expectedMessageCount) {
     env()
         .await(
-            messages + " to be left",
-            () -> readBacklog(place).messages() == messages,
+            expectedMessageCount + " to be left",
+            () -> readBacklog(place).messages() == expectedMessageCount,
             () -> readBacklog(place));
   }
 
-  private static void assertLanes(Map<Integer, Long> expected, Backlog left) {
-    if (!left.lanes().isEmpty()) {
-      assertEquals(expected, left.lanes(), left::toString);
+  private static void assertLaneBacklogsIfReported(Map<Integer, Long> expected, Backlog backlog) {
+    if (!backlog.lanes().isEmpty()) {
+      assertEquals(expected, backlog.lanes(), backlog::toString);
     }
   }
 
@@ -48,10 +48,10 @@ abstract class BacklogConformance extends SharingConformance {
   final void whatNobodyReadIsLeft() {
     Place place = env().createTopic(3);
     assertEquals(0, readBacklog(place).messages());
-    env().storeTexts(place, 0, "a", "b", "c");
-    env().storeTexts(place, 2, "d");
+    env().sendTextsAndConfirm(place, 0, "a", "b", "c");
+    env().sendTextsAndConfirm(place, 2, "d");
     awaitBacklog(place, 4);
-    assertLanes(Map.of(0, 3L, 1, 0L, 2, 1L), readBacklog(place));
+    assertLaneBacklogsIfReported(Map.of(0, 3L, 1, 0L, 2, 1L), readBacklog(place));
     assertEquals(place.topic(), readBacklog(place).topic());
     assertEquals(place.group(), readBacklog(place).group());
   }
@@ -59,19 +59,19 @@ abstract class BacklogConformance extends SharingConformance {
   @Test
   final void whatIsAcceptedIsLeftNoMore() {
     Place place = env().createTopic(2);
-    env().storeTexts(place, 0, "a", "b");
-    env().storeTexts(place, 1, "c");
+    env().sendTextsAndConfirm(place, 0, "a", "b");
+    env().sendTextsAndConfirm(place, 1, "c");
     awaitBacklog(place, 3);
     env().awaitTexts(env().startAcceptingMember(place), "a", "b", "c");
     awaitBacklog(place, 0);
-    assertLanes(Map.of(0, 0L, 1, 0L), readBacklog(place));
+    assertLaneBacklogsIfReported(Map.of(0, 0L, 1, 0L), readBacklog(place));
   }
 
   @Test
   final void whatAMemberHoldsIsCountedOrSaidToBeLeftOut() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b", "c");
-    Member holder = env().startHoldingMember(place);
+    env().sendTextsAndConfirm(place, 0, "a", "b", "c");
+    Member holder = env().startNonAckingMember(place);
     env().awaitTexts(holder, "a", "b", "c");
     Backlog held = readBacklog(place);
     boolean whole = held.quality() == Quality.EXACT || held.quality() == Quality.AT_MOST;
@@ -83,7 +83,7 @@ abstract class BacklogConformance extends SharingConformance {
   @Test
   final void eachGroupHasABacklogOfItsOwn() {
     Place place = env().createTopic(1, 2);
-    env().storeTexts(place, 0, "a", "b");
+    env().sendTextsAndConfirm(place, 0, "a", "b");
     env().awaitTexts(env().startAcceptingMember(place), "a", "b");
     awaitBacklog(place, 0);
     awaitBacklog(place.withGroup(place.groups().get(1)), 2);
@@ -92,7 +92,7 @@ abstract class BacklogConformance extends SharingConformance {
   @Test
   final void askingTakesNothingAway() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b");
+    env().sendTextsAndConfirm(place, 0, "a", "b");
     awaitBacklog(place, 2);
     awaitBacklog(place, 2);
     env().awaitTexts(env().startAcceptingMember(place), "a", "b");
@@ -102,7 +102,7 @@ abstract class BacklogConformance extends SharingConformance {
   final void theAgeOfTheOldestIsTrueOrNotTold() {
     Place place = env().createTopic(1);
     long sent = System.nanoTime();
-    env().storeTexts(place, 0, "a");
+    env().sendTextsAndConfirm(place, 0, "a");
     long stored = System.nanoTime();
     awaitBacklog(place, 1);
     long old = shortTimeout().dividedBy(2).toNanos();
@@ -133,7 +133,7 @@ abstract class BacklogConformance extends SharingConformance {
   @Test
   final void aGroupThatIsNotThereIsRefusedOrHasAll() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b");
+    env().sendTextsAndConfirm(place, 0, "a", "b");
     Place stranger = place.withGroup(place.topic() + "-stranger");
     for (int time = 0; time < 2; time++) {
       try {

@@ -13,7 +13,7 @@ public interface BrokerFault {
   /** Ends the fault, and returns once the broker is reachable again. */
   void heal();
 
-  /** Creates a fault from these two steps. */
+  /** Creates a fault from an action that starts it and an action that ends it. */
   static BrokerFault of(Runnable strike, Runnable heal) {
     return new BrokerFault() {
       @Override

@@ -37,7 +37,7 @@ public interface BrokerFixture {
    * Starts another member, which accepts this many deliveries and holds the others. Returns once it
    * has subscribed.
    */
-  OtherMember startMember(SubscriptionSpec spec, int accepts);
+  OtherMember startMember(SubscriptionSpec spec, int deliveriesToAccept);
 
   /**
    * The broker's address for other processes, with credentials; they take everything else from

@@ -74,7 +74,7 @@ abstract class Conformance {
     return Objects.requireNonNull(env, "the environment of this behaviour");
   }
 
-  /** A short timeout: 3 s. */
+  /** Returns the timeout that tests configure when they expect it to expire: 3 s. */
   static Duration shortTimeout() {
     return Environment.SHORT_TIMEOUT;
   }

@@ -29,7 +29,7 @@ abstract class CopyingConformance extends BacklogConformance {
       plain.write(place.topic(), feature);
       String original = plain.read(place.topic(), place.groups().get(1));
       Member member = env().startAcceptingMember(place);
-      env().await("the message", () -> member.arrivals().size() == 1, member::texts);
+      env().await("the message", () -> member.arrivals().size() == 1, member::receivedTexts);
       Message copy =
           Message.copyOf(member.arrivals().get(0).delivery().asReceived(), place.topic());
       sendAndAwaitConfirm(copy);
@@ -66,7 +66,7 @@ abstract class CopyingConformance extends BacklogConformance {
             .appendHeader("none", null)
             .text("body"));
 
-    env().await("the message", () -> member.arrivals().size() == 1, member::texts);
+    env().await("the message", () -> member.arrivals().size() == 1, member::receivedTexts);
     Received received = member.arrivals().get(0).delivery().asReceived();
     assertEquals("b", received.headers().get("text"));
     assertArrayEquals(binary, received.binaryHeader("binary").orElse(null));

@@ -76,11 +76,11 @@ public abstract class DeadLetterConformance extends Conformance {
   private static final int LETTERS_IN_UNEVEN_LANES = MIDWAY_LETTER_NUMBER + 200;
 
   /** More dead letters than a replay writes back if it can leave them where they are. */
-  private static final int MANY_LETTERS = 1_100;
+  private static final int LETTERS_ABOVE_REWRITE_LIMIT = 1_100;
 
   private static final String TAG = "order.paid";
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected DeadLetterConformance() {}
 
   /** A topic, the group that reads it, and the topic of its dead letters. */
@@ -94,7 +94,7 @@ public abstract class DeadLetterConformance extends Conformance {
     String topic = Environment.uniqueName();
     String group = topic + "-g";
     String dead = topic + "-dead";
-    Connected broker = env().connected();
+    Connected broker = env().defaultConnection();
     broker.transport().admin().ensure(new TopicSpec(topic, LANES, List.of(group)));
     String reader = ReplayBuilder.reader(group);
     broker.transport().admin().ensure(new TopicSpec(dead, LANES, List.of(reader)));
@@ -114,7 +114,7 @@ public abstract class DeadLetterConformance extends Conformance {
   private Setup produceDeadLetters() {
     Setup setup = createTopics();
     env()
-        .send(
+        .sendByNewProducer(
             "shop",
             NUMBERED_MESSAGES.messages(setup.topic, 0, KEYS * MESSAGES_PER_KEY).stream()
                 .map(message -> message.tag(TAG))
@@ -138,16 +138,16 @@ public abstract class DeadLetterConformance extends Conformance {
    * redelivered.
    */
   private void closeAfterDeadLetters(
-      Setup setup, ReliableConsumer consumer, int deadLetters, BooleanSupplier holds) {
+      Setup setup, ReliableConsumer consumer, int deadLetterCount, BooleanSupplier extraCondition) {
     BrokerAdmin admin = setup.broker.transport().admin();
     String reader = ReplayBuilder.reader(setup.group);
     try {
       env()
           .await(
-              deadLetters + " dead letters",
+              deadLetterCount + " dead letters",
               () ->
-                  holds.getAsBoolean()
-                      && admin.backlog(setup.deadLetterTopic, reader).messages() >= deadLetters,
+                  extraCondition.getAsBoolean()
+                      && admin.backlog(setup.deadLetterTopic, reader).messages() >= deadLetterCount,
               () -> admin.backlog(setup.deadLetterTopic, reader));
     } finally {
       consumer.close(fixture().patience());
@@ -162,12 +162,12 @@ public abstract class DeadLetterConformance extends Conformance {
     return consumeExactly(setup, count, message -> true);
   }
 
-  private List<String> consumeExactly(Setup setup, int count, Predicate<Received> counted) {
+  private List<String> consumeExactly(Setup setup, int count, Predicate<Received> messageFilter) {
     ConcurrentLinkedQueue<String> texts = new ConcurrentLinkedQueue<>();
     ReliableConsumer consumer =
         setup.startConsumer(
             message -> {
-              if (counted.test(message)) {
+              if (messageFilter.test(message)) {
                 texts.add(message.text());
               }
             });
@@ -187,7 +187,7 @@ public abstract class DeadLetterConformance extends Conformance {
     Setup later = new Setup(first.broker, first.topic, first.group + "2", first.deadLetterTopic);
     BrokerAdmin admin = first.broker.transport().admin();
     admin.ensure(new TopicSpec(later.topic, LANES, List.of(later.group)));
-    env().send("shop", NUMBERED_MESSAGES.messages(later.topic, 0, KEYS));
+    env().sendByNewProducer("shop", NUMBERED_MESSAGES.messages(later.topic, 0, KEYS));
     ReliableConsumer failing =
         later.startConsumer(
             message -> {
@@ -210,7 +210,7 @@ public abstract class DeadLetterConformance extends Conformance {
         Map.of(Fate.REPLAYED, (long) KEYS * MESSAGES_PER_KEY), report.counts(), report::toString);
     List<String> texts =
         consumeExactly(setup, KEYS * MESSAGES_PER_KEY, DeadLetterConformance::isTagged);
-    NUMBERED_MESSAGES.assertInOrder(texts);
+    NUMBERED_MESSAGES.assertOrderPerKey(texts);
     assertEquals(KEYS * MESSAGES_PER_KEY, texts.stream().distinct().count());
   }
 
@@ -228,7 +228,7 @@ public abstract class DeadLetterConformance extends Conformance {
     ReplayReport rest = runReplay(newReplay(setup).all());
     assertEquals((KEYS - 1) * MESSAGES_PER_KEY, rest.replayed(), rest::toString);
     List<String> texts = consumeExactly(setup, KEYS * MESSAGES_PER_KEY);
-    NUMBERED_MESSAGES.assertInOrder(texts);
+    NUMBERED_MESSAGES.assertOrderPerKey(texts);
     assertEquals(KEYS * MESSAGES_PER_KEY, texts.stream().distinct().count());
   }
 
@@ -237,10 +237,10 @@ public abstract class DeadLetterConformance extends Conformance {
     Setup setup = createTopics();
     String key = Samples.keyInLane("a", 0, LANES);
     String other = Samples.keyInLane("b", 0, LANES);
-    env().send("shop", List.of(deadLetter(setup, key, 1)));
-    env().send("shop", List.of(deadLetter(setup, other, 0)));
-    env().send("shop", List.of(deadLetter(setup, key, 2)));
-    awaitCounted(setup, 3);
+    env().sendByNewProducer("shop", List.of(deadLetter(setup, key, 1)));
+    env().sendByNewProducer("shop", List.of(deadLetter(setup, other, 0)));
+    env().sendByNewProducer("shop", List.of(deadLetter(setup, key, 2)));
+    awaitDeadLetterBacklog(setup, 3);
     assertEquals(End.LIMIT, runReplay(newReplay(setup).key(other).limit(1)).end());
     // A dry run shows the order in the broker, which a replay would correct by reading ahead.
     List<String> left = new ArrayList<>();
@@ -251,19 +251,19 @@ public abstract class DeadLetterConformance extends Conformance {
   @Test
   @Tag("long")
   final void aReplayThatEndsAtItsLimitAmongManyLettersKeepsTheOrderOfKeys() {
-    assertOrderSurvives(
-        End.LIMIT, replay -> replay.where(DeadLetterConformance::isMidway).limit(1));
+    assertKeyOrderSurvivesEarlyEnd(
+        End.LIMIT, replay -> replay.where(DeadLetterConformance::hasMidwayLetterNumber).limit(1));
   }
 
   @Test
   @Tag("long")
   final void aReplayWhoseSelectionThrowsKeepsTheOrderOfKeys() {
-    assertOrderSurvives(
+    assertKeyOrderSurvivesEarlyEnd(
         End.TROUBLE,
         replay ->
             replay.where(
                 letter -> {
-                  if (isMidway(letter)) {
+                  if (hasMidwayLetterNumber(letter)) {
                     throw new IllegalStateException("thrown by the test");
                   }
                   return false;
@@ -273,38 +273,40 @@ public abstract class DeadLetterConformance extends Conformance {
   @Test
   @Tag("long")
   final void anInterruptedReplayKeepsTheOrderOfKeys() {
-    assertOrderSurvives(
+    assertKeyOrderSurvivesEarlyEnd(
         End.TROUBLE,
         replay ->
             replay.where(
                 letter -> {
-                  if (isMidway(letter)) {
+                  if (hasMidwayLetterNumber(letter)) {
                     Thread.currentThread().interrupt();
                   }
                   return false;
                 }));
   }
 
-  private static boolean isMidway(Received letter) {
+  private static boolean hasMidwayLetterNumber(Received letter) {
     return letter.text().equals(Integer.toString(MIDWAY_LETTER_NUMBER));
   }
 
   /**
-   * Each lane has more letters than a broker may deliver in one batch. The last has more than a
-   * replay sends at once, and is far from its end when the others have reached theirs.
+   * Checks that a replay that ends early keeps the order of each key. Each lane has more dead
+   * letters than a broker may deliver in one batch. The last lane has more than a replay sends at
+   * once, and is far from its end when the others have reached theirs.
    */
-  private void assertOrderSurvives(End expected, UnaryOperator<ReplayBuilder> endingEarly) {
+  private void assertKeyOrderSurvivesEarlyEnd(
+      End expectedEnd, UnaryOperator<ReplayBuilder> configureEarlyEnd) {
     Setup setup = createTopics();
     List<Message> letters = new ArrayList<>();
     for (int i = 0; i < LETTERS_IN_UNEVEN_LANES; i++) {
       int lane = Math.min(i / LETTERS_PER_SHORT_LANE, LANES - 1);
       letters.add(deadLetter(setup, Samples.keyInLane("k" + i % KEYS, lane, LANES), i));
     }
-    env().send("shop", letters);
-    awaitCounted(setup, LETTERS_IN_UNEVEN_LANES);
-    ReplayReport early = runReplay(endingEarly.apply(newReplay(setup)));
+    env().sendByNewProducer("shop", letters);
+    awaitDeadLetterBacklog(setup, LETTERS_IN_UNEVEN_LANES);
+    ReplayReport early = runReplay(configureEarlyEnd.apply(newReplay(setup)));
     var unused = Thread.interrupted();
-    assertEquals(expected, early.end(), early::toString);
+    assertEquals(expectedEnd, early.end(), early::toString);
 
     Map<String, Integer> oldest = new HashMap<>();
     runReplay(
@@ -340,14 +342,14 @@ public abstract class DeadLetterConformance extends Conformance {
   @Test
   final void aReplayRestoresTheOrderThatACrashedOneLeft() {
     Setup setup = createTopics();
-    env().send("shop", List.of(deadLetter(setup, "k", 3), deadLetter(setup, "k", 4)));
+    env().sendByNewProducer("shop", List.of(deadLetter(setup, "k", 3), deadLetter(setup, "k", 4)));
     env()
-        .send(
+        .sendByNewProducer(
             ReplayBuilder.reader(setup.group),
             Stream.of(deadLetter(setup, "k", 1), deadLetter(setup, "k", 2))
                 .map(copy -> copy.header(DeadLetterHeaders.REPLAY_RUN, "crashed"))
                 .toList());
-    awaitCounted(setup, 4);
+    awaitDeadLetterBacklog(setup, 4);
     ReplayReport report = runReplay(newReplay(setup).all().limit(4));
     assertEquals(List.of("1", "2", "3", "4"), consumeExactly(setup, 4), report::toString);
   }
@@ -360,11 +362,14 @@ public abstract class DeadLetterConformance extends Conformance {
         .header(DeadLetterHeaders.GROUP, setup.group);
   }
 
-  /** Stores the dead letters "0", "1" and so on, with these ids; each third failed for a price. */
+  /**
+   * Stores dead letters whose texts and ids are "0", "1" and so on. The failure reason of every
+   * third one begins with "price", and that of the others with "user".
+   */
   private Setup storeDeadLetters(int count) {
     Setup setup = createTopics();
     env()
-        .send(
+        .sendByNewProducer(
             "shop",
             IntStream.range(0, count)
                 .mapToObj(
@@ -374,16 +379,19 @@ public abstract class DeadLetterConformance extends Conformance {
                             .header(
                                 DeadLetterHeaders.REASON, (i % 3 == 0 ? "price " : "user ") + i))
                 .toList());
-    awaitCounted(setup, count);
+    awaitDeadLetterBacklog(setup, count);
     return setup;
   }
 
-  /** A broker may count a message a moment after it confirmed it. */
-  private void awaitCounted(Setup setup, int records) {
+  /**
+   * Waits until the dead-letter backlog has at least this many records, since a broker may count a
+   * message a moment after confirming it.
+   */
+  private void awaitDeadLetterBacklog(Setup setup, int minRecords) {
     env()
         .await(
-            records + " records",
-            () -> deadLetterBacklog(setup) >= records,
+            minRecords + " records",
+            () -> deadLetterBacklog(setup) >= minRecords,
             () -> deadLetterBacklog(setup));
   }
 
@@ -392,7 +400,7 @@ public abstract class DeadLetterConformance extends Conformance {
     return setup.broker.transport().admin().backlog(setup.deadLetterTopic, reader).messages();
   }
 
-  private static boolean canBrowse(Setup setup) {
+  private static boolean canBrowseDeadLetters(Setup setup) {
     String reader = ReplayBuilder.reader(setup.group);
     Optional<BacklogCursor> cursor =
         setup.broker.transport().admin().browse(setup.deadLetterTopic, reader);
@@ -400,13 +408,16 @@ public abstract class DeadLetterConformance extends Conformance {
     return cursor.isPresent();
   }
 
-  /** The quiet time is endless, so only the broker's count can end a run. */
-  private ReplayBuilder replayEndedByCount(Setup setup) {
+  /**
+   * Builds a replay that never ends for lack of new messages, but only when it has read as many as
+   * the broker counts.
+   */
+  private ReplayBuilder replayWithoutQuietTimeout(Setup setup) {
     return newReplay(setup).quiet(fixture().patience().multipliedBy(2));
   }
 
   private DeadLetterSummary readCompleteSummary(Setup setup) {
-    DeadLetterSummary summary = replayEndedByCount(setup).summary(fixture().patience());
+    DeadLetterSummary summary = replayWithoutQuietTimeout(setup).summary(fixture().patience());
     assertTrue(summary.complete(), summary::toString);
     return summary;
   }
@@ -433,14 +444,14 @@ public abstract class DeadLetterConformance extends Conformance {
     Duration patience = fixture().patience();
     List<Object> before = readBrokerState(setup);
     List<Object> absent = readBrokerState(misspelled);
-    Map<Integer, List<String>> letters = idsByLane(setup);
+    Map<Integer, List<String>> letters = readLetterIdsByLane(setup);
 
-    replayEndedByCount(setup).limit(3).read(patience, letter -> {});
-    replayEndedByCount(setup).all().dryRun().run(patience);
-    replayEndedByCount(setup).key("k1").dryRun().discard(patience);
+    replayWithoutQuietTimeout(setup).limit(3).read(patience, letter -> {});
+    replayWithoutQuietTimeout(setup).all().dryRun().run(patience);
+    replayWithoutQuietTimeout(setup).key("k1").dryRun().discard(patience);
     for (Setup one : List.of(setup, misspelled)) {
       String reader = ReplayBuilder.reader(one.group);
-      answerOrRefusal(() -> replayEndedByCount(one).summary(patience));
+      answerOrRefusal(() -> replayWithoutQuietTimeout(one).summary(patience));
       answerOrRefusal(() -> newReplay(one).all().dryRun().run(patience));
       answerOrRefusal(() -> admin.backlogWithAge(one.deadLetterTopic, reader));
       answerOrRefusal(
@@ -453,10 +464,13 @@ public abstract class DeadLetterConformance extends Conformance {
             "the state " + before,
             () -> before.equals(readBrokerState(setup)),
             () -> readBrokerState(setup));
-    assertEquals(letters, idsByLane(setup));
+    assertEquals(letters, readLetterIdsByLane(setup));
   }
 
-  /** What the broker has for a group, on both topics. */
+  /**
+   * Reads whether the broker knows the group that reads dead letters, and the backlogs of the
+   * dead-letter topic and of the original topic.
+   */
   private static List<Object> readBrokerState(Setup setup) {
     BrokerAdmin admin = setup.broker.transport().admin();
     String reader = ReplayBuilder.reader(setup.group);
@@ -466,9 +480,10 @@ public abstract class DeadLetterConformance extends Conformance {
         answerOrRefusal(() -> admin.backlog(setup.topic, setup.group).messages()));
   }
 
-  private Map<Integer, List<String>> idsByLane(Setup setup) {
+  private Map<Integer, List<String>> readLetterIdsByLane(Setup setup) {
     List<Received> letters = new ArrayList<>();
-    assertTrue(replayEndedByCount(setup).read(fixture().patience(), letters::add).complete());
+    assertTrue(
+        replayWithoutQuietTimeout(setup).read(fixture().patience(), letters::add).complete());
     return letters.stream()
         .collect(
             Collectors.groupingBy(
@@ -476,9 +491,9 @@ public abstract class DeadLetterConformance extends Conformance {
                 Collectors.mapping(Received::id, Collectors.toList())));
   }
 
-  private static Object answerOrRefusal(Supplier<?> question) {
+  private static Object answerOrRefusal(Supplier<?> brokerCall) {
     try {
-      return question.get();
+      return brokerCall.get();
     } catch (TransportException failure) {
       assertEquals(Verdict.REFUSED, failure.verdict(), failure::toString);
       return Verdict.REFUSED;
@@ -497,7 +512,7 @@ public abstract class DeadLetterConformance extends Conformance {
     try (Subscription holder = setup.broker.transport().subscribe(spec, new IgnoringListener())) {
       env()
           .await("the letter", () -> !holder.poll(1, Duration.ofMillis(100)).isEmpty(), () -> spec);
-      if (canBrowse(setup)) {
+      if (canBrowseDeadLetters(setup)) {
         assertEquals(1, readCompleteSummary(setup).letters());
       } else {
         assertFalse(isReportedAsEmpty(newReplay(setup).quiet(Duration.ofMillis(100))));
@@ -505,9 +520,9 @@ public abstract class DeadLetterConformance extends Conformance {
     }
   }
 
-  private static boolean isReportedAsEmpty(ReplayBuilder letters) {
+  private static boolean isReportedAsEmpty(ReplayBuilder replay) {
     try {
-      DeadLetterSummary summary = letters.summary(Duration.ofSeconds(2));
+      DeadLetterSummary summary = replay.summary(Duration.ofSeconds(2));
       return summary.complete() && summary.letters() == 0;
     } catch (TransportException refused) {
       return false;
@@ -530,19 +545,22 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aFewOfManyLettersAreChangedWithoutWritingTheOthersAgain() {
-    Setup setup = storeDeadLetters(MANY_LETTERS);
-    boolean inPlace = canBrowse(setup);
+    Setup setup = storeDeadLetters(LETTERS_ABOVE_REWRITE_LIMIT);
+    boolean inPlace = canBrowseDeadLetters(setup);
     assertEquals(1, runReplay(newReplay(setup).ids(Set.of("500"))).replayed());
     assertEquals(1, newReplay(setup).ids(Set.of("7")).discard(fixture().patience()).discarded());
     if (inPlace) {
-      awaitCounted(setup, MANY_LETTERS + 2);
-      assertEquals(MANY_LETTERS - 2, readCompleteSummary(setup).letters());
-      assertTrue(deadLetterBacklog(setup) < MANY_LETTERS + KEYS, "letters were written again");
+      awaitDeadLetterBacklog(setup, LETTERS_ABOVE_REWRITE_LIMIT + 2);
+      assertEquals(LETTERS_ABOVE_REWRITE_LIMIT - 2, readCompleteSummary(setup).letters());
+      assertTrue(
+          deadLetterBacklog(setup) < LETTERS_ABOVE_REWRITE_LIMIT + KEYS,
+          "letters were written again");
     }
     Set<String> rest = new HashSet<>();
-    DiscardReport all = replayEndedByCount(setup).all().discard(fixture().patience(), rest::add);
+    DiscardReport all =
+        replayWithoutQuietTimeout(setup).all().discard(fixture().patience(), rest::add);
     assertTrue(all.complete(), all::toString);
-    assertEquals(MANY_LETTERS - 2, rest.size());
+    assertEquals(LETTERS_ABOVE_REWRITE_LIMIT - 2, rest.size());
     assertTrue(!rest.contains("500") && !rest.contains("7"));
     assertEquals(0, readCompleteSummary(setup).letters());
   }
@@ -559,8 +577,8 @@ public abstract class DeadLetterConformance extends Conformance {
             Message.to(setup.topic).key(Samples.keyInLane("good" + i, lane, LANES)).text("sound"));
       }
     }
-    env().send("shop", poison);
-    env().send("shop", sound);
+    env().sendByNewProducer("shop", poison);
+    env().sendByNewProducer("shop", sound);
     AtomicInteger handled = new AtomicInteger();
     ReliableConsumer consumer =
         setup.startConsumer(

@@ -42,12 +42,12 @@ public abstract class DedupeStoreConformance {
   /** A lease that expires during a test. */
   private static final Duration SHORT_LEASE = Duration.ofMillis(500);
 
-  /** The difference between two clocks of a machine during a lease. */
+  /** How far the clocks of the test and of the store may drift apart during one lease. */
   private static final Duration MAX_CLOCK_DRIFT = Duration.ofMillis(50);
 
   private final String topic = "topic-" + UUID.randomUUID();
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its dedupe store. */
   protected DedupeStoreConformance() {}
 
   /**
@@ -58,20 +58,20 @@ public abstract class DedupeStoreConformance {
    */
   protected abstract DedupeStore open(Duration lease);
 
-  private DedupeKey dedupeKey(String id) {
-    return new DedupeKey(topic, "billing", id);
+  private DedupeKey dedupeKey(String messageId) {
+    return new DedupeKey(topic, "billing", messageId);
   }
 
-  private Claim claimOrFail(DedupeStore store, String id) {
-    return assertInstanceOf(Answer.Mine.class, store.claim(dedupeKey(id))).claim();
+  private Claim claimOrFail(DedupeStore store, String messageId) {
+    return assertInstanceOf(Answer.Mine.class, store.claim(dedupeKey(messageId))).claim();
   }
 
-  private void assertBusy(DedupeStore store, String id) {
-    assertInstanceOf(Answer.Busy.class, store.claim(dedupeKey(id)));
+  private void assertClaimAnswersBusy(DedupeStore store, String messageId) {
+    assertInstanceOf(Answer.Busy.class, store.claim(dedupeKey(messageId)));
   }
 
-  private void assertDone(DedupeStore store, String id) {
-    assertInstanceOf(Answer.Done.class, store.claim(dedupeKey(id)));
+  private void assertClaimAnswersDone(DedupeStore store, String messageId) {
+    assertInstanceOf(Answer.Done.class, store.claim(dedupeKey(messageId)));
   }
 
   @Test
@@ -79,17 +79,17 @@ public abstract class DedupeStoreConformance {
     DedupeStore store = open(LONG_LEASE);
     for (String id : List.of("a", "a~0.0000000000000001", "a~0.0000000000000002")) {
       assertTrue(store.done(claimOrFail(store, id)));
-      assertDone(store, id);
+      assertClaimAnswersDone(store, id);
     }
   }
 
   /** Retries until the claim succeeds. */
-  private Claim awaitClaim(DedupeStore store, String id) {
+  private Claim retryUntilClaimed(DedupeStore store, String messageId) {
     List<Answer> answers = new ArrayList<>();
     Patience.until(
-        id + " can be claimed",
+        messageId + " can be claimed",
         () -> {
-          answers.add(0, store.claim(dedupeKey(id)));
+          answers.add(0, store.claim(dedupeKey(messageId)));
           assertFalse(answers.get(0) instanceof Answer.Done, "it was never marked as done");
           return answers.get(0) instanceof Answer.Mine;
         },
@@ -98,11 +98,11 @@ public abstract class DedupeStoreConformance {
   }
 
   /** Returns when earlier claims with a short lease have expired. */
-  private void awaitShortLeases() {
+  private void awaitShortLeaseExpiry() {
     String marker = "marker-" + UUID.randomUUID();
     var mine = claimOrFail(open(SHORT_LEASE), marker);
     assertEquals(dedupeKey(marker), mine.message());
-    var next = awaitClaim(open(SHORT_LEASE), marker);
+    var next = retryUntilClaimed(open(SHORT_LEASE), marker);
     assertEquals(dedupeKey(marker), next.message());
   }
 
@@ -121,8 +121,8 @@ public abstract class DedupeStoreConformance {
   final void aDoneMessageIsDoneForAllProcesses() {
     DedupeStore store = open(LONG_LEASE);
     assertTrue(store.done(claimOrFail(store, "m")));
-    assertDone(store, "m");
-    assertDone(open(LONG_LEASE), "m");
+    assertClaimAnswersDone(store, "m");
+    assertClaimAnswersDone(open(LONG_LEASE), "m");
   }
 
   @Test
@@ -138,9 +138,9 @@ public abstract class DedupeStoreConformance {
   final void doneIsNotForgottenWithItsLease() {
     DedupeStore store = open(SHORT_LEASE);
     assertTrue(store.done(claimOrFail(store, "m")));
-    awaitShortLeases();
-    assertDone(store, "m");
-    assertDone(open(SHORT_LEASE), "m");
+    awaitShortLeaseExpiry();
+    assertClaimAnswersDone(store, "m");
+    assertClaimAnswersDone(open(SHORT_LEASE), "m");
   }
 
   @Test
@@ -157,33 +157,34 @@ public abstract class DedupeStoreConformance {
     Claim lasting = claimOrFail(open(LONG_LEASE), "lasting");
     long begun = System.nanoTime();
     Claim first = claimOrFail(open(SHORT_LEASE), "m");
-    Claim second = awaitClaim(open(LONG_LEASE), "m");
+    Claim second = retryUntilClaimed(open(LONG_LEASE), "m");
     Duration passed = Duration.ofNanos(System.nanoTime() - begun);
     assertTrue(
         passed.plus(MAX_CLOCK_DRIFT).compareTo(SHORT_LEASE) >= 0, () -> "it ended after " + passed);
     assertNotEquals(first.token(), second.token());
-    assertBusy(open(SHORT_LEASE), "m");
-    assertBusy(open(SHORT_LEASE), lasting.message().messageId());
+    assertClaimAnswersBusy(open(SHORT_LEASE), "m");
+    assertClaimAnswersBusy(open(SHORT_LEASE), lasting.message().messageId());
   }
 
   @Test
   final void aClaimThatIsExtendedLasts() {
     Claim claim = claimOrFail(open(SHORT_LEASE), "m");
-    awaitShortLeases();
+    awaitShortLeaseExpiry();
     open(LONG_LEASE).extend(List.of(claim));
-    assertBusy(open(SHORT_LEASE), "m");
+    assertClaimAnswersBusy(open(SHORT_LEASE), "m");
   }
 
   @Test
   final void severalAreExtendedAtOnceAndNoOthers() {
     DedupeStore store = open(SHORT_LEASE);
     List<Claim> claims = List.of(claimOrFail(store, "b"), claimOrFail(store, "c"));
-    // Claimed last, so that the others' first leases end before its own.
+    // Message "a" is claimed last, so the original leases of "b" and "c" end before its lease
+    // does.
     Claim other = claimOrFail(store, "a");
     open(LONG_LEASE).extend(claims);
-    assertNotEquals(other.token(), awaitClaim(open(LONG_LEASE), "a").token());
-    assertBusy(store, "b");
-    assertBusy(store, "c");
+    assertNotEquals(other.token(), retryUntilClaimed(open(LONG_LEASE), "a").token());
+    assertClaimAnswersBusy(store, "b");
+    assertClaimAnswersBusy(store, "c");
   }
 
   @Test
@@ -191,15 +192,15 @@ public abstract class DedupeStoreConformance {
     DedupeStore late = open(SHORT_LEASE);
     Claim over = claimOrFail(late, "m");
     DedupeStore store = open(LONG_LEASE);
-    Claim holds = awaitClaim(store, "m");
+    Claim holds = retryUntilClaimed(store, "m");
     late.extend(List.of(over));
     assertFalse(late.done(over), "another one may have handled it");
-    assertBusy(store, "m");
+    assertClaimAnswersBusy(store, "m");
     late.release(over);
-    assertBusy(store, "m");
+    assertClaimAnswersBusy(store, "m");
     assertTrue(store.done(holds), "it still holds");
     late.release(over);
-    assertDone(store, "m");
+    assertClaimAnswersDone(store, "m");
     assertFalse(late.done(over), "another one has handled it");
     assertTrue(store.done(holds));
   }
@@ -211,9 +212,9 @@ public abstract class DedupeStoreConformance {
     store.release(first);
     Claim second = claimOrFail(store, "m");
     store.release(first);
-    assertBusy(store, "m");
+    assertClaimAnswersBusy(store, "m");
     assertFalse(store.done(first));
-    assertBusy(store, "m");
+    assertClaimAnswersBusy(store, "m");
     assertTrue(store.done(second));
   }
 
@@ -221,9 +222,9 @@ public abstract class DedupeStoreConformance {
   final void anExpiredClaimIsValidUntilTheNextClaim() {
     DedupeStore store = open(SHORT_LEASE);
     Claim claim = claimOrFail(store, "m");
-    awaitShortLeases();
+    awaitShortLeaseExpiry();
     assertTrue(store.done(claim), "there was no other claim");
-    assertDone(store, "m");
+    assertClaimAnswersDone(store, "m");
   }
 
   @Test
@@ -232,11 +233,11 @@ public abstract class DedupeStoreConformance {
     Claim claim = claimOrFail(store, "m");
     assertTrue(store.done(claim));
     store.release(claim);
-    assertDone(store, "m");
+    assertClaimAnswersDone(store, "m");
     store.extend(List.of(claim));
-    assertDone(store, "m");
-    awaitShortLeases();
-    assertDone(store, "m");
+    assertClaimAnswersDone(store, "m");
+    awaitShortLeaseExpiry();
+    assertClaimAnswersDone(store, "m");
   }
 
   @Test
@@ -245,7 +246,7 @@ public abstract class DedupeStoreConformance {
     Claim claim = claimOrFail(store, "m");
     store.release(claim); // as if the store had forgotten the claim
     assertFalse(store.done(claim), "another claim may have existed meanwhile");
-    assertDone(store, "m");
+    assertClaimAnswersDone(store, "m");
   }
 
   @Test
@@ -277,9 +278,9 @@ public abstract class DedupeStoreConformance {
     String longOne = odd + "x".repeat(200);
     for (String id : List.of(odd, longOne, longOne + "x")) {
       Claim claim = claimOrFail(store, id);
-      assertBusy(open(LONG_LEASE), id);
+      assertClaimAnswersBusy(open(LONG_LEASE), id);
       assertTrue(store.done(claim));
-      assertDone(open(LONG_LEASE), id);
+      assertClaimAnswersDone(open(LONG_LEASE), id);
     }
   }
 
@@ -287,7 +288,8 @@ public abstract class DedupeStoreConformance {
   final void ofThreadsAndProcessesAtOnceOneGetsTheClaim() throws Exception {
     List<DedupeStore> stores = List.of(open(LONG_LEASE), open(LONG_LEASE));
     List<String> all =
-        Concurrently.collect(THREADS, thread -> claimAvailableIds(stores.get(thread % 2)));
+        Concurrently.callAllAndFlatten(
+            THREADS, thread -> claimAvailableIds(stores.get(thread % 2)));
     assertEquals(
         IntStream.range(0, CLAIMS_PER_THREAD).mapToObj(i -> "m" + i).sorted().toList(),
         all.stream().sorted().toList());

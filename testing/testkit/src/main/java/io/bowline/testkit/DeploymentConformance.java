@@ -21,9 +21,9 @@ import org.junit.jupiter.api.Test;
  * BrokerFixture#proxied}, and prints its counts.
  */
 public abstract class DeploymentConformance extends Conformance {
-  private static final Duration ROUND_TRIP = Duration.ofMillis(20);
+  private static final Duration SIMULATED_ROUND_TRIP = Duration.ofMillis(20);
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected DeploymentConformance() {}
 
   /**
@@ -46,26 +46,27 @@ public abstract class DeploymentConformance extends Conformance {
     assertCleanHandover("during a rebalance", RollingDeployment::replaceOldestDuringRebalance);
   }
 
-  private void assertCleanHandover(String when, Consumer<RollingDeployment> replacement) {
+  private void assertCleanHandover(
+      String situationLabel, Consumer<RollingDeployment> replaceOneMember) {
     Optional<Proxied> proxied = fixture().proxied();
     assumeTrue(proxied.isPresent(), "this broker has no proxy");
     Proxied link = proxied.orElseThrow();
     env().addCleanup(link.proxy()::forward);
-    link.proxy().latency(ROUND_TRIP.dividedBy(2));
+    link.proxy().latency(SIMULATED_ROUND_TRIP.dividedBy(2));
 
     RollingDeployment deployment = new RollingDeployment(env(), fixture().config(), link.address());
     deployment.start();
     for (int i = 0; i < RollingDeployment.MEMBERS; i++) {
-      replacement.accept(deployment);
+      replaceOneMember.accept(deployment);
     }
-    HandlerLog log = deployment.finish();
+    HandlerLog log = deployment.drainAndCloseMembers();
 
-    System.out.printf("[bowline] members closed %s: %s%n", when, log);
-    assertEquals(List.of(), log.outOfOrder(), "out of order");
+    System.out.printf("[bowline] members closed %s: %s%n", situationLabel, log);
+    assertEquals(List.of(), log.outOfOrderNumbers(), "out of order");
     assertEquals(
         List.of(),
         redeliversFromFirstUnacknowledged()
-            ? log.repeatedAfterAllOlderOnes()
+            ? log.numbersRepeatedByLostCommit()
             : log.repeatedNumbers(),
         "repeated, although their acknowledgements could have reached the broker");
   }

@@ -12,15 +12,16 @@ public final class Disclosure {
   /** The texts of an exception, its causes and its suppressed exceptions, one per line. */
   public static String of(Throwable failure) {
     StringBuilder texts = new StringBuilder();
-    appendTexts(failure, texts, Collections.newSetFromMap(new IdentityHashMap<>()));
+    appendExceptionTexts(failure, texts, Collections.newSetFromMap(new IdentityHashMap<>()));
     return texts.toString();
   }
 
-  private static void appendTexts(Throwable failure, StringBuilder texts, Set<Throwable> seen) {
+  private static void appendExceptionTexts(
+      Throwable failure, StringBuilder texts, Set<Throwable> seen) {
     for (Throwable at = failure; at != null && seen.add(at); at = at.getCause()) {
       texts.append(at).append('\n');
       for (Throwable suppressed : at.getSuppressed()) {
-        appendTexts(suppressed, texts, seen);
+        appendExceptionTexts(suppressed, texts, seen);
       }
     }
   }

@@ -58,12 +58,12 @@ public abstract class EffectsOnceConformance<T> {
   private static final int THREADS = 8;
   private static final int MESSAGES = 40;
   private static final int COPIES_PER_MESSAGE = 3;
-  private static final int MAX_TRIES = 200;
+  private static final int MAX_HANDLER_ATTEMPTS = 200;
 
   private final String topic = "topic-" + UUID.randomUUID();
   private final AtomicInteger handlerCalls = new AtomicInteger();
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its inbox. */
   protected EffectsOnceConformance() {}
 
   /** The work of a handler, in the transaction that stores the message as processed. */
@@ -92,7 +92,7 @@ public abstract class EffectsOnceConformance<T> {
     return OptionalLong.empty();
   }
 
-  final Handler billingHandler(InTransaction<T> work) {
+  final Handler billingGroupInboxHandler(InTransaction<T> work) {
     return inboxHandler("billing", work);
   }
 
@@ -100,7 +100,7 @@ public abstract class EffectsOnceConformance<T> {
     return InboxMessages.withStamp(topic, "key", id);
   }
 
-  /** The normal effect: a row for the message. */
+  /** Counts a handler call and writes one effect row for the message. */
   final void applyEffect(Received message, T transaction) throws Exception {
     handlerCalls.incrementAndGet();
     writeEffect(transaction, effectName(message));
@@ -111,14 +111,14 @@ public abstract class EffectsOnceConformance<T> {
     return message.topic() + " " + UUID.nameUUIDFromBytes(InboxMessages.utf8Bytes(message.id()));
   }
 
-  final int countEffects(Received message) throws Exception {
+  final int countCommittedEffects(Received message) throws Exception {
     return committedEffects(effectName(message));
   }
 
-  /** Retries like a consumer with unlimited attempts. */
+  /** Calls the handler until it returns normally, as a consumer that keeps retrying would. */
   static void handleWithRetries(Handler handler, Received message) throws Exception {
     Exception last = null;
-    for (int attempt = 0; attempt < MAX_TRIES; attempt++) {
+    for (int attempt = 0; attempt < MAX_HANDLER_ATTEMPTS; attempt++) {
       try {
         handler.handle(message);
         return;
@@ -126,77 +126,77 @@ public abstract class EffectsOnceConformance<T> {
         last = failure;
       }
     }
-    throw new AssertionError("It failed " + MAX_TRIES + " times", last);
+    throw new AssertionError("It failed " + MAX_HANDLER_ATTEMPTS + " times", last);
   }
 
   @Test
   final void anEffectHappensOnceHoweverOftenItsMessageComes() throws Exception {
-    Handler handler = billingHandler(this::applyEffect);
+    Handler handler = billingGroupInboxHandler(this::applyEffect);
     for (int delivery = 0; delivery < 3; delivery++) {
       handler.handle(message("m"));
-      assertEquals(1, countEffects(message("m")));
+      assertEquals(1, countCommittedEffects(message("m")));
     }
     assertEquals(1, handlerCalls.get());
   }
 
   @Test
   final void theNextProcessSkipsProcessedMessages() throws Exception {
-    billingHandler(this::applyEffect).handle(message("m"));
-    billingHandler(this::applyEffect).handle(message("m"));
-    assertEquals(1, countEffects(message("m")));
+    billingGroupInboxHandler(this::applyEffect).handle(message("m"));
+    billingGroupInboxHandler(this::applyEffect).handle(message("m"));
+    assertEquals(1, countCommittedEffects(message("m")));
   }
 
   @Test
   final void anExceptionOfTheEffectPropagatesAndRollsBack() throws Exception {
     IllegalStateException thrown = new IllegalStateException("a test");
     Handler failing =
-        billingHandler(
+        billingGroupInboxHandler(
             (message, transaction) -> {
               applyEffect(message, transaction);
               throw thrown;
             });
     assertSame(
         thrown, assertThrows(IllegalStateException.class, () -> failing.handle(message("m"))));
-    assertEquals(0, countEffects(message("m")));
-    billingHandler(this::applyEffect).handle(message("m"));
-    assertEquals(1, countEffects(message("m")), "it was not done before");
+    assertEquals(0, countCommittedEffects(message("m")));
+    billingGroupInboxHandler(this::applyEffect).handle(message("m"));
+    assertEquals(1, countCommittedEffects(message("m")), "it was not done before");
   }
 
   @Test
   final void anUnprocessableMessageIsReportedAsUnprocessable() throws Exception {
     Unprocessable thrown = new Unprocessable("a test");
     Handler failing =
-        billingHandler(
+        billingGroupInboxHandler(
             (message, transaction) -> {
               throw thrown;
             });
     assertSame(thrown, assertThrows(Unprocessable.class, () -> failing.handle(message("m"))));
     // The message comes again, as after a replay.
-    handleWithRetries(billingHandler(this::applyEffect), message("m"));
-    assertEquals(1, countEffects(message("m")));
+    handleWithRetries(billingGroupInboxHandler(this::applyEffect), message("m"));
+    assertEquals(1, countCommittedEffects(message("m")));
   }
 
   @Test
   final void messagesOfOneKeyAreDistinguished() throws Exception {
-    Handler handler = billingHandler(this::applyEffect);
+    Handler handler = billingGroupInboxHandler(this::applyEffect);
     handler.handle(message("m1"));
     handler.handle(message("m2"));
-    assertEquals(1, countEffects(message("m2")));
+    assertEquals(1, countCommittedEffects(message("m2")));
   }
 
   @Test
   final void groupsAndTopicsKnowNothingOfEachOther() throws Exception {
-    billingHandler(this::applyEffect).handle(message("m"));
+    billingGroupInboxHandler(this::applyEffect).handle(message("m"));
     inboxHandler("shipping", this::applyEffect).handle(message("m"));
-    assertEquals(2, countEffects(message("m")));
+    assertEquals(2, countCommittedEffects(message("m")));
     Received elsewhere = InboxMessages.withStamp(topic + "-2", "key", "m");
-    billingHandler(this::applyEffect).handle(elsewhere);
-    assertEquals(1, countEffects(elsewhere));
+    billingGroupInboxHandler(this::applyEffect).handle(elsewhere);
+    assertEquals(1, countCommittedEffects(elsewhere));
   }
 
   @Test
   final void idsMayBeLongAndOfAnyLetters() throws Exception {
-    Handler handler = billingHandler(this::applyEffect);
+    Handler handler = billingGroupInboxHandler(this::applyEffect);
     String longOne = "m 'quoted' \u00e4\u4e2d\ud83e\uded8 \\ % _" + "x".repeat(300);
     List<String> ids =
         List.of(
@@ -204,18 +204,18 @@ public abstract class EffectsOnceConformance<T> {
     for (String id : ids) {
       handler.handle(message(id));
       handler.handle(message(id));
-      assertEquals(1, countEffects(message(id)), id);
+      assertEquals(1, countCommittedEffects(message(id)), id);
     }
   }
 
   @Test
   final void aMessageWithoutStampIsKnownByTheBrokersId() throws Exception {
-    Handler handler = billingHandler(this::applyEffect);
+    Handler handler = billingGroupInboxHandler(this::applyEffect);
     for (String id : List.of(topic + "/0/1", topic + "/0/1", topic + "/0/2")) {
       handler.handle(InboxMessages.withoutStamp(topic, id));
     }
-    assertEquals(1, countEffects(InboxMessages.withoutStamp(topic, topic + "/0/1")));
-    assertEquals(1, countEffects(InboxMessages.withoutStamp(topic, topic + "/0/2")));
+    assertEquals(1, countCommittedEffects(InboxMessages.withoutStamp(topic, topic + "/0/1")));
+    assertEquals(1, countCommittedEffects(InboxMessages.withoutStamp(topic, topic + "/0/2")));
   }
 
   @Test
@@ -233,7 +233,7 @@ public abstract class EffectsOnceConformance<T> {
     CountDownLatch inside = new CountDownLatch(1);
     CountDownLatch proceed = new CountDownLatch(1);
     Handler first =
-        billingHandler(
+        billingGroupInboxHandler(
             (message, transaction) -> {
               applyEffect(message, transaction);
               inside.countDown();
@@ -242,7 +242,7 @@ public abstract class EffectsOnceConformance<T> {
                 throw new IllegalStateException("a test");
               }
             });
-    Handler second = billingHandler(this::applyEffect);
+    Handler second = billingGroupInboxHandler(this::applyEffect);
     CountDownLatch begun = new CountDownLatch(1);
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try {
@@ -260,9 +260,9 @@ public abstract class EffectsOnceConformance<T> {
       proceed.countDown();
       assertEquals(!firstFails, awaitNormalReturn(one));
       if (!awaitNormalReturn(other)) {
-        handleWithRetries(billingHandler(this::applyEffect), message("m"));
+        handleWithRetries(billingGroupInboxHandler(this::applyEffect), message("m"));
       }
-      assertEquals(1, countEffects(message("m")));
+      assertEquals(1, countCommittedEffects(message("m")));
     } finally {
       proceed.countDown();
       threads.shutdownNow();
@@ -311,15 +311,18 @@ public abstract class EffectsOnceConformance<T> {
           for (int i = thread; i < copies.size(); i += THREADS) {
             Random random = new Random(ofCopies[i]);
             handleWithRetries(
-                billingHandler((message, c) -> failAtRandom(message, c, random)), copies.get(i));
+                billingGroupInboxHandler(
+                    (message, c) -> applyEffectWithRandomFailures(message, c, random)),
+                copies.get(i));
           }
         });
     for (int i = 0; i < MESSAGES; i++) {
-      assertEquals(1, countEffects(message("m" + i)), "seed " + seed);
+      assertEquals(1, countCommittedEffects(message("m" + i)), "seed " + seed);
     }
   }
 
-  private void failAtRandom(Received message, T transaction, Random random) throws Exception {
+  private void applyEffectWithRandomFailures(Received message, T transaction, Random random)
+      throws Exception {
     // Two of three calls fail, so for some of the 40 messages the first call of every copy
     // fails.
     int draw = random.nextInt(6);
@@ -335,25 +338,28 @@ public abstract class EffectsOnceConformance<T> {
   @Test
   final void tenTimesTheHistoryCostsAtMostHalfAsMuchAgain() throws Exception {
     Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
-    Handler handler = billingHandler((message, transaction) -> {});
-    handleRange(handler, 0, 20);
-    long young = readsOfMessages(handler, 20);
+    Handler handler = billingGroupInboxHandler((message, transaction) -> {});
+    handleNumberedMessages(handler, 0, 20);
+    long young = measureReadsOfTenMessages(handler, 20);
 
-    handleRange(handler, 30, 200);
-    long old = readsOfMessages(handler, 200);
+    handleNumberedMessages(handler, 30, 200);
+    long old = measureReadsOfTenMessages(handler, 200);
 
     assertTrue(2 * old <= 3 * young, young + " reads after 20 messages, " + old + " after 200");
   }
 
-  /** Handles ten new messages, and a duplicate of each. */
-  private long readsOfMessages(Handler handler, int first) throws Exception {
+  /**
+   * Handles ten new messages and a duplicate of each, and returns how many database reads that
+   * took.
+   */
+  private long measureReadsOfTenMessages(Handler handler, int firstNumber) throws Exception {
     long before = reads().orElseThrow();
-    handleRange(handler, first, first + 10);
-    handleRange(handler, first, first + 10);
+    handleNumberedMessages(handler, firstNumber, firstNumber + 10);
+    handleNumberedMessages(handler, firstNumber, firstNumber + 10);
     return reads().orElseThrow() - before;
   }
 
-  private void handleRange(Handler handler, int from, int to) throws Exception {
+  private void handleNumberedMessages(Handler handler, int from, int to) throws Exception {
     for (int i = from; i < to; i++) {
       handleWithRetries(handler, message("m" + i));
     }

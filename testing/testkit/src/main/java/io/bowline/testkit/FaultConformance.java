@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * The base of kits with faults of broker and network, which are always ended, and a random seed.
+ * The base of the test kits that inject broker and network faults. It ends all faults after each
+ * test, and provides a random seed.
  */
 @ExtendWith(Seed.class)
 abstract class FaultConformance extends Conformance {
@@ -40,14 +41,17 @@ abstract class FaultConformance extends Conformance {
     return Boolean.getBoolean("bowline.long");
   }
 
-  /** The speed factor: 1, and more in the tests of the kits. */
-  int speedFactor() {
+  /**
+   * The factor by which fault durations are divided: 1, except where the test kits themselves are
+   * tested.
+   */
+  int durationDivisor() {
     return 1;
   }
 
   /** The length of a fault that every send must survive: 2 s. */
   final Duration faultDuration() {
-    return Duration.ofSeconds(2).dividedBy(speedFactor());
+    return Duration.ofSeconds(2).dividedBy(durationDivisor());
   }
 
   /**

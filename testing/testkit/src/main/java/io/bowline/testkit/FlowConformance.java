@@ -59,7 +59,7 @@ public abstract class FlowConformance extends Conformance {
   /** The backlog counts as high above 10 messages, and as low again at none. */
   private static final BacklogPolicy BACKLOG_POLICY = BacklogPolicy.above(10).below(0);
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected FlowConformance() {}
 
   /** A topic with its group and its dead letters, and what the consumer has begun and handled. */
@@ -76,18 +76,21 @@ public abstract class FlowConformance extends Conformance {
       return new ConsumerBuilder(broker, topic, group).deadLetters(deadLetterTopic);
     }
 
-    /** Waits until the gate is open. */
-    void handle(Received message, CountDownLatch gate) throws InterruptedException {
+    /**
+     * Records the message as started, waits until the gate is open, and records the message as
+     * handled.
+     */
+    void handleWhenGateOpens(Received message, CountDownLatch gate) throws InterruptedException {
       startedTexts.add(message.text());
       gate.await();
       handledTexts.add(message.text());
     }
 
-    double laneChangeCount(String change) {
-      return registry.get("bowline.consumer.lanes").tag("change", change).counter().count();
+    double laneChangeCount(String changeTag) {
+      return registry.get("bowline.consumer.lanes").tag("change", changeTag).counter().count();
     }
 
-    double heldCount() {
+    double messagesInMemory() {
       return registry.get("bowline.consumer.held.messages").gauge().value();
     }
 
@@ -114,7 +117,7 @@ public abstract class FlowConformance extends Conformance {
     String group = topic + "-g";
     String dead = topic + "-dead";
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
-    Connected broker = env().connected().telemetry(Telemetry.NONE.meters(registry));
+    Connected broker = env().defaultConnection().telemetry(Telemetry.NONE.meters(registry));
     broker.transport().admin().ensure(new TopicSpec(topic, LANES, List.of(group)));
     broker.transport().admin().ensure(new TopicSpec(dead, LANES, List.of(group)));
     return new Setup(
@@ -128,7 +131,7 @@ public abstract class FlowConformance extends Conformance {
   }
 
   private void sendNumbered(Setup setup, int from, int to) {
-    env().send("shop", NUMBERED_MESSAGES.messages(setup.topic, from, to));
+    env().sendByNewProducer("shop", NUMBERED_MESSAGES.messages(setup.topic, from, to));
   }
 
   private void awaitHandled(Setup setup, int count) {
@@ -157,7 +160,7 @@ public abstract class FlowConformance extends Conformance {
   private static void assertEachOnceInOrder(Setup setup) {
     List<Integer> numbers = setup.handledTexts.stream().map(Integer::valueOf).toList();
     assertEquals(IntStream.range(0, MESSAGES).boxed().toList(), numbers.stream().sorted().toList());
-    NUMBERED_MESSAGES.assertInOrder(setup.handledTexts);
+    NUMBERED_MESSAGES.assertOrderPerKey(setup.handledTexts);
   }
 
   @Test
@@ -166,12 +169,13 @@ public abstract class FlowConformance extends Conformance {
     CountDownLatch first = new CountDownLatch(1);
     sendNumbered(setup, 0, MESSAGES / 2);
     ConsumerBuilder builder = setup.consumerBuilder().concurrency(1);
-    try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, first))) {
+    try (ReliableConsumer consumer =
+        builder.start(message -> setup.handleWhenGateOpens(message, first))) {
       env()
           .await(
               "one at work",
-              () -> setup.startedTexts.size() == 1 && setup.heldCount() > 1,
-              setup::heldCount);
+              () -> setup.startedTexts.size() == 1 && setup.messagesInMemory() > 1,
+              setup::messagesInMemory);
       consumer.pause("the till is counted");
       first.countDown();
       awaitHandled(setup, 1);
@@ -200,7 +204,8 @@ public abstract class FlowConformance extends Conformance {
     ConsumerBuilder builder = setup.consumerBuilder().stuckAfter(shortTimeout().dividedBy(2));
     try (ReliableConsumer consumer =
         builder.start(
-            message -> setup.handle(message, message.text().equals("0") ? answer : none))) {
+            message ->
+                setup.handleWhenGateOpens(message, message.text().equals("0") ? answer : none))) {
       awaitHandled(setup, MESSAGES - MESSAGES / KEYS);
       awaitStatus(consumer, Status.STUCK);
       env()
@@ -260,7 +265,8 @@ public abstract class FlowConformance extends Conformance {
             .consumerBuilder()
             .lagEvery(shortTimeout().dividedBy(30))
             .onBacklog(BACKLOG_POLICY, alerts::add);
-    try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, gate))) {
+    try (ReliableConsumer consumer =
+        builder.start(message -> setup.handleWhenGateOpens(message, gate))) {
       awaitBacklog(consumer, 0);
       sendNumbered(setup, 0, MESSAGES);
       awaitBacklog(consumer, MESSAGES);
@@ -280,11 +286,11 @@ public abstract class FlowConformance extends Conformance {
     }
   }
 
-  private void awaitBacklog(ReliableConsumer consumer, long messages) {
+  private void awaitBacklog(ReliableConsumer consumer, long expectedMessageCount) {
     env()
         .await(
-            messages + " to be left",
-            () -> consumer.backlog().messages().orElse(-1) == messages,
+            expectedMessageCount + " to be left",
+            () -> consumer.backlog().messages().orElse(-1) == expectedMessageCount,
             consumer::backlog);
   }
 
@@ -322,7 +328,7 @@ public abstract class FlowConformance extends Conformance {
   /**
    * Runs a consumer that is behind and sheds the messages of odd keys; returns how many it shed.
    */
-  private int runSheddingConsumer(Setup setup, String parked) {
+  private int runSheddingConsumer(Setup setup, String shedTopic) {
     CountDownLatch gate = new CountDownLatch(1);
     Queue<BacklogAlert> alerts = new ConcurrentLinkedQueue<>();
     sendNumbered(setup, 0, MESSAGES);
@@ -331,9 +337,10 @@ public abstract class FlowConformance extends Conformance {
             .consumerBuilder()
             .concurrency(1)
             .lagEvery(shortTimeout().dividedBy(30))
-            .shed(BACKLOG_POLICY, message -> Integer.parseInt(message.text()) % 2 != 0, parked)
+            .shed(BACKLOG_POLICY, message -> Integer.parseInt(message.text()) % 2 != 0, shedTopic)
             .onBacklog(BACKLOG_POLICY, alerts::add);
-    try (ReliableConsumer consumer = builder.start(message -> setup.handle(message, gate))) {
+    try (ReliableConsumer consumer =
+        builder.start(message -> setup.handleWhenGateOpens(message, gate))) {
       env().await("the alert", () -> !alerts.isEmpty(), consumer::backlog);
       gate.countDown();
       awaitBacklog(consumer, 0);

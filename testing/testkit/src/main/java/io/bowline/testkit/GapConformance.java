@@ -44,16 +44,16 @@ public abstract class GapConformance extends FaultConformance {
   private static final int LANES = 4;
   private static final int ROUNDS = 3;
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected GapConformance() {}
 
   private LossScenario scenarioWithGapStore() {
     return scenarioWithGapStore(producer -> producer);
   }
 
-  private LossScenario scenarioWithGapStore(UnaryOperator<ProducerBuilder> producers) {
+  private LossScenario scenarioWithGapStore(UnaryOperator<ProducerBuilder> producerCustomizer) {
     GapStore store = new InMemoryGapStore();
-    With with = new With(producers, consumer -> consumer.gapStore(store));
+    With with = new With(producerCustomizer, consumer -> consumer.gapStore(store));
     return new LossScenario(env(), fixture(), LANES, with);
   }
 
@@ -74,9 +74,9 @@ public abstract class GapConformance extends FaultConformance {
     GapStore store = new InMemoryGapStore();
     With with = new With(producer -> producer, consumer -> consumer.gapStore(store));
     LossScenario scenario = new LossScenario(env(), fixture(), 32, with);
-    scenario.saveRuns(store, "shop", 0, 5_000);
+    scenario.saveFinishedEpochs(store, "shop", 0, 5_000);
     scenario.sendAndConsume(2);
-    scenario.saveRuns(store, "job", Long.MAX_VALUE - 5_000, 5_000);
+    scenario.saveFinishedEpochs(store, "job", Long.MAX_VALUE - 5_000, 5_000);
     scenario.sendAndLose(1);
     scenario.consumeUntilLossesReported(2);
     scenario.assertExactlyLossesReported();
@@ -105,7 +105,8 @@ public abstract class GapConformance extends FaultConformance {
     assertNoGapWhileMembersChange(scenarioWithGapStore());
   }
 
-  @SuppressWarnings("try") // a consumer runs while the block does
+  // The consumers are never referenced: they only need to run during the try blocks.
+  @SuppressWarnings("try")
   private static void assertNoGapWhileMembersChange(LossScenario scenario) {
     try (ReliableConsumer first = scenario.startMember()) {
       for (int round = 0; round < ROUNDS; round++) {

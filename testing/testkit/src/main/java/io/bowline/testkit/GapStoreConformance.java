@@ -53,13 +53,13 @@ import org.junit.jupiter.api.Test;
  * disconnected.
  */
 public abstract class GapStoreConformance {
-  private static final int ROUNDS = 20;
-  private static final int MANY_RUNS = 2_500;
-  private static final int RUNS_PER_TRIM = 500;
+  private static final int RACE_ROUNDS = 20;
+  private static final int MANY_EPOCHS = 2_500;
+  private static final int EPOCHS_PER_TRIM = 500;
 
   private final String topic = "topic-" + UUID.randomUUID();
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its gap store. */
   protected GapStoreConformance() {}
 
   /**
@@ -95,7 +95,7 @@ public abstract class GapStoreConformance {
     return chainState("shop", epoch, watermark);
   }
 
-  /** A state with all parts, with their greatest and least values. */
+  /** Builds a chain state in which every field is filled, some with extreme values. */
   private static ChainState stateWithAllParts(long epoch) {
     List<KeyNumbers> keys = List.of(new KeyNumbers("user-7 \u00e4\u4e2d'\"", 5, 9));
     return new ChainState(
@@ -111,7 +111,7 @@ public abstract class GapStoreConformance {
         new Counts(List.of(new Range(17, 18)), 9));
   }
 
-  /** Compares chains as a set, since their order is not specified. */
+  /** Claims the lane and returns its chains as a set, since their order is not specified. */
   private static Set<ChainState> claimAndReadChains(GapStore store, GroupLane lane) {
     return new HashSet<>(store.claim(lane).chains());
   }
@@ -190,9 +190,9 @@ public abstract class GapStoreConformance {
   }
 
   /** Saves runs of a short-lived producer, and trims the lane as a consumer does. */
-  private static void saveRuns(GapStore store, Claim claim, int from, int to) {
-    for (int first = from; first < to; first += RUNS_PER_TRIM) {
-      IntStream epochs = IntStream.range(first, Math.min(to, first + RUNS_PER_TRIM));
+  private static void saveEpochsAndTrim(GapStore store, Claim claim, int fromEpoch, int toEpoch) {
+    for (int first = fromEpoch; first < toEpoch; first += EPOCHS_PER_TRIM) {
+      IntStream epochs = IntStream.range(first, Math.min(toEpoch, first + EPOCHS_PER_TRIM));
       saveOrFail(
           store,
           claim,
@@ -217,7 +217,7 @@ public abstract class GapStoreConformance {
             Counts.NONE);
     saveOrFail(store, claim, open);
 
-    saveRuns(store, claim, 0, MANY_RUNS);
+    saveEpochsAndTrim(store, claim, 0, MANY_EPOCHS);
 
     assertTrue(claimAndReadChains(open(), groupLane(0)).contains(open));
     List<Gap> gaps = open().gaps(topic, "billing");
@@ -232,7 +232,7 @@ public abstract class GapStoreConformance {
     Claim claim = store.claim(groupLane(0));
     saveOrFail(store, claim, chainState(7, 3));
 
-    saveRuns(store, claim, 0, MANY_RUNS);
+    saveEpochsAndTrim(store, claim, 0, MANY_EPOCHS);
 
     assertTrue(claimAndReadChains(open(), groupLane(0)).contains(chainState(7, 3)));
   }
@@ -281,17 +281,20 @@ public abstract class GapStoreConformance {
   final void tenTimesTheHistoryCostsAtMostHalfAsMuchAgain() {
     GapStore store = open();
     Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
-    saveRuns(store, store.claim(groupLane(0)), 0, 100);
-    long young = readsOfBatches(store);
+    saveEpochsAndTrim(store, store.claim(groupLane(0)), 0, 100);
+    long young = measureReadsOfBatches(store);
 
-    saveRuns(store, store.claim(groupLane(0)), 100, 1_000);
-    long old = readsOfBatches(store);
+    saveEpochsAndTrim(store, store.claim(groupLane(0)), 100, 1_000);
+    long old = measureReadsOfBatches(store);
 
     assertTrue(2 * old <= 3 * young, young + " reads after 100 runs, " + old + " after 1,000");
   }
 
-  /** Makes all calls that a batch of messages can cause, often enough to meet rare work too. */
-  private long readsOfBatches(GapStore store) {
+  /**
+   * Counts the database reads of all store calls that a batch of messages can cause, repeated often
+   * enough to include work that the store does only rarely.
+   */
+  private long measureReadsOfBatches(GapStore store) {
     long before = reads().orElseThrow();
     for (int batch = 1; batch <= 300; batch++) {
       Claim claim = store.claimPart(groupLane(0), Set.of(chainOf(chainState(7, 1))));
@@ -390,7 +393,7 @@ public abstract class GapStoreConformance {
    */
   @Test
   final void aClaimSeesAWholeSaveAndNothingIsSavedBehindIt() throws Exception {
-    for (int round = 0; round < ROUNDS; round++) {
+    for (int round = 0; round < RACE_ROUNDS; round++) {
       GroupLane lane = groupLane(round);
       GapStore saving = open();
       Claim claim = saving.claim(lane);
@@ -398,7 +401,7 @@ public abstract class GapStoreConformance {
       AtomicLong saves = new AtomicLong();
       List<Set<ChainState>> seen =
           callConcurrently(
-              () -> saveUntil(followed, saves, saving, claim),
+              () -> saveUntilClaimIsSuperseded(followed, saves, saving, claim),
               () -> {
                 while (saves.get() < 3) {
                   Thread.onSpinWait();
@@ -416,26 +419,26 @@ public abstract class GapStoreConformance {
     }
   }
 
-  private static Set<ChainState> saveUntil(
-      AtomicBoolean followed, AtomicLong saves, GapStore store, Claim claim) {
+  private static Set<ChainState> saveUntilClaimIsSuperseded(
+      AtomicBoolean hasNewerClaim, AtomicLong saveCount, GapStore store, Claim claim) {
     try {
       while (true) {
-        boolean over = followed.get();
-        long number = saves.get() + 1;
+        boolean over = hasNewerClaim.get();
+        long number = saveCount.get() + 1;
         if (!store.save(claim, List.of(chainState(7, number), chainState(8, number)))) {
           return Set.of();
         }
         assertFalse(over, "an earlier claim saves on");
-        saves.incrementAndGet();
+        saveCount.incrementAndGet();
       }
     } finally {
-      saves.set(Long.MAX_VALUE);
+      saveCount.set(Long.MAX_VALUE);
     }
   }
 
   @Test
   final void onlyTheLastOfConcurrentClaimsCanSave() throws Exception {
-    for (int round = 0; round < ROUNDS; round++) {
+    for (int round = 0; round < RACE_ROUNDS; round++) {
       GroupLane lane = groupLane(round);
       GapStore one = open();
       GapStore other = open();
@@ -447,13 +450,14 @@ public abstract class GapStoreConformance {
     }
   }
 
-  private static <T> List<T> callConcurrently(Callable<T> one, Callable<T> other) throws Exception {
+  private static <T> List<T> callConcurrently(Callable<T> firstTask, Callable<T> secondTask)
+      throws Exception {
     CyclicBarrier begin = new CyclicBarrier(2);
     return Concurrently.callAll(
         2,
         thread -> {
           begin.await();
-          return (thread == 0 ? one : other).call();
+          return (thread == 0 ? firstTask : secondTask).call();
         });
   }
 
@@ -522,15 +526,15 @@ public abstract class GapStoreConformance {
     return retryUntilAnswered(() -> store.claim(lane));
   }
 
-  /** The answer of the store when its database is back. */
-  private static <T> T retryUntilAnswered(Supplier<T> question) {
+  /** Repeats a call of the store until its database is back, and returns the result. */
+  private static <T> T retryUntilAnswered(Supplier<T> storeCall) {
     List<T> answers = new ArrayList<>();
     List<RuntimeException> failures = new ArrayList<>();
     Patience.until(
         "the store answers",
         () -> {
           try {
-            return answers.add(question.get());
+            return answers.add(storeCall.get());
           } catch (RuntimeException notYet) {
             failures.add(0, notYet);
             return false;

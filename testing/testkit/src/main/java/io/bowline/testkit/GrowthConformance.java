@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
  * }</pre>
  */
 public abstract class GrowthConformance extends Conformance {
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected GrowthConformance() {}
 
   private BrokerAdmin admin() {
@@ -46,13 +46,13 @@ public abstract class GrowthConformance extends Conformance {
 
   /** Grows a topic, and runs something once when the growth is in this state. */
   private void growAndRunInState(
-      GrowingTopic topic, int lanes, Growth.State state, Runnable action) {
+      GrowingTopic topic, int targetLaneCount, Growth.State state, Runnable action) {
     AtomicBoolean ran = new AtomicBoolean();
     Growth grown =
         admin()
             .grow(
                 topic.name(),
-                lanes,
+                targetLaneCount,
                 Duration.ZERO,
                 (growth, left) -> {
                   if (growth.state() == state && !ran.getAndSet(true)) {
@@ -67,13 +67,13 @@ public abstract class GrowthConformance extends Conformance {
   final void keysKeepTheirOrderThroughTwoGrowthsWhileAParentIsSlow() {
     GrowingTopic topic = new GrowingTopic(env());
     ReliableProducer producer = topic.producerBuilder(env().transport()).open();
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
     List<ReliableConsumer> members = List.of(topic.startMember(), topic.startMember());
     for (int lanes : List.of(4, 8)) {
       growAndRunInState(
-          topic, lanes, Growth.State.MOVING, () -> topic.sendUntilMoved(producer, lanes));
+          topic, lanes, Growth.State.MOVING, () -> topic.sendUntilLaneCountIsUsed(producer, lanes));
     }
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
 
     topic.awaitWaitingLanes(3);
     env()
@@ -86,7 +86,7 @@ public abstract class GrowthConformance extends Conformance {
                     .anyMatch(
                         health -> health.reason().contains("lane 6 has been waiting for lane 2")),
             () -> members.stream().map(ReliableConsumer::health).toList());
-    topic.assertInOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.place.group());
     assertEquals(0, topic.metricSum("bowline.consumer.misplaced"));
     assertEquals(0, topic.metricSum("bowline.producer.unprotected.moves"));
   }
@@ -99,7 +99,7 @@ public abstract class GrowthConformance extends Conformance {
         topic, 4, Growth.State.DONE, () -> assertEquals(2, topic.sendRoundByNewProducer()));
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.assertInOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.place.group());
   }
 
   @Test
@@ -114,7 +114,7 @@ public abstract class GrowthConformance extends Conformance {
         topic, 4, Growth.State.MOVING, () -> assertEquals(2, topic.sendRoundByNewProducer()));
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.assertInOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.place.group());
   }
 
   @Test
@@ -127,7 +127,7 @@ public abstract class GrowthConformance extends Conformance {
     String late = topic.place.groups().get(1);
     topic.releaseSlowMessage();
     topic.consumerBuilder(late).concurrency(2).maxInMemory(2, 1 << 20).start(topic.handler(late));
-    topic.assertInOrder(late);
+    topic.releaseAndAssertKeyOrder(late);
   }
 
   @Test
@@ -147,7 +147,7 @@ public abstract class GrowthConformance extends Conformance {
                       }
                     }));
     assertTrue(Thread.interrupted(), "the interrupt is kept");
-    assertRefused(topic, 8, "under way (MOVING). Wait for it, or finish it by growing to 4");
+    assertGrowthRefused(topic, 8, "under way (MOVING). Wait for it, or finish it by growing to 4");
     assertEquals(new Growth(2, 4, Growth.State.MOVING), admin().planGrowth(topic.name(), 4));
 
     growAndRunInState(topic, 4, Growth.State.MOVING, () -> {});
@@ -160,19 +160,19 @@ public abstract class GrowthConformance extends Conformance {
   @Test
   final void aNumberThatDoesNotWorkIsRefusedBeforeAnythingChanges() {
     GrowingTopic topic = new GrowingTopic(env());
-    assertRefused(topic, 1, "The nearest number that works is 4");
-    assertRefused(topic, 7, "The nearest number that works is 8");
-    assertRefused(topic, 2_048, "The nearest number that works is 1024");
+    assertGrowthRefused(topic, 1, "The nearest number that works is 4");
+    assertGrowthRefused(topic, 7, "The nearest number that works is 8");
+    assertGrowthRefused(topic, 2_048, "The nearest number that works is 1024");
     assertEquals(new Growth(2, 6, Growth.State.PLANNED), admin().planGrowth(topic.name(), 6));
     Growable broker = admin().growable().orElseThrow();
     assertEquals(2, broker.lanes(topic.name()));
     assertEquals(Optional.empty(), broker.growth(topic.name()));
   }
 
-  private void assertRefused(GrowingTopic topic, int lanes, String reason) {
+  private void assertGrowthRefused(GrowingTopic topic, int targetLaneCount, String expectedReason) {
     TransportException refused =
-        assertThrows(TransportException.class, () -> admin().grow(topic.name(), lanes));
+        assertThrows(TransportException.class, () -> admin().grow(topic.name(), targetLaneCount));
     assertEquals(Verdict.REFUSED, refused.verdict());
-    assertTrue(String.valueOf(refused.getMessage()).contains(reason), refused::toString);
+    assertTrue(String.valueOf(refused.getMessage()).contains(expectedReason), refused::toString);
   }
 }

@@ -61,7 +61,7 @@ public abstract class HandlerFaults extends Conformance {
 
   private final Queue<String> handledTexts = new ConcurrentLinkedQueue<>();
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected HandlerFaults() {}
 
   /**
@@ -75,7 +75,8 @@ public abstract class HandlerFaults extends Conformance {
   }
 
   private ConsumerBuilder consumerBuilder(Place place) {
-    return new ConsumerBuilder(env().connected(), place.topic(), place.group()).retry(FAST_RETRY);
+    return new ConsumerBuilder(env().defaultConnection(), place.topic(), place.group())
+        .retry(FAST_RETRY);
   }
 
   /** Starts a consumer, which is closed at the end. */
@@ -85,11 +86,16 @@ public abstract class HandlerFaults extends Conformance {
     return consumer;
   }
 
-  /** Sends "0" to "23", key i mod 8, before there is a consumer. */
+  /**
+   * Creates a topic and sends the texts "0" to "23" to it before there is a consumer. Message i has
+   * the key number i mod 8.
+   */
   private Place createTopicWithMessages() {
     handledTexts.clear();
     Place place = env().createTopic(LANES);
-    env().send("handler-faults", NUMBERED_MESSAGES.messages(place.topic(), 0, TOTAL_MESSAGES));
+    env()
+        .sendByNewProducer(
+            "handler-faults", NUMBERED_MESSAGES.messages(place.topic(), 0, TOTAL_MESSAGES));
     return place;
   }
 
@@ -97,8 +103,8 @@ public abstract class HandlerFaults extends Conformance {
     return message.text().equals("" + number);
   }
 
-  private static boolean hasKey(String text, int key) {
-    return Integer.parseInt(text) % KEYS == key;
+  private static boolean belongsToKey(String text, int keyIndex) {
+    return Integer.parseInt(text) % KEYS == keyIndex;
   }
 
   private void awaitHandled(int count) {
@@ -108,24 +114,25 @@ public abstract class HandlerFaults extends Conformance {
   /** Checks that all messages were processed, those of a key in order. */
   private void assertAllInOrder(int count) {
     assertEquals(count, handledTexts.stream().distinct().count(), handledTexts::toString);
-    NUMBERED_MESSAGES.assertInOrder(handledTexts.stream().distinct().toList());
+    NUMBERED_MESSAGES.assertOrderPerKey(handledTexts.stream().distinct().toList());
   }
 
   /**
    * Closes the consumer, and checks that it acknowledged this many messages and leaves none to the
    * next member.
    */
-  private void closeAndCheck(ReliableConsumer consumer, Place place, int settled) {
+  private void closeAndAssertAllSettled(
+      ReliableConsumer consumer, Place place, int expectedSettledCount) {
     DrainReport report = consumer.close(fixture().patience());
-    assertEquals(settled, report.settled(), report::toString);
-    assertNothingIsLeft(place);
+    assertEquals(expectedSettledCount, report.settled(), report::toString);
+    assertNothingIsRedelivered(place);
   }
 
-  private void assertNothingIsLeft(Place place) {
-    env().storeTexts(place, 0, "sentinel");
+  private void assertNothingIsRedelivered(Place place) {
+    env().sendTextsAndConfirm(place, 0, "sentinel");
     Member next = env().startAcceptingMember(place);
     env().awaitTexts(next, "sentinel");
-    assertEquals(List.of("sentinel"), next.texts(), "what a later member got");
+    assertEquals(List.of("sentinel"), next.receivedTexts(), "what a later member got");
     next.close();
   }
 
@@ -151,7 +158,7 @@ public abstract class HandlerFaults extends Conformance {
                     && consumer.health().reason().contains("the handler of message"),
             () -> consumer.health());
     assertTrue(
-        handledTexts.stream().noneMatch(text -> hasKey(text, 0)),
+        handledTexts.stream().noneMatch(text -> belongsToKey(text, 0)),
         () -> "k0 went on: " + handledTexts);
     never.countDown();
     awaitHandled(TOTAL_MESSAGES);
@@ -161,7 +168,7 @@ public abstract class HandlerFaults extends Conformance {
             () -> consumer.health().status() == Status.UP,
             () -> consumer.health());
     assertAllInOrder(TOTAL_MESSAGES);
-    closeAndCheck(consumer, place, TOTAL_MESSAGES);
+    closeAndAssertAllSettled(consumer, place, TOTAL_MESSAGES);
   }
 
   @Test
@@ -178,11 +185,11 @@ public abstract class HandlerFaults extends Conformance {
             });
     awaitHandled(TOTAL_MESSAGES);
     assertAllInOrder(TOTAL_MESSAGES);
-    closeAndCheck(consumer, place, TOTAL_MESSAGES);
+    closeAndAssertAllSettled(consumer, place, TOTAL_MESSAGES);
   }
 
-  private static void throwOrInterrupt(int how) throws Exception {
-    switch (how) {
+  private static void throwOrInterrupt(int failureVariant) throws Exception {
+    switch (failureVariant) {
       case 0 -> throw new AssertionError("an Error");
       case 1 -> throw new InterruptedException("thrown without an interrupt");
       case 2 -> throw new OutOfMemoryError("as if");
@@ -198,8 +205,8 @@ public abstract class HandlerFaults extends Conformance {
   }
 
   @SuppressWarnings("unchecked") // the cast hides a checked exception from the compiler
-  private static <E extends Throwable> void sneakyThrow(Throwable any) throws E {
-    throw (E) any;
+  private static <E extends Throwable> void sneakyThrow(Throwable failure) throws E {
+    throw (E) failure;
   }
 
   @Test
@@ -228,7 +235,7 @@ public abstract class HandlerFaults extends Conformance {
     awaitHandled(TOTAL_MESSAGES);
     assertEquals(1, begun.size(), () -> "calls for one message: " + begun);
     assertAllInOrder(TOTAL_MESSAGES);
-    closeAndCheck(consumer, place, TOTAL_MESSAGES);
+    closeAndAssertAllSettled(consumer, place, TOTAL_MESSAGES);
   }
 
   @Test
@@ -259,6 +266,6 @@ public abstract class HandlerFaults extends Conformance {
     env().transport().admin().ensure(new TopicSpec(dead.topic(), 1, dead.groups()));
     awaitHandled(TOTAL_MESSAGES - 1);
     env().awaitTexts(env().startAcceptingMember(dead), "0");
-    closeAndCheck(consumer, place, TOTAL_MESSAGES);
+    closeAndAssertAllSettled(consumer, place, TOTAL_MESSAGES);
   }
 }

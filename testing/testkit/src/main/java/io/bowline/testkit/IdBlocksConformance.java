@@ -30,26 +30,26 @@ public abstract class IdBlocksConformance {
   private static final int THREADS = 8;
   private static final int BLOCKS_PER_THREAD = 50;
 
-  private final String counter = "counter-" + UUID.randomUUID();
+  private final String counterName = "counter-" + UUID.randomUUID();
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its store of id blocks. */
   protected IdBlocksConformance() {}
 
   /**
    * Opens a store. Each call returns a new one on the same data, as for a process that restarts
    * after a crash. The subclass closes them.
    *
-   * @param counter the name of the counter, new to the store
+   * @param counterName the name of the counter, new to the store
    */
-  protected abstract IdBlocks open(String counter);
+  protected abstract IdBlocks open(String counterName);
 
   private IdBlocks openStore() {
-    return open(counter);
+    return open(counterName);
   }
 
-  private static IdBlock reserveAtMost(IdBlocks store, int most) {
-    IdBlock block = store.reserve(most);
-    assertTrue(block.count() <= most, () -> "asked for " + most + ": " + block);
+  private static IdBlock reserveAtMost(IdBlocks store, int maxIds) {
+    IdBlock block = store.reserve(maxIds);
+    assertTrue(block.count() <= maxIds, () -> "asked for " + maxIds + ": " + block);
     return block;
   }
 
@@ -125,7 +125,8 @@ public abstract class IdBlocksConformance {
   final void threadsAndProcessesAtOnceReserveDifferentNumbers() throws Exception {
     List<IdBlocks> stores = List.of(openStore(), openStore());
     List<IdBlock> all =
-        Concurrently.collect(THREADS, thread -> reserveManyBlocks(stores.get(thread % 2)));
+        Concurrently.callAllAndFlatten(
+            THREADS, thread -> reserveManyBlocks(stores.get(thread % 2)));
     assertEquals(THREADS * BLOCKS_PER_THREAD, all.size());
     assertDisjoint(all);
   }

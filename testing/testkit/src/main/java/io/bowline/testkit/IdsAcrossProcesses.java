@@ -40,14 +40,14 @@ public abstract class IdsAcrossProcesses {
   private static final int FAULT_COUNT = LONG_RUN ? 10 : 3;
   private static final int PROCESSES = 4;
   private static final long MAX_IDS_PER_PROCESS = 20_000;
-  private static final long IDS_PER_STEP = 100;
+  private static final long IDS_BETWEEN_FAULTS = 100;
   private static final long[] CLOCK_SKEWS_MILLIS = {0, 1_700, -2_300, 9_000, -500};
   private static final long SEED = Seed.value();
 
   private final SplittableRandom random = new SplittableRandom(SEED);
-  private final String name = "ids-" + UUID.randomUUID();
+  private final String sharedGeneratorName = "ids-" + UUID.randomUUID();
   private final List<Drawing> startedProcesses = new ArrayList<>();
-  private @TempDir Path folder;
+  private @TempDir Path idFilesFolder;
 
   /**
    * Creates the ids in another process. The class is public and has a constructor without
@@ -65,7 +65,7 @@ public abstract class IdsAcrossProcesses {
     MessageIds open(String address, String name, Clock clock);
   }
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its id generator. */
   protected IdsAcrossProcesses() {}
 
   /** The class that creates the ids in each process. */
@@ -79,21 +79,23 @@ public abstract class IdsAcrossProcesses {
     return Duration.ofSeconds(3);
   }
 
-  /** One process and its ids. */
+  /** A child process that generates ids, with its settings. */
   private record Drawing(IdSettings settings, ChildJvm jvm) {
 
     /** Waits until the process has generated more ids, unless it has reached its limit. */
     void awaitMoreIds() {
-      long goal = Math.min(jvm.progress() + IDS_PER_STEP, settings.maxIds());
-      Patience.until(settings + " draws more", () -> jvm.progress() >= goal, jvm::diagnostics);
+      long goal = Math.min(jvm.lastReportedCount() + IDS_BETWEEN_FAULTS, settings.maxIds());
+      Patience.until(
+          settings + " draws more", () -> jvm.lastReportedCount() >= goal, jvm::recentOutput);
     }
   }
 
   private Drawing startProcess() {
     long skew = CLOCK_SKEWS_MILLIS[startedProcesses.size() % CLOCK_SKEWS_MILLIS.length];
-    Path file = folder.resolve("ids-" + startedProcesses.size());
+    Path file = idFilesFolder.resolve("ids-" + startedProcesses.size());
     IdSettings settings =
-        new IdSettings(opener().getName(), address(), name, skew, file, MAX_IDS_PER_PROCESS);
+        new IdSettings(
+            opener().getName(), address(), sharedGeneratorName, skew, file, MAX_IDS_PER_PROCESS);
     Drawing begun = new Drawing(settings, ChildJvm.start(IdProcess.class, settings));
     startedProcesses.add(begun);
     return begun;
@@ -135,12 +137,15 @@ public abstract class IdsAcrossProcesses {
     victim.jvm.resume();
   }
 
-  /** Ignores the last line of a killed process: it may be a part of an id that was never used. */
+  /**
+   * Checks that no id occurs twice in the files of all processes. An unfinished last line is
+   * ignored, since a killed process may have written a part of an id that was never used.
+   */
   private void assertIdsAreUnique() throws IOException {
     HashSet<String> ids = new HashSet<>();
     long drawn = 0;
     for (Drawing one : startedProcesses) {
-      String text = Files.readString(one.settings.file());
+      String text = Files.readString(one.settings.outputFile());
       List<String> lines = text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
       for (String id : lines) {
         assertTrue(ids.add(id), () -> "drawn twice: " + id + ", by " + one.settings);
@@ -148,6 +153,6 @@ public abstract class IdsAcrossProcesses {
       drawn += lines.size();
     }
     assertEquals(drawn, ids.size());
-    assertTrue(drawn >= PROCESSES * IDS_PER_STEP, "only " + drawn + " ids were drawn");
+    assertTrue(drawn >= PROCESSES * IDS_BETWEEN_FAULTS, "only " + drawn + " ids were drawn");
   }
 }

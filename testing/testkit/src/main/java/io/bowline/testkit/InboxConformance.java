@@ -40,9 +40,9 @@ import org.junit.jupiter.api.Test;
  * }</pre>
  */
 public abstract class InboxConformance extends EffectsOnceConformance<Connection> {
-  private static final int MAX_STEPS = 60;
+  private static final int MAX_JDBC_CALLS_PER_MESSAGE = 60;
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its JDBC inbox. */
   protected InboxConformance() {}
 
   /** The effect of a message, in the transaction that stores the message as processed. */
@@ -64,7 +64,7 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   protected abstract Handler handler(DataSource database, String group, Effect effect);
 
   @BeforeEach
-  final void makeTable() throws SQLException {
+  final void createEffectTable() throws SQLException {
     try (Connection connection = database().getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(
@@ -108,32 +108,35 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
     for (Fault fault : Fault.values()) {
       boolean broke = true;
       for (int step = 1; broke; step++) {
-        assertTrue(step < MAX_STEPS, "one message takes so many steps");
+        assertTrue(step < MAX_JDBC_CALLS_PER_MESSAGE, "one message takes so many steps");
         Received message = message(fault + "-" + step);
-        fragile.breakAt(step, fault);
+        fragile.failAtJdbcCall(step, fault);
         boolean returned = tryHandle(handler, message);
-        broke = fragile.endFault();
-        int effects = countEffects(message);
+        broke = fragile.disarmAndCheckIfFired();
+        int effects = countCommittedEffects(message);
         assertTrue(effects == 1 || (effects == 0 && !returned), fault + " at step " + step);
         handleWithRetries(handler, message);
-        assertEquals(1, countEffects(message), fault + " at step " + step);
+        assertEquals(1, countCommittedEffects(message), fault + " at step " + step);
       }
     }
   }
 
-  /** PostgreSQL aborts the transaction, and its driver reports the commit as a success. */
+  /**
+   * After an SQL error that the handler catches, PostgreSQL aborts the transaction, yet its driver
+   * reports the commit as a success.
+   */
   @Test
   final void aHandlerThatCatchesAnSqlErrorFailsOrTakesEffect() throws Exception {
     Handler careless =
-        billingHandler(
+        billingGroupInboxHandler(
             (message, connection) -> {
               applyEffect(message, connection);
               callAndSwallowFailure(InboxConformance::violateConstraint, connection);
             });
     boolean returned = tryHandle(careless, message("m"));
-    assertEquals(returned ? 1 : 0, countEffects(message("m")));
-    handleWithRetries(billingHandler(this::applyEffect), message("m"));
-    assertEquals(1, countEffects(message("m")));
+    assertEquals(returned ? 1 : 0, countCommittedEffects(message("m")));
+    handleWithRetries(billingGroupInboxHandler(this::applyEffect), message("m"));
+    assertEquals(1, countCommittedEffects(message("m")));
   }
 
   private static void violateConstraint(Connection connection) throws SQLException {
@@ -151,14 +154,14 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
         (message, connection) -> {
           applyEffect(message, connection);
           if (calls.incrementAndGet() == 1) {
-            fragile.breakAt(1, Fault.LOSES);
+            fragile.failAtJdbcCall(1, Fault.LOSES);
             callAndSwallowFailure(InboxConformance::violateConstraint, connection);
           }
           applyEffect(message("second part"), connection);
         };
     handleWithRetries(handler(fragile.dataSource(), "billing", careless), message("m"));
-    assertEquals(1, countEffects(message("m")));
-    assertEquals(1, countEffects(message("second part")));
+    assertEquals(1, countCommittedEffects(message("m")));
+    assertEquals(1, countCommittedEffects(message("second part")));
   }
 
   private static boolean tryHandle(Handler handler, Received message) {
@@ -195,27 +198,27 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
       for (boolean fails : List.of(true, false)) {
         boolean returned =
             tryHandle(handlerWithForbiddenCall(forbiddenCalls().get(trick), fails), message);
-        assertEquals(returned ? 1 : 0, countEffects(message), "trick " + trick);
+        assertEquals(returned ? 1 : 0, countCommittedEffects(message), "trick " + trick);
       }
-      handleWithRetries(billingHandler(this::applyEffect), message);
-      assertEquals(1, countEffects(message), "trick " + trick);
+      handleWithRetries(billingGroupInboxHandler(this::applyEffect), message);
+      assertEquals(1, countCommittedEffects(message), "trick " + trick);
     }
   }
 
-  private Handler handlerWithForbiddenCall(Trick trick, boolean fails) {
-    return billingHandler(
+  private Handler handlerWithForbiddenCall(Trick forbiddenCall, boolean throwsAfterCall) {
+    return billingGroupInboxHandler(
         (message, connection) -> {
           applyEffect(message, connection);
-          callAndSwallowFailure(trick, connection);
-          if (fails) {
+          callAndSwallowFailure(forbiddenCall, connection);
+          if (throwsAfterCall) {
             throw new IllegalStateException("a test");
           }
         });
   }
 
-  private static void callAndSwallowFailure(Trick trick, Connection connection) {
+  private static void callAndSwallowFailure(Trick connectionCall, Connection connection) {
     try {
-      trick.applyTo(connection);
+      connectionCall.applyTo(connection);
     } catch (Exception refused) {
       // The refusal is expected, and a careless handler continues.
       assertTrue(refused.getMessage() != null, "it says why");
@@ -225,9 +228,9 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   @Test
   final void theConnectionIsTheHandlersUntilItReturnsAndNoLonger() throws Exception {
     List<Connection> kept = new ArrayList<>();
-    billingHandler((message, connection) -> kept.add(connection)).handle(message("m1"));
+    billingGroupInboxHandler((message, connection) -> kept.add(connection)).handle(message("m1"));
     assertThrows(Exception.class, () -> applyEffect(message("m2"), kept.get(0)));
-    assertEquals(0, countEffects(message("m2")));
+    assertEquals(0, countCommittedEffects(message("m2")));
     assertTrue(kept.get(0).isClosed());
   }
 }

@@ -36,18 +36,19 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(Seed.class)
 public abstract class InboxKills {
   private static final int KILLS = Boolean.getBoolean("bowline.long") ? 50 : 5;
-  private static final int NEW_MESSAGES_PER_RUN = 60;
+  private static final int NEW_MESSAGES_PER_PROCESS = 60;
 
   /**
-   * How many earlier messages are redelivered in each run except the last one, which receives all.
+   * How many earlier messages each restarted consumer process receives again. The last process
+   * receives all of them.
    */
-  private static final int REDELIVERIES_PER_RUN = 180;
+  private static final int REDELIVERIES_PER_PROCESS = 180;
 
   private static final long SEED = Seed.value();
 
   private final SplittableRandom random = new SplittableRandom(SEED);
   private final String topic = "topic-" + UUID.randomUUID();
-  private final String table = "kills_" + UUID.randomUUID().toString().replace('-', '_');
+  private final String effectTable = "kills_" + UUID.randomUUID().toString().replace('-', '_');
 
   /**
    * Opens an inbox in the consumer's process. The class is public and has a constructor without
@@ -59,7 +60,7 @@ public abstract class InboxKills {
     Handler open(String address, String group, Effect effect);
   }
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its inbox. */
   protected InboxKills() {}
 
   /** The class that opens the inbox in each process. */
@@ -73,60 +74,64 @@ public abstract class InboxKills {
 
   @Test
   final void eachMessageTakesEffectOnceWhateverTheMomentsOfTheKills() throws Exception {
-    executeSql("create table " + table + " (id varchar(100) not null, n integer not null)");
-    executeSql("insert into " + table + " values ('balance', 0)");
+    executeSql("create table " + effectTable + " (id varchar(100) not null, n integer not null)");
+    executeSql("insert into " + effectTable + " values ('balance', 0)");
     int messages = 0;
     long handled = 0;
     for (int kill = 0; kill < KILLS; kill++) {
-      int first = Math.max(0, messages - REDELIVERIES_PER_RUN);
-      int some = messages - first + random.nextInt(NEW_MESSAGES_PER_RUN);
-      messages += NEW_MESSAGES_PER_RUN;
+      int first = Math.max(0, messages - REDELIVERIES_PER_PROCESS);
+      int some = messages - first + random.nextInt(NEW_MESSAGES_PER_PROCESS);
+      messages += NEW_MESSAGES_PER_PROCESS;
       ChildJvm consumer = startConsumerProcess(first, messages);
       Patience.until(
           some + " are done",
-          () -> consumer.progress() >= some || consumer.awaitExit(0),
-          consumer::diagnostics);
+          () -> consumer.lastReportedCount() >= some || consumer.awaitExit(0),
+          consumer::recentOutput);
       LockSupport.parkNanos(random.nextLong(5_000_000));
       consumer.kill();
-      handled += consumer.progress();
+      handled += consumer.lastReportedCount();
     }
     ChildJvm last = startConsumerProcess(0, messages);
     int all = messages;
-    Patience.until("all " + all + " are done", () -> last.progress() >= all, last::diagnostics);
+    Patience.until(
+        "all " + all + " are done", () -> last.lastReportedCount() >= all, last::recentOutput);
     last.stopGracefully(Patience.limit());
     System.out.printf(
         "[bowline] %s: %d kills, %d messages, handled %d times, %s%n",
         getClass().getSimpleName(), KILLS, messages, handled + messages, describeSeed());
     assertEquals(
-        messages, queryInt("select count(*) from " + table + " where n = 1"), describeSeed());
+        messages, queryInt("select count(*) from " + effectTable + " where n = 1"), describeSeed());
     assertEquals(
         messages,
-        queryInt("select count(distinct id) from " + table + " where n = 1"),
+        queryInt("select count(distinct id) from " + effectTable + " where n = 1"),
         describeSeed());
     assertEquals(
-        messages, queryInt("select n from " + table + " where id = 'balance'"), describeSeed());
+        messages,
+        queryInt("select n from " + effectTable + " where id = 'balance'"),
+        describeSeed());
   }
 
-  private ChildJvm startConsumerProcess(int first, int end) {
+  private ChildJvm startConsumerProcess(int firstNumber, int endNumberExclusive) {
     return ChildJvm.start(
         InboxProcess.class,
-        new InboxSettings(opener().getName(), address(), topic, table, first, end));
+        new InboxSettings(
+            opener().getName(), address(), topic, effectTable, firstNumber, endNumberExclusive));
   }
 
   private static String describeSeed() {
     return "seed " + SEED;
   }
 
-  private void executeSql(String text) throws SQLException {
+  private void executeSql(String sql) throws SQLException {
     try (Connection connection = database().getConnection();
         Statement statement = connection.createStatement()) {
-      statement.execute(text);
+      statement.execute(sql);
     }
   }
 
-  private int queryInt(String question) throws SQLException {
+  private int queryInt(String sql) throws SQLException {
     try (Connection connection = database().getConnection();
-        PreparedStatement select = connection.prepareStatement(question);
+        PreparedStatement select = connection.prepareStatement(sql);
         ResultSet row = select.executeQuery()) {
       assertTrue(row.next());
       return row.getInt(1);

@@ -51,27 +51,27 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   private static final Retry RETRY_FOREVER =
       Retry.forever().backoff(Duration.ofMillis(50), Duration.ofMillis(200));
 
-  private @Nullable Boolean deliversInBatches;
+  private @Nullable Boolean laneWaitsForSettledBatch;
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected IsolationConformance() {}
 
   /**
    * A number of consecutive messages of one key that exceeds the initial prefetch, and fits into
    * the largest.
    */
-  private int keyRunLength() {
-    return hasDefaultLimits() ? 1_500 : 60;
+  private int consecutiveMessagesPerKey() {
+    return usesDefaultConsumerLimits() ? 1_500 : 60;
   }
 
   /** Whether a lane delivers nothing more while one of its messages is unsettled. */
-  private boolean deliversInBatches() {
-    if (deliversInBatches == null) {
+  private boolean laneWaitsForSettledBatch() {
+    if (laneWaitsForSettledBatch == null) {
       try (Subscription subscription = subscribe(env().createTopic(1))) {
-        deliversInBatches = Capabilities.lanePausing(subscription).deliversAfterSettling();
+        laneWaitsForSettledBatch = Capabilities.lanePausing(subscription).deliversAfterSettling();
       }
     }
-    return deliversInBatches;
+    return laneWaitsForSettledBatch;
   }
 
   private ConsumerBuilder consumerBuilder(Traffic traffic) {
@@ -89,16 +89,16 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   }
 
   /** A handler that fails for one key while the condition is true. */
-  private static Handler handlerFailingWhile(BooleanSupplier broken, Traffic traffic) {
+  private static Handler handlerFailingWhile(BooleanSupplier isKeyFailing, Traffic traffic) {
     return message -> {
-      if (message.key().orElseThrow().equals(FAILING_KEY) && broken.getAsBoolean()) {
+      if (message.key().orElseThrow().equals(FAILING_KEY) && isKeyFailing.getAsBoolean()) {
         throw new IOException("this key fails on purpose");
       }
-      traffic.handle(message);
+      traffic.recordHandled(message);
     };
   }
 
-  private static boolean namesTheFailingKey(Health health) {
+  private static boolean isDegradedByFailingKey(Health health) {
     return health.status() == Status.DEGRADED
         && health.reasons().stream()
             .anyMatch(one -> one.contains(FAILING_KEY) && one.contains("lane " + FAILING_LANE));
@@ -112,7 +112,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   final void aKeyThatFailsBehindAFullMemoryDelaysNoOtherLaneAndIsNamed() {
     Traffic traffic = newTraffic();
     AtomicBoolean broken = new AtomicBoolean(true);
-    traffic.sendRuns(List.of(FAILING_KEY), backlog());
+    traffic.sendKeyByKey(List.of(FAILING_KEY), backlog());
     ReliableConsumer consumer =
         startConsumer(
             consumerBuilder(traffic)
@@ -121,16 +121,16 @@ public abstract class IsolationConformance extends SendIsolationConformance {
     env()
         .await(
             "health to name key and lane",
-            () -> namesTheFailingKey(consumer.health()),
+            () -> isDegradedByFailingKey(consumer.health()),
             consumer::health);
-    traffic.sendSpread(0, 2 * keyRunLength());
-    traffic.sendSpread(2, 2 * keyRunLength());
+    traffic.sendAcrossKeysOfLane(0, 2 * consecutiveMessagesPerKey());
+    traffic.sendAcrossKeysOfLane(2, 2 * consecutiveMessagesPerKey());
     traffic.awaitHandled(
         "the other lanes", Traffic.keyFilterForLanes(lane -> lane != FAILING_LANE));
     env()
         .await(
             "health to name them still",
-            () -> namesTheFailingKey(consumer.health()),
+            () -> isDegradedByFailingKey(consumer.health()),
             consumer::health);
     broken.set(false);
     traffic.awaitHandled("the key that works again", FAILING_KEY::equals);
@@ -139,10 +139,10 @@ public abstract class IsolationConformance extends SendIsolationConformance {
 
   @Test
   final void otherKeysOfALaneContinueBehindAFailingKey() {
-    Assumptions.assumeFalse(deliversInBatches(), "a lane waits until its batch is settled");
+    Assumptions.assumeFalse(laneWaitsForSettledBatch(), "a lane waits until its batch is settled");
     Traffic traffic = newTraffic();
-    traffic.sendRuns(List.of(FAILING_KEY), keyRunLength());
-    traffic.sendSpread(FAILING_LANE, 2 * keyRunLength());
+    traffic.sendKeyByKey(List.of(FAILING_KEY), consecutiveMessagesPerKey());
+    traffic.sendAcrossKeysOfLane(FAILING_LANE, 2 * consecutiveMessagesPerKey());
     startConsumer(consumerBuilder(traffic), handlerFailingWhile(() -> true, traffic));
     traffic.awaitHandled("the other keys of the lane", key -> !key.equals(FAILING_KEY));
   }
@@ -151,20 +151,20 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   final void aLaneThatStopsAtALimitOfTheTransportIsNamed() {
     Traffic traffic = newTraffic();
     AtomicBoolean broken = new AtomicBoolean(true);
-    traffic.sendRuns(List.of(FAILING_KEY), 2 * keyRunLength());
-    traffic.sendSpread(FAILING_LANE, keyRunLength());
-    traffic.sendSpread(0, keyRunLength());
+    traffic.sendKeyByKey(List.of(FAILING_KEY), 2 * consecutiveMessagesPerKey());
+    traffic.sendAcrossKeysOfLane(FAILING_LANE, consecutiveMessagesPerKey());
+    traffic.sendAcrossKeysOfLane(0, consecutiveMessagesPerKey());
     ReliableConsumer consumer =
         startConsumer(
-            consumerBuilder(traffic).maxSpan(keyRunLength()),
+            consumerBuilder(traffic).maxSpan(consecutiveMessagesPerKey()),
             handlerFailingWhile(broken::get, traffic));
     traffic.awaitHandled("the other lane", Traffic.keyFilterForLanes(lane -> lane != FAILING_LANE));
     env()
         .await(
             "the other keys of the lane to be handled, or health to name key and lane",
             () ->
-                traffic.unhandledByKey(key -> !key.equals(FAILING_KEY)).isEmpty()
-                    || namesTheFailingKey(consumer.health()),
+                traffic.unhandledCountsByKey(key -> !key.equals(FAILING_KEY)).isEmpty()
+                    || isDegradedByFailingKey(consumer.health()),
             consumer::health);
     broken.set(false);
     traffic.awaitHandled("all keys", key -> true);
@@ -174,12 +174,12 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   @Test
   final void aBacklogWithRunsOfOneKeyIsHandledOnSeveralLanesAndKeysAtOnce() {
     Traffic traffic = newTraffic();
-    int length = hasDefaultLimits() ? 250 : 20;
-    int keysAtOnce = deliversInBatches() ? 1 : 2;
+    int length = usesDefaultConsumerLimits() ? 250 : 20;
+    int keysAtOnce = laneWaitsForSettledBatch() ? 1 : 2;
     Set<String> first = new HashSet<>();
     for (int lane = 0; lane < Traffic.LANES; lane++) {
       List<String> keys = Traffic.keysInLane("run", lane, backlog() / length);
-      traffic.sendRuns(keys, length);
+      traffic.sendKeyByKey(keys, length);
       first.addAll(keys.subList(0, keysAtOnce));
     }
     Set<String> running = ConcurrentHashMap.newKeySet();
@@ -193,7 +193,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
         message -> {
           running.add(message.key().orElseThrow());
           gate.await();
-          traffic.handle(message);
+          traffic.recordHandled(message);
         });
     env().addCleanup(gate::countDown);
     env().await(first + " to be handled at once", () -> running.containsAll(first), () -> running);
@@ -207,8 +207,8 @@ public abstract class IsolationConformance extends SendIsolationConformance {
     Traffic traffic = newTraffic();
     Duration stuckAfter = Duration.ofSeconds(1);
     CountDownLatch failed = new CountDownLatch(1);
-    traffic.sendRuns(List.of(FAILING_KEY), 1);
-    traffic.sendSpread(0, 20);
+    traffic.sendKeyByKey(List.of(FAILING_KEY), 1);
+    traffic.sendAcrossKeysOfLane(0, 20);
     ReliableConsumer consumer =
         startConsumer(
             consumerBuilder(traffic)
@@ -232,15 +232,16 @@ public abstract class IsolationConformance extends SendIsolationConformance {
     BrokerFault outage = faultOrSkip(proxied ? FaultKind.UNREACHABLE : FaultKind.KILLED);
     Traffic traffic = newTraffic();
     ReliableConsumer consumer =
-        startConsumer(consumerBuilder(traffic.place(), configThroughProxy()), traffic::handle);
-    traffic.sendSpread(0, 20);
+        startConsumer(
+            consumerBuilder(traffic.place(), configThroughProxy()), traffic::recordHandled);
+    traffic.sendAcrossKeysOfLane(0, 20);
     traffic.awaitHandled("the messages before the outage", key -> true);
     awaitStatus(consumer, Status.UP);
     outage.strike();
     awaitStatus(consumer, Status.DEGRADED);
     outage.heal();
     for (int lane = 0; lane < Traffic.LANES; lane++) {
-      traffic.sendSpread(lane, 20);
+      traffic.sendAcrossKeysOfLane(lane, 20);
     }
     traffic.awaitHandled("the messages after the outage", key -> true);
     awaitStatus(consumer, Status.UP);

@@ -48,10 +48,10 @@ public abstract class KeyLockConformance {
   private static final int ACQUISITIONS_PER_THREAD = 8;
   private static final long LOCK_HOLD_NANOS = 1_000_000;
 
-  private final String realm = "locks-" + UUID.randomUUID();
-  private final List<Opened> openedProcesses = new ArrayList<>();
+  private final String lockNamespace = "locks-" + UUID.randomUUID();
+  private final List<Opened> simulatedProcesses = new ArrayList<>();
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its locks. */
   protected KeyLockConformance() {}
 
   /**
@@ -76,29 +76,29 @@ public abstract class KeyLockConformance {
     return Patience.limit();
   }
 
-  private Opened openProcess(Duration lease) {
-    Opened process = open(realm, lease);
-    openedProcesses.add(process);
+  private Opened openSimulatedProcess(Duration lease) {
+    Opened process = open(lockNamespace, lease);
+    simulatedProcesses.add(process);
     return process;
   }
 
   private KeyLock openLocks() {
-    return openProcess(LONG_LEASE).locks;
+    return openSimulatedProcess(LONG_LEASE).locks;
   }
 
   /** Closes what a test opened. */
   @AfterEach
   final void closeAll() {
-    openedProcesses.forEach(process -> process.locks.close());
+    simulatedProcesses.forEach(process -> process.locks.close());
   }
 
-  private static Optional<HeldLock> tryAcquireNow(KeyLock locks, String name)
+  private static Optional<HeldLock> tryAcquireNow(KeyLock locks, String lockName)
       throws InterruptedException {
-    return locks.take(name, NO_WAIT);
+    return locks.take(lockName, NO_WAIT);
   }
 
-  private HeldLock acquireOrFail(KeyLock locks, String name) throws InterruptedException {
-    return locks.take(name, patience()).orElseThrow();
+  private HeldLock acquireOrFail(KeyLock locks, String lockName) throws InterruptedException {
+    return locks.take(lockName, patience()).orElseThrow();
   }
 
   @Test
@@ -161,8 +161,8 @@ public abstract class KeyLockConformance {
 
   @Test
   final void itIsHeldForLongerThanALeaseAsLongAsItsProcessLives() throws InterruptedException {
-    KeyLock one = openProcess(SHORT_LEASE).locks;
-    KeyLock other = openProcess(SHORT_LEASE).locks;
+    KeyLock one = openSimulatedProcess(SHORT_LEASE).locks;
+    KeyLock other = openSimulatedProcess(SHORT_LEASE).locks;
     HeldLock held = acquireOrFail(one, "u1");
     assertEquals(Optional.empty(), other.take("u1", SHORT_LEASE.multipliedBy(3).dividedBy(2)));
     assertTrue(held.isHeld());
@@ -170,8 +170,8 @@ public abstract class KeyLockConformance {
 
   @Test
   final void aDisconnectedHolderNoticesBeforeAnotherHasTheLock() throws InterruptedException {
-    Opened one = openProcess(SHORT_LEASE);
-    KeyLock other = openProcess(SHORT_LEASE).locks;
+    Opened one = openSimulatedProcess(SHORT_LEASE);
+    KeyLock other = openSimulatedProcess(SHORT_LEASE).locks;
     HeldLock held = acquireOrFail(one.locks, "u1");
     CountDownLatch lost = new CountDownLatch(1);
     held.onLost(lost::countDown);
@@ -237,8 +237,8 @@ public abstract class KeyLockConformance {
     for (String name : names) {
       assertEquals(Optional.empty(), tryAcquireNow(other, name), name);
     }
-    Opened apart = open(realm + "-2", LONG_LEASE);
-    openedProcesses.add(apart);
+    Opened apart = open(lockNamespace + "-2", LONG_LEASE);
+    simulatedProcesses.add(apart);
     assertTrue(tryAcquireNow(apart.locks, "u").isPresent(), "another realm");
   }
 }

@@ -40,7 +40,7 @@ public abstract class KeySequencesConformance {
   private final Random random = new Random(Seed.value());
   private final String topic = "topic-" + UUID.randomUUID();
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its store of key numbers. */
   protected KeySequencesConformance() {}
 
   /**
@@ -164,7 +164,7 @@ public abstract class KeySequencesConformance {
   @Test
   final void noNumberIsDrawnTwiceOrLeftOutByThreadsAndProcesses() throws Exception {
     List<List<Long>> drawn =
-        drawConcurrently(
+        drawNumbersConcurrently(
             store ->
                 IntStream.range(0, CALLS_PER_THREAD)
                     .mapToObj(i -> nextNumber(store, sequenceKey("k")))
@@ -185,7 +185,7 @@ public abstract class KeySequencesConformance {
   final void batchesWithCommonKeysDoNotDeadlock() throws Exception {
     List<SequenceKey> keys = IntStream.range(0, 20).mapToObj(i -> sequenceKey("k" + i)).toList();
     List<List<Long>> drawn =
-        drawConcurrently(
+        drawNumbersConcurrently(
             store -> {
               List<SequenceKey> mine = new ArrayList<>(keys);
               List<Long> ofTheFirst = new ArrayList<>();
@@ -203,9 +203,9 @@ public abstract class KeySequencesConformance {
   }
 
   /** Draws numbers on all threads at once, half of them in one process and half in another. */
-  private List<List<Long>> drawConcurrently(Function<KeySequences, List<Long>> drawing)
+  private List<List<Long>> drawNumbersConcurrently(Function<KeySequences, List<Long>> drawNumbers)
       throws Exception {
     List<KeySequences> stores = List.of(open(), open());
-    return Concurrently.callAll(THREADS, thread -> drawing.apply(stores.get(thread % 2)));
+    return Concurrently.callAll(THREADS, thread -> drawNumbers.apply(stores.get(thread % 2)));
   }
 }

@@ -39,17 +39,20 @@ abstract class LaneRoomConformance extends FaultConformance {
    * use the default memory, and this is a quarter more than that.
    */
   protected int backlog() {
-    return hasDefaultLimits() ? ConsumerBuilder.DEFAULT_MAX_MESSAGES / 4 * 5 : 200;
+    return usesDefaultConsumerLimits() ? ConsumerBuilder.DEFAULT_MAX_MESSAGES / 4 * 5 : 200;
   }
 
   /** Whether the tests use the default limits: in a long run, except in the tests of the kit. */
-  boolean hasDefaultLimits() {
+  boolean usesDefaultConsumerLimits() {
     return isLongRun();
   }
 
-  /** The limit of a consumer, in messages: this one, or the default in a long run. */
-  final int maxMessagesInMemory(int small) {
-    return hasDefaultLimits() ? ConsumerBuilder.DEFAULT_MAX_MESSAGES : small;
+  /**
+   * Returns how many messages a consumer may keep in memory: the given limit, or the product's
+   * default in a long test run.
+   */
+  final int maxMessagesInMemory(int shortRunLimit) {
+    return usesDefaultConsumerLimits() ? ConsumerBuilder.DEFAULT_MAX_MESSAGES : shortRunLimit;
   }
 
   /** A new transport for producers and consumers, closed with the environment. */
@@ -59,7 +62,7 @@ abstract class LaneRoomConformance extends FaultConformance {
   }
 
   final Traffic newTraffic() {
-    return new Traffic(env(), env().connected());
+    return new Traffic(env(), env().defaultConnection());
   }
 
   final Subscription subscribe(Place place) {
@@ -70,17 +73,26 @@ abstract class LaneRoomConformance extends FaultConformance {
 
   /** Polls once, checks the limits, and handles and accepts what arrived. */
   private static List<Delivery> pollAndAccept(
-      Subscription subscription, int max, IntUnaryOperator room, Traffic traffic) {
-    List<Delivery> polled = subscription.poll(max, room, POLL_WAIT);
-    assertTrue(polled.size() <= max, () -> polled.size() + " deliveries for a max of " + max);
+      Subscription subscription,
+      int maxDeliveries,
+      IntUnaryOperator capacityOfLane,
+      Traffic traffic) {
+    List<Delivery> polled = subscription.poll(maxDeliveries, capacityOfLane, POLL_WAIT);
+    assertTrue(
+        polled.size() <= maxDeliveries,
+        () -> polled.size() + " deliveries for a max of " + maxDeliveries);
     int[] counts = new int[Traffic.LANES];
     for (Delivery delivery : polled) {
       int lane = delivery.lane();
       counts[lane]++;
       assertTrue(
-          counts[lane] <= room.applyAsInt(lane),
-          () -> "lane " + lane + " delivered more than its room of " + room.applyAsInt(lane));
-      traffic.handle(delivery.asReceived());
+          counts[lane] <= capacityOfLane.applyAsInt(lane),
+          () ->
+              "lane "
+                  + lane
+                  + " delivered more than its room of "
+                  + capacityOfLane.applyAsInt(lane));
+      traffic.recordHandled(delivery.asReceived());
       subscription.accept(delivery);
     }
     return polled;
@@ -88,17 +100,17 @@ abstract class LaneRoomConformance extends FaultConformance {
 
   /** Takes messages until a poll returns none. */
   private static void pollUntilEmpty(
-      Subscription subscription, IntUnaryOperator room, Traffic traffic) {
+      Subscription subscription, IntUnaryOperator capacityOfLane, Traffic traffic) {
     List<Delivery> polled;
     do {
-      polled = pollAndAccept(subscription, MAX_DELIVERIES_PER_POLL, room, traffic);
+      polled = pollAndAccept(subscription, MAX_DELIVERIES_PER_POLL, capacityOfLane, traffic);
     } while (!polled.isEmpty());
   }
 
   @Test
   final void aLaneWithoutRoomWaitsAloneAndContinuesInOrder() {
     Traffic traffic = newTraffic();
-    traffic.sendSpread(0, backlog());
+    traffic.sendAcrossKeysOfLane(0, backlog());
     try (Subscription subscription = subscribe(traffic.place())) {
       // Lane 0 is paused in the middle of what was fetched for it.
       env()
@@ -112,8 +124,8 @@ abstract class LaneRoomConformance extends FaultConformance {
           Traffic.LANES,
           Capabilities.lanePausing(subscription).laneCount(),
           "lanes that can be paused");
-      traffic.sendSpread(1, 100);
-      traffic.sendSpread(2, 100);
+      traffic.sendAcrossKeysOfLane(1, 100);
+      traffic.sendAcrossKeysOfLane(2, 100);
       traffic.awaitHandled(
           "the lanes with room",
           Traffic.keyFilterForLanes(lane -> lane != 0),
@@ -130,7 +142,7 @@ abstract class LaneRoomConformance extends FaultConformance {
   final void aLaneThatNeverRunsEmptyLetsTheOthersTakeTurns() {
     Traffic traffic = newTraffic();
     for (int lane = 0; lane < Traffic.LANES; lane++) {
-      traffic.sendSpread(lane, 20);
+      traffic.sendAcrossKeysOfLane(lane, 20);
     }
     int[] counts = new int[Traffic.LANES];
     try (Subscription subscription = subscribe(traffic.place())) {
@@ -140,7 +152,7 @@ abstract class LaneRoomConformance extends FaultConformance {
               () -> {
                 for (Delivery delivery : pollAndAccept(subscription, 2, lane -> 2, traffic)) {
                   counts[delivery.lane()]++;
-                  traffic.sendSpread(delivery.lane(), 1);
+                  traffic.sendAcrossKeysOfLane(delivery.lane(), 1);
                 }
                 return Arrays.stream(counts).allMatch(count -> count >= 10);
               },
@@ -162,7 +174,7 @@ abstract class LaneRoomConformance extends FaultConformance {
     env().awaitReceipt(env().transport().send(small));
     env().awaitReceipt(env().transport().send(large));
     Member member = env().startAcceptingMember(place);
-    env().await("both messages", () -> member.arrivals().size() >= 2, member::texts);
+    env().await("both messages", () -> member.arrivals().size() >= 2, member::receivedTexts);
     for (Arrival arrival : member.arrivals()) {
       int size = arrival.delivery().size();
       if (arrival.delivery().key() == null) {

@@ -77,7 +77,7 @@ public abstract class LongRetryConformance extends Conformance {
   /** How far the clock of the store is ahead. */
   private volatile Duration storeClockOffset = Duration.ZERO;
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected LongRetryConformance() {}
 
   @BeforeEach
@@ -87,7 +87,7 @@ public abstract class LongRetryConformance extends Conformance {
     store = new InMemoryRetryStore(clock.withZone(ZoneOffset.UTC));
   }
 
-  private void endBackoffs() {
+  private void advanceClockPastBackoffs() {
     storeClockOffset = BACKOFF;
   }
 
@@ -96,7 +96,7 @@ public abstract class LongRetryConformance extends Conformance {
   }
 
   private Traffic newTraffic() {
-    return new Traffic(env(), env().connected());
+    return new Traffic(env(), env().defaultConnection());
   }
 
   /** A member with a connection of its own, whose failed messages wait in the store. */
@@ -133,14 +133,18 @@ public abstract class LongRetryConformance extends Conformance {
     env()
         .await(
             "each message to be handled or stored",
-            () -> traffic.unhandledByKey(any -> true).entrySet().stream().allMatch(isStored),
-            () -> "unhandled: " + traffic.unhandledByKey(any -> true) + "; " + stored.summary());
+            () -> traffic.unhandledCountsByKey(any -> true).entrySet().stream().allMatch(isStored),
+            () ->
+                "unhandled: "
+                    + traffic.unhandledCountsByKey(any -> true)
+                    + "; "
+                    + stored.summary());
   }
 
   /** Closes the last member, and checks that it has left nothing at the broker. */
-  private void assertAllAcknowledged(Place place, ReliableConsumer last) {
+  private void closeAndAssertAllAcknowledged(Place place, ReliableConsumer lastMember) {
     awaitNoBacklog(place); // on some brokers the backlog omits what a member holds
-    assertEquals(0, last.close(fixture().patience()).returned(), "returned to the broker");
+    assertEquals(0, lastMember.close(fixture().patience()).returned(), "returned to the broker");
   }
 
   private void awaitNoBacklog(Place place) {
@@ -152,7 +156,7 @@ public abstract class LongRetryConformance extends Conformance {
             () -> admin.backlog(place.topic(), place.group()));
   }
 
-  private void awaitDrained(Traffic traffic) {
+  private void awaitRetryStoreDrained(Traffic traffic) {
     traffic.awaitHandled("the stored messages", any -> true);
     StoredKeys stored = storedKeysOf(traffic.place());
     env().await("an empty store", () -> stored.summary().messages() == 0, stored::summary);
@@ -163,8 +167,8 @@ public abstract class LongRetryConformance extends Conformance {
     Traffic traffic = newTraffic();
     String failing = Traffic.keysInLane("failing", 1, 1).get(0);
     AtomicBoolean broken = new AtomicBoolean(true);
-    traffic.sendRuns(List.of(failing), 3 * MAX_MESSAGES_IN_MEMORY);
-    traffic.sendSpread(1, MAX_MESSAGES_IN_MEMORY);
+    traffic.sendKeyByKey(List.of(failing), 3 * MAX_MESSAGES_IN_MEMORY);
+    traffic.sendAcrossKeysOfLane(1, MAX_MESSAGES_IN_MEMORY);
     ReliableConsumer consumer =
         startMember(
             memberBuilder(traffic.place())
@@ -174,24 +178,25 @@ public abstract class LongRetryConformance extends Conformance {
               if (first && broken.get() && message.key().orElseThrow().equals(failing)) {
                 throw new IOException("the first message of this key fails on purpose");
               }
-              traffic.handle(message);
+              traffic.recordHandled(message);
             });
     traffic.awaitHandled("the other keys of the lane", key -> !key.equals(failing));
     awaitHandledOrStored(traffic);
     awaitNoBacklog(traffic.place());
-    assertEquals(Map.of(failing, 3 * MAX_MESSAGES_IN_MEMORY), traffic.unhandledByKey(any -> true));
+    assertEquals(
+        Map.of(failing, 3 * MAX_MESSAGES_IN_MEMORY), traffic.unhandledCountsByKey(any -> true));
     broken.set(false);
-    endBackoffs();
-    awaitDrained(traffic);
-    assertAllAcknowledged(traffic.place(), consumer);
+    advanceClockPastBackoffs();
+    awaitRetryStoreDrained(traffic);
+    closeAndAssertAllAcknowledged(traffic.place(), consumer);
   }
 
   @Test
   final void aMemberThatGetsALaneBackOvertakesNothingThatAnotherHasStored() {
     Traffic traffic = newTraffic();
     StoredKeys stored = storedKeysOf(traffic.place());
-    ReliableConsumer first = startMember(memberBuilder(traffic.place()), traffic::handle);
-    traffic.sendRuns(keyOfEachLane("before"), 1);
+    ReliableConsumer first = startMember(memberBuilder(traffic.place()), traffic::recordHandled);
+    traffic.sendKeyByKey(keyOfEachLane("before"), 1);
     traffic.awaitHandled("a message of each lane", any -> true);
 
     ReliableConsumer second =
@@ -207,24 +212,24 @@ public abstract class LongRetryConformance extends Conformance {
             () -> {
               List<String> more = keyOfEachLane("key" + keys.size());
               keys.addAll(more);
-              traffic.sendRuns(more, 1);
+              traffic.sendKeyByKey(more, 1);
               return stored.summary().keys() >= Traffic.LANES;
             },
             stored::summary);
     second.close(fixture().patience());
 
     List<StoredKey> waiting = stored.waiting(Integer.MAX_VALUE);
-    traffic.sendRuns(waiting.stream().map(one -> one.key().orElseThrow()).toList(), 2);
+    traffic.sendKeyByKey(waiting.stream().map(one -> one.key().orElseThrow()).toList(), 2);
     awaitHandledOrStored(traffic);
-    endBackoffs();
-    awaitDrained(traffic);
-    assertAllAcknowledged(traffic.place(), first);
+    advanceClockPastBackoffs();
+    awaitRetryStoreDrained(traffic);
+    closeAndAssertAllAcknowledged(traffic.place(), first);
   }
 
-  private static List<String> keyOfEachLane(String name) {
+  private static List<String> keyOfEachLane(String keyPrefix) {
     List<String> keys = new ArrayList<>();
     for (int lane = 0; lane < Traffic.LANES; lane++) {
-      keys.addAll(Traffic.keysInLane(name, lane, 1));
+      keys.addAll(Traffic.keysInLane(keyPrefix, lane, 1));
     }
     return keys;
   }
@@ -252,7 +257,7 @@ public abstract class LongRetryConformance extends Conformance {
           ours.handle(message);
         };
 
-    traffic.sendRuns(keys, 2);
+    traffic.sendKeyByKey(keys, 2);
     ReliableConsumer before =
         startMember(memberBuilder(place).deadLetters(dead.topic()).parkKey(), handler);
     awaitHandledOrStored(traffic);
@@ -262,7 +267,7 @@ public abstract class LongRetryConformance extends Conformance {
     Texts theirs = new Texts();
     ReliableConsumer neighbour =
         startMember(memberBuilder(other).deadLetters(dead.topic()).parkKey(), theirs);
-    traffic.sendRuns(keys, 1);
+    traffic.sendKeyByKey(keys, 1);
     awaitHandledOrStored(traffic);
     List<String> all = List.of("1", "2", "3");
     Map<String, List<String>> sent = Map.of("edited", all, "retried", all, "skipped", all);
@@ -288,8 +293,8 @@ public abstract class LongRetryConformance extends Conformance {
         ours.distinctTextsByKey());
     assertEquals(
         List.of(skipped), awaitDeadLetters(dead, 1).stream().map(Received::id).distinct().toList());
-    assertAllAcknowledged(place, after);
-    assertAllAcknowledged(other, neighbour);
+    closeAndAssertAllAcknowledged(place, after);
+    closeAndAssertAllAcknowledged(other, neighbour);
     assertEquals(sent, theirs.distinctTextsByKey());
   }
 
@@ -313,9 +318,13 @@ public abstract class LongRetryConformance extends Conformance {
     }
   }
 
-  private List<Received> awaitDeadLetters(Place dead, int count) {
-    Member reader = env().startAcceptingMember(dead);
-    env().await(count + " dead letters", () -> reader.arrivals().size() >= count, reader::texts);
+  private List<Received> awaitDeadLetters(Place deadLetterPlace, int count) {
+    Member reader = env().startAcceptingMember(deadLetterPlace);
+    env()
+        .await(
+            count + " dead letters",
+            () -> reader.arrivals().size() >= count,
+            reader::receivedTexts);
     return reader.arrivals().stream().map(arrival -> arrival.delivery().asReceived()).toList();
   }
 
@@ -350,7 +359,7 @@ public abstract class LongRetryConformance extends Conformance {
     StoredKeys stored = storedKeysOf(place);
     env().await(count + " stored", () -> stored.summary().messages() >= count, stored::summary);
     waits.set(false);
-    endBackoffs();
+    advanceClockPastBackoffs();
 
     List<Received> letters = awaitDeadLetters(indirect, count);
     assertEquals(describeMessages(awaitDeadLetters(direct, count)), describeMessages(letters));
@@ -363,7 +372,10 @@ public abstract class LongRetryConformance extends Conformance {
             .collect(Collectors.toSet()));
   }
 
-  /** Everything of these messages that their first producer wrote, with the types of values. */
+  /**
+   * Describes the key, headers, properties and body that the original producer gave each message,
+   * with the types of the values.
+   */
   private static List<String> describeMessages(List<Received> messages) {
     return messages.stream().map(LongRetryConformance::describeMessage).sorted().toList();
   }
@@ -417,9 +429,9 @@ public abstract class LongRetryConformance extends Conformance {
     store = counter.wrap(RetryStore.class, store);
     long start = System.nanoTime();
     ReliableConsumer consumer =
-        startMember(memberBuilder(broker, traffic.place()), traffic::handle);
+        startMember(memberBuilder(broker, traffic.place()), traffic::recordHandled);
     for (int round = 0; round < 3 * Traffic.LANES; round++) {
-      traffic.sendSpread(round % Traffic.LANES, 40);
+      traffic.sendAcrossKeysOfLane(round % Traffic.LANES, 40);
       traffic.awaitHandled("healthy messages", any -> true);
     }
     Counter assigned = meters.get("bowline.consumer.lanes").tag("change", "assigned").counter();

@@ -48,12 +48,15 @@ import org.junit.jupiter.api.Test;
  * }</pre>
  */
 public abstract class ManagedTransactionsConformance {
-  /** Stands for the row of the inbox, which is written through the connection. */
-  private final String inboxRow = "record " + UUID.randomUUID();
+  /**
+   * The text of a row that simulates the inbox's row, and is written directly through the
+   * connection.
+   */
+  private final String inboxRowText = "record " + UUID.randomUUID();
 
-  private final String effect = "effect " + UUID.randomUUID();
+  private final String effectRowText = "effect " + UUID.randomUUID();
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its transaction manager. */
   protected ManagedTransactionsConformance() {}
 
   /** Like {@code ManagedTransactions.Work}, which this module does not depend on. */
@@ -83,7 +86,7 @@ public abstract class ManagedTransactionsConformance {
   protected abstract void fail();
 
   @BeforeEach
-  final void makeTable() throws SQLException {
+  final void createEffectTable() throws SQLException {
     try (Connection connection = database().getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(
@@ -96,9 +99,9 @@ public abstract class ManagedTransactionsConformance {
 
   @Test
   final void workThatReturnsIsCommitted() throws Exception {
-    run(this::writeBothRows);
+    run(this::writeInboxAndEffectRows);
 
-    assertRows(1, "after work that returned");
+    assertInboxAndEffectRowCounts(1, "after work that returned");
   }
 
   @Test
@@ -107,7 +110,7 @@ public abstract class ManagedTransactionsConformance {
     assertRolledBack(
         failure,
         connection -> {
-          writeBothRows(connection);
+          writeInboxAndEffectRows(connection);
           throw failure;
         });
   }
@@ -118,7 +121,7 @@ public abstract class ManagedTransactionsConformance {
     assertRolledBack(
         failure,
         connection -> {
-          writeBothRows(connection);
+          writeInboxAndEffectRows(connection);
           throw failure;
         });
   }
@@ -129,7 +132,7 @@ public abstract class ManagedTransactionsConformance {
     assertRolledBack(
         failure,
         connection -> {
-          writeBothRows(connection);
+          writeInboxAndEffectRows(connection);
           throw failure;
         });
   }
@@ -145,7 +148,7 @@ public abstract class ManagedTransactionsConformance {
     try {
       run(
           connection -> {
-            writeBothRows(connection);
+            writeInboxAndEffectRows(connection);
             assertThrows(RuntimeException.class, this::fail);
             caught.set(true);
           });
@@ -154,7 +157,8 @@ public abstract class ManagedTransactionsConformance {
     }
 
     assertTrue(caught.get(), "The work did not reach its end");
-    assertRows(reported ? 0 : 1, reported ? "after run threw" : "after run returned normally");
+    assertInboxAndEffectRowCounts(
+        reported ? 0 : 1, reported ? "after run threw" : "after run returned normally");
   }
 
   private void assertRolledBack(Throwable failure, Work work) throws SQLException {
@@ -165,24 +169,31 @@ public abstract class ManagedTransactionsConformance {
             .limit(16)
             .anyMatch(failure::equals),
         () -> "The failure of the work is not among the causes of " + thrown);
-    assertRows(0, "after " + failure);
+    assertInboxAndEffectRowCounts(0, "after " + failure);
   }
 
-  private void writeBothRows(Connection connection) throws Exception {
+  private void writeInboxAndEffectRows(Connection connection) throws Exception {
     try (PreparedStatement insert =
         connection.prepareStatement("insert into bowline_kit_effect (effect) values (?)")) {
-      insert.setString(1, inboxRow);
+      insert.setString(1, inboxRowText);
       insert.executeUpdate();
     }
-    insert(effect);
+    insert(effectRowText);
   }
 
-  private void assertRows(int expected, String when) throws SQLException {
-    assertEquals(expected, countRows(inboxRow), "Rows written through the connection, " + when);
-    assertEquals(expected, countRows(effect), "Rows written by the application, " + when);
+  private void assertInboxAndEffectRowCounts(int expected, String situationLabel)
+      throws SQLException {
+    assertEquals(
+        expected,
+        countRowsWithText(inboxRowText),
+        "Rows written through the connection, " + situationLabel);
+    assertEquals(
+        expected,
+        countRowsWithText(effectRowText),
+        "Rows written by the application, " + situationLabel);
   }
 
-  private int countRows(String text) throws SQLException {
+  private int countRowsWithText(String text) throws SQLException {
     try (Connection connection = database().getConnection();
         PreparedStatement count =
             connection.prepareStatement(

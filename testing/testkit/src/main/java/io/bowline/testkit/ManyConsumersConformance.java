@@ -34,12 +34,12 @@ public abstract class ManyConsumersConformance extends Conformance {
 
   private static final int CONSUMERS = 50;
   private static final int LANES = 4;
-  private static final Duration ROUND_TRIP = Duration.ofMillis(60);
+  private static final Duration SIMULATED_ROUND_TRIP = Duration.ofMillis(60);
 
   /** How long the consumers stay idle: long enough for several rounds of every periodic check. */
   private static final Duration IDLE_TIME = Duration.ofSeconds(45);
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected ManyConsumersConformance() {}
 
   @Test
@@ -49,7 +49,7 @@ public abstract class ManyConsumersConformance extends Conformance {
     FaultProxy link = proxied.orElseThrow().proxy();
     List<Place> places = Stream.generate(() -> env().createTopic(LANES)).limit(CONSUMERS).toList();
     env().addCleanup(link::forward);
-    link.latency(ROUND_TRIP.dividedBy(2));
+    link.latency(SIMULATED_ROUND_TRIP.dividedBy(2));
 
     long starting = System.nanoTime();
     Bowline service = connectWithMetrics(proxied.orElseThrow().address());
@@ -63,10 +63,10 @@ public abstract class ManyConsumersConformance extends Conformance {
     System.out.printf(
         "[bowline] %d consumers started in %d ms%n", CONSUMERS, millisSince(starting));
 
-    assertEachReceives(places, "first", handled);
+    sendToEachAndAwaitHandled(places, "first", handled);
     assertStayUp(consumers);
     System.out.printf("[bowline] %d idle consumers use %d connections%n", CONSUMERS, link.open());
-    assertEachReceives(places, "after idling", handled);
+    sendToEachAndAwaitHandled(places, "after idling", handled);
 
     long closing = System.nanoTime();
     service.close();
@@ -83,14 +83,15 @@ public abstract class ManyConsumersConformance extends Conformance {
     return builder.connectTimeout(config.connectTimeout()).connect();
   }
 
-  private void assertEachReceives(List<Place> places, String text, Set<String> handled) {
+  private void sendToEachAndAwaitHandled(
+      List<Place> places, String text, Set<String> handledTexts) {
     List<String> topics = places.stream().map(Place::topic).toList();
     places.forEach(to -> env().awaitReceipt(env().sendKeyed(to, "k", to.topic() + text)));
     Patience.until(
         env().awaitTimeout(),
         "each consumer has handled the message '" + text + "'",
-        () -> topics.stream().allMatch(topic -> handled.contains(topic + text)),
-        () -> topics.stream().filter(topic -> !handled.contains(topic + text)).toList());
+        () -> topics.stream().allMatch(topic -> handledTexts.contains(topic + text)),
+        () -> topics.stream().filter(topic -> !handledTexts.contains(topic + text)).toList());
   }
 
   private void assertStayUp(List<ReliableConsumer> consumers) {

@@ -12,7 +12,9 @@ public interface OtherMember extends AutoCloseable {
   /** The received bodies as text, in the order of arrival. */
   List<String> received();
 
-  /** The accepted bodies for which a later poll has returned, as text. */
+  /**
+   * The bodies, as text, of the messages that the member accepted before its last completed poll.
+   */
   List<String> settled();
 
   /** Kills the member, and returns once it has ended. */

@@ -48,12 +48,12 @@ public abstract class OutageConformance extends FaultConformance {
   private static final Duration BACKOFF = Duration.ofMillis(100);
 
   /** More rows than a relay holds of one lane of its outbox (4,000). */
-  private static final int ROWS = 4_500;
+  private static final int OFFLINE_TOPIC_OUTBOX_ROWS = 4_500;
 
   /** More keys than a relay has in flight for one lane of its outbox (256). */
   private static final int KEYS = 300;
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected OutageConformance() {}
 
   @Test
@@ -79,7 +79,7 @@ public abstract class OutageConformance extends FaultConformance {
             waiting::size);
     messagesWithKeys(healthy, keys, 100).forEach(one -> env().awaitReceipt(producer.send(one)));
     assertTrue(waiting.size() <= window, "the window took more sends than it holds");
-    assertNoneEnded(waiting);
+    assertNoSendCompleted(waiting);
     outage.heal();
     IntStream.range(0, burst.size())
         .forEach(
@@ -114,13 +114,13 @@ public abstract class OutageConformance extends FaultConformance {
         .map(producer::send)
         .toList()
         .forEach(env()::awaitReceipt);
-    assertNoneEnded(waiting);
+    assertNoSendCompleted(waiting);
     outage.heal();
     waiting.forEach(env()::awaitReceipt);
     long most = refused.size() + maxExpectedAttempts(refused, begun);
     env().await("the pause to end", () -> paused.value() == 0, paused::value);
     long copies =
-        receiveInOrder(place, refused).arrivals().stream()
+        receiveAndAssertKeyOrder(place, refused).arrivals().stream()
             .filter(arrival -> arrival.text().startsWith("refused"))
             .map(arrival -> arrival.delivery().position())
             .distinct()
@@ -137,21 +137,21 @@ public abstract class OutageConformance extends FaultConformance {
     OutboxRelay relay = OutboxRelay.of(outbox, producer).backoff(BACKOFF, BACKOFF).start();
     env().addCleanup(() -> relay.close(shortTimeout()));
     outbox.append(List.of(warmUpMessage(offline)));
-    awaitRows(outbox, 0);
+    awaitRemainingRows(outbox, 0);
     BrokerFault outage = startOutageOrSkip(fixture().topicOutage(offline.topic()));
     // All rows are in one lane of the outbox, the healthy ones last.
     List<String> keys =
         endlessKeys().filter(key -> Lanes.of(key, outbox.lanes()) == 0).limit(KEYS + 1).toList();
     Message faulty = Message.to(healthy.topic()).id("faulty").key(keys.get(KEYS));
     List<Message> others = messagesWithKeys(healthy, keys.subList(0, 50), 150);
-    outbox.append(messagesWithKeys(offline, keys.subList(0, KEYS), ROWS));
+    outbox.append(messagesWithKeys(offline, keys.subList(0, KEYS), OFFLINE_TOPIC_OUTBOX_ROWS));
     outbox.append(List.of(faulty.body(new byte[fixture().tooLarge()])));
     outbox.append(others);
-    receiveInOrder(healthy, others);
-    awaitRows(outbox, ROWS + 1);
+    receiveAndAssertKeyOrder(healthy, others);
+    awaitRemainingRows(outbox, OFFLINE_TOPIC_OUTBOX_ROWS + 1);
     env().await("a parked key", () -> outbox.pending().parked() > 0, relay::health);
     outage.heal();
-    awaitRows(outbox, 1);
+    awaitRemainingRows(outbox, 1);
     assertEquals(List.of("faulty"), outbox.parked(10).stream().map(Parked::messageId).toList());
   }
 
@@ -159,9 +159,9 @@ public abstract class OutageConformance extends FaultConformance {
    * The most attempts that a paused lane may make: one for each message that was in flight when it
    * paused, and one for each back-off.
    */
-  private static long maxExpectedAttempts(List<Message> refused, long startNanos) {
+  private static long maxExpectedAttempts(List<Message> refusedMessages, long startNanos) {
     // The back-offs count twice, since jitter shortens them.
-    return refused.size() + 2 * (System.nanoTime() - startNanos) / BACKOFF.toNanos();
+    return refusedMessages.size() + 2 * (System.nanoTime() - startNanos) / BACKOFF.toNanos();
   }
 
   private ProducerBuilder producerBuilder() {
@@ -213,7 +213,7 @@ public abstract class OutageConformance extends FaultConformance {
     return messages;
   }
 
-  private static void assertNoneEnded(List<CompletableFuture<Receipt>> sends) {
+  private static void assertNoSendCompleted(List<CompletableFuture<Receipt>> sends) {
     assertFalse(sends.stream().anyMatch(CompletableFuture::isDone), "a send ended in the outage");
   }
 
@@ -221,22 +221,22 @@ public abstract class OutageConformance extends FaultConformance {
    * Waits until the outbox has this many rows left. The timeout starts again with each step of
    * progress.
    */
-  private void awaitRows(InMemoryOutboxStore outbox, long left) {
-    for (long rows = outbox.pending().rows(); rows > left; rows = outbox.pending().rows()) {
+  private void awaitRemainingRows(InMemoryOutboxStore outbox, long expectedRows) {
+    for (long rows = outbox.pending().rows(); rows > expectedRows; rows = outbox.pending().rows()) {
       long before = rows;
-      env().await(left + " rows", () -> outbox.pending().rows() < before, outbox::pending);
+      env().await(expectedRows + " rows", () -> outbox.pending().rows() < before, outbox::pending);
     }
-    assertEquals(left, outbox.pending().rows(), "rows in the outbox");
+    assertEquals(expectedRows, outbox.pending().rows(), "rows in the outbox");
   }
 
   /** Waits for these messages, and checks the order in which those of each key first arrive. */
-  private Member receiveInOrder(Place place, List<Message> sent) {
+  private Member receiveAndAssertKeyOrder(Place place, List<Message> sent) {
     List<String> texts = sent.stream().map(one -> new String(one.body(), UTF_8)).toList();
     Member member = env().startAcceptingMember(place);
     env().awaitTexts(member, texts.toArray(String[]::new));
     assertEquals(
         groupByKey(texts.stream()),
-        groupByKey(member.texts().stream().distinct().filter(texts::contains)));
+        groupByKey(member.receivedTexts().stream().distinct().filter(texts::contains)));
     return member;
   }
 

@@ -68,33 +68,33 @@ public abstract class OutboxStoreConformance {
   private static final Instant FUTURE = Instant.parse("2901-01-01T00:00:00Z");
   private static final String NO_SCHEDULING_REASON = "it has no scheduled sends";
 
-  private final String name = "outbox-" + UUID.randomUUID();
+  private final String outboxName = "outbox-" + UUID.randomUUID();
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its outbox store. */
   protected OutboxStoreConformance() {}
 
   /** Opens an outbox. Each call returns a new one on the same rows. */
-  protected abstract OutboxStore open(String name);
+  protected abstract OutboxStore open(String outboxName);
 
   /** Appends messages with ids in one transaction, and commits it. */
-  protected abstract void append(String name, List<Message> messages);
+  protected abstract void append(String outboxName, List<Message> messages);
 
   /**
    * Schedules a message with an id in a transaction, and commits it.
    *
    * @throws IllegalArgumentException if a message with this id is scheduled
    */
-  protected void schedule(String name, Message message, Instant due) {
+  protected void schedule(String outboxName, Message message, Instant due) {
     abort(NO_SCHEDULING_REASON);
   }
 
   /** Changes the due time of a message and commits that; false if it is not scheduled. */
-  protected boolean reschedule(String name, String id, Instant due) {
+  protected boolean reschedule(String outboxName, String messageId, Instant due) {
     return abort(NO_SCHEDULING_REASON);
   }
 
   /** Cancels a message and commits that; false if it is not scheduled. */
-  protected boolean cancel(String name, String id) {
+  protected boolean cancel(String outboxName, String messageId) {
     return abort(NO_SCHEDULING_REASON);
   }
 
@@ -116,11 +116,11 @@ public abstract class OutboxStoreConformance {
   }
 
   private OutboxStore openStore() {
-    return open(name);
+    return open(outboxName);
   }
 
   private void appendMessages(Message... messages) {
-    append(name, List.of(messages));
+    append(outboxName, List.of(messages));
   }
 
   private static Message messageWithId(String id) {
@@ -136,39 +136,40 @@ public abstract class OutboxStoreConformance {
   }
 
   /** Registers a relay, and takes all free lanes for it. */
-  private List<LaneLease> takeAllLanes(OutboxStore store, String relay, Duration lease) {
+  private List<LaneLease> leaseAllFreeLanes(OutboxStore store, String relay, Duration lease) {
     store.beat(relay, lease);
     return store.take(relay, store.lanes(), lease);
   }
 
   private static List<OutboxRow> readAllRows(OutboxStore store, LaneLease lease) {
-    return readAllRows(store, lease, MANY_ROWS, NO_BYTE_LIMIT);
+    return readRowsUpTo(store, lease, MANY_ROWS, NO_BYTE_LIMIT);
   }
 
-  private static List<OutboxRow> readAllRows(
-      OutboxStore store, LaneLease lease, int most, long bytes) {
-    return readFirst(store, List.of(lease), most, bytes).getOrDefault(lease, List.of());
+  private static List<OutboxRow> readRowsUpTo(
+      OutboxStore store, LaneLease lease, int maxRows, long maxBytes) {
+    return readFirstRows(store, List.of(lease), maxRows, maxBytes).getOrDefault(lease, List.of());
   }
 
-  private static Map<LaneLease, List<OutboxRow>> readFirst(
-      OutboxStore store, List<LaneLease> leases, int most, long bytes) {
-    return readUnknown(
+  private static Map<LaneLease, List<OutboxRow>> readFirstRows(
+      OutboxStore store, List<LaneLease> leases, int maxRowsPerLane, long maxBytes) {
+    return readRowsNotInMemory(
         store,
-        leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, most)).toList(),
-        bytes);
+        leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, maxRowsPerLane)).toList(),
+        maxBytes);
   }
 
   /** Reads lanes from their start, by the method that a relay calls. */
   @SuppressWarnings("deprecation") // a store that cannot seek has no newer way to read
-  private static Map<LaneLease, List<OutboxRow>> readUnknown(
-      OutboxStore store, List<LaneRead> lanes, long bytes) {
+  private static Map<LaneLease, List<OutboxRow>> readRowsNotInMemory(
+      OutboxStore store, List<LaneRead> lanes, long maxBytes) {
     return store instanceof SeekableOutboxStore seekable
-        ? seekable.readFrom(lanes.stream().map(LaneSeek::fromStart).toList(), bytes).rows()
-        : store.readUnknown(lanes, bytes);
+        ? seekable.readFrom(lanes.stream().map(LaneSeek::fromStart).toList(), maxBytes).rows()
+        : store.readUnknown(lanes, maxBytes);
   }
 
   /** Deletes rows as a relay does, and returns whether the lease was still valid. */
-  private static boolean finish(OutboxStore store, LaneLease lease, List<OutboxRow> rows) {
+  private static boolean deleteRowsIfLeased(
+      OutboxStore store, LaneLease lease, List<OutboxRow> rows) {
     return store.finishMessages(Map.of(lease, messageIdsByRow(rows))).isEmpty();
   }
 
@@ -196,13 +197,13 @@ public abstract class OutboxStoreConformance {
     return full.get(0);
   }
 
-  private List<LaneLease> awaitAllLanesTaken(OutboxStore store, String relay) {
+  private List<LaneLease> retryUntilAllLanesLeased(OutboxStore store, String relay) {
     List<LaneLease> taken = new ArrayList<>();
     Patience.until(
         awaitTimeout(),
         "all lanes are taken",
         () -> {
-          taken.addAll(takeAllLanes(store, relay, LONG_LEASE));
+          taken.addAll(leaseAllFreeLanes(store, relay, LONG_LEASE));
           return taken.size() == store.lanes();
         },
         () -> taken);
@@ -218,7 +219,7 @@ public abstract class OutboxStoreConformance {
     assertEquals(store.lanes(), store.beat(one, LONG_LEASE).free());
     List<LaneLease> first = store.take(one, 3, LONG_LEASE);
     assertEquals(3, first.size());
-    List<LaneLease> rest = takeAllLanes(openStore(), two, LONG_LEASE);
+    List<LaneLease> rest = leaseAllFreeLanes(openStore(), two, LONG_LEASE);
     assertEquals(store.lanes() - 3, rest.size());
     assertEquals(Set.copyOf(first), Set.copyOf(store.beat(one, LONG_LEASE).mine()));
     assertEquals(Set.copyOf(rest), Set.copyOf(store.beat(two, LONG_LEASE).mine()));
@@ -228,7 +229,8 @@ public abstract class OutboxStoreConformance {
   @Test
   final void ofRelaysThatTakeAtOnceOneHasEachLane() throws Exception {
     List<LaneLease> taken =
-        Concurrently.collect(4, thread -> takeAllLanes(openStore(), newRelayName(), LONG_LEASE));
+        Concurrently.callAllAndFlatten(
+            4, thread -> leaseAllFreeLanes(openStore(), newRelayName(), LONG_LEASE));
     assertEquals(openStore().lanes(), taken.stream().map(LaneLease::lane).distinct().count());
     assertEquals(openStore().lanes(), taken.size());
   }
@@ -236,12 +238,12 @@ public abstract class OutboxStoreConformance {
   @Test
   final void aRelayReadsNothingOfALaneThatAnotherHasTaken() {
     OutboxStore store = openStore();
-    List<LaneLease> lost = takeAllLanes(store, newRelayName(), SHORT_LEASE);
-    List<LaneLease> taken = awaitAllLanesTaken(openStore(), newRelayName());
+    List<LaneLease> lost = leaseAllFreeLanes(store, newRelayName(), SHORT_LEASE);
+    List<LaneLease> taken = retryUntilAllLanesLeased(openStore(), newRelayName());
     appendMessages(keyedMessage("user-7", "1"));
     assertEquals(List.of("1"), readMessageIds(store, taken));
     assertEquals(List.of(), readMessageIds(store, lost));
-    readFirst(store, lost, MANY_ROWS, NO_BYTE_LIMIT)
+    readFirstRows(store, lost, MANY_ROWS, NO_BYTE_LIMIT)
         .values()
         .forEach(rows -> assertEquals(List.of(), rows));
   }
@@ -250,9 +252,9 @@ public abstract class OutboxStoreConformance {
   final void aLaneWhoseLeaseIsOverIsTakenWithAGreaterEpochAndNotBefore() {
     OutboxStore store = openStore();
     long begun = System.nanoTime();
-    List<LaneLease> first = new ArrayList<>(takeAllLanes(store, newRelayName(), SHORT_LEASE));
+    List<LaneLease> first = new ArrayList<>(leaseAllFreeLanes(store, newRelayName(), SHORT_LEASE));
     first.sort(Comparator.comparing(LaneLease::lane));
-    List<LaneLease> second = awaitAllLanesTaken(openStore(), newRelayName());
+    List<LaneLease> second = retryUntilAllLanesLeased(openStore(), newRelayName());
     Duration passed = Duration.ofNanos(System.nanoTime() - begun);
     assertTrue(passed.plusMillis(50).compareTo(SHORT_LEASE) >= 0, () -> "over after " + passed);
     for (int i = 0; i < first.size(); i++) {
@@ -264,14 +266,14 @@ public abstract class OutboxStoreConformance {
   final void aHeartbeatRenewsTheLeasesOfItsRelay() {
     OutboxStore store = openStore();
     String relay = newRelayName();
-    List<LaneLease> mine = takeAllLanes(store, relay, SHORT_LEASE);
+    List<LaneLease> mine = leaseAllFreeLanes(store, relay, SHORT_LEASE);
     Standing renewed = store.beat(relay, LONG_LEASE);
     assertEquals(Set.copyOf(mine), Set.copyOf(renewed.mine()));
     String marker = newRelayName();
     OutboxStore other = open("outbox-" + UUID.randomUUID());
-    List<LaneLease> over = takeAllLanes(other, marker, SHORT_LEASE);
-    assertEquals(over.size(), awaitAllLanesTaken(other, newRelayName()).size());
-    assertEquals(List.of(), takeAllLanes(openStore(), newRelayName(), LONG_LEASE));
+    List<LaneLease> over = leaseAllFreeLanes(other, marker, SHORT_LEASE);
+    assertEquals(over.size(), retryUntilAllLanesLeased(other, newRelayName()).size());
+    assertEquals(List.of(), leaseAllFreeLanes(openStore(), newRelayName(), LONG_LEASE));
   }
 
   @Test
@@ -290,11 +292,11 @@ public abstract class OutboxStoreConformance {
   final void releasedLanesAreFreeAtOnce() {
     OutboxStore store = openStore();
     String one = newRelayName();
-    List<LaneLease> all = takeAllLanes(store, one, LONG_LEASE);
+    List<LaneLease> all = leaseAllFreeLanes(store, one, LONG_LEASE);
     store.giveBack(all.subList(0, 2));
     assertEquals(store.lanes() - 2, store.beat(one, LONG_LEASE).mine().size());
     String two = newRelayName();
-    assertEquals(2, takeAllLanes(store, two, LONG_LEASE).size());
+    assertEquals(2, leaseAllFreeLanes(store, two, LONG_LEASE).size());
     store.giveBack(all.subList(0, 2)); // these lanes belong to the other relay by now
     assertEquals(2, store.beat(two, LONG_LEASE).mine().size());
     store.leave(one);
@@ -311,7 +313,7 @@ public abstract class OutboxStoreConformance {
             .body(largeBinaryBody());
     appendMessages(sent);
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
     OutboxRow row = readAllRows(store, onlyLaneWithMessages(store, leases)).get(0);
     assertEquals(sent.topic(), row.message().topic());
     assertEquals(sent.id(), row.message().id());
@@ -333,7 +335,7 @@ public abstract class OutboxStoreConformance {
     appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"));
     appendMessages(keyedMessage("k", "3"));
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
     LaneLease lane = onlyLaneWithMessages(store, leases);
     assertEquals(List.of("1", "2", "3"), messageIds(readAllRows(store, lane)));
     assertEquals(
@@ -344,9 +346,10 @@ public abstract class OutboxStoreConformance {
   final void aReadIsBoundedByRowsAndBytesAndGivesOneAtLeast() {
     appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
     OutboxStore store = openStore();
-    LaneLease lane = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
-    assertEquals(List.of("1", "2"), messageIds(readAllRows(store, lane, 2, NO_BYTE_LIMIT)));
-    assertEquals(List.of("1"), messageIds(readAllRows(store, lane, MANY_ROWS, 1)));
+    LaneLease lane =
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE));
+    assertEquals(List.of("1", "2"), messageIds(readRowsUpTo(store, lane, 2, NO_BYTE_LIMIT)));
+    assertEquals(List.of("1"), messageIds(readRowsUpTo(store, lane, MANY_ROWS, 1)));
   }
 
   @Test
@@ -359,29 +362,33 @@ public abstract class OutboxStoreConformance {
         keyedMessage("k", "4"));
     appendMessages(keyedMessage("k", longId), keyedMessage("k", "new"));
     OutboxStore store = openStore();
-    LaneLease lane = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    LaneLease lane =
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE));
     List<Long> rows = readAllRows(store, lane).stream().map(OutboxRow::id).toList();
     Map<Long, String> known =
         Map.of(rows.get(1), "2", rows.get(2), "3", rows.get(3), "4", rows.get(4), longId);
     assertEquals(
         List.of("late", "restored", "new"),
-        readUnknownIds(store, lane, known, MANY_ROWS, NO_BYTE_LIMIT));
-    assertEquals(List.of("late", "restored"), readUnknownIds(store, lane, known, 2, NO_BYTE_LIMIT));
-    assertEquals(List.of("late"), readUnknownIds(store, lane, Map.of(), MANY_ROWS, 1));
+        readMessageIdsNotInMemory(store, lane, known, MANY_ROWS, NO_BYTE_LIMIT));
+    assertEquals(
+        List.of("late", "restored"),
+        readMessageIdsNotInMemory(store, lane, known, 2, NO_BYTE_LIMIT));
+    assertEquals(List.of("late"), readMessageIdsNotInMemory(store, lane, Map.of(), MANY_ROWS, 1));
   }
 
   @Test
   final void knownRowsHideNoOthersAndTheFirstLaneGetsTheBytes() {
     appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
     LaneLease lane = onlyLaneWithMessages(store, leases);
     List<OutboxRow> rows = readAllRows(store, lane);
     Map<Long, String> known = new HashMap<>(Map.of(rows.get(0).id(), "1", rows.get(1).id(), "2"));
-    assertEquals(List.of("3"), readUnknownIds(store, lane, known, 1, NO_BYTE_LIMIT));
+    assertEquals(List.of("3"), readMessageIdsNotInMemory(store, lane, known, 1, NO_BYTE_LIMIT));
     known.put(rows.get(2).id(), "3");
     assertEquals(
-        Map.of(), readUnknown(store, List.of(new LaneRead(lane, known, 0, 1)), NO_BYTE_LIMIT));
+        Map.of(),
+        readRowsNotInMemory(store, List.of(new LaneRead(lane, known, 0, 1)), NO_BYTE_LIMIT));
 
     appendMessages(
         IntStream.range(0, 64)
@@ -393,7 +400,7 @@ public abstract class OutboxStoreConformance {
             .flatMap(ready -> leases.stream().filter(lease -> lease.lane() == ready))
             .map(lease -> new LaneRead(lease, Map.of(), 0, MANY_ROWS))
             .toList();
-    Map<LaneLease, List<OutboxRow>> cut = readUnknown(store, descending, 1);
+    Map<LaneLease, List<OutboxRow>> cut = readRowsNotInMemory(store, descending, 1);
     assertEquals(descending.size(), cut.size(), "lanes with rows, also if no bytes were left");
     assertEquals(1, cut.getOrDefault(descending.get(0).lease(), List.of()).size());
   }
@@ -402,33 +409,39 @@ public abstract class OutboxStoreConformance {
   final void tenTimesTheBacklogAndHistoryCostAtMostHalfAsMuchAgain() {
     Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
-    appendAndSendHalf(store, leases, 0, 800);
-    long small = readsOfSending(store, leases);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
+    appendRowsAndDeleteHalf(store, leases, 0, 800);
+    long small = measureReadsOfRelaying(store, leases);
 
-    appendAndSendHalf(store, leases, 800, 8_000);
-    long large = readsOfSending(store, leases);
+    appendRowsAndDeleteHalf(store, leases, 800, 8_000);
+    long large = measureReadsOfRelaying(store, leases);
 
     assertTrue(2 * large <= 3 * small, small + " reads after 800 rows, " + large + " after 8,000");
   }
 
-  private void appendAndSendHalf(OutboxStore store, List<LaneLease> leases, int from, int to) {
-    append(name, IntStream.range(from, to).mapToObj(i -> keyedMessage("k" + i, "m" + i)).toList());
+  private void appendRowsAndDeleteHalf(
+      OutboxStore store, List<LaneLease> leases, int from, int to) {
+    append(
+        outboxName,
+        IntStream.range(from, to).mapToObj(i -> keyedMessage("k" + i, "m" + i)).toList());
     for (LaneLease lease : leases) {
       List<OutboxRow> rows = readAllRows(store, lease);
-      assertTrue(finish(store, lease, rows.subList(0, rows.size() / 2)));
+      assertTrue(deleteRowsIfLeased(store, lease, rows.subList(0, rows.size() / 2)));
     }
   }
 
-  /** Sends the first two rows of each lane, as a relay does. */
-  private long readsOfSending(OutboxStore store, List<LaneLease> leases) {
+  /**
+   * Reads and deletes the first two rows of each lane, as a relay does, and returns how many
+   * database reads that took.
+   */
+  private long measureReadsOfRelaying(OutboxStore store, List<LaneLease> leases) {
     long before = reads().orElseThrow();
     Map<LaneLease, Map<Long, String>> known = new HashMap<>();
     leases.forEach(lease -> known.put(lease, new HashMap<>()));
     for (int round = 0; round < 2; round++) {
       List<LaneRead> lanes = new ArrayList<>();
       known.forEach((lease, rows) -> lanes.add(new LaneRead(lease, Map.copyOf(rows), 0, 1)));
-      Map<LaneLease, List<OutboxRow>> found = readUnknown(store, lanes, NO_BYTE_LIMIT);
+      Map<LaneLease, List<OutboxRow>> found = readRowsNotInMemory(store, lanes, NO_BYTE_LIMIT);
       known.forEach(
           (lease, rows) ->
               found
@@ -439,17 +452,22 @@ public abstract class OutboxStoreConformance {
     return reads().orElseThrow() - before;
   }
 
-  private static List<String> readUnknownIds(
-      OutboxStore store, LaneLease lane, Map<Long, String> known, int most, long bytes) {
-    LaneRead read = new LaneRead(lane, known, 0, most);
-    return messageIds(readUnknown(store, List.of(read), bytes).getOrDefault(lane, List.of()));
+  private static List<String> readMessageIdsNotInMemory(
+      OutboxStore store,
+      LaneLease lane,
+      Map<Long, String> rowsInMemory,
+      int maxRows,
+      long maxBytes) {
+    LaneRead read = new LaneRead(lane, rowsInMemory, 0, maxRows);
+    return messageIds(
+        readRowsNotInMemory(store, List.of(read), maxBytes).getOrDefault(lane, List.of()));
   }
 
   @Test
   final void theLanesOfARelayInWhichMessagesWaitAreReady() {
     OutboxStore store = openStore();
     String one = newRelayName();
-    List<LaneLease> leases = takeAllLanes(store, one, LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, one, LONG_LEASE);
     assertEquals(List.of(), store.ready(one));
     appendMessages(keyedMessage("k", "1"));
     assertEquals(List.of(onlyLaneWithMessages(store, leases).lane()), store.ready(one));
@@ -466,15 +484,15 @@ public abstract class OutboxStoreConformance {
         keyedMessage("other", "4"),
         messageWithId("5"));
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
-    Map<LaneLease, List<OutboxRow>> first = readFirst(store, leases, 2, NO_BYTE_LIMIT);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
+    Map<LaneLease, List<OutboxRow>> first = readFirstRows(store, leases, 2, NO_BYTE_LIMIT);
     for (LaneLease lease : leases) {
       assertEquals(
-          messageIds(readAllRows(store, lease, 2, NO_BYTE_LIMIT)),
+          messageIds(readRowsUpTo(store, lease, 2, NO_BYTE_LIMIT)),
           messageIds(first.getOrDefault(lease, List.of())));
     }
-    assertEquals(Map.of(), readFirst(store, List.of(), 2, NO_BYTE_LIMIT));
-    Map<LaneLease, List<OutboxRow>> cut = readFirst(store, leases, MANY_ROWS, 1);
+    assertEquals(Map.of(), readFirstRows(store, List.of(), 2, NO_BYTE_LIMIT));
+    Map<LaneLease, List<OutboxRow>> cut = readFirstRows(store, leases, MANY_ROWS, 1);
     assertEquals(1, cut.values().stream().mapToInt(List::size).sum());
     leases.stream()
         .filter(lease -> !readAllRows(store, lease).isEmpty())
@@ -490,9 +508,9 @@ public abstract class OutboxStoreConformance {
         messageWithId("4"),
         messageWithId("5"));
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
     Map<LaneLease, Map<Long, String>> all = new HashMap<>();
-    readFirst(store, leases, MANY_ROWS, NO_BYTE_LIMIT)
+    readFirstRows(store, leases, MANY_ROWS, NO_BYTE_LIMIT)
         .forEach((lease, rows) -> all.put(lease, messageIdsByRow(rows)));
     LaneLease left = all.keySet().iterator().next();
     store.giveBack(List.of(left));
@@ -505,12 +523,13 @@ public abstract class OutboxStoreConformance {
   final void aFinishDeletesOnlyItsMessages() {
     appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
     OutboxStore store = openStore();
-    LaneLease lane = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    LaneLease lane =
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE));
     List<OutboxRow> rows = readAllRows(store, lane);
     List<OutboxRow> confirmed = List.of(rows.get(0), rows.get(2));
-    assertTrue(finish(store, lane, confirmed));
+    assertTrue(deleteRowsIfLeased(store, lane, confirmed));
     assertEquals(List.of("2"), messageIds(readAllRows(store, lane)));
-    assertTrue(finish(store, lane, confirmed), "it may be repeated");
+    assertTrue(deleteRowsIfLeased(store, lane, confirmed), "it may be repeated");
     assertEquals(List.of("2"), messageIds(readAllRows(openStore(), lane)));
   }
 
@@ -518,10 +537,11 @@ public abstract class OutboxStoreConformance {
   final void aFinishUnderAnEarlierEpochChangesNothing() {
     appendMessages(keyedMessage("k", "1"));
     OutboxStore store = openStore();
-    LaneLease late = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), SHORT_LEASE));
+    LaneLease late =
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), SHORT_LEASE));
     List<OutboxRow> rows = readAllRows(store, late);
-    List<LaneLease> next = awaitAllLanesTaken(openStore(), newRelayName());
-    assertFalse(finish(store, late, rows));
+    List<LaneLease> next = retryUntilAllLanesLeased(openStore(), newRelayName());
+    assertFalse(deleteRowsIfLeased(store, late, rows));
     assertFalse(store.park(late, rows.get(0), "a test"));
     assertEquals(List.of("1"), readMessageIds(store, next));
     assertEquals(List.of(), store.parked(MANY_ROWS));
@@ -531,13 +551,15 @@ public abstract class OutboxStoreConformance {
   final void aFinishAfterTheReleaseOfTheLaneChangesNothing() {
     appendMessages(keyedMessage("k", "1"));
     OutboxStore store = openStore();
-    LaneLease lane = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    LaneLease lane =
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE));
     List<OutboxRow> rows = readAllRows(store, lane);
     store.giveBack(List.of(lane));
-    assertFalse(finish(store, lane, rows));
+    assertFalse(deleteRowsIfLeased(store, lane, rows));
     assertEquals(1, store.pending().rows());
 
-    List<LaneLease> again = takeAllLanes(store, lane.relay(), LONG_LEASE); // only the epoch differs
+    // The new lease differs from the old one only in its epoch.
+    List<LaneLease> again = leaseAllFreeLanes(store, lane.relay(), LONG_LEASE);
     assertEquals(Set.of(lane), store.finishMessages(Map.of(lane, Map.of(rows.get(0).id(), "1"))));
     assertFalse(store.park(lane, rows.get(0), "a test"));
     store.giveBack(List.of(lane));
@@ -549,8 +571,8 @@ public abstract class OutboxStoreConformance {
     appendMessages(keyedMessage("k", "1"));
     OutboxStore store = openStore();
     LaneLease lane =
-        onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), Duration.ofMillis(1)));
-    assertTrue(finish(store, lane, readAllRows(store, lane)));
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), Duration.ofMillis(1)));
+    assertTrue(deleteRowsIfLeased(store, lane, readAllRows(store, lane)));
     assertEquals(0, store.pending().rows());
   }
 
@@ -562,7 +584,7 @@ public abstract class OutboxStoreConformance {
         keyedMessage("other", "3"),
         messageWithId("4"));
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
     parkMessage(store, leases, "1");
     appendMessages(keyedMessage("k", "5"), keyedMessage("other", "6"));
     assertEquals(List.of("3", "4", "6"), readMessageIds(store, leases));
@@ -597,7 +619,7 @@ public abstract class OutboxStoreConformance {
   final void parkedKeysAreFoundByTheirReason() {
     List<String> reasons = List.of("no_route a", "no_route a", "no_route b", "no route c");
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
     for (int i = 0; i < reasons.size(); i++) {
       appendMessages(keyedMessage("k" + i, "m" + i));
       parkMessage(store, leases, "m" + i, reasons.get(i));
@@ -614,7 +636,7 @@ public abstract class OutboxStoreConformance {
   final void unparkedMessagesKeepTheirOrder() {
     appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"));
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
     parkMessage(store, leases, "1");
     appendMessages(keyedMessage("k", "3"));
     assertEquals(List.of(), readMessageIds(store, leases));
@@ -634,7 +656,7 @@ public abstract class OutboxStoreConformance {
   final void onlyTheRefusedMessageIsCorrectedOrDroppedAndNoNumberIsMissing() {
     appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
     parkMessage(store, leases, "1");
     String token = store.parked(MANY_ROWS).get(0).token();
     try {
@@ -662,7 +684,7 @@ public abstract class OutboxStoreConformance {
   final void aMessageWithoutKeyIsParkedAlone() {
     appendMessages(messageWithId("1"), messageWithId("2"));
     OutboxStore store = openStore();
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
     parkMessage(store, leases, "1");
     assertEquals(List.of("2"), readMessageIds(store, leases));
     assertTrue(store.unpark(store.parked(MANY_ROWS).get(0).token()));
@@ -683,34 +705,37 @@ public abstract class OutboxStoreConformance {
         keyedMessage("k", "2"),
         keyedMessage("k", "3"),
         keyedMessage("k", "4"));
-    LaneLease lease = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    LaneLease lease =
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE));
     List<OutboxRow> rows = readAllRows(store, lease);
-    assertEquals(List.of("1", "2"), idsAfter(store, lease, 0));
-    assertEquals(List.of("2", "3"), idsAfter(store, lease, rows.get(0).id()));
-    assertEquals(List.of(), idsAfter(store, lease, rows.get(3).id()));
+    assertEquals(List.of("1", "2"), readTwoMessageIdsAfter(store, lease, 0));
+    assertEquals(List.of("2", "3"), readTwoMessageIdsAfter(store, lease, rows.get(0).id()));
+    assertEquals(List.of(), readTwoMessageIdsAfter(store, lease, rows.get(3).id()));
     OutboxRow first = rows.get(0);
     Set<SequenceKey> own = Set.of(new SequenceKey(first.message().topic(), "k"));
-    assertEquals(List.of(), idsAfter(store, lease, 0, own));
+    assertEquals(List.of(), readTwoMessageIdsAfter(store, lease, 0, own));
     Set<SequenceKey> other = Set.of(new SequenceKey("another", "k"));
-    List<String> found = idsAfter(store, lease, first.id(), other);
+    List<String> found = readTwoMessageIdsAfter(store, lease, first.id(), other);
     assertEquals(List.of("2", "3").subList(0, found.size()), found);
   }
 
-  private static List<String> idsAfter(SeekableOutboxStore store, LaneLease lease, long id) {
-    return idsAfter(store, lease, id, Set.of());
+  private static List<String> readTwoMessageIdsAfter(
+      SeekableOutboxStore store, LaneLease lease, long rowId) {
+    return readTwoMessageIdsAfter(store, lease, rowId, Set.of());
   }
 
-  private static List<String> idsAfter(
-      SeekableOutboxStore store, LaneLease lease, long id, Set<SequenceKey> except) {
+  private static List<String> readTwoMessageIdsAfter(
+      SeekableOutboxStore store, LaneLease lease, long rowId, Set<SequenceKey> excludedKeys) {
     LaneSeek seek =
-        new LaneSeek(new LaneRead(lease, Map.of(), 0, 2), id + 1, except, LaneSeek.Sum.NEVER);
+        new LaneSeek(
+            new LaneRead(lease, Map.of(), 0, 2), rowId + 1, excludedKeys, LaneSeek.Sum.NEVER);
     return messageIds(
         store.readFrom(List.of(seek), NO_BYTE_LIMIT).rows().getOrDefault(lease, List.of()));
   }
 
-  private static long sumOfIds(SeekableOutboxStore store, LaneLease lease, long last) {
+  private static long sumOfRowIdsUpTo(SeekableOutboxStore store, LaneLease lease, long lastRowId) {
     LaneSeek seek =
-        new LaneSeek(new LaneRead(lease, Map.of(), 0, 1), last, Set.of(), LaneSeek.Sum.ALWAYS);
+        new LaneSeek(new LaneRead(lease, Map.of(), 0, 1), lastRowId, Set.of(), LaneSeek.Sum.ALWAYS);
     return Objects.requireNonNull(
         store.readFrom(List.of(seek), NO_BYTE_LIMIT).sums().get(lease),
         "the sum that was asked for");
@@ -720,15 +745,15 @@ public abstract class OutboxStoreConformance {
   final void theSumOfIdsIsThatOfTheWaitingRowsOfALane() {
     SeekableOutboxStore store = openSeekableOrSkip();
     appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
-    List<LaneLease> leases = takeAllLanes(store, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
     LaneLease lease = onlyLaneWithMessages(store, leases);
     long first = readAllRows(store, lease).get(0).id();
     long second = readAllRows(store, lease).get(1).id();
     for (LaneLease one : leases) {
-      assertEquals(one.equals(lease) ? first + second : 0, sumOfIds(store, one, second));
+      assertEquals(one.equals(lease) ? first + second : 0, sumOfRowIdsUpTo(store, one, second));
     }
-    assertTrue(finish(store, lease, readAllRows(store, lease, 1, NO_BYTE_LIMIT)));
-    assertEquals(second, sumOfIds(store, lease, second));
+    assertTrue(deleteRowsIfLeased(store, lease, readRowsUpTo(store, lease, 1, NO_BYTE_LIMIT)));
+    assertEquals(second, sumOfRowIdsUpTo(store, lease, second));
   }
 
   @Test
@@ -740,7 +765,8 @@ public abstract class OutboxStoreConformance {
         keyedMessage("k", "3"),
         keyedMessage("k", "4"),
         keyedMessage("k", "5"));
-    LaneLease lease = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    LaneLease lease =
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE));
     List<Long> ids = readAllRows(store, lease).stream().map(OutboxRow::id).toList();
     long from = ids.get(2);
     Map<Long, String> known = new HashMap<>(Map.of(ids.get(0), "1", from, "3", ids.get(3), "4"));
@@ -772,7 +798,8 @@ public abstract class OutboxStoreConformance {
   final void deprecatedMethodsWorkIfTheyAreImplemented() {
     appendMessages(keyedMessage("k", "1"), keyedMessage("k", "2"), keyedMessage("k", "3"));
     OutboxStore store = openStore();
-    LaneLease lease = onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE));
+    LaneLease lease =
+        onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE));
     long first = readAllRows(store, lease).get(0).id();
     try {
       assertEquals(List.of("1", "2"), messageIds(store.read(lease, 2, NO_BYTE_LIMIT)));
@@ -784,7 +811,7 @@ public abstract class OutboxStoreConformance {
       assertTrue(store.finish(lease, List.of(first)));
       assertEquals(List.of("2", "3"), messageIds(readAllRows(store, lease)));
       store.giveBack(List.of(lease));
-      takeAllLanes(store, newRelayName(), LONG_LEASE);
+      leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
       assertEquals(List.of(), store.read(lease, MANY_ROWS, NO_BYTE_LIMIT));
       assertFalse(store.finish(lease, List.of(first)));
     } catch (UnsupportedOperationException notImplemented) {
@@ -798,9 +825,9 @@ public abstract class OutboxStoreConformance {
     assertEquals(0, store.pending().rows());
     assertEquals(Duration.ZERO, store.pending().oldest());
     appendMessages(keyedMessage("k", "1"), messageWithId("2"));
-    awaitAge(store); // no relay has used this outbox yet
-    takeAllLanes(store, newRelayName(), LONG_LEASE);
-    awaitAge(store);
+    awaitNonZeroBacklogAge(store); // no relay has used this outbox yet
+    leaseAllFreeLanes(store, newRelayName(), LONG_LEASE);
+    awaitNonZeroBacklogAge(store);
     assertEquals(2, store.pending().rows());
   }
 
@@ -808,7 +835,7 @@ public abstract class OutboxStoreConformance {
   final void aLimitedCountIsExactBelowItsLimit() {
     OutboxStore store = openStore();
     appendMessages(keyedMessage("k", "1"), messageWithId("2"), messageWithId("3"));
-    awaitAge(store);
+    awaitNonZeroBacklogAge(store);
     assertEquals(3, store.pending(4).rows());
     Pending limited = store.pending(2);
     assertTrue(limited.rows() >= 2 && limited.rows() <= 3, limited::toString);
@@ -836,7 +863,7 @@ public abstract class OutboxStoreConformance {
         () -> shared);
   }
 
-  private void awaitAge(OutboxStore store) {
+  private void awaitNonZeroBacklogAge(OutboxStore store) {
     Patience.until(
         awaitTimeout(), "it has an age", () -> !store.pending().oldest().isZero(), store::pending);
     Duration age = store.pending().oldest();
@@ -849,7 +876,7 @@ public abstract class OutboxStoreConformance {
     String two = "outbox-" + UUID.randomUUID();
     append(two, List.of(keyedMessage("k", "2")));
     OutboxStore other = open(two);
-    List<LaneLease> leases = takeAllLanes(other, newRelayName(), LONG_LEASE);
+    List<LaneLease> leases = leaseAllFreeLanes(other, newRelayName(), LONG_LEASE);
     assertEquals(other.lanes(), leases.size());
     assertEquals(List.of("2"), readMessageIds(other, leases));
     assertEquals(1, other.pending().rows());
@@ -857,7 +884,7 @@ public abstract class OutboxStoreConformance {
   }
 
   /** Releases due messages as a relay does, until none is left. */
-  private void releaseAll(OutboxStore store) {
+  private void releaseAllDueMessages(OutboxStore store) {
     Patience.until(
         awaitTimeout(),
         "no message is due",
@@ -867,13 +894,14 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void aScheduledMessageIsNotReleasedEarlyAndDelaysNothing() {
-    schedule(name, keyedMessage("k", "later"), FUTURE);
+    schedule(outboxName, keyedMessage("k", "later"), FUTURE);
     appendMessages(keyedMessage("k", "now"));
     OutboxStore store = openStore();
     assertEquals(Duration.ZERO, store.overdue());
     assertEquals(0, store.releaseDue());
     assertEquals(
-        List.of("now"), readMessageIds(store, takeAllLanes(store, newRelayName(), LONG_LEASE)));
+        List.of("now"),
+        readMessageIds(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE)));
     assertEquals(1, store.pending().rows());
   }
 
@@ -883,13 +911,14 @@ public abstract class OutboxStoreConformance {
         keyedMessage("\u00e4\u0000", "x".repeat(300))
             .header("first", "\u4e2d")
             .body(largeBinaryBody());
-    schedule(name, sent, PAST);
+    schedule(outboxName, sent, PAST);
     OutboxStore store = openStore();
     assertEquals(1, store.releaseDue());
     assertEquals(0, openStore().releaseDue());
     List<OutboxRow> rows =
         readAllRows(
-            store, onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE)));
+            store,
+            onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE)));
     assertEquals(List.of(sent.id().orElseThrow()), messageIds(rows));
     Message released = rows.get(0).message();
     assertEquals(sent.topic(), released.topic());
@@ -900,18 +929,19 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void aKeyIsReleasedByDueTimeThenByInsertionAndNumberedThen() {
-    schedule(name, keyedMessage("k", "c"), PAST.plusSeconds(1));
-    schedule(name, keyedMessage("k", "cancelled"), PAST);
-    schedule(name, keyedMessage("k", "b"), PAST.plusSeconds(1));
-    schedule(name, keyedMessage("k", "d"), PAST);
+    schedule(outboxName, keyedMessage("k", "c"), PAST.plusSeconds(1));
+    schedule(outboxName, keyedMessage("k", "cancelled"), PAST);
+    schedule(outboxName, keyedMessage("k", "b"), PAST.plusSeconds(1));
+    schedule(outboxName, keyedMessage("k", "d"), PAST);
     appendMessages(keyedMessage("k", "before"));
-    assertTrue(cancel(name, "cancelled"));
+    assertTrue(cancel(outboxName, "cancelled"));
     OutboxStore store = openStore();
-    releaseAll(store);
+    releaseAllDueMessages(store);
     appendMessages(keyedMessage("k", "after"));
     List<OutboxRow> rows =
         readAllRows(
-            store, onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE)));
+            store,
+            onlyLaneWithMessages(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE)));
     assertEquals(List.of("before", "d", "c", "b", "after"), messageIds(rows));
     if (store.numbered()) {
       assertEquals(List.of(1L, 2L, 3L, 4L, 5L), rows.stream().map(OutboxRow::number).toList());
@@ -920,45 +950,47 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void onlyAScheduledMessageCanBeCancelled() {
-    schedule(name, messageWithId("cancelled"), PAST);
-    schedule(name, messageWithId("released"), PAST);
-    assertTrue(cancel(name, "cancelled"));
-    assertFalse(cancel(name, "cancelled"));
-    assertFalse(cancel(name, "RELEASED"));
+    schedule(outboxName, messageWithId("cancelled"), PAST);
+    schedule(outboxName, messageWithId("released"), PAST);
+    assertTrue(cancel(outboxName, "cancelled"));
+    assertFalse(cancel(outboxName, "cancelled"));
+    assertFalse(cancel(outboxName, "RELEASED"));
     assertFalse(cancel("outbox-" + UUID.randomUUID(), "released"));
     OutboxStore store = openStore();
-    releaseAll(store);
-    assertFalse(cancel(name, "released"));
+    releaseAllDueMessages(store);
+    assertFalse(cancel(outboxName, "released"));
     assertEquals(
         List.of("released"),
-        readMessageIds(store, takeAllLanes(store, newRelayName(), LONG_LEASE)));
+        readMessageIds(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE)));
   }
 
   @Test
   final void aRescheduledMessageIsReleasedAtItsNewTimeOnly() {
-    schedule(name, messageWithId("sooner"), FUTURE);
-    schedule(name, messageWithId("later"), PAST);
-    assertTrue(reschedule(name, "sooner", PAST));
-    assertTrue(reschedule(name, "later", FUTURE));
-    assertTrue(reschedule(name, "later", FUTURE), "the time may be the same");
+    schedule(outboxName, messageWithId("sooner"), FUTURE);
+    schedule(outboxName, messageWithId("later"), PAST);
+    assertTrue(reschedule(outboxName, "sooner", PAST));
+    assertTrue(reschedule(outboxName, "later", FUTURE));
+    assertTrue(reschedule(outboxName, "later", FUTURE), "the time may be the same");
     OutboxStore store = openStore();
-    releaseAll(store);
-    assertFalse(reschedule(name, "sooner", FUTURE));
+    releaseAllDueMessages(store);
+    assertFalse(reschedule(outboxName, "sooner", FUTURE));
     assertEquals(
-        List.of("sooner"), readMessageIds(store, takeAllLanes(store, newRelayName(), LONG_LEASE)));
+        List.of("sooner"),
+        readMessageIds(store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE)));
   }
 
   @Test
   final void theIdOfAScheduledMessageIsRefused() {
-    schedule(name, messageWithId("1"), FUTURE);
-    assertThrows(IllegalArgumentException.class, () -> schedule(name, messageWithId("1"), PAST));
+    schedule(outboxName, messageWithId("1"), FUTURE);
+    assertThrows(
+        IllegalArgumentException.class, () -> schedule(outboxName, messageWithId("1"), PAST));
     assertEquals(0, openStore().releaseDue());
     schedule("outbox-" + UUID.randomUUID(), messageWithId("1"), FUTURE);
   }
 
   @Test
   final void scheduledMessagesAreCountedUpToALimit() {
-    List.of("1", "2", "3").forEach(id -> schedule(name, messageWithId(id), FUTURE));
+    List.of("1", "2", "3").forEach(id -> schedule(outboxName, messageWithId(id), FUTURE));
     assertEquals(3, openStore().countScheduled(MANY_ROWS));
     assertEquals(2, openStore().countScheduled(2));
     assertEquals(0, open("outbox-" + UUID.randomUUID()).countScheduled(MANY_ROWS));
@@ -966,7 +998,7 @@ public abstract class OutboxStoreConformance {
 
   @Test
   final void aTimeInThePastIsOverdueSinceItsScheduling() {
-    schedule(name, messageWithId("1"), PAST);
+    schedule(outboxName, messageWithId("1"), PAST);
     Duration overdue = openStore().overdue();
     assertTrue(
         overdue.compareTo(Duration.ZERO) > 0 && overdue.compareTo(Duration.ofDays(1)) < 0,
@@ -979,30 +1011,32 @@ public abstract class OutboxStoreConformance {
   @Test
   final void relaysThatReleaseAtOnceReleaseEachMessageOnceAndInOrder() throws Exception {
     List<String> all = IntStream.range(0, 20).mapToObj(String::valueOf).toList();
-    all.forEach(id -> schedule(name, keyedMessage("k", id), PAST));
-    Concurrently.run(4, relay -> releaseAll(openStore()));
+    all.forEach(id -> schedule(outboxName, keyedMessage("k", id), PAST));
+    Concurrently.run(4, relay -> releaseAllDueMessages(openStore()));
     OutboxStore store = openStore();
     assertEquals(
         all,
         messageIds(
             readAllRows(
                 store,
-                onlyLaneWithMessages(store, takeAllLanes(store, newRelayName(), LONG_LEASE)))));
+                onlyLaneWithMessages(
+                    store, leaseAllFreeLanes(store, newRelayName(), LONG_LEASE)))));
   }
 
   @Test
   final void theBacklogOfATopicDoesNotStopTheScheduledMessagesOfAnother() {
-    schedule(name, keyedMessage("k", "behind the backlog"), PAST);
-    schedule(name, Message.to("mail").key("k").id("other"), PAST.plusSeconds(1));
+    schedule(outboxName, keyedMessage("k", "behind the backlog"), PAST);
+    schedule(outboxName, Message.to("mail").key("k").id("other"), PAST.plusSeconds(1));
     append(
-        name, IntStream.range(0, MANY_ROWS).mapToObj(id -> messageWithId("waits-" + id)).toList());
+        outboxName,
+        IntStream.range(0, MANY_ROWS).mapToObj(id -> messageWithId("waits-" + id)).toList());
     OutboxStore store = openStore();
     Patience.until(
         awaitTimeout(),
         "the message of the other topic is released",
         () -> store.releaseDue() == 0 && store.countScheduled(MANY_ROWS) <= 1,
         store::overdue);
-    assertFalse(cancel(name, "other"));
+    assertFalse(cancel(outboxName, "other"));
   }
 
   @Test

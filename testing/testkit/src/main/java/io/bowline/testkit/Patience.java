@@ -19,11 +19,11 @@ public final class Patience {
    * The limit of a wait before it is multiplied. Mutation testing shortens it, because there a test
    * that hangs is the usual result.
    */
-  private static final Duration BASE_LIMIT =
+  private static final Duration UNSCALED_WAIT_LIMIT =
       Duration.ofSeconds(Long.getLong("bowline.patience.seconds", 120));
 
-  private static final Duration SHORTEST_PAUSE = Duration.ofMillis(5);
-  private static final Duration LONGEST_PAUSE = Duration.ofMillis(100);
+  private static final Duration MIN_PAUSE_BETWEEN_CHECKS = Duration.ofMillis(5);
+  private static final Duration MAX_PAUSE_BETWEEN_CHECKS = Duration.ofMillis(100);
 
   private Patience() {}
 
@@ -32,7 +32,7 @@ public final class Patience {
    * 1.
    */
   public static Duration limit() {
-    return BASE_LIMIT.multipliedBy(Math.max(1, Integer.getInteger("bowline.patience", 1)));
+    return UNSCALED_WAIT_LIMIT.multipliedBy(Math.max(1, Integer.getInteger("bowline.patience", 1)));
   }
 
   /**
@@ -58,34 +58,40 @@ public final class Patience {
    * Waits until the condition is true. It is checked on this thread, every 5 ms if that is quick,
    * and with pauses of up to 100 ms if it takes time, as a request to a server does.
    *
-   * @param what the condition in words, as in "Waited 120 s until …"
+   * @param description the condition in words, as in "Waited 120 s until …"
    * @throws AssertionError if it is not true within {@link #limit}
    */
-  public static void until(String what, BooleanSupplier holds) {
-    until(what, holds, () -> "no change");
+  public static void until(String description, BooleanSupplier condition) {
+    until(description, condition, () -> "no change");
   }
 
   /**
    * Waits until the condition is true, and reports the actual state if it does not become true.
    *
-   * @param found called once, after the time has run out
+   * @param actualState called once, after the time has run out
    * @throws AssertionError if it is not true within {@link #limit}
    */
-  public static void until(String what, BooleanSupplier holds, Supplier<?> found) {
-    until(limit(), what, holds, found);
+  public static void until(String description, BooleanSupplier condition, Supplier<?> actualState) {
+    until(limit(), description, condition, actualState);
   }
 
-  static void until(Duration limit, String what, BooleanSupplier holds, Supplier<?> found) {
-    if (!holdsWithin(limit, holds)) {
+  static void until(
+      Duration limit, String description, BooleanSupplier condition, Supplier<?> actualState) {
+    if (!holdsWithin(limit, condition)) {
       throw new AssertionError(
-          "Waited " + limit.toSeconds() + " s until " + what + "; found " + found.get());
+          "Waited "
+              + limit.toSeconds()
+              + " s until "
+              + description
+              + "; found "
+              + actualState.get());
     }
   }
 
   /** Whether the condition became true within this time. */
-  public static boolean holdsWithin(Duration limit, BooleanSupplier holds) {
+  public static boolean holdsWithin(Duration limit, BooleanSupplier condition) {
     long end = System.nanoTime() + limit.toNanos();
-    for (long begun = System.nanoTime(); !holds.getAsBoolean(); begun = System.nanoTime()) {
+    for (long begun = System.nanoTime(); !condition.getAsBoolean(); begun = System.nanoTime()) {
       long now = System.nanoTime();
       if (now - end > 0) {
         return false;
@@ -99,8 +105,8 @@ public final class Patience {
    * The pause after a check of a condition: ten times as long as the check, within bounds, so that
    * the processor is left to what the test waits for.
    */
-  static Duration pauseAfter(Duration check) {
-    long nanos = Math.max(SHORTEST_PAUSE.toNanos(), 10 * check.toNanos());
-    return Duration.ofNanos(Math.min(LONGEST_PAUSE.toNanos(), nanos));
+  static Duration pauseAfter(Duration checkDuration) {
+    long nanos = Math.max(MIN_PAUSE_BETWEEN_CHECKS.toNanos(), 10 * checkDuration.toNanos());
+    return Duration.ofNanos(Math.min(MAX_PAUSE_BETWEEN_CHECKS.toNanos(), nanos));
   }
 }

@@ -40,13 +40,13 @@ public abstract class ReceiveFaults extends FaultConformance {
   private static final int KILLS = 3;
   private static final int LONG_ROUNDS = 3;
   private static final int ROUNDS = 1;
-  private static final int CUTS_PER_ROUND = 3;
+  private static final int CONNECTION_CUTS_PER_ROUND = 3;
   private static final int LANES = 4;
 
   /** How many messages a member processes before the next fault. */
   private static final int MESSAGES_BETWEEN_FAULTS = 30;
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected ReceiveFaults() {}
 
   private ReceiveScenario newScenario(int topics, int lanes) {
@@ -68,13 +68,13 @@ public abstract class ReceiveFaults extends FaultConformance {
     scenario.startService();
     for (int kill = 0; kill < (isLongRun() ? LONG_KILLS : KILLS); kill++) {
       ChildService victim = scenario.services().get(random.nextInt(2));
-      scenario.awaitInMidWork(victim, MESSAGES_BETWEEN_FAULTS);
+      scenario.awaitBusyAfterEffects(victim, MESSAGES_BETWEEN_FAULTS);
       scenario.kill(victim);
       scenario.startService();
     }
     scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
     scenario.finishAndVerify();
-    scenario.assertRepetitionsBounded(LANES);
+    scenario.assertDuplicateEffectsBounded(LANES);
   }
 
   @Test
@@ -92,7 +92,7 @@ public abstract class ReceiveFaults extends FaultConformance {
       }
     }
     scenario.finishAndVerify();
-    scenario.assertRepetitionsBounded(2 * LANES);
+    scenario.assertDuplicateEffectsBounded(2 * LANES);
   }
 
   /**
@@ -105,17 +105,17 @@ public abstract class ReceiveFaults extends FaultConformance {
     ChildService sleeper = scenario.startService();
     ChildService other = scenario.startService();
     for (int round = 0; round < roundCount(); round++) {
-      scenario.awaitInMidWork(other, MESSAGES_BETWEEN_FAULTS);
-      Set<String> held = scenario.freezeInMidWork(sleeper, MESSAGES_BETWEEN_FAULTS);
-      scenario.awaitStarted(other, held);
-      scenario.awaitInMidWork(other, MESSAGES_BETWEEN_FAULTS);
+      scenario.awaitBusyAfterEffects(other, MESSAGES_BETWEEN_FAULTS);
+      Set<String> held = scenario.pauseWhileHandling(sleeper, MESSAGES_BETWEEN_FAULTS);
+      scenario.awaitHandlingStarted(other, held);
+      scenario.awaitBusyAfterEffects(other, MESSAGES_BETWEEN_FAULTS);
       sleeper.jvm().resume();
       scenario.awaitMoreEffects(sleeper, held.size());
       scenario.kill(other);
       other = scenario.startService();
     }
     scenario.finishAndVerify();
-    scenario.assertRepetitionsBounded(LANES);
+    scenario.assertDuplicateEffectsBounded(LANES);
   }
 
   @Test
@@ -125,10 +125,10 @@ public abstract class ReceiveFaults extends FaultConformance {
     ReceiveScenario scenario = newScenario(1, LANES);
     List<ChildService> members = List.of(scenario.startService(), scenario.startService());
     for (int round = 0; round < roundCount(); round++) {
-      members.forEach(member -> scenario.awaitInMidWork(member, MESSAGES_BETWEEN_FAULTS));
+      members.forEach(member -> scenario.awaitBusyAfterEffects(member, MESSAGES_BETWEEN_FAULTS));
       BrokerFault fault = faults.get(round % faults.size());
       fault.strike();
-      scenario.recordDisturbance();
+      scenario.countFaultOrRebalance();
       letTimePass(faultDuration());
       fault.heal();
       scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
@@ -145,11 +145,11 @@ public abstract class ReceiveFaults extends FaultConformance {
     ChildService other = scenario.startService();
     List<FaultKind> kinds =
         List.of(FaultKind.CUT_BEFORE_ANSWER, FaultKind.CUT, FaultKind.UNREACHABLE);
-    for (int cut = 0; cut < CUTS_PER_ROUND * roundCount(); cut++) {
+    for (int cut = 0; cut < CONNECTION_CUTS_PER_ROUND * roundCount(); cut++) {
       BrokerFault fault = faultOrSkip(kinds.get(cut % kinds.size()));
-      scenario.awaitInMidWork(cut % 2 == 0 ? one : other, MESSAGES_BETWEEN_FAULTS);
+      scenario.awaitBusyAfterEffects(cut % 2 == 0 ? one : other, MESSAGES_BETWEEN_FAULTS);
       fault.strike();
-      scenario.recordDisturbance();
+      scenario.countFaultOrRebalance();
       letTimePass(faultDuration().dividedBy(4));
       fault.heal();
       scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
@@ -157,7 +157,10 @@ public abstract class ReceiveFaults extends FaultConformance {
     scenario.finishAndVerify();
   }
 
-  /** Only the services use the proxy, not the load. */
+  /**
+   * Creates a scenario in which the consuming services connect through the proxy, while the
+   * producer of the load connects directly.
+   */
   private ReceiveScenario scenarioBehindTheProxy() {
     printSeed();
     String address = fixture().proxied().orElseThrow().address();
@@ -169,13 +172,13 @@ public abstract class ReceiveFaults extends FaultConformance {
     ReceiveScenario scenario = newScenario(2, 2);
     ChildService doomed = scenario.startService();
     for (int round = 0; round < roundCount(); round++) {
-      scenario.awaitInMidWork(doomed, 2 * MESSAGES_BETWEEN_FAULTS);
+      scenario.awaitBusyAfterEffects(doomed, 2 * MESSAGES_BETWEEN_FAULTS);
       scenario.kill(doomed);
       doomed = scenario.startService();
     }
     scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
     scenario.finishAndVerify();
-    scenario.assertRepetitionsBounded(2 * 2);
+    scenario.assertDuplicateEffectsBounded(2 * 2);
   }
 
   @Test

@@ -77,7 +77,7 @@ public abstract class RetryStoreConformance {
   /** More rows than a store is likely to put into one statement. */
   private static final int MANY_ROWS = 1_100;
 
-  private static final int ROUNDS = 20;
+  private static final int RACE_ROUNDS = 20;
 
   /** Texts that some collation, character set or column takes for one another, or refuses. */
   private static final List<String> CONFUSABLE_TEXTS =
@@ -101,7 +101,7 @@ public abstract class RetryStoreConformance {
   private RetryQueues queues;
   private StoredKeys keys;
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its retry store. */
   protected RetryStoreConformance() {}
 
   /**
@@ -146,9 +146,9 @@ public abstract class RetryStoreConformance {
     List<Append> appends = List.of(toExistingQueue("a", "2"), newQueue("b", DUE_LATER, "3"));
     assertEquals(Optional.empty(), queues.append(0, earlier, appends));
     assertEquals(Optional.empty(), queues.append(2, OptionalLong.empty(), appends), "not claimed");
-    assertCounts(1, 0, 1);
+    assertSummaryCounts(1, 0, 1);
     assertEquals(Optional.of(Set.of()), queues.append(0, last, appends));
-    assertCounts(2, 0, 3);
+    assertSummaryCounts(2, 0, 3);
   }
 
   @Test
@@ -162,7 +162,7 @@ public abstract class RetryStoreConformance {
             toExistingQueue("b"),
             toExistingQueue("c", "4"),
             toExistingQueue("d")));
-    assertCounts(2, 0, 3);
+    assertSummaryCounts(2, 0, 3);
     assertEquals(Set.of("a", "b"), queues.claim(0).keys());
   }
 
@@ -174,7 +174,7 @@ public abstract class RetryStoreConformance {
     assertEquals(List.of("1", "2", "0", "1", "2"), messageIds(stored));
     assertEquals(rowIds(stored).stream().distinct().sorted().toList(), rowIds(stored));
     assertEquals(List.of("1", "2"), messageIds(keys.messages("a", 2)));
-    assertEquals(rowIds(stored), rowIds(leaseOne().messages()));
+    assertEquals(rowIds(stored), rowIds(leaseOnlyDueQueue().messages()));
     assertEquals(List.of(), keys.messages("unknown", 10));
   }
 
@@ -189,7 +189,8 @@ public abstract class RetryStoreConformance {
             new Content("large", Arrays.copyOf(large, 70_000), large, Integer.MAX_VALUE, 3),
             new Content("empty", new byte[0], new byte[0], 0, Integer.MAX_VALUE));
     appendToLane(0, new Append("a", contents, DUE_NOW));
-    for (List<StoredMessage> read : List.of(keys.messages("a", 2), leaseOne().messages())) {
+    for (List<StoredMessage> read :
+        List.of(keys.messages("a", 2), leaseOnlyDueQueue().messages())) {
       assertEquals(List.of("large", "empty"), messageIds(read));
       for (int i = 0; i < 2; i++) {
         Content content = read.get(i).content();
@@ -210,7 +211,7 @@ public abstract class RetryStoreConformance {
         newQueue("parked", PARKED, "1"),
         newQueue("later", DUE_LATER, "1"),
         newQueue("run", DUE_NOW, "1"));
-    Leased running = leaseOne();
+    Leased running = leaseOnlyDueQueue();
     Optional<Instant> due = findKey("later").due();
     appendToLane(
         0,
@@ -222,21 +223,21 @@ public abstract class RetryStoreConformance {
     assertEquals(due, findKey("later").due());
     assertEquals(DUE_LATER.reason(), findKey("later").reason());
     assertEquals(Set.of(), saveProgress(progressRemovingAll(running, DUE_NOW)));
-    assertEquals(List.of("2"), messageIds(leaseOne().messages()));
+    assertEquals(List.of("2"), messageIds(leaseOnlyDueQueue().messages()));
   }
 
   @Test
   final void eachMessageWithoutAKeyWaitsAlone() {
     appendToLane(0, newQueue(null, DUE_NOW, "1"), newQueue(null, DUE_NOW, "2"));
     appendToLane(0, newQueue(null, DUE_LATER, "3"));
-    assertCounts(3, 0, 3);
+    assertSummaryCounts(3, 0, 3);
     assertEquals(Optional.empty(), keys.waiting(1).get(0).key());
     assertEquals(Optional.empty(), keys.find(""));
     List<Leased> leased = leaseDueQueues(WIDE_LIMITS);
-    assertEquals(List.of("1", "2"), firstIds(leased).stream().sorted().toList());
+    assertEquals(List.of("1", "2"), firstMessageIdOfEach(leased).stream().sorted().toList());
     saveProgress(
         progressRemovingAll(leased.get(0), DUE_NOW), progressRemovingAll(leased.get(1), DUE_NOW));
-    assertCounts(1, 0, 1);
+    assertSummaryCounts(1, 0, 1);
   }
 
   @Test
@@ -252,16 +253,16 @@ public abstract class RetryStoreConformance {
         newQueue("new", DUE_LATER, "m"),
         newQueue("gone", DUE_NOW, "m"),
         newQueue(null, DUE_LATER, "m"));
-    saveProgress(progressRemovingAll(leaseOne(), DUE_NOW));
+    saveProgress(progressRemovingAll(leaseOnlyDueQueue(), DUE_NOW));
     Map<Integer, LaneKeys> newer = openQueues().entered(versions);
     assertEquals(Set.of(0), newer.keySet());
     LaneKeys entered = Objects.requireNonNull(newer.get(0));
     assertEquals(new LaneKeys(known.claim(), entered.version(), Set.of("new")), entered);
     assertEquals(Map.of(), queues.entered(Map.of(0, entered.version())));
-    assertEquals(Set.of("old", "new"), keysEnteredAfter(0, RetryQueues.NO_VERSION));
-    assertEquals(Set.of(), keysEnteredAfter(1, RetryQueues.NO_VERSION));
+    assertEquals(Set.of("old", "new"), keysStoredSinceVersion(0, RetryQueues.NO_VERSION));
+    assertEquals(Set.of(), keysStoredSinceVersion(1, RetryQueues.NO_VERSION));
     appendToLane(0, newQueue("gone", DUE_NOW, "m"));
-    assertEquals(Set.of("gone"), keysEnteredAfter(0, entered.version()));
+    assertEquals(Set.of("gone"), keysStoredSinceVersion(0, entered.version()));
   }
 
   @Test
@@ -315,11 +316,12 @@ public abstract class RetryStoreConformance {
     appendToLane(0, newQueue("later", DUE_LATER, "later"), newQueue("parked", PARKED, "parked"));
     for (String key : List.of("c", "a", "d", "b")) {
       appendToLane(0, newQueue(key, dueAfter(ONE_MILLISECOND, ""), key));
-      letTimePass();
+      awaitStoreClockTick();
     }
     assertEquals(
-        List.of("c", "a", "d"), firstIds(leaseDueQueues(new Limits(3, 9, Long.MAX_VALUE))));
-    assertEquals(List.of("b"), firstIds(leaseDueQueues(WIDE_LIMITS)));
+        List.of("c", "a", "d"),
+        firstMessageIdOfEach(leaseDueQueues(new Limits(3, 9, Long.MAX_VALUE))));
+    assertEquals(List.of("b"), firstMessageIdOfEach(leaseDueQueues(WIDE_LIMITS)));
     assertEquals(List.of(), leaseDueQueues(WIDE_LIMITS));
   }
 
@@ -327,7 +329,7 @@ public abstract class RetryStoreConformance {
   final void aQueueWithAReasonIsLeasedWithItsFirstMessageOnly() {
     String reason = "\u4e2d\ud83d\ude00".repeat(500);
     appendToLane(0, newQueue("a", dueAfter(Duration.ZERO, reason), "1", "2", "3", "4"));
-    Leased failing = leaseOne();
+    Leased failing = leaseOnlyDueQueue();
     assertEquals(reason, failing.reason());
     assertEquals(List.of("1"), messageIds(failing.messages()));
     saveProgress(progressRemovingAll(failing, DUE_NOW));
@@ -339,11 +341,11 @@ public abstract class RetryStoreConformance {
   @Test
   final void aReasonComesBackAsItWasGiven() {
     appendToLane(0, newQueue("a", DUE_NOW, "m"));
-    Leased leased = leaseOne();
+    Leased leased = leaseOnlyDueQueue();
     for (String reason : CONFUSABLE_TEXTS) {
       saveProgress(progressRemovingNone(leased, dueAfter(Duration.ZERO, reason)));
       assertEquals(reason, findKey("a").reason());
-      leased = leaseOne();
+      leased = leaseOnlyDueQueue();
       assertEquals(reason, leased.reason());
     }
   }
@@ -352,7 +354,7 @@ public abstract class RetryStoreConformance {
   final void aLeaseKeepsToItsBytesButHasOneMessage() {
     for (String key : List.of("a", "b", "c")) {
       appendToLane(0, newQueue(key, DUE_NOW, key + 1, key + 2, key + 3));
-      letTimePass();
+      awaitStoreClockTick();
     }
     long size = keys.messages("a", 1).get(0).size();
     List<Leased> leased = leaseDueQueues(new Limits(9, 9, 5 * size - 1));
@@ -377,11 +379,11 @@ public abstract class RetryStoreConformance {
   final void anExpiredLeaseCountsUntilTheQueueIsLeasedAgain() {
     appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
     Leased first = onlyLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, new Limits(1, 1, 1)));
-    letTimePass();
+    awaitStoreClockTick();
     assertFalse(findKey("a").running());
     assertEquals(
         Set.of(), queues.update(ONE_MILLISECOND, List.of(progressRemovingAll(first, null))));
-    letTimePass();
+    awaitStoreClockTick();
     assertEquals(
         List.of("2"),
         messageIds(onlyLease(openQueues().lease(LEASE_TOKEN + 1, HOUR, WIDE_LIMITS)).messages()));
@@ -392,7 +394,7 @@ public abstract class RetryStoreConformance {
     appendToLane(0, newQueue("a", dueAfter(Duration.ZERO, "failed"), "1"));
     Leased leased = onlyLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, WIDE_LIMITS));
     assertEquals(Set.of(), saveProgress(progressRemovingNone(leased, null)));
-    letTimePass();
+    awaitStoreClockTick();
     assertEquals(List.of(), openQueues().lease(LEASE_TOKEN + 1, HOUR, WIDE_LIMITS));
     assertTrue(findKey("a").running());
     assertEquals("failed", findKey("a").reason());
@@ -403,15 +405,15 @@ public abstract class RetryStoreConformance {
   final void progressWithAStaleTokenChangesNothing() {
     appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
     Leased stale = onlyLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, WIDE_LIMITS));
-    letTimePass();
+    awaitStoreClockTick();
     onlyLease(openQueues().lease(LEASE_TOKEN + 1, HOUR, WIDE_LIMITS));
     appendToLane(0, newQueue("b", DUE_NOW, "3"));
-    Leased valid = leaseOne();
+    Leased valid = leaseOnlyDueQueue();
     List<Long> rows = rowIds(stale.messages());
     List<Tried> tried = List.of(new Tried(rows.get(1), 5, 5));
     Progress late = new Progress(stale.id(), LEASE_TOKEN, rows.subList(0, 1), tried, "2", PARKED);
     assertEquals(Set.of(stale.id()), saveProgress(late, progressRemovingAll(valid, DUE_NOW)));
-    assertCounts(1, 0, 2);
+    assertSummaryCounts(1, 0, 2);
     StoredMessage second = keys.messages("a", 2).get(1);
     assertEquals(1, second.content().attempts());
     assertFalse(second.skipped());
@@ -421,7 +423,7 @@ public abstract class RetryStoreConformance {
   @Test
   final void aReleaseEndsTheLeaseWithItsWaitAndItsCounts() {
     appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
-    Leased leased = leaseOne();
+    Leased leased = leaseOnlyDueQueue();
     Duration century = Duration.ofDays(36_525);
     List<Tried> tried = List.of(new Tried(rowIds(leased.messages()).get(0), 4, 9));
     saveProgress(
@@ -435,22 +437,22 @@ public abstract class RetryStoreConformance {
         saveProgress(progressRemovingNone(leased, DUE_NOW)),
         "it was released");
     keys.retry("a");
-    saveProgress(progressRemovingNone(leaseOne(), PARKED));
+    saveProgress(progressRemovingNone(leaseOnlyDueQueue(), PARKED));
     assertTrue(findKey("a").isParked());
   }
 
   @Test
   final void aQueueEndsWithItsLastMessage() {
     appendToLane(0, newQueue("a", DUE_NOW, "1", "2", "3", "4"));
-    Leased leased = leaseOne();
+    Leased leased = leaseOnlyDueQueue();
     List<Long> rows = rowIds(leased.messages());
     saveProgress(progressRemovingRows(leased, List.of(rows.get(1))));
     saveProgress(progressRemovingRows(leased, rows.subList(0, 2)));
     saveProgress(progressRemovingRows(leased, rows.subList(0, 2)));
-    assertCounts(1, 0, 2);
+    assertSummaryCounts(1, 0, 2);
     assertEquals("3", findKey("a").messageId());
     assertEquals(Set.of(), saveProgress(progressRemovingRows(leased, rows)));
-    assertCounts(0, 0, 0);
+    assertSummaryCounts(0, 0, 0);
     assertEquals(Set.of(), queues.claim(0).keys());
     assertEquals(Set.of("a"), appendToLane(0, toExistingQueue("a", "5")));
     assertEquals(Set.of(leased.id()), saveProgress(progressRemovingRows(leased, rows)));
@@ -459,7 +461,7 @@ public abstract class RetryStoreConformance {
         Set.of(leased.id()),
         saveProgress(progressRemovingRows(leased, rows)),
         "a new queue has no token");
-    assertEquals(List.of("6"), messageIds(leaseOne().messages()));
+    assertEquals(List.of("6"), messageIds(leaseOnlyDueQueue().messages()));
   }
 
   @Test
@@ -468,14 +470,14 @@ public abstract class RetryStoreConformance {
     Leased leased = onlyLease(leaseDueQueues(new Limits(1, 1, Long.MAX_VALUE)));
     saveProgress(
         new Progress(leased.id(), LEASE_TOKEN, rowIds(leased.messages()), List.of(), "1", DUE_NOW));
-    assertEquals(List.of(false, true), skippedFlags(leaseOne().messages()));
+    assertEquals(List.of(false, true), skippedFlags(leaseOnlyDueQueue().messages()));
     assertEquals(List.of(false), skippedFlags(keys.messages("b", 9)));
   }
 
   @Test
   final void aMessageThatIsMovedToTheFrontIsShownAndLeasedFirst() {
     appendToLane(0, newQueue("a", DUE_NOW, "1", "2", "3", "4", "5"));
-    Leased leased = leaseOne();
+    Leased leased = leaseOnlyDueQueue();
     List<Long> rows = rowIds(leased.messages());
     Progress progress =
         new Progress(
@@ -488,7 +490,7 @@ public abstract class RetryStoreConformance {
     queues.update(HOUR, List.of(progress), Map.of(leased.id(), rows.get(3)));
     assertEquals("4", findKey("a").messageId());
     assertEquals(7, findKey("a").attempts());
-    assertEquals(List.of("4", "1", "3", "5"), messageIds(leaseOne().messages()));
+    assertEquals(List.of("4", "1", "3", "5"), messageIds(leaseOnlyDueQueue().messages()));
   }
 
   @Test
@@ -503,7 +505,7 @@ public abstract class RetryStoreConformance {
       saveProgress(progressRemovingAll(leased, DUE_NOW));
     }
     assertEquals(ids, drained);
-    assertCounts(0, 0, 0);
+    assertSummaryCounts(0, 0, 0);
   }
 
   // Tests of the calls that operators make
@@ -512,21 +514,21 @@ public abstract class RetryStoreConformance {
   final void theSummaryCountsKeysAndAgesOfWhatIsStillStored() {
     assertEquals(new Summary(0, 0, 0, Duration.ZERO, Duration.ZERO), keys.summary());
     appendToLane(0, newQueue("a", DUE_NOW, "1"));
-    letTimePass();
+    awaitStoreClockTick();
     assertTrue(keys.summary().overdue().compareTo(ONE_MILLISECOND) >= 0, "a key is overdue");
     Instant first = findKey("a").since();
-    Leased leased = leaseOne();
+    Leased leased = leaseOnlyDueQueue();
     appendToLane(
         0,
         toExistingQueue("a", "2", "3"),
         newQueue("b", PARKED, "4"),
         newQueue(null, DUE_LATER, "5"));
-    assertCounts(3, 1, 5);
+    assertSummaryCounts(3, 1, 5);
     assertEquals(Duration.ZERO, keys.summary().overdue());
-    assertOldestIsOf(first);
+    assertOldestStoredAt(first);
     saveProgress(progressRemovingAll(leased, DUE_LATER));
     assertTrue(findKey("a").since().isAfter(first), "the second message is younger");
-    assertOldestIsOf(findKey("a").since());
+    assertOldestStoredAt(findKey("a").since());
   }
 
   @Test
@@ -534,7 +536,7 @@ public abstract class RetryStoreConformance {
     queues.claim(3);
     for (String key : List.of("p2", "p3", "p1")) {
       appendToLane(key.equals("p2") ? 3 : 0, newQueue(key, PARKED, "first", "second"));
-      letTimePass();
+      awaitStoreClockTick();
     }
     for (int hours : List.of(3, 1, 2)) {
       appendToLane(0, newQueue("w" + hours, dueAfter(Duration.ofHours(hours), ""), "m"));
@@ -566,19 +568,19 @@ public abstract class RetryStoreConformance {
       String reason = findKey(key).reason();
       assertTrue(keys.retry(key));
       assertEquals(List.of(List.of(0, 0), List.of(1, 2)), attemptsAndDeferrals(key));
-      assertEquals(reason, leaseOne().reason());
+      assertEquals(reason, leaseOnlyDueQueue().reason());
     }
   }
 
   @Test
   final void retryLeavesARunningKeyButEndsAnExpiredLease() {
     appendToLane(0, newQueue("a", DUE_NOW, "1"));
-    Leased leased = leaseOne();
+    Leased leased = leaseOnlyDueQueue();
     assertFalse(keys.retry("a"));
     assertEquals(1, findKey("a").attempts());
     assertEquals(
         Set.of(), queues.update(ONE_MILLISECOND, List.of(progressRemovingNone(leased, null))));
-    letTimePass();
+    awaitStoreClockTick();
     assertTrue(keys.retry("a"));
     assertEquals(Set.of(leased.id()), saveProgress(progressRemovingAll(leased, DUE_NOW)));
   }
@@ -591,7 +593,7 @@ public abstract class RetryStoreConformance {
     assertEquals(List.of(true, false, true), skippedFlags(keys.messages("a", 9)));
     assertEquals(List.of(false), skippedFlags(keys.messages("b", 9)));
     assertEquals(1, findKey("a").attempts(), "for its dead letter");
-    assertEquals(List.of(true), skippedFlags(leaseOne().messages()));
+    assertEquals(List.of(true), skippedFlags(leaseOnlyDueQueue().messages()));
   }
 
   @Test
@@ -602,7 +604,7 @@ public abstract class RetryStoreConformance {
     Arrays.fill(body, (byte) 0);
     assertEquals(List.of("new", "-", "new"), editedBodies(keys.messages("a", 9)));
     assertEquals(List.of("-"), editedBodies(keys.messages("b", 9)));
-    Leased leased = leaseOne();
+    Leased leased = leaseOnlyDueQueue();
     assertEquals(List.of("new"), editedBodies(leased.messages()));
     Content first = leased.messages().get(0).content();
     assertEquals("1", first.id());
@@ -629,18 +631,18 @@ public abstract class RetryStoreConformance {
   final void aChangeAppliesToEachLaneOfAKey() {
     queues.claim(1);
     appendToLane(1, newQueue("a", PARKED, "1", "2"));
-    letTimePass();
+    awaitStoreClockTick();
     appendToLane(0, newQueue("a", PARKED, "1", "3"));
-    assertCounts(2, 2, 4);
+    assertSummaryCounts(2, 2, 4);
     assertEquals(1, findKey("a").lane());
     assertEquals(List.of("1", "2", "1"), messageIds(keys.messages("a", 3)));
     assertTrue(keys.skip("a", "1"));
     List<Leased> leased = leaseDueQueues(WIDE_LIMITS);
-    assertEquals(List.of("1", "1"), firstIds(leased));
+    assertEquals(List.of("1", "1"), firstMessageIdOfEach(leased));
     saveProgress(
         progressRemovingAll(leased.get(0), PARKED), progressRemovingAll(leased.get(1), DUE_LATER));
     assertTrue(keys.retry("a"));
-    assertEquals(Set.of("2", "3"), Set.copyOf(firstIds(leaseDueQueues(WIDE_LIMITS))));
+    assertEquals(Set.of("2", "3"), Set.copyOf(firstMessageIdOfEach(leaseDueQueues(WIDE_LIMITS))));
   }
 
   // Tests of concurrent calls
@@ -648,7 +650,7 @@ public abstract class RetryStoreConformance {
   @Test
   final void anAppendThatRacesAClaimIsIncludedOrRefused() throws Exception {
     RetryQueues next = openQueues();
-    for (int round = 1; round <= ROUNDS; round++) {
+    for (int round = 1; round <= RACE_ROUNDS; round++) {
       int lane = round;
       OptionalLong claim = OptionalLong.of(queues.claim(lane).claim());
       Set<String> accepted = new HashSet<>();
@@ -668,7 +670,7 @@ public abstract class RetryStoreConformance {
   @Test
   final void anAppendThatRacesTheLastRemovalStaysOrIsReported() throws Exception {
     RetryQueues runner = openQueues();
-    for (int round = 0; round < ROUNDS; round++) {
+    for (int round = 0; round < RACE_ROUNDS; round++) {
       List<String> names = numberedNames("k", round == 0 ? MANY_ROWS : 3);
       appendToLane(
           0, names.stream().map(key -> newQueue(key, DUE_NOW, "old")).toArray(Append[]::new));
@@ -684,9 +686,9 @@ public abstract class RetryStoreConformance {
       runConcurrently(
           () -> staying.removeAll(appendToLane(0, appends.toArray(Append[]::new))),
           () -> assertEquals(Set.of(), runner.update(HOUR, last)));
-      assertCounts(staying.size(), 0, staying.size());
+      assertSummaryCounts(staying.size(), 0, staying.size());
       List<Leased> rest = leaseDueQueues(WIDE_LIMITS);
-      assertEquals(staying, Set.copyOf(firstIds(rest)));
+      assertEquals(staying, Set.copyOf(firstMessageIdOfEach(rest)));
       saveProgress(
           rest.stream().map(one -> progressRemovingAll(one, DUE_NOW)).toArray(Progress[]::new));
     }
@@ -703,17 +705,17 @@ public abstract class RetryStoreConformance {
           RetryQueues own = openQueues();
           Limits some = new Limits(40, 1, Long.MAX_VALUE);
           for (int i = 0; i < 7; i++) {
-            leased.addAll(firstIds(own.lease(tokens.incrementAndGet(), HOUR, some)));
+            leased.addAll(firstMessageIdOfEach(own.lease(tokens.incrementAndGet(), HOUR, some)));
           }
         };
     runConcurrently(member, member, member, member);
-    leased.addAll(firstIds(leaseDueQueues(WIDE_LIMITS)));
+    leased.addAll(firstMessageIdOfEach(leaseDueQueues(WIDE_LIMITS)));
     assertEquals(names.stream().sorted().toList(), leased.stream().sorted().toList());
   }
 
   @Test
   final void aRetryThatRacesALeaseDoesNotEndIt() throws Exception {
-    for (String key : numberedNames("k", ROUNDS)) {
+    for (String key : numberedNames("k", RACE_ROUNDS)) {
       appendToLane(0, newQueue(key, DUE_NOW, "m"));
       List<Leased> leased = new ArrayList<>();
       runConcurrently(() -> keys.retry(key), () -> leased.addAll(leaseDueQueues(WIDE_LIMITS)));
@@ -725,7 +727,7 @@ public abstract class RetryStoreConformance {
   @Test
   final void ofTwoOperatorsOnlyOneChangesAParkedKey() throws Exception {
     StoredKeys other = open().keys(topic, GROUP);
-    for (String key : numberedNames("k", ROUNDS)) {
+    for (String key : numberedNames("k", RACE_ROUNDS)) {
       appendToLane(0, newQueue(key, PARKED, "m"));
       AtomicInteger changes = new AtomicInteger();
       runConcurrently(
@@ -738,7 +740,7 @@ public abstract class RetryStoreConformance {
   @Test
   final void nothingIsLostOrReorderedWhileAllCallsRun() throws Exception {
     queues.claim(1);
-    List<String> ids = numberedNames("m", 2 * ROUNDS);
+    List<String> ids = numberedNames("m", 2 * RACE_ROUNDS);
     Map<String, List<String>> handled = new ConcurrentHashMap<>();
     AtomicLong tokens = new AtomicLong();
     Runnable runner =
@@ -757,7 +759,7 @@ public abstract class RetryStoreConformance {
     Map<String, List<String>> expected = new HashMap<>();
     List.of(0, 1).forEach(lane -> keysOf(lane).forEach(key -> expected.put(key, ids)));
     assertEquals(expected, handled);
-    assertCounts(0, 0, 0);
+    assertSummaryCounts(0, 0, 0);
   }
 
   private static List<String> keysOf(int lane) {
@@ -778,13 +780,15 @@ public abstract class RetryStoreConformance {
             .toArray(Append[]::new));
   }
 
-  private void handleDueQueues(long token, Limits limits, Map<String, List<String>> handled) {
+  private void handleDueQueues(
+      long leaseToken, Limits limits, Map<String, List<String>> handledIdsByKey) {
     List<Progress> progress = new ArrayList<>();
-    for (Leased leased : queues.lease(token, HOUR, limits)) {
+    for (Leased leased : queues.lease(leaseToken, HOUR, limits)) {
       String key = new String(leased.messages().get(0).content().body(), UTF_8);
-      handled.merge(key, messageIds(leased.messages()), RetryStoreConformance::concatLists);
+      handledIdsByKey.merge(key, messageIds(leased.messages()), RetryStoreConformance::concatLists);
       progress.add(
-          new Progress(leased.id(), token, rowIds(leased.messages()), List.of(), null, DUE_NOW));
+          new Progress(
+              leased.id(), leaseToken, rowIds(leased.messages()), List.of(), null, DUE_NOW));
     }
     assertEquals(Set.of(), queues.update(HOUR, progress));
   }
@@ -829,7 +833,7 @@ public abstract class RetryStoreConformance {
     return queues.append(lane, OptionalLong.empty(), List.of(appends)).orElseThrow();
   }
 
-  private Set<String> keysEnteredAfter(int lane, long version) {
+  private Set<String> keysStoredSinceVersion(int lane, long version) {
     return Objects.requireNonNull(queues.entered(Map.of(lane, version)).get(lane)).keys();
   }
 
@@ -837,7 +841,7 @@ public abstract class RetryStoreConformance {
     return queues.lease(LEASE_TOKEN, HOUR, limits);
   }
 
-  private Leased leaseOne() {
+  private Leased leaseOnlyDueQueue() {
     return onlyLease(leaseDueQueues(WIDE_LIMITS));
   }
 
@@ -856,7 +860,10 @@ public abstract class RetryStoreConformance {
         .toList();
   }
 
-  /** The time by the store's clock: that of a message which is stored for another topic. */
+  /**
+   * Reads the store's clock by storing a message for another topic and returning the time at which
+   * it was stored.
+   */
   private Instant readStoreClock() {
     String key = UUID.randomUUID().toString();
     RetryStore store = open();
@@ -867,15 +874,15 @@ public abstract class RetryStoreConformance {
   }
 
   /** Waits until more than {@link #ONE_MILLISECOND} has passed by the store's clock. */
-  private void letTimePass() {
+  private void awaitStoreClockTick() {
     Instant end = readStoreClock().plus(ONE_MILLISECOND);
     Patience.until("the store's clock has advanced", () -> readStoreClock().isAfter(end));
   }
 
-  private void assertCounts(long stored, long parked, long messages) {
+  private void assertSummaryCounts(long storedKeyCount, long parkedKeyCount, long messageCount) {
     Summary summary = keys.summary();
     assertEquals(
-        List.of(stored, parked, messages),
+        List.of(storedKeyCount, parkedKeyCount, messageCount),
         List.of(summary.keys(), summary.parked(), summary.messages()),
         "keys, parked keys and messages");
   }
@@ -889,9 +896,9 @@ public abstract class RetryStoreConformance {
     assertTrue(!begun.isBefore(key.since()) && !begun.isAfter(readStoreClock()), key::toString);
   }
 
-  private void assertOldestIsOf(Instant stored) {
+  private void assertOldestStoredAt(Instant storedAt) {
     Instant before = readStoreClock();
-    Instant counted = stored.plus(keys.summary().oldest());
+    Instant counted = storedAt.plus(keys.summary().oldest());
     assertTrue(
         !counted.isBefore(before) && !counted.isAfter(readStoreClock()), "the age of the oldest");
   }
@@ -906,26 +913,26 @@ public abstract class RetryStoreConformance {
     return new Content(id, new byte[] {1}, "body".getBytes(UTF_8), 1, 2);
   }
 
-  private static Append newQueue(@Nullable String key, @Nullable Wait wait, String... ids) {
+  private static Append newQueue(@Nullable String key, @Nullable Wait wait, String... messageIds) {
     return new Append(
-        key, Arrays.stream(ids).map(RetryStoreConformance::contentWithId).toList(), wait);
+        key, Arrays.stream(messageIds).map(RetryStoreConformance::contentWithId).toList(), wait);
   }
 
-  private static Append toExistingQueue(String key, String... ids) {
-    return newQueue(key, null, ids);
+  private static Append toExistingQueue(String key, String... messageIds) {
+    return newQueue(key, null, messageIds);
   }
 
-  private static Progress progressRemovingAll(Leased leased, @Nullable Wait release) {
+  private static Progress progressRemovingAll(Leased leased, @Nullable Wait waitAfterRelease) {
     return new Progress(
-        leased.id(), LEASE_TOKEN, rowIds(leased.messages()), List.of(), null, release);
+        leased.id(), LEASE_TOKEN, rowIds(leased.messages()), List.of(), null, waitAfterRelease);
   }
 
   private static Progress progressRemovingRows(Leased leased, List<Long> rows) {
     return new Progress(leased.id(), LEASE_TOKEN, rows, List.of(), null, null);
   }
 
-  private static Progress progressRemovingNone(Leased leased, @Nullable Wait release) {
-    return new Progress(leased.id(), LEASE_TOKEN, List.of(), List.of(), null, release);
+  private static Progress progressRemovingNone(Leased leased, @Nullable Wait waitAfterRelease) {
+    return new Progress(leased.id(), LEASE_TOKEN, List.of(), List.of(), null, waitAfterRelease);
   }
 
   private static Leased onlyLease(List<Leased> leased) {
@@ -945,7 +952,7 @@ public abstract class RetryStoreConformance {
     return messages.stream().map(message -> message.content().id()).toList();
   }
 
-  private static List<String> firstIds(List<Leased> leased) {
+  private static List<String> firstMessageIdOfEach(List<Leased> leased) {
     return leased.stream().map(one -> one.messages().get(0).content().id()).toList();
   }
 

@@ -34,12 +34,13 @@ public final class Seed implements TestExecutionExceptionHandler {
 
   /**
    * The seeds of a test that runs many cases: {@code count} consecutive ones from {@link #value},
-   * then {@code found}.
+   * then {@code regressionSeeds}.
    *
-   * @param found seeds that once found a fault, and are therefore part of every run
+   * @param regressionSeeds seeds that once found a fault, and are therefore part of every run
    */
-  public static long[] series(int count, long... found) {
-    return LongStream.concat(LongStream.range(0, count).map(i -> VALUE + i), LongStream.of(found))
+  public static long[] series(int count, long... regressionSeeds) {
+    return LongStream.concat(
+            LongStream.range(0, count).map(i -> VALUE + i), LongStream.of(regressionSeeds))
         .toArray();
   }
 

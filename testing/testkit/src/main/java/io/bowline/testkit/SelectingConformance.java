@@ -37,14 +37,17 @@ import org.junit.jupiter.api.Test;
 
 /** Tests which messages a group gets. */
 abstract class SelectingConformance extends CopyingConformance {
-  /** More messages than a broker searches for one request, and than these consumers hold. */
-  private static final int FILTERED_RUN_LENGTH = 3_000;
+  /**
+   * How many consecutive messages a test filters out: more than a broker scans for one request, and
+   * more than the test's consumers keep in memory.
+   */
+  private static final int CONSECUTIVE_FILTERED_MESSAGES = 3_000;
 
   /** A running consumer, and the tags that it has handled. */
-  private record Reader(ReliableConsumer consumer, List<String> tags) {}
+  private record Reader(ReliableConsumer consumer, List<String> handledTags) {}
 
   private ConsumerBuilder consumerBuilder(Place place) {
-    return new ConsumerBuilder(env().connected(), place.topic(), place.group());
+    return new ConsumerBuilder(env().defaultConnection(), place.topic(), place.group());
   }
 
   private Reader startReader(ConsumerBuilder builder) {
@@ -61,12 +64,18 @@ abstract class SelectingConformance extends CopyingConformance {
   /** Sends messages of one key; an empty tag stands for none. */
   private void sendWithTags(Place place, List<String> tags) {
     Message plain = Message.to(place.topic()).key("k");
-    env().send("shop", tags.stream().map(tag -> tag.isEmpty() ? plain : plain.tag(tag)).toList());
+    env()
+        .sendByNewProducer(
+            "shop", tags.stream().map(tag -> tag.isEmpty() ? plain : plain.tag(tag)).toList());
   }
 
-  private void assertHandled(Reader reader, String... tags) {
-    env().await(List.of(tags).toString(), () -> reader.tags.size() >= tags.length, reader::tags);
-    assertEquals(List.of(tags), reader.tags);
+  private void awaitExactlyTheseTags(Reader reader, String... tags) {
+    env()
+        .await(
+            List.of(tags).toString(),
+            () -> reader.handledTags.size() >= tags.length,
+            reader::handledTags);
+    assertEquals(List.of(tags), reader.handledTags);
     assertEquals(List.of(), reader.consumer.gaps());
   }
 
@@ -74,18 +83,19 @@ abstract class SelectingConformance extends CopyingConformance {
    * Checks that the store records no missing number. Unlike a consumer's list of gaps, the store
    * also has the suspected ones, as soon as the consumer is closed.
    */
-  private static void assertNothingMissing(GapStore store, Place place) {
+  private static void assertNoGapStored(GapStore store, Place place) {
     List<ChainState> chains =
         store.read(place.topic(), place.group()).values().stream().flatMap(List::stream).toList();
     assertFalse(chains.isEmpty(), "no numbers were checked");
     chains.forEach(chain -> assertEquals(List.of(), chain.missing()));
   }
 
-  private void awaitBacklog(String topic, String group, long messages) {
+  private void awaitBacklog(String topic, String group, long expectedMessageCount) {
     env()
         .await(
-            "a backlog of " + messages,
-            () -> env().transport().admin().backlog(topic, group).messages() == messages,
+            "a backlog of " + expectedMessageCount,
+            () ->
+                env().transport().admin().backlog(topic, group).messages() == expectedMessageCount,
             () -> env().transport().admin().backlog(topic, group));
   }
 
@@ -102,19 +112,20 @@ abstract class SelectingConformance extends CopyingConformance {
     Reader exact = startReader(consumerBuilder(place).tags("order.paid", "user.old"));
     Reader checking = startReader(consumerBuilder(other).tags("order.paid").gapStore(store));
 
-    assertHandled(exact, "order.paid", "user.old", "order.paid");
-    assertHandled(checking, "order.paid", "order.paid");
+    awaitExactlyTheseTags(exact, "order.paid", "user.old", "order.paid");
+    awaitExactlyTheseTags(checking, "order.paid", "order.paid");
     place.groups().forEach(group -> awaitBacklog(place.topic(), group, 0));
     Stream.of(exact, checking).parallel().forEach(reader -> reader.consumer.close());
-    assertNothingMissing(store, other);
+    assertNoGapStored(store, other);
   }
 
   @Test
   @Tag("long")
   final void aLongRunOfOtherTagsIsPassedAndAcknowledged() {
     Place place = env().createTopic(1, 2);
-    List<String> tags = new ArrayList<>(Collections.nCopies(2 * FILTERED_RUN_LENGTH, "user.new"));
-    tags.set(FILTERED_RUN_LENGTH, "order.paid");
+    List<String> tags =
+        new ArrayList<>(Collections.nCopies(2 * CONSECUTIVE_FILTERED_MESSAGES, "user.new"));
+    tags.set(CONSECUTIVE_FILTERED_MESSAGES, "order.paid");
     sendWithTags(place, tags);
 
     for (int i = 0; i < 2; i++) {
@@ -122,11 +133,11 @@ abstract class SelectingConformance extends CopyingConformance {
       ConsumerBuilder small =
           consumerBuilder(place.withGroup(group)).maxInMemory(100, 1 << 20).maxSpan(200);
       Reader reader = startReader(small.tags(i == 0 ? "order.paid" : "order.*"));
-      assertHandled(reader, "order.paid");
+      awaitExactlyTheseTags(reader, "order.paid");
       awaitBacklog(place.topic(), group, 0);
       Health health = reader.consumer.health();
       assertEquals(Health.Status.UP, health.status(), health::reason);
-      assertHandled(reader, "order.paid");
+      awaitExactlyTheseTags(reader, "order.paid");
     }
   }
 
@@ -138,9 +149,9 @@ abstract class SelectingConformance extends CopyingConformance {
 
     Reader changed = startReader(consumerBuilder(place).tags("user.new"));
     sendWithTags(place, List.of("order.paid", "user.new"));
-    assertHandled(changed, "user.new");
+    awaitExactlyTheseTags(changed, "user.new");
     replay.onlyToGroup().run(fixture().patience());
-    assertHandled(changed, "user.new", "order.paid");
+    awaitExactlyTheseTags(changed, "user.new", "order.paid");
   }
 
   @Test
@@ -151,14 +162,18 @@ abstract class SelectingConformance extends CopyingConformance {
     Reader other =
         startReader(consumerBuilder(place.withGroup(place.groups().get(1))).tags("dropped", "now"));
     sendWithTags(place, List.of("now"));
-    assertHandled(changed, "now");
+    awaitExactlyTheseTags(changed, "now");
 
     assertEquals(3, replay.run(fixture().patience()).replayed());
 
     sendWithTags(place, List.of("now"));
-    env().await("the last message", () -> changed.tags.lastIndexOf("now") > 0, changed::tags);
-    assertEquals(List.of("now", "dropped", "", "kept", "now"), changed.tags);
-    assertHandled(other, "dropped", "now", "dropped", "now");
+    env()
+        .await(
+            "the last message",
+            () -> changed.handledTags.lastIndexOf("now") > 0,
+            changed::handledTags);
+    assertEquals(List.of("now", "dropped", "", "kept", "now"), changed.handledTags);
+    awaitExactlyTheseTags(other, "dropped", "now", "dropped", "now");
     Stream.of(changed, other).parallel().forEach(reader -> reader.consumer.close());
   }
 
@@ -167,18 +182,19 @@ abstract class SelectingConformance extends CopyingConformance {
   final void aReplayPassesAFilterThatIsSetAfterIt() {
     Place place = env().createTopic(1);
     deadLetterAndPrepareReplay(place, "#", List.of("order.paid")).run(fixture().patience());
-    assertHandled(startReader(consumerBuilder(place).tags("user.new")), "order.paid");
+    awaitExactlyTheseTags(startReader(consumerBuilder(place).tags("user.new")), "order.paid");
   }
 
   /** Lets a consumer with this filter fail on messages of these tags; returns their replay. */
-  private ReplayBuilder deadLetterAndPrepareReplay(Place place, String filter, List<String> tags) {
+  private ReplayBuilder deadLetterAndPrepareReplay(
+      Place place, String tagFilter, List<String> tags) {
     String dead = place.topic() + "-dead";
     String letters = TopicSpec.replayGroup(place.group());
     env().transport().admin().ensure(TopicSpec.of(dead).lanes(1).groups(letters));
     sendWithTags(place, tags);
     ReliableConsumer failing =
         consumerBuilder(place)
-            .tags(filter)
+            .tags(tagFilter)
             .deadLetters(dead)
             .start(
                 message -> {
@@ -187,12 +203,17 @@ abstract class SelectingConformance extends CopyingConformance {
     env().addCleanup(failing::close);
     awaitBacklog(dead, letters, tags.size());
     failing.close();
-    return new ReplayBuilder(env().connected(), dead, place.group()).quiet(shortTimeout()).all();
+    return new ReplayBuilder(env().defaultConnection(), dead, place.group())
+        .quiet(shortTimeout())
+        .all();
   }
 
-  /** A group that {@code ensure} has not named, of a topic whose first messages are counted. */
-  private Place newGroup(Place place, int stored) {
-    awaitBacklog(place.topic(), place.group(), stored);
+  /**
+   * Waits until the broker counts the messages stored so far, and returns the topic with a group
+   * that does not exist yet.
+   */
+  private Place awaitBacklogAndNameNewGroup(Place place, int storedMessageCount) {
+    awaitBacklog(place.topic(), place.group(), storedMessageCount);
     return place.withGroup(place.group() + "-new");
   }
 
@@ -207,21 +228,23 @@ abstract class SelectingConformance extends CopyingConformance {
     }
   }
 
-  private boolean startGroup(Place place, Optional<Instant> time) {
+  private boolean setStartPositionIfNew(Place place, Optional<Instant> startTime) {
     return startOrSkipIfUnsupported(
-        () -> Capabilities.groupStarting(env().transport()).start(place.subscriptionSpec(), time));
+        () ->
+            Capabilities.groupStarting(env().transport())
+                .start(place.subscriptionSpec(), startTime));
   }
 
   @Test
   final void onlyANewGroupStartsAtTheNewestMessage() {
     Place place = env().createTopic(2);
-    env().storeTexts(place, 0, "old");
-    Place fresh = newGroup(place, 1);
+    env().sendTextsAndConfirm(place, 0, "old");
+    Place fresh = awaitBacklogAndNameNewGroup(place, 1);
 
-    assertTrue(startGroup(fresh, Optional.empty()));
+    assertTrue(setStartPositionIfNew(fresh, Optional.empty()));
     env().transport().admin().ensure(new TopicSpec(place.topic(), 2, fresh.groups()));
-    env().storeTexts(place, 0, "new");
-    env().storeTexts(place, 1, "first of its lane");
+    env().sendTextsAndConfirm(place, 0, "new");
+    env().sendTextsAndConfirm(place, 1, "first of its lane");
     awaitBacklog(place.topic(), place.group(), 3);
     assertFalse(
         Capabilities.groupStarting(env().transport())
@@ -236,9 +259,10 @@ abstract class SelectingConformance extends CopyingConformance {
     Place place = env().createTopic(1);
     Message message = Message.to(place.topic()).key("k");
     GapStore store = new InMemoryGapStore();
-    try (ReliableProducer producer = new ProducerBuilder(env().connected(), "shop").open()) {
+    try (ReliableProducer producer =
+        new ProducerBuilder(env().defaultConnection(), "shop").open()) {
       producer.send(message.tag("old")).join();
-      Place fresh = newGroup(place, 1);
+      Place fresh = awaitBacklogAndNameNewGroup(place, 1);
       startOrSkipIfUnsupported(
               () -> startReader(consumerBuilder(fresh).fromNewest().gapStore(store)))
           .consumer
@@ -248,9 +272,9 @@ abstract class SelectingConformance extends CopyingConformance {
       Reader again = startReader(consumerBuilder(fresh).fromNewest().gapStore(store));
       producer.send(message.tag("later")).join();
 
-      assertHandled(again, "while away", "later");
+      awaitExactlyTheseTags(again, "while away", "later");
       again.consumer.close();
-      assertNothingMissing(store, fresh);
+      assertNoGapStored(store, fresh);
     }
   }
 
@@ -263,18 +287,18 @@ abstract class SelectingConformance extends CopyingConformance {
   @Tag("long")
   final void aNewGroupStartsAtATime() {
     Place place = env().createTopic(2);
-    env().storeTexts(place, 0, "old");
-    env().storeTexts(place, 1, "old and last of its lane");
+    env().sendTextsAndConfirm(place, 0, "old");
+    env().sendTextsAndConfirm(place, 1, "old and last of its lane");
     Instant time = Instant.now().plusMillis(250);
     env().await("the time", () -> Instant.now().isAfter(time.plusMillis(250)), Instant::now);
-    env().storeTexts(place, 0, "new");
-    Place fresh = newGroup(place, 3);
+    env().sendTextsAndConfirm(place, 0, "new");
+    Place fresh = awaitBacklogAndNameNewGroup(place, 3);
 
-    assertTrue(startGroup(fresh, Optional.of(time)));
+    assertTrue(setStartPositionIfNew(fresh, Optional.of(time)));
 
-    env().storeTexts(place, 1, "later");
+    env().sendTextsAndConfirm(place, 1, "later");
     Member member = env().startAcceptingMember(fresh);
     env().awaitTexts(member, "new", "later");
-    assertEquals(Set.of("new", "later"), Set.copyOf(member.texts()));
+    assertEquals(Set.of("new", "later"), Set.copyOf(member.receivedTexts()));
   }
 }

@@ -69,7 +69,7 @@ public abstract class SendFaults extends FaultConformance {
     35_701_047_190_119L, // on Kafka: the broker is killed twice in a row
   };
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected SendFaults() {}
 
   /** For the tests of this kit: replaces the producer by a faulty one. */
@@ -79,12 +79,14 @@ public abstract class SendFaults extends FaultConformance {
 
   /** The confirm timeout: 5 s. */
   private Duration confirmTimeout() {
-    return Duration.ofSeconds(5).dividedBy(speedFactor());
+    return Duration.ofSeconds(5).dividedBy(durationDivisor());
   }
 
-  /** Multiplies a number of sends per second by the speed factor. */
+  /**
+   * Raises a rate of sends per second by the same factor by which fault durations are shortened.
+   */
   private int scaledSendRate(int perSecond) {
-    return perSecond * speedFactor();
+    return perSecond * durationDivisor();
   }
 
   /** Starts a scenario whose sends have no practical deadline. */
@@ -99,7 +101,7 @@ public abstract class SendFaults extends FaultConformance {
   private Duration confirmTimeout(Order order) {
     return order == Order.STRICT
         ? confirmTimeout()
-        : Duration.ofMinutes(1).dividedBy(speedFactor());
+        : Duration.ofMinutes(1).dividedBy(durationDivisor());
   }
 
   private SendScenario newScenario(Order order, Duration deadline) {
@@ -128,13 +130,13 @@ public abstract class SendFaults extends FaultConformance {
         new Keys(keys, seed, several ? Order.PIPELINED : Order.STRICT));
   }
 
-  private void closeAndCheck(SendScenario scenario) {
-    scenario.closeAndCheck(new SendReading(env(), fixture()), fixture().patience());
+  private void closeAndVerifyLedger(SendScenario scenario) {
+    scenario.closeAndVerifyLedger(new SendReading(env(), fixture()), fixture().patience());
   }
 
-  private void checkAllConfirmed(SendScenario scenario) {
+  private void closeAndAssertAllConfirmed(SendScenario scenario) {
     scenario.awaitAllCompleted(fixture().patience().multipliedBy(3));
-    closeAndCheck(scenario);
+    closeAndVerifyLedger(scenario);
     assertEquals(
         scenario.ledger().calls(), scenario.ledger().count(Outcome.CONFIRMED), "confirmed");
   }
@@ -150,11 +152,11 @@ public abstract class SendFaults extends FaultConformance {
     fault.strike();
     int before = scenario.ledger().calls();
     scenario.allowSendsUpTo(1_500);
-    scenario.awaitCalls(Math.min(before + 1, 1_500)); // so that some are sent during the fault
+    scenario.awaitSendCalls(Math.min(before + 1, 1_500)); // so that some are sent during the fault
     letTimePass(faultDuration());
     fault.heal();
-    scenario.awaitCalls(1_500);
-    checkAllConfirmed(scenario);
+    scenario.awaitSendCalls(1_500);
+    closeAndAssertAllConfirmed(scenario);
   }
 
   @Test
@@ -222,10 +224,13 @@ public abstract class SendFaults extends FaultConformance {
     fault.heal();
     scenario.sendUntilConfirmed(confirmed + 100);
     scenario.awaitAllCompleted(fixture().patience());
-    closeAndCheck(scenario);
+    closeAndVerifyLedger(scenario);
   }
 
-  /** Asks the transport itself, since the retry of a producer would hide a wrong verdict. */
+  /**
+   * This test sends through the transport directly, since a producer's retry would hide a wrong
+   * verdict.
+   */
   @Test
   final void aSendThatIsCutAfterItsWriteIsNotReportedAsUnstored() {
     BrokerFault fault = faultOrSkip(FaultKind.CUT_BEFORE_ANSWER);
@@ -238,7 +243,7 @@ public abstract class SendFaults extends FaultConformance {
     // A client that needs another answer first does not write the message.
     env().holdsWithin(confirmTimeout(), () -> reader.countArrivals("cut") > 0);
     fault.heal();
-    if (!env().isConfirmed(cut) && env().awaitFailure(cut).verdict() != Verdict.UNKNOWN) {
+    if (!env().awaitWhetherConfirmed(cut) && env().awaitFailure(cut).verdict() != Verdict.UNKNOWN) {
       env().awaitTexts(reader, env().sendUntilConfirmed(transport, place, 0, "later"));
       assertEquals(
           0,
@@ -264,19 +269,20 @@ public abstract class SendFaults extends FaultConformance {
     scenario.send(100);
     scenario.awaitConfirmed(100);
     for (int round = 1; round <= 3; round++) {
-      long dropped = droppedByProxy();
+      long dropped = bytesDroppedByProxy();
       fault.strike();
       scenario.send(100);
       letTimePass(faultDuration());
       fault.heal();
       scenario.awaitConfirmed(100 + 100 * round);
       assertTrue(
-          fixture().proxied().isEmpty() || droppedByProxy() > dropped, "no answer was dropped");
+          fixture().proxied().isEmpty() || bytesDroppedByProxy() > dropped,
+          "no answer was dropped");
     }
-    checkAllConfirmed(scenario);
+    closeAndAssertAllConfirmed(scenario);
   }
 
-  private long droppedByProxy() {
+  private long bytesDroppedByProxy() {
     return fixture().proxied().map(way -> way.proxy().dropped()).orElse(0L);
   }
 
@@ -292,7 +298,7 @@ public abstract class SendFaults extends FaultConformance {
     scenario.awaitConfirmed(200);
     fault.heal();
     scenario.send(100);
-    checkAllConfirmed(scenario);
+    closeAndAssertAllConfirmed(scenario);
   }
 
   @Test
@@ -311,7 +317,7 @@ public abstract class SendFaults extends FaultConformance {
     scenario.awaitAllCompleted(Duration.ZERO);
     assertEquals(100, report.confirmed(), "confirmed without the broker");
     fault.heal();
-    closeAndCheck(scenario);
+    closeAndVerifyLedger(scenario);
   }
 
   @Test
@@ -341,13 +347,13 @@ public abstract class SendFaults extends FaultConformance {
     int share = sends / (faults + 1);
     for (int i = 0; i < faults; i++) {
       scenario.allowSendsUpTo(i * share + share / 2);
-      scenario.awaitCalls(i * share + share / 4);
+      scenario.awaitSendCalls(i * share + share / 4);
       injectAndHeal(kinds.get(random.nextInt(kinds.size())), random, scenario, (i + 1) * share);
     }
     scenario.allowSendsUpTo(sends);
-    scenario.awaitCalls(sends);
+    scenario.awaitSendCalls(sends);
     scenario.awaitAllCompleted(fixture().patience().multipliedBy(3));
-    closeAndCheck(scenario);
+    closeAndVerifyLedger(scenario);
     System.out.printf(
         "[bowline] %s, seed %d: %s%n", getClass().getSimpleName(), seed, scenario.ledger());
     int confirmed = scenario.ledger().count(Outcome.CONFIRMED);
@@ -355,8 +361,8 @@ public abstract class SendFaults extends FaultConformance {
   }
 
   /**
-   * The fault lasts up to {@link #faultDuration}; every other time, the next one waits until
-   * something is confirmed.
+   * Injects a fault for a random time of up to {@link #faultDuration}, and ends it. In half of the
+   * calls, at random, it then waits until another send is confirmed.
    */
   private void injectAndHeal(
       FaultKind kind, Random random, SendScenario scenario, int allowedSends) {

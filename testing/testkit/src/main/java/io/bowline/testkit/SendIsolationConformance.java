@@ -34,19 +34,20 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that the fault of a message or a topic fails no other send, and that slow is not failed.
+ * Tests that a faulty message or topic makes no other send fail, and that sends over a slow link
+ * are not treated as failed.
  */
 abstract class SendIsolationConformance extends LaneRoomConformance {
   private static final int BODY_BYTES = 8 * 1024;
 
   /** How many bodies of {@link #BODY_BYTES} the slow link carries in a second. */
-  static final int BODIES_PER_SECOND = 64;
+  static final int SLOW_LINK_BODIES_PER_SECOND = 64;
 
   private static final Duration SHORT_CONFIRM_TIMEOUT = Duration.ofSeconds(5);
 
   /** Makes the link to the broker slow; empty if there is no proxy. */
-  Optional<BrokerFault> slowLink() {
-    long rate = (long) BODIES_PER_SECOND * BODY_BYTES;
+  Optional<BrokerFault> bandwidthLimitFault() {
+    long rate = (long) SLOW_LINK_BODIES_PER_SECOND * BODY_BYTES;
     return proxy().map(proxy -> BrokerFault.of(() -> proxy.bandwidth(rate), proxy::forward));
   }
 
@@ -97,21 +98,21 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
           small.add(producer.send(message.text("small")));
         }
       }
-      assertAllEnd(Outcome.CONFIRMED, small);
-      assertAllEnd(Outcome.REJECTED, oversized);
+      awaitAndAssertOutcomes(Outcome.CONFIRMED, small);
+      awaitAndAssertOutcomes(Outcome.REJECTED, oversized);
     }
   }
 
   @Test
   final void aBurstOverASlowLinkIsConfirmedAndStoredOnce() {
-    Optional<BrokerFault> link = slowLink();
+    Optional<BrokerFault> link = bandwidthLimitFault();
     Assumptions.assumeTrue(link.isPresent(), "no way to slow the link down");
     TransportConfig config =
-        hasDefaultLimits()
+        usesDefaultConsumerLimits()
             ? configThroughProxy()
             : configThroughProxy().confirmTimeout(SHORT_CONFIRM_TIMEOUT);
     // The slow link needs twice the confirm timeout to carry this many messages.
-    int count = (int) (2 * config.confirmTimeout().toSeconds() * BODIES_PER_SECOND);
+    int count = (int) (2 * config.confirmTimeout().toSeconds() * SLOW_LINK_BODIES_PER_SECOND);
     Place place = env().createTopic(1);
     Connected far = connect(config);
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
@@ -136,7 +137,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
             .await(
                 "the next outcome",
                 () -> {
-                  probe.measure();
+                  probe.recordWaitAndProbeIfDue();
                   return send.isDone();
                 },
                 () -> "none");
@@ -145,13 +146,15 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
       link.get().heal();
     }
     far.transport().close();
-    List<String> keys = storedKeys(place);
-    if (!sends.stream().allMatch(env()::isConfirmed) || keys.size() > count) {
+    List<String> keys = consumeStoredKeys(place);
+    if (!sends.stream().allMatch(env()::awaitWhetherConfirmed) || keys.size() > count) {
       Assumptions.assumeTrue(
-          probe.longestWait.compareTo(config.confirmTimeout().dividedBy(3)) < 0,
-          () -> "the machine stalled: a send that avoided the slow link took " + probe.longestWait);
+          probe.longestConfirmWait.compareTo(config.confirmTimeout().dividedBy(3)) < 0,
+          () ->
+              "the machine stalled: a send that avoided the slow link took "
+                  + probe.longestConfirmWait);
     }
-    assertAllEnd(Outcome.CONFIRMED, sends);
+    awaitAndAssertOutcomes(Outcome.CONFIRMED, sends);
     assertEquals(count, keys.stream().distinct().count(), "different messages at the broker");
     assertEquals(count, keys.size(), "messages at the broker, with duplicates");
   }
@@ -161,22 +164,22 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
    * stalled machine. Silence on the link itself would not, since a faulty sender causes it too.
    */
   private final class DirectProbe implements AutoCloseable {
-    private static final Duration INTERVAL = Duration.ofMillis(100);
+    private static final Duration PROBE_INTERVAL = Duration.ofMillis(100);
 
     private final Message message = Message.to(env().createTopic(1).topic()).text("probe");
     private final ReliableProducer producer =
         new ProducerBuilder(connect(fixture().config()), "probe").open();
     private CompletableFuture<Receipt> lastSend = producer.send(message);
     private long sentAtNanos;
-    private boolean measuring;
-    Duration longestWait = Duration.ZERO;
+    private boolean hasSentTimedProbe;
+    Duration longestConfirmWait = Duration.ZERO;
 
-    void measure() {
+    void recordWaitAndProbeIfDue() {
       long now = System.nanoTime();
-      Duration waited = measuring ? Duration.ofNanos(now - sentAtNanos) : INTERVAL;
-      longestWait = waited.compareTo(longestWait) > 0 ? waited : longestWait;
-      if (proxy().isPresent() && lastSend.isDone() && waited.compareTo(INTERVAL) >= 0) {
-        measuring = true;
+      Duration waited = hasSentTimedProbe ? Duration.ofNanos(now - sentAtNanos) : PROBE_INTERVAL;
+      longestConfirmWait = waited.compareTo(longestConfirmWait) > 0 ? waited : longestConfirmWait;
+      if (proxy().isPresent() && lastSend.isDone() && waited.compareTo(PROBE_INTERVAL) >= 0) {
+        hasSentTimedProbe = true;
         sentAtNanos = now;
         lastSend = producer.send(message);
       }
@@ -189,8 +192,8 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
   }
 
   /** The key of each stored message that has one, in a topic of one lane. */
-  private List<String> storedKeys(Place place) {
-    env().storeTexts(place, 0, "last");
+  private List<String> consumeStoredKeys(Place place) {
+    env().sendTextsAndConfirm(place, 0, "last");
     Member member = env().startAcceptingMember(place);
     env().awaitTexts(member, "last");
     Map<String, String> byPosition = new TreeMap<>();
@@ -204,10 +207,10 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
   }
 
   /** Waits for the sends, and checks their outcomes. */
-  private void assertAllEnd(Outcome expected, List<CompletableFuture<Receipt>> sends) {
+  private void awaitAndAssertOutcomes(Outcome expected, List<CompletableFuture<Receipt>> sends) {
     List<String> others = new ArrayList<>();
     for (CompletableFuture<Receipt> send : sends) {
-      if (env().isConfirmed(send)) {
+      if (env().awaitWhetherConfirmed(send)) {
         if (expected != Outcome.CONFIRMED) {
           others.add("confirmed: " + send.join());
         }
@@ -222,7 +225,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
             "sends of " + sends.size() + " are not " + expected + "; the first: " + others.get(0));
   }
 
-  private static SendException failureOf(CompletableFuture<Receipt> failed) {
-    return (SendException) failed.handle((receipt, failure) -> failure).join();
+  private static SendException failureOf(CompletableFuture<Receipt> failedSend) {
+    return (SendException) failedSend.handle((receipt, failure) -> failure).join();
   }
 }

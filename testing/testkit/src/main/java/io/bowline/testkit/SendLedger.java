@@ -38,7 +38,7 @@ public final class SendLedger {
   private final List<String> contradictions = new ArrayList<>();
   private final Map<Outcome, Integer> countsByOutcome = new LinkedHashMap<>();
   private int contradictionCount;
-  private int duplicates;
+  private int duplicateArrivalCount;
 
   private final Order order;
 
@@ -48,24 +48,24 @@ public final class SendLedger {
   }
 
   private static final class Entry {
-    final int callIndex;
+    final int sendOrderIndex;
     final @Nullable String key;
     final String body;
     int completionCount;
     @Nullable Outcome outcome;
     @Nullable Arrived firstArrival;
 
-    Entry(int callIndex, @Nullable String key, String body) {
-      this.callIndex = callIndex;
+    Entry(int sendOrderIndex, @Nullable String key, String body) {
+      this.sendOrderIndex = sendOrderIndex;
       this.key = key;
       this.body = body;
     }
   }
 
-  /** The state of a key after its first arrivals. */
+  /** The send order and key numbers seen so far for one key, not counting duplicates. */
   private static final class KeyNumbers {
-    int lastCallIndex = -1;
-    long highestNumber;
+    int highestArrivedSendIndex = -1;
+    long highestKeyNumber;
     final Map<Long, String> messageIdsByNumber = new HashMap<>();
     final TreeSet<Long> missingNumbers = new TreeSet<>();
   }
@@ -129,7 +129,7 @@ public final class SendLedger {
       entry.firstArrival = message;
       checkFirstArrival(message, entry);
     } else {
-      duplicates++;
+      duplicateArrivalCount++;
       if (!areEqual(before.number(), message.number())) {
         addContradiction("came again under another number: " + before + " and " + message);
       }
@@ -145,10 +145,10 @@ public final class SendLedger {
       return;
     }
     KeyNumbers seen = numbersByKey.computeIfAbsent(message.key(), fresh -> new KeyNumbers());
-    if (entry.callIndex < seen.lastCallIndex) {
+    if (entry.sendOrderIndex < seen.highestArrivedSendIndex) {
       addContradiction("out of order: " + message + " came after a later one of its key");
     }
-    seen.lastCallIndex = Math.max(seen.lastCallIndex, entry.callIndex);
+    seen.highestArrivedSendIndex = Math.max(seen.highestArrivedSendIndex, entry.sendOrderIndex);
     Stamp.KeyNumber number = message.number();
     if (number == null) {
       addContradiction("without a number: " + message);
@@ -157,27 +157,29 @@ public final class SendLedger {
     }
   }
 
-  private void checkKeyNumber(Arrived message, Stamp.KeyNumber number, KeyNumbers seen) {
-    String other = seen.messageIdsByNumber.putIfAbsent(number.sequence(), message.id());
+  private void checkKeyNumber(Arrived message, Stamp.KeyNumber number, KeyNumbers seenNumbers) {
+    String other = seenNumbers.messageIdsByNumber.putIfAbsent(number.sequence(), message.id());
     if (other != null) {
       addContradiction("one number for two messages: " + other + " and " + message);
     }
     if (number.first()) {
-      seen.missingNumbers.clear();
+      seenNumbers.missingNumbers.clear();
     } else {
-      for (long missing = seen.highestNumber + 1; missing < number.sequence(); missing++) {
-        seen.missingNumbers.add(missing);
+      for (long missing = seenNumbers.highestKeyNumber + 1;
+          missing < number.sequence();
+          missing++) {
+        seenNumbers.missingNumbers.add(missing);
       }
     }
-    seen.missingNumbers.remove(number.sequence());
+    seenNumbers.missingNumbers.remove(number.sequence());
     for (long dead = number.firstVoided(); dead <= number.lastVoided(); dead++) {
-      seen.missingNumbers.remove(dead);
-      String bearer = seen.messageIdsByNumber.get(dead);
+      seenNumbers.missingNumbers.remove(dead);
+      String bearer = seenNumbers.messageIdsByNumber.get(dead);
       if (bearer != null && outcome(bearer) == Outcome.CONFIRMED) {
         addContradiction("called void by " + message + " though confirmed: " + bearer);
       }
     }
-    seen.highestNumber = Math.max(seen.highestNumber, number.sequence());
+    seenNumbers.highestKeyNumber = Math.max(seenNumbers.highestKeyNumber, number.sequence());
   }
 
   /** The outcome of a send; null if it has not completed, or was not called. */
@@ -203,7 +205,7 @@ public final class SendLedger {
 
   /** The number of duplicates found. */
   public synchronized int duplicates() {
-    return duplicates;
+    return duplicateArrivalCount;
   }
 
   /** The ids of confirmed messages that have not been found yet. */
@@ -245,8 +247,8 @@ public final class SendLedger {
   }
 
   /**
-   * How many sends of each key failed and did not arrive. In pipelined order a later message
-   * contains their numbers, and at the end there may be none.
+   * Counts, for each key, the sends that failed and did not arrive. In pipelined order only a later
+   * message declares their numbers void, and after the last sends there may be no such message.
    */
   private Map<String, Integer> countFailedAndAbsentByKey() {
     Map<String, Integer> absent = new HashMap<>();
@@ -271,17 +273,17 @@ public final class SendLedger {
     return null;
   }
 
-  private void addContradiction(String what) {
+  private void addContradiction(String description) {
     contradictionCount++;
     if (contradictions.size() < MAX_FINDINGS) {
-      contradictions.add(what);
+      contradictions.add(description);
     }
   }
 
-  /** The counts, for people. */
+  /** Summarizes the counts of sends, outcomes and duplicates for test output. */
   @Override
   public synchronized String toString() {
     return "%d calls, ended %s, %d not ended, %d duplicates"
-        .formatted(entriesById.size(), countsByOutcome, unended(), duplicates);
+        .formatted(entriesById.size(), countsByOutcome, unended(), duplicateArrivalCount);
   }
 }

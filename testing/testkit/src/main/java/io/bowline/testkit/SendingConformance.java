@@ -33,15 +33,15 @@ abstract class SendingConformance extends Conformance {
    * The size of a large body: almost 1 MiB, with room for headers, which every broker accepts by
    * default.
    */
-  private static final int NEAR_ONE_MEBIBYTE = 1_000_000;
+  private static final int LARGE_BODY_BYTES = 1_000_000;
 
   @Test
   @Tag("long")
   final void confirmedIsReadableByAnotherProcess() {
     Place place = env().createTopic(2);
-    env().storeTexts(place, 0, "one");
-    env().storeTexts(place, 1, "two");
-    OtherMember reader = env().startOtherMember(place, 2);
+    env().sendTextsAndConfirm(place, 0, "one");
+    env().sendTextsAndConfirm(place, 1, "two");
+    OtherMember reader = env().startKillableMember(place, 2);
     env()
         .await(
             "another process to read what was confirmed",
@@ -69,7 +69,7 @@ abstract class SendingConformance extends Conformance {
         .await(
             sent.size() + " arrivals",
             () -> member.arrivals().size() >= sent.size(),
-            member::texts);
+            member::receivedTexts);
     for (int i = 0; i < sent.size(); i++) {
       Outgoing expected = sent.get(i);
       Delivery got = member.arrivals().get(i).delivery();
@@ -82,7 +82,10 @@ abstract class SendingConformance extends Conformance {
     }
   }
 
-  /** An inbox skips a message whose id it knows, whatever lane it came by. */
+  /**
+   * Ids must differ across lanes, because an inbox skips any message whose id it has seen, in
+   * whichever lane.
+   */
   @Test
   final void messagesWithoutAStampHaveDifferentIdsInAllLanes() {
     Place place = env().createTopic(4);
@@ -109,7 +112,7 @@ abstract class SendingConformance extends Conformance {
   @Test
   final void aBodyNearOneMebibyteArrivesWhole() {
     Place place = env().createTopic(1);
-    byte[] body = Samples.bytesOfEveryValue(NEAR_ONE_MEBIBYTE);
+    byte[] body = Samples.bytesOfEveryValue(LARGE_BODY_BYTES);
     env().awaitReceipt(env().transport().send(Samples.message(place.topic(), 0, null, body)));
     Member member = env().startAcceptingMember(place);
     env().await("the large body", () -> !member.arrivals().isEmpty(), () -> "nothing");
@@ -120,10 +123,10 @@ abstract class SendingConformance extends Conformance {
   final void sendsOfALaneKeepTheirOrder() {
     Place place = env().createTopic(2);
     String[] texts = IntStream.range(0, 200).mapToObj(i -> "m" + i).toArray(String[]::new);
-    env().storeTexts(place, 1, texts);
+    env().sendTextsAndConfirm(place, 1, texts);
     Member member = env().startAcceptingMember(place);
     env().awaitTexts(member, texts);
-    assertEquals(List.of(texts), env().firstArrivals());
+    assertEquals(List.of(texts), env().distinctReceivedTexts());
   }
 
   @Test
@@ -133,14 +136,18 @@ abstract class SendingConformance extends Conformance {
     for (int i = 0; i < 4; i++) {
       int lane = i;
       String[] texts = IntStream.range(0, 50).mapToObj(n -> lane + "-" + n).toArray(String[]::new);
-      threads.add(new Thread(() -> env().storeTexts(place, lane, texts)));
+      threads.add(new Thread(() -> env().sendTextsAndConfirm(place, lane, texts)));
     }
     threads.forEach(Thread::start);
     for (Thread thread : threads) {
       thread.join(env().awaitTimeout().toMillis());
     }
     env().startAcceptingMember(place);
-    env().await("200", () -> env().firstArrivals().size() == 200, () -> env().firstArrivals());
+    env()
+        .await(
+            "200",
+            () -> env().distinctReceivedTexts().size() == 200,
+            () -> env().distinctReceivedTexts());
   }
 
   @Test
@@ -166,7 +173,7 @@ abstract class SendingConformance extends Conformance {
     env().awaitReceipt(before);
     env().awaitReceipt(after);
     env().awaitTexts(env().startAcceptingMember(place), "before", "after");
-    assertEquals(List.of("before", "after"), env().firstArrivals());
+    assertEquals(List.of("before", "after"), env().distinctReceivedTexts());
   }
 
   @Test
@@ -207,14 +214,15 @@ abstract class SendingConformance extends Conformance {
         sends.stream().noneMatch(send -> send.isDone() && !send.isCompletedExceptionally()),
         "confirmed without the broker");
     broker.heal();
-    sends.forEach(env()::isConfirmed);
+    sends.forEach(env()::awaitWhetherConfirmed);
   }
 
   @Test
   final void closeWaitsForSendsUnderWay() {
     Place place = env().createTopic(2);
     Transport transport = env().connect(fixture().config());
-    assertEquals(2, transport.lanes(place.topic())); // as a producer asks before its first send
+    // A producer also looks up the lanes before its first send.
+    assertEquals(2, transport.lanes(place.topic()));
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
       sends.add(transport.send(Samples.message(place.topic(), i % 2, "m" + i)));

@@ -41,11 +41,11 @@ public abstract class SentLogConformance {
   private static final int WRITES_PER_THREAD = 20;
 
   private final Random random = new Random(Seed.value());
-  private final Instant start = Instant.now().truncatedTo(ChronoUnit.MILLIS).minusSeconds(3_600);
+  private final Instant baseTime = Instant.now().truncatedTo(ChronoUnit.MILLIS).minusSeconds(3_600);
   private final String topic = "topic-" + UUID.randomUUID();
   private final SentChain chain = sentChain(topic, 0, "shop", 1);
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its log of sent messages. */
   protected SentLogConformance() {}
 
   /**
@@ -59,24 +59,28 @@ public abstract class SentLogConformance {
   }
 
   private Instant atSecond(long second) {
-    return start.plusSeconds(second);
+    return baseTime.plusSeconds(second);
   }
 
-  private SentMark sentMark(SentChain of, long number, long second) {
-    return new SentMark(of, number, atSecond(second));
+  private SentMark sentMark(SentChain markedChain, long sequenceNumber, long secondsAfterBase) {
+    return new SentMark(markedChain, sequenceNumber, atSecond(secondsAfterBase));
   }
 
-  /** The marks that are read, by chain and time. */
-  private List<SentMark> readSortedMarks(SentLog log, String of, long from, long to) {
-    List<SentMark> read = new ArrayList<>(log.read(of, atSecond(from), atSecond(to)));
+  /** Reads the log's entries of a topic in a time range, sorted by chain and time. */
+  private List<SentMark> readSortedLogEntries(
+      SentLog log, String topicName, long fromSecond, long toSecond) {
+    List<SentMark> read =
+        new ArrayList<>(log.read(topicName, atSecond(fromSecond), atSecond(toSecond)));
     read.sort(
         Comparator.comparing((SentMark mark) -> mark.chain().toString())
             .thenComparing(SentMark::at));
     return read;
   }
 
-  private List<Long> readNumbers(SentLog log, long from, long to) {
-    return readSortedMarks(log, topic, from, to).stream().map(SentMark::number).toList();
+  private List<Long> readSequenceNumbers(SentLog log, long fromSecond, long toSecond) {
+    return readSortedLogEntries(log, topic, fromSecond, toSecond).stream()
+        .map(SentMark::number)
+        .toList();
   }
 
   @Test
@@ -88,10 +92,10 @@ public abstract class SentLogConformance {
             sentMark(chain, 2, 2),
             sentMark(chain, 4, 4),
             sentMark(chain, 6, 6)));
-    assertEquals(List.of(2L, 4L), readNumbers(log, 3, 5));
-    assertEquals(List.of(1L, 2L, 4L), readNumbers(log, 2, 4), "both ends are included");
-    assertEquals(List.of(), readNumbers(log, -2, 0));
-    assertEquals(List.of(6L), readNumbers(log, 9, 10));
+    assertEquals(List.of(2L, 4L), readSequenceNumbers(log, 3, 5));
+    assertEquals(List.of(1L, 2L, 4L), readSequenceNumbers(log, 2, 4), "both ends are included");
+    assertEquals(List.of(), readSequenceNumbers(log, -2, 0));
+    assertEquals(List.of(6L), readSequenceNumbers(log, 9, 10));
   }
 
   @Test
@@ -100,7 +104,7 @@ public abstract class SentLogConformance {
     SentMark first = new SentMark(chain, 0, atSecond(1).plusMillis(17));
     SentMark last = new SentMark(chain, 1L << 53, atSecond(2).plusMillis(999));
     log.add(List.of(first, last));
-    assertEquals(List.of(first, last), readSortedMarks(log, topic, 0, 9));
+    assertEquals(List.of(first, last), readSortedLogEntries(log, topic, 0, 9));
   }
 
   @Test
@@ -108,7 +112,7 @@ public abstract class SentLogConformance {
     SentLog log = open();
     log.add(List.of(sentMark(chain, 5, 1)));
     log.add(List.of(sentMark(chain, 5, 1), sentMark(chain, 5, 1)));
-    assertEquals(List.of(5L), readNumbers(log, 0, 9));
+    assertEquals(List.of(5L), readSequenceNumbers(log, 0, 9));
   }
 
   @Test
@@ -116,11 +120,11 @@ public abstract class SentLogConformance {
     SentLog log = open();
     log.add(List.of(sentMark(chain, 5, 1)));
     log.add(List.of(sentMark(chain, 4, 1)));
-    assertEquals(List.of(5L), readNumbers(log, 0, 9));
+    assertEquals(List.of(5L), readSequenceNumbers(log, 0, 9));
     open().add(List.of(sentMark(chain, 7, 1)));
-    assertEquals(List.of(7L), readNumbers(log, 0, 9));
+    assertEquals(List.of(7L), readSequenceNumbers(log, 0, 9));
     log.add(List.of(sentMark(chain, 9, 2), sentMark(chain, 8, 2)));
-    assertEquals(List.of(7L, 9L), readNumbers(log, 0, 9));
+    assertEquals(List.of(7L, 9L), readSequenceNumbers(log, 0, 9));
   }
 
   @Test
@@ -128,7 +132,7 @@ public abstract class SentLogConformance {
     SentLog log = open();
     log.add(List.of(sentMark(chain, 6, 6), sentMark(chain, 2, 2)));
     log.add(List.of(sentMark(chain, 4, 4), sentMark(chain, 1, 1)));
-    assertEquals(List.of(2L, 4L), readNumbers(log, 3, 5));
+    assertEquals(List.of(2L, 4L), readSequenceNumbers(log, 3, 5));
   }
 
   @Test
@@ -152,21 +156,21 @@ public abstract class SentLogConformance {
     expected.sort(
         Comparator.comparing((SentMark mark) -> mark.chain().toString())
             .thenComparing(SentMark::at));
-    assertEquals(expected, readSortedMarks(log, topic, 2, 4));
+    assertEquals(expected, readSortedLogEntries(log, topic, 2, 4));
   }
 
   @Test
   final void theNextProcessReadsEarlierMarks() {
     open().add(List.of(sentMark(chain, 1, 1)));
     open().add(List.of(sentMark(chain, 2, 2)));
-    assertEquals(List.of(1L, 2L), readNumbers(open(), 0, 9));
+    assertEquals(List.of(1L, 2L), readSequenceNumbers(open(), 0, 9));
   }
 
   @Test
   final void nothingIsWrittenAndReadWithoutHarm() {
     SentLog log = open();
     log.add(List.of());
-    assertEquals(List.of(), readNumbers(log, 0, 9));
+    assertEquals(List.of(), readSequenceNumbers(log, 0, 9));
     assertEquals(List.of(), log.read(topic, Instant.EPOCH, Instant.EPOCH));
   }
 
@@ -178,7 +182,7 @@ public abstract class SentLogConformance {
     for (String name : List.of(odd, longOne, longOne + "x")) {
       SentChain named = sentChain(topic + name, 0, name, 1);
       log.add(List.of(sentMark(named, 3, 1)));
-      assertEquals(List.of(sentMark(named, 3, 1)), readSortedMarks(log, topic + name, 0, 9));
+      assertEquals(List.of(sentMark(named, 3, 1)), readSortedLogEntries(log, topic + name, 0, 9));
     }
   }
 
@@ -190,20 +194,20 @@ public abstract class SentLogConformance {
             .mapToObj(i -> sentMark(sentChain(topic, i, "shop", 1), 7, 1))
             .toList();
     log.add(many);
-    assertEquals(500, readNumbers(log, 0, 9).size());
+    assertEquals(500, readSequenceNumbers(log, 0, 9).size());
   }
 
   /** Several consumers that read watermarks record marks of the same chains. */
   @Test
   final void threadsAndProcessesAtOnceLoseNoMark() throws Exception {
     List<SentLog> logs = List.of(open(), open());
-    Concurrently.run(THREADS, thread -> writeMarksOfThread(logs.get(thread % 2), thread));
+    Concurrently.run(THREADS, thread -> writeLogEntriesOfThread(logs.get(thread % 2), thread));
     assertEquals(
         5 * WRITES_PER_THREAD * THREADS,
-        readNumbers(open(), 0, 2L * WRITES_PER_THREAD * THREADS).size());
+        readSequenceNumbers(open(), 0, 2L * WRITES_PER_THREAD * THREADS).size());
   }
 
-  private void writeMarksOfThread(SentLog log, int thread) {
+  private void writeLogEntriesOfThread(SentLog log, int thread) {
     List<SentChain> lanes =
         new ArrayList<>(
             IntStream.range(0, 5).mapToObj(lane -> sentChain(topic, lane, "shop", 1)).toList());

@@ -50,8 +50,9 @@ public class ServerFixture implements BrokerFixture {
   }
 
   @Override
-  public OtherMember startMember(SubscriptionSpec spec, int accepts) {
-    return ChildMember.start(new MemberSettings(server.address(), config(), spec, accepts));
+  public OtherMember startMember(SubscriptionSpec spec, int deliveriesToAccept) {
+    return ChildMember.start(
+        new MemberSettings(server.address(), config(), spec, deliveriesToAccept));
   }
 
   @Override

@@ -35,7 +35,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests accepting and releasing deliveries, and leaving them unsettled. */
 abstract class SettlingConformance extends SendingConformance {
-  /** How long a lane may take to move to a new member, on brokers with lanes of members. */
+  /**
+   * How long a lane may take to move to a new member, on brokers that assign each lane to one
+   * member.
+   */
   static final Duration REBALANCE_TIMEOUT = Duration.ofSeconds(10);
 
   static {
@@ -50,18 +53,18 @@ abstract class SettlingConformance extends SendingConformance {
   @Test
   final void acceptedDoesNotComeBack() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b");
+    env().sendTextsAndConfirm(place, 0, "a", "b");
     Member first = env().startAcceptingMember(place);
     env().awaitTexts(first, "a", "b");
     first.close();
-    assertOnlySentinelIsLeft(place);
+    assertNothingIsRedelivered(place);
   }
 
   @Test
   final void unsettledGoesToTheNextMember() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b", "c");
-    Member first = env().startHoldingMember(place);
+    env().sendTextsAndConfirm(place, 0, "a", "b", "c");
+    Member first = env().startNonAckingMember(place);
     env().awaitTexts(first, "a", "b", "c");
     assertTrue(first.accept(first.latestArrival("b")));
     first.close();
@@ -78,14 +81,14 @@ abstract class SettlingConformance extends SendingConformance {
       Outgoing line = new Outgoing("order", place.topic(), 0, "k", copied, text.getBytes(UTF_8));
       env().awaitReceipt(env().transport().send(line));
     }
-    Member first = env().startHoldingMember(place);
-    List<String> ids = idsOfAAndB(first);
+    Member first = env().startNonAckingMember(place);
+    List<String> ids = awaitIdsOfMessagesAAndB(first);
     assertNotEquals(ids.get(0), ids.get(1));
     first.close();
-    assertEquals(ids, idsOfAAndB(env().startAcceptingMember(place)));
+    assertEquals(ids, awaitIdsOfMessagesAAndB(env().startAcceptingMember(place)));
   }
 
-  private List<String> idsOfAAndB(Member member) {
+  private List<String> awaitIdsOfMessagesAAndB(Member member) {
     env().awaitTexts(member, "a", "b");
     return Stream.of("a", "b")
         .map(text -> member.latestArrival(text).delivery().asReceived().id())
@@ -95,43 +98,43 @@ abstract class SettlingConformance extends SendingConformance {
   @Test
   final void releasedComesBackNotBeforeItsDelay() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a");
-    Member member = env().startHoldingMember(place);
+    env().sendTextsAndConfirm(place, 0, "a");
+    Member member = env().startNonAckingMember(place);
     env().awaitTexts(member, "a");
     Arrival first = member.latestArrival("a");
     long releasedAt = System.nanoTime();
     assertTrue(member.release(first, Duration.ofSeconds(2)));
-    env().await("a to come back", () -> member.countArrivals("a") == 2, member::texts);
+    env().await("a to come back", () -> member.countArrivals("a") == 2, member::receivedTexts);
     long waited = NANOSECONDS.toMillis(member.latestArrival("a").polledAtNanos() - releasedAt);
     assertTrue(waited >= 1_950, "came back after " + waited + " ms instead of 2 s");
     assertFalse(member.accept(first), "the first arrival was settled by its release");
     assertTrue(member.accept(member.latestArrival("a")));
     member.close();
-    assertOnlySentinelIsLeft(place);
+    assertNothingIsRedelivered(place);
   }
 
   @Test
   final void releasingOneMovesNoOther() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b", "c");
-    Member member = env().startHoldingMember(place);
+    env().sendTextsAndConfirm(place, 0, "a", "b", "c");
+    Member member = env().startNonAckingMember(place);
     env().awaitTexts(member, "a", "b", "c");
     assertTrue(member.release(member.latestArrival("b"), Duration.ofMillis(500)));
-    env().await("b to come back", () -> member.countArrivals("b") == 2, member::texts);
+    env().await("b to come back", () -> member.countArrivals("b") == 2, member::receivedTexts);
     for (String text : List.of("a", "b", "c")) {
       assertTrue(member.accept(member.latestArrival(text)), text + " is ours and unsettled");
     }
     assertEquals(1, member.countArrivals("a"), "arrivals of a");
     assertEquals(1, member.countArrivals("c"), "arrivals of c");
     member.close();
-    assertOnlySentinelIsLeft(place);
+    assertNothingIsRedelivered(place);
   }
 
   @Test
   final void acceptingALaterOneDoesNotAcceptAnEarlierOne() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b", "c");
-    Member member = env().startHoldingMember(place);
+    env().sendTextsAndConfirm(place, 0, "a", "b", "c");
+    Member member = env().startNonAckingMember(place);
     env().awaitTexts(member, "a", "b", "c");
     assertTrue(member.accept(member.latestArrival("c")));
     assertTrue(member.accept(member.latestArrival("b")));
@@ -142,8 +145,8 @@ abstract class SettlingConformance extends SendingConformance {
   @Test
   final void aDeliverySettlesOnce() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b");
-    Member member = env().startHoldingMember(place);
+    env().sendTextsAndConfirm(place, 0, "a", "b");
+    Member member = env().startNonAckingMember(place);
     env().awaitTexts(member, "a", "b");
     Arrival a = member.latestArrival("a");
     assertTrue(member.accept(a), "accepted once");
@@ -153,7 +156,7 @@ abstract class SettlingConformance extends SendingConformance {
     assertTrue(member.release(b, Duration.ofMillis(500)), "released once");
     assertFalse(member.release(b, Duration.ZERO), "released twice");
     assertFalse(member.accept(b), "accepted after it was released");
-    env().await("b to come back", () -> member.countArrivals("b") == 2, member::texts);
+    env().await("b to come back", () -> member.countArrivals("b") == 2, member::receivedTexts);
     assertEquals(1, member.countArrivals("a"), "arrivals of a");
   }
 
@@ -161,9 +164,9 @@ abstract class SettlingConformance extends SendingConformance {
   final void settlingAfterOwnershipWasLostReturnsFalse() {
     Place place = env().createTopic(4);
     for (int lane = 0; lane < 4; lane++) {
-      env().storeTexts(place, lane, "lane " + lane);
+      env().sendTextsAndConfirm(place, lane, "lane " + lane);
     }
-    Member first = env().startHoldingMember(place);
+    Member first = env().startNonAckingMember(place);
     env().awaitTexts(first, "lane 0", "lane 1", "lane 2", "lane 3");
     env().startAcceptingMember(place);
     // A broker that never takes a lane from a living member has none to lose here.
@@ -183,13 +186,13 @@ abstract class SettlingConformance extends SendingConformance {
   @Test
   final void acceptedWhileRevokingDoesNotComeBack() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a");
+    env().sendTextsAndConfirm(place, 0, "a");
     AcceptOnRevoke listener = new AcceptOnRevoke();
     Subscription subscription = env().transport().subscribe(place.subscriptionSpec(), listener);
-    listener.hold(subscription, env().awaitDelivery(subscription));
+    listener.acceptWhenRevoked(subscription, env().awaitDelivery(subscription));
     subscription.close();
     if (listener.hasAccepted()) {
-      assertOnlySentinelIsLeft(place);
+      assertNothingIsRedelivered(place);
     } else {
       env().awaitTexts(env().startAcceptingMember(place), "a");
     }
@@ -199,7 +202,7 @@ abstract class SettlingConformance extends SendingConformance {
   @Tag("long")
   final void aDryRunLeavesItsMessages() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b");
+    env().sendTextsAndConfirm(place, 0, "a", "b");
     try (Subscription subscription = env().subscribe(place)) {
       subscription.capability(DryRunning.class).ifPresent(DryRunning::beginDryRun);
       env().awaitDelivery(subscription);
@@ -211,7 +214,7 @@ abstract class SettlingConformance extends SendingConformance {
   @Tag("long")
   final void prefetchedMessagesAreTakenInOrderAndCanBeAccepted() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b", "c");
+    env().sendTextsAndConfirm(place, 0, "a", "b", "c");
     try (Subscription subscription = env().subscribe(place)) {
       Prefetching ahead =
           subscription
@@ -226,17 +229,17 @@ abstract class SettlingConformance extends SendingConformance {
         assertTrue(subscription.accept(next));
       }
     }
-    assertOnlySentinelIsLeft(place);
+    assertNothingIsRedelivered(place);
   }
 
   @Test
   final void attemptsNeverFall() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a");
-    Member member = env().startHoldingMember(place);
+    env().sendTextsAndConfirm(place, 0, "a");
+    Member member = env().startNonAckingMember(place);
     for (int arrival = 1; arrival <= 4; arrival++) {
       int expected = arrival;
-      env().await("a again", () -> member.countArrivals("a") >= expected, member::texts);
+      env().await("a again", () -> member.countArrivals("a") >= expected, member::receivedTexts);
       assertTrue(member.release(member.latestArrival("a"), Duration.ZERO));
     }
     int previous = 1;
@@ -248,13 +251,13 @@ abstract class SettlingConformance extends SendingConformance {
   }
 
   /**
-   * Checks that everything else was settled: later messages of the lane are the only ones that
-   * arrive.
+   * Checks that all earlier messages were settled: sends a sentinel message to lane 0, and expects
+   * a new member to receive only that one.
    */
-  final void assertOnlySentinelIsLeft(Place place) {
-    env().storeTexts(place, 0, "sentinel");
-    Member next = env().startHoldingMember(place);
+  final void assertNothingIsRedelivered(Place place) {
+    env().sendTextsAndConfirm(place, 0, "sentinel");
+    Member next = env().startNonAckingMember(place);
     env().awaitTexts(next, "sentinel");
-    assertEquals(List.of("sentinel"), next.texts());
+    assertEquals(List.of("sentinel"), next.receivedTexts());
   }
 }

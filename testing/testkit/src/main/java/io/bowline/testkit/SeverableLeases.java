@@ -10,7 +10,7 @@ import java.util.Optional;
 /** A store of lock leases from which a process can be disconnected. Thread-safe. */
 public final class SeverableLeases implements LockLeases {
   private final LockLeases store;
-  private volatile boolean severed;
+  private volatile boolean disconnected;
 
   private SeverableLeases(LockLeases store) {
     this.store = store;
@@ -19,15 +19,15 @@ public final class SeverableLeases implements LockLeases {
   /** Creates the locks of one process, for {@link KeyLockConformance}. */
   public static KeyLockConformance.Opened process(LockLeases store, Duration lease) {
     SeverableLeases way = new SeverableLeases(store);
-    return new KeyLockConformance.Opened(LeasedLocks.in(way, lease), way::sever);
+    return new KeyLockConformance.Opened(LeasedLocks.in(way, lease), way::disconnectFromStore);
   }
 
-  private void sever() {
-    severed = true;
+  private void disconnectFromStore() {
+    disconnected = true;
   }
 
   private LockLeases requireConnected() {
-    if (severed) {
+    if (disconnected) {
       throw new IllegalStateException("The way to the store is cut");
     }
     return store;

@@ -34,8 +34,8 @@ abstract class SharingConformance extends SettlingConformance {
   @Test
   final void everyGroupSeesEveryMessage() {
     Place place = env().createTopic(2, 2);
-    env().storeTexts(place, 0, "a", "b");
-    env().storeTexts(place, 1, "c", "d");
+    env().sendTextsAndConfirm(place, 0, "a", "b");
+    env().sendTextsAndConfirm(place, 1, "c", "d");
     for (String group : place.groups()) {
       env().awaitTexts(env().startAcceptingMember(place.withGroup(group)), "a", "b", "c", "d");
     }
@@ -52,7 +52,11 @@ abstract class SharingConformance extends SettlingConformance {
       sends.add(env().sendKeyed(place, "k" + i, "m" + i));
     }
     sends.forEach(env()::awaitReceipt);
-    env().await("100 messages", () -> env().firstArrivals().size() == 100, env()::firstArrivals);
+    env()
+        .await(
+            "100 messages",
+            () -> env().distinctReceivedTexts().size() == 100,
+            env()::distinctReceivedTexts);
   }
 
   @Test
@@ -71,8 +75,8 @@ abstract class SharingConformance extends SettlingConformance {
   final void aCrashedMembersMessagesMoveOn() {
     Place place = env().createTopic(1);
     List<String> all = List.of("a", "b", "c", "d", "e", "f");
-    env().storeTexts(place, 0, all.toArray(String[]::new));
-    OtherMember doomed = env().startOtherMember(place, 2);
+    env().sendTextsAndConfirm(place, 0, all.toArray(String[]::new));
+    OtherMember doomed = env().startKillableMember(place, 2);
     env()
         .await(
             "another process to be in mid-work",
@@ -82,25 +86,27 @@ abstract class SharingConformance extends SettlingConformance {
     Member next = env().startAcceptingMember(place);
     env().awaitTexts(next, "c", "d", "e", "f");
     assertEquals(List.of("a", "b"), doomed.settled());
-    assertEquals(List.of("c", "d", "e", "f"), env().firstArrivals(), "settled comes no more");
+    assertEquals(
+        List.of("c", "d", "e", "f"), env().distinctReceivedTexts(), "settled comes no more");
   }
 
   @Test
   @Tag("long")
   final void aSlowHandlerKeepsItsLanes() {
     Place place = env().createTopic(2);
-    env().storeTexts(place, 0, "a");
-    env().storeTexts(place, 1, "b");
-    Member slow = env().startHoldingMember(place);
+    env().sendTextsAndConfirm(place, 0, "a");
+    env().sendTextsAndConfirm(place, 1, "b");
+    Member slow = env().startNonAckingMember(place);
     env().awaitTexts(slow, "a", "b");
     slow.setPollSize(0);
     Duration longer = fixture().lease().multipliedBy(3).dividedBy(2);
     boolean disturbed = env().holdsWithin(longer, () -> slow.arrivals().size() > 2);
-    assertFalse(disturbed, () -> "something came while nothing was wanted: " + slow.texts());
+    assertFalse(
+        disturbed, () -> "something came while nothing was wanted: " + slow.receivedTexts());
     assertTrue(slow.accept(slow.latestArrival("a")), "a is still ours");
     assertTrue(slow.accept(slow.latestArrival("b")), "b is still ours");
     slow.close();
-    assertOnlySentinelIsLeft(place);
+    assertNothingIsRedelivered(place);
   }
 
   @Test
@@ -117,9 +123,10 @@ abstract class SharingConformance extends SettlingConformance {
     env()
         .await(
             "all of " + round.sentTexts().size(),
-            () -> env().firstArrivals().size() >= round.sentTexts().size(),
-            () -> env().firstArrivals().size() + " of them");
-    assertEquals(Round.groupByKey(round.sentTexts()), Round.groupByKey(env().firstArrivals()));
+            () -> env().distinctReceivedTexts().size() >= round.sentTexts().size(),
+            () -> env().distinctReceivedTexts().size() + " of them");
+    assertEquals(
+        Round.groupByKey(round.sentTexts()), Round.groupByKey(env().distinctReceivedTexts()));
   }
 
   @Test
@@ -139,8 +146,8 @@ abstract class SharingConformance extends SettlingConformance {
   @Test
   final void aLaneHasOneOwnerDuringItsHandOver() {
     Place place = env().createTopic(2);
-    env().storeTexts(place, 0, "a");
-    env().storeTexts(place, 1, "b");
+    env().sendTextsAndConfirm(place, 0, "a");
+    env().sendTextsAndConfirm(place, 1, "b");
     SlowHandOver first = new SlowHandOver(env());
     Member second;
     try (Subscription subscription = env().transport().subscribe(place.subscriptionSpec(), first)) {
@@ -148,7 +155,7 @@ abstract class SharingConformance extends SettlingConformance {
           subscription.holdsLanesAlone(), "Nothing to show: members share lanes");
       env().awaitDelivery(subscription);
       env().awaitDelivery(subscription);
-      second = env().startHoldingMember(place);
+      second = env().startNonAckingMember(place);
       // A broker that takes no lane from a living member hands over only when it leaves.
       env()
           .holdsWithin(
@@ -157,9 +164,9 @@ abstract class SharingConformance extends SettlingConformance {
                 subscription.poll(1, Duration.ofMillis(50));
                 return first.hasHandedOver() && !second.arrivals().isEmpty();
               });
-      first.recordSharedLanes();
+      first.recordLanesWithTwoOwners();
     }
-    assertEquals(Set.of(), first.sharedLanes(), "lanes that two members owned at once");
+    assertEquals(Set.of(), first.lanesWithTwoOwners(), "lanes that two members owned at once");
     env().awaitTexts(second, "a", "b");
   }
 
@@ -186,13 +193,13 @@ abstract class SharingConformance extends SettlingConformance {
   }
 
   /**
-   * The lateness must be longer than the redelivery of a crashed member's messages takes, on
-   * brokers without lanes of members.
+   * On brokers that do not assign lanes to members, a subscription's maximum lateness must exceed
+   * the time until the messages of a crashed member are redelivered.
    */
   @Test
   final void latenessIsPositiveBoundedAndNeverChanges() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a");
+    env().sendTextsAndConfirm(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
       Duration before = Capabilities.lossFacts(subscription).maxLateness();
       env().awaitAndAcceptOne(subscription);
@@ -208,21 +215,23 @@ abstract class SharingConformance extends SettlingConformance {
   @Test
   final void pollNeverExceedsItsMax() {
     Place place = env().createTopic(2);
-    env().storeTexts(place, 0, Samples.numberedTexts("a", 20));
-    env().storeTexts(place, 1, Samples.numberedTexts("b", 20));
+    env().sendTextsAndConfirm(place, 0, Samples.numberedTexts("a", 20));
+    env().sendTextsAndConfirm(place, 1, Samples.numberedTexts("b", 20));
     Set<String> got = new TreeSet<>();
     try (Subscription subscription = env().subscribe(place)) {
       env()
           .await(
               "40 messages",
-              () -> got.addAll(pollAtMost(subscription, 3)) && got.size() == 40,
+              () -> got.addAll(pollAndAcceptAtMost(subscription, 3)) && got.size() == 40,
               got::size);
     }
   }
 
-  private static List<String> pollAtMost(Subscription subscription, int max) {
-    List<Delivery> some = subscription.poll(max, Duration.ofMillis(100));
-    assertTrue(some.size() <= max, some.size() + " deliveries instead of at most " + max);
+  private static List<String> pollAndAcceptAtMost(Subscription subscription, int maxDeliveries) {
+    List<Delivery> some = subscription.poll(maxDeliveries, Duration.ofMillis(100));
+    assertTrue(
+        some.size() <= maxDeliveries,
+        some.size() + " deliveries instead of at most " + maxDeliveries);
     some.forEach(subscription::accept);
     return some.stream().map(delivery -> new String(delivery.body(), UTF_8)).toList();
   }
@@ -230,7 +239,7 @@ abstract class SharingConformance extends SettlingConformance {
   @Test
   final void pollOfZeroReturnsNone() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a", "b");
+    env().sendTextsAndConfirm(place, 0, "a", "b");
     try (Subscription subscription = env().subscribe(place)) {
       env().awaitAndAcceptOne(subscription);
       for (int i = 0; i < 10; i++) {
@@ -243,12 +252,12 @@ abstract class SharingConformance extends SettlingConformance {
   @Test
   final void pollKeepsItsTimeout() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a");
+    env().sendTextsAndConfirm(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
       env().awaitAndAcceptOne(subscription);
-      assertEquals(List.of(), pollEmpty(place, subscription, Duration.ZERO));
+      assertEquals(List.of(), pollExpectingTimeout(place, subscription, Duration.ZERO));
       long start = System.nanoTime();
-      assertEquals(List.of(), pollEmpty(place, subscription, Duration.ofSeconds(1)));
+      assertEquals(List.of(), pollExpectingTimeout(place, subscription, Duration.ofSeconds(1)));
       long waited = NANOSECONDS.toMillis(System.nanoTime() - start);
       assertTrue(waited >= 500, "a poll of 1 s gave up after " + waited + " ms");
     }
@@ -258,28 +267,29 @@ abstract class SharingConformance extends SettlingConformance {
    * Polls while there is no message. A poll that exceeds its timeout receives a late message in the
    * end, and the test fails.
    */
-  private List<Delivery> pollEmpty(Place place, Subscription subscription, Duration timeout) {
+  private List<Delivery> pollExpectingTimeout(
+      Place place, Subscription subscription, Duration timeout) {
     return env()
         .callExpectingNoBlock(
             "An empty poll of " + timeout,
-            () -> env().storeTexts(place, 0, "late"),
+            () -> env().sendTextsAndConfirm(place, 0, "late"),
             () -> subscription.poll(10, timeout));
   }
 
   @Test
   final void anInterruptEndsThePollAndStaysSet() {
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a");
+    env().sendTextsAndConfirm(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
       env().awaitAndAcceptOne(subscription);
       Thread poller = Thread.currentThread();
       CompletableFuture<Void> alarm =
           CompletableFuture.runAsync(
               poller::interrupt, CompletableFuture.delayedExecutor(300, MILLISECONDS));
-      assertEquals(List.of(), pollEmpty(place, subscription, Duration.ofHours(1)));
+      assertEquals(List.of(), pollExpectingTimeout(place, subscription, Duration.ofHours(1)));
       alarm.join();
       assertTrue(Thread.interrupted(), "the flag was cleared");
-      env().storeTexts(place, 0, "b");
+      env().sendTextsAndConfirm(place, 0, "b");
       env().awaitAndAcceptOne(subscription);
     } finally {
       boolean cleared = Thread.interrupted();

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
  * }</pre>
  */
 public abstract class SqlSessionConformance {
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its SQL store. */
   protected SqlSessionConformance() {}
 
   /** A database with the store's tables. All of its sessions must start with the same settings. */
@@ -74,7 +74,7 @@ public abstract class SqlSessionConformance {
     use(
         VanishingNode.afterEachStatement(
             supportedDatabaseOrSkip(),
-            connection -> limited.add(VanishingNode.hasIdleLimit(connection))));
+            connection -> limited.add(VanishingNode.hasIdleTransactionTimeout(connection))));
     assumeTrue(!limited.isEmpty(), "The store ran no prepared statement in a transaction");
     assertFalse(
         limited.contains(false),

@@ -35,7 +35,7 @@ public abstract class TopicFaults extends Conformance {
   private static final int LANES = 4;
   private static final int KEYS = 16;
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its broker. */
   protected TopicFaults() {}
 
   /** A topic with a consumer and its handled messages. */
@@ -68,10 +68,11 @@ public abstract class TopicFaults extends Conformance {
   /**
    * Sends one message for each key, each until it is CONFIRMED, and waits until they are handled.
    */
-  private void sendAndAwait(Setup setup, ReliableProducer producer, String text) {
+  private void sendToEachKeyAndAwaitHandled(
+      Setup setup, ReliableProducer producer, String textPrefix) {
     Set<String> confirmed = new TreeSet<>();
     for (int key = 0; key < KEYS; key++) {
-      String sent = text + key;
+      String sent = textPrefix + key;
       Message message = Message.to(setup.place.topic()).key("k" + key).text(sent);
       env()
           .await(
@@ -87,17 +88,17 @@ public abstract class TopicFaults extends Conformance {
             () -> setup.handled + " and " + setup.consumer.health());
   }
 
-  private void assertRecreatedTopicIsUsed(int lanes) {
+  private void assertRecreatedTopicIsUsed(int newLaneCount) {
     Setup setup = createTopicAndConsumer();
     Place place = setup.place;
     ReliableProducer producer = openProducer(setup);
-    sendAndAwait(setup, producer, "before");
+    sendToEachKeyAndAwaitHandled(setup, producer, "before");
     Assumptions.assumeTrue(
         fixture().deleteTopic(place.topic()), "this fixture cannot delete a topic");
-    TopicSpec again = new TopicSpec(place.topic(), lanes, place.groups());
+    TopicSpec again = new TopicSpec(place.topic(), newLaneCount, place.groups());
     env().connect(fixture().config()).admin().ensure(again);
-    sendAndAwait(setup, producer, "after");
-    sendAndAwait(setup, openProducer(setup), "by a new producer");
+    sendToEachKeyAndAwaitHandled(setup, producer, "after");
+    sendToEachKeyAndAwaitHandled(setup, openProducer(setup), "by a new producer");
   }
 
   @Test
@@ -119,10 +120,10 @@ public abstract class TopicFaults extends Conformance {
   final void aGroupThatIsDeletedIsCreatedAgain() {
     Setup setup = createTopicAndConsumer();
     ReliableProducer producer = openProducer(setup);
-    sendAndAwait(setup, producer, "before");
+    sendToEachKeyAndAwaitHandled(setup, producer, "before");
     Assumptions.assumeTrue(
         fixture().deleteGroup(setup.place.topic(), setup.place.group()),
         "this fixture cannot delete a group");
-    sendAndAwait(setup, producer, "after");
+    sendToEachKeyAndAwaitHandled(setup, producer, "after");
   }
 }

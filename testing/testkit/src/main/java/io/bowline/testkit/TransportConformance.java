@@ -69,7 +69,7 @@ import org.junit.jupiter.api.Test;
  * class.
  */
 public abstract class TransportConformance extends SelectingConformance {
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its transport. */
   protected TransportConformance() {}
 
   @Test
@@ -86,7 +86,7 @@ public abstract class TransportConformance extends SelectingConformance {
     }
     broker.kill();
     broker.heal();
-    sends.values().removeIf(send -> !env().isConfirmed(send));
+    sends.values().removeIf(send -> !env().awaitWhetherConfirmed(send));
     Member member = env().startAcceptingMember(place);
     env().awaitTexts(member, sends.keySet().toArray(String[]::new));
   }
@@ -110,8 +110,8 @@ public abstract class TransportConformance extends SelectingConformance {
   final void aDeliveryFromBeforeARestartSettlesTrulyOrNotAtAll() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     Place place = env().createTopic(2);
-    Member member = env().startHoldingMember(place);
-    env().storeTexts(place, 0, "held");
+    Member member = env().startNonAckingMember(place);
+    env().sendTextsAndConfirm(place, 0, "held");
     env().awaitTexts(member, "held");
     Arrival held = member.latestArrival("held");
     broker.kill();
@@ -123,7 +123,7 @@ public abstract class TransportConformance extends SelectingConformance {
     assertFalse(lostBefore && accepted, "its lane was lost before it was accepted");
     member.close();
     boolean settled = accepted && !member.lostLanes().contains(0);
-    env().storeTexts(place, 0, "sentinel");
+    env().sendTextsAndConfirm(place, 0, "sentinel");
     Member next = env().startAcceptingMember(place);
     env().awaitTexts(next, "sentinel");
     if (settled) {
@@ -138,7 +138,7 @@ public abstract class TransportConformance extends SelectingConformance {
   final void aPauseEndsNoSubscription() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
     Place place = env().createTopic(1);
-    env().storeTexts(place, 0, "a");
+    env().sendTextsAndConfirm(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
       env().awaitAndAcceptOne(subscription);
       broker.pause();
@@ -236,7 +236,7 @@ public abstract class TransportConformance extends SelectingConformance {
     Place place = env().createTopic(3);
     TopicSpec spec = TopicSpec.of(place.topic()).groups(place.group());
     assertEquals(3, env().transport().lanes(place.topic()));
-    env().storeTexts(place, 2, "kept");
+    env().sendTextsAndConfirm(place, 2, "kept");
     env().transport().admin().ensure(spec.lanes(3));
     TransportException failure =
         assertThrows(
@@ -253,11 +253,14 @@ public abstract class TransportConformance extends SelectingConformance {
     BrokerAdmin admin = env().transport().admin();
     List<Part> planned = admin.plan(spec).parts();
     assertTrue(planned.stream().allMatch(part -> part.state() == State.MISSING), planned::toString);
-    assertTrue(hasPart(planned, "topic " + topic), planned::toString);
-    assertTrue(hasPart(planned, "topic " + topic + "-dead"), planned::toString);
+    assertTrue(hasBrokerResource(planned, "topic " + topic), planned::toString);
+    assertTrue(hasBrokerResource(planned, "topic " + topic + "-dead"), planned::toString);
     assertEquals(planned, admin.plan(spec).parts(), "the first plan made something");
     List<Part> made = admin.ensure(spec).parts();
-    assertEquals(partNames(planned), partNames(made), "other things were made than were planned");
+    assertEquals(
+        brokerResourceNames(planned),
+        brokerResourceNames(made),
+        "other things were made than were planned");
     assertTrue(made.stream().allMatch(part -> part.state() == State.MADE), made::toString);
     Provisioning after = admin.plan(spec);
     assertTrue(after.isAsAsked(), after::toString);
@@ -282,12 +285,12 @@ public abstract class TransportConformance extends SelectingConformance {
     assertEquals(3, env().transport().lanes(dead.topic()));
   }
 
-  private static Set<String> partNames(List<Part> parts) {
+  private static Set<String> brokerResourceNames(List<Part> parts) {
     return parts.stream().map(Part::what).collect(Collectors.toSet());
   }
 
-  private static boolean hasPart(List<Part> parts, String what) {
-    return partNames(parts).contains(what);
+  private static boolean hasBrokerResource(List<Part> parts, String resourceName) {
+    return brokerResourceNames(parts).contains(resourceName);
   }
 
   @Test
@@ -300,8 +303,8 @@ public abstract class TransportConformance extends SelectingConformance {
     Place similar = new Place(place.topic() + "-0", List.of(place.group() + "-0"));
     transport.admin().ensure(new TopicSpec(similar.topic(), 2, similar.groups()));
     transport.lanes(similar.topic());
-    env().storeTexts(place, 0, "deleted");
-    env().storeTexts(similar, 0, "spared");
+    env().sendTextsAndConfirm(place, 0, "deleted");
+    env().sendTextsAndConfirm(similar, 0, "spared");
 
     TopicSpec spec = new TopicSpec(place.topic(), 2, place.groups());
     deleting.orElseThrow().delete(spec);

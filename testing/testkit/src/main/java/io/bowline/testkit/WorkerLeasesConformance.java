@@ -50,10 +50,10 @@ public abstract class WorkerLeasesConformance {
   private static final WorkerRange OTHER_WORKER = new WorkerRange(4, 4);
   private static final WorkerRange SENTINEL_WORKER = new WorkerRange(100, 100);
 
-  private final String name = "ids-" + UUID.randomUUID();
-  private long lastReservedTime = 1_000;
+  private final String workerPoolName = "ids-" + UUID.randomUUID();
+  private long lastReservedIdTimestamp = 1_000;
 
-  /** For subclasses. */
+  /** Lets a subclass run these tests against its store of worker leases. */
   protected WorkerLeasesConformance() {}
 
   /**
@@ -70,17 +70,18 @@ public abstract class WorkerLeasesConformance {
   }
 
   private WorkerLeases openStore() {
-    return open(name);
+    return open(workerPoolName);
   }
 
-  private static LeaseTerms termsReserving(Duration length, long from, long upTo) {
-    return new LeaseTerms(length, NO_COOL_DOWN, from, upTo);
+  private static LeaseTerms termsReservingTimestamps(Duration leaseDuration, long from, long upTo) {
+    return new LeaseTerms(leaseDuration, NO_COOL_DOWN, from, upTo);
   }
 
-  /** Terms for a time that was never used. */
-  private LeaseTerms freshTerms(Duration length, Duration coolDown) {
-    lastReservedTime += 2;
-    return new LeaseTerms(length, coolDown, lastReservedTime, lastReservedTime + 1);
+  /** Returns lease terms that reserve id timestamps which no earlier call has reserved. */
+  private LeaseTerms termsWithUnusedTimestamps(Duration leaseDuration, Duration coolDown) {
+    lastReservedIdTimestamp += 2;
+    return new LeaseTerms(
+        leaseDuration, coolDown, lastReservedIdTimestamp, lastReservedIdTimestamp + 1);
   }
 
   private static Optional<WorkerLease> tryTakeLease(
@@ -89,7 +90,8 @@ public abstract class WorkerLeasesConformance {
   }
 
   private WorkerLease takeLeaseOrFail(WorkerLeases store, WorkerRange range, Duration length) {
-    return tryTakeLease(store, range, freshTerms(length, NO_COOL_DOWN)).orElseThrow();
+    return tryTakeLease(store, range, termsWithUnusedTimestamps(length, NO_COOL_DOWN))
+        .orElseThrow();
   }
 
   private WorkerLease takeWhenFree(WorkerLeases store, WorkerRange range) {
@@ -98,7 +100,7 @@ public abstract class WorkerLeasesConformance {
         patience(),
         range + " is free",
         () ->
-            tryTakeLease(store, range, freshTerms(HOUR, NO_COOL_DOWN))
+            tryTakeLease(store, range, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
                 .map(taken::add)
                 .orElse(false),
         () -> "that it is held");
@@ -106,16 +108,18 @@ public abstract class WorkerLeasesConformance {
   }
 
   /** Returns when all short leases have expired by the store's clock. */
-  private void awaitShortLeases(WorkerLeases store) {
+  private void awaitShortLeaseExpiry(WorkerLeases store) {
     takeLeaseOrFail(store, SENTINEL_WORKER, ONE_MILLISECOND);
-    store.giveBack(takeWhenFree(store, SENTINEL_WORKER), freshTerms(ONE_MILLISECOND, NO_COOL_DOWN));
+    store.giveBack(
+        takeWhenFree(store, SENTINEL_WORKER),
+        termsWithUnusedTimestamps(ONE_MILLISECOND, NO_COOL_DOWN));
   }
 
-  private static void assertElapsedAtLeast(Duration least, long beganNanos) {
+  private static void assertElapsedAtLeast(Duration minElapsed, long beganNanos) {
     long took = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
     assertTrue(
-        took + CLOCK_TOLERANCE_MILLIS >= least.toMillis(),
-        () -> "after " + took + " ms, not " + least);
+        took + CLOCK_TOLERANCE_MILLIS >= minElapsed.toMillis(),
+        () -> "after " + took + " ms, not " + minElapsed);
   }
 
   @Test
@@ -128,7 +132,8 @@ public abstract class WorkerLeasesConformance {
     }
     assertEquals(Set.of(1_021, 1_022, 1_023), workers);
     assertTrue(
-        tryTakeLease(store, three, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(), "all are held");
+        tryTakeLease(store, three, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
+        "all are held");
     assertEquals(0, takeLeaseOrFail(store, new WorkerRange(0, 0), HOUR).worker());
   }
 
@@ -136,7 +141,9 @@ public abstract class WorkerLeasesConformance {
   final void aLeaseNamesItsHolder() {
     String owner = UUID.randomUUID().toString();
     WorkerLease lease =
-        openStore().take(ONE_WORKER, owner, freshTerms(HOUR, NO_COOL_DOWN)).orElseThrow();
+        openStore()
+            .take(ONE_WORKER, owner, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
+            .orElseThrow();
     assertEquals(new WorkerLease(3, owner), lease);
   }
 
@@ -144,30 +151,34 @@ public abstract class WorkerLeasesConformance {
   final void aLeaseExcludesOtherProcesses() {
     WorkerLease lease = takeLeaseOrFail(openStore(), ONE_WORKER, HOUR);
     assertTrue(
-        tryTakeLease(openStore(), ONE_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(openStore(), ONE_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
+            .isEmpty(),
         "it is held");
     assertTrue(
-        openStore().renew(lease, freshTerms(HOUR, NO_COOL_DOWN)),
+        openStore().renew(lease, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)),
         "its owner is known by the token alone");
   }
 
   @Test
   final void namesAreApart() {
     assertEquals(3, takeLeaseOrFail(openStore(), ONE_WORKER, HOUR).worker());
-    assertEquals(3, takeLeaseOrFail(open(name + "-other"), ONE_WORKER, HOUR).worker());
+    assertEquals(3, takeLeaseOrFail(open(workerPoolName + "-other"), ONE_WORKER, HOUR).worker());
   }
 
   @Test
   final void anUnrenewedWorkerIsFreeAfterLeaseAndCoolDown() {
     WorkerLeases store = openStore();
     long began = System.nanoTime();
-    assertTrue(tryTakeLease(store, OTHER_WORKER, freshTerms(ONE_MILLISECOND, HOUR)).isPresent());
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, freshTerms(SHORT_DURATION, SHORT_DURATION)).isPresent());
+        tryTakeLease(store, OTHER_WORKER, termsWithUnusedTimestamps(ONE_MILLISECOND, HOUR))
+            .isPresent());
+    assertTrue(
+        tryTakeLease(store, ONE_WORKER, termsWithUnusedTimestamps(SHORT_DURATION, SHORT_DURATION))
+            .isPresent());
     takeWhenFree(store, ONE_WORKER);
     assertElapsedAtLeast(SHORT_DURATION.multipliedBy(2), began);
     assertTrue(
-        tryTakeLease(store, OTHER_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(store, OTHER_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
         "its cool-down lasts an hour");
   }
 
@@ -176,10 +187,10 @@ public abstract class WorkerLeasesConformance {
     WorkerLeases store = openStore();
     WorkerLease kept = takeLeaseOrFail(store, ONE_WORKER, SHORT_DURATION);
     var left = takeLeaseOrFail(store, OTHER_WORKER, SHORT_DURATION);
-    assertTrue(store.renew(kept, freshTerms(HOUR, NO_COOL_DOWN)));
+    assertTrue(store.renew(kept, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)));
     assertEquals(left.worker(), takeWhenFree(store, OTHER_WORKER).worker());
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(store, ONE_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
         "it was renewed");
   }
 
@@ -189,12 +200,12 @@ public abstract class WorkerLeasesConformance {
     WorkerLease lease = takeLeaseOrFail(store, ONE_WORKER, HOUR);
     WorkerLease kept = takeLeaseOrFail(store, OTHER_WORKER, ONE_MILLISECOND);
     long began = System.nanoTime();
-    assertTrue(store.renew(kept, freshTerms(ONE_MILLISECOND, HOUR)));
-    assertTrue(store.renew(lease, freshTerms(SHORT_DURATION, SHORT_DURATION)));
+    assertTrue(store.renew(kept, termsWithUnusedTimestamps(ONE_MILLISECOND, HOUR)));
+    assertTrue(store.renew(lease, termsWithUnusedTimestamps(SHORT_DURATION, SHORT_DURATION)));
     takeWhenFree(store, ONE_WORKER);
     assertElapsedAtLeast(SHORT_DURATION.multipliedBy(2), began);
     assertTrue(
-        tryTakeLease(store, OTHER_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(store, OTHER_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
         "it was renewed for an hour");
   }
 
@@ -204,12 +215,12 @@ public abstract class WorkerLeasesConformance {
     WorkerLease lease = takeLeaseOrFail(store, ONE_WORKER, HOUR);
     WorkerLease other = takeLeaseOrFail(store, OTHER_WORKER, HOUR);
     long began = System.nanoTime();
-    store.giveBack(other, freshTerms(HOUR, HOUR));
-    store.giveBack(lease, freshTerms(HOUR, SHORT_DURATION));
+    store.giveBack(other, termsWithUnusedTimestamps(HOUR, HOUR));
+    store.giveBack(lease, termsWithUnusedTimestamps(HOUR, SHORT_DURATION));
     takeWhenFree(store, ONE_WORKER);
     assertElapsedAtLeast(SHORT_DURATION, began);
     assertTrue(
-        tryTakeLease(store, OTHER_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(store, OTHER_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
         "its cool-down lasts an hour");
   }
 
@@ -217,8 +228,8 @@ public abstract class WorkerLeasesConformance {
   final void aReleasedLeaseCannotBeRenewed() {
     WorkerLeases store = openStore();
     WorkerLease lease = takeLeaseOrFail(store, ONE_WORKER, HOUR);
-    store.giveBack(lease, freshTerms(HOUR, NO_COOL_DOWN));
-    assertFalse(store.renew(lease, freshTerms(HOUR, NO_COOL_DOWN)));
+    store.giveBack(lease, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN));
+    assertFalse(store.renew(lease, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)));
   }
 
   @Test
@@ -227,53 +238,63 @@ public abstract class WorkerLeasesConformance {
     WorkerLease lost = takeLeaseOrFail(store, ONE_WORKER, ONE_MILLISECOND);
     WorkerLease next = takeWhenFree(store, ONE_WORKER);
     assertFalse(
-        store.renew(lost, freshTerms(ONE_MILLISECOND, NO_COOL_DOWN)), "another owner has it");
-    store.giveBack(lost, freshTerms(ONE_MILLISECOND, NO_COOL_DOWN));
-    awaitShortLeases(store);
+        store.renew(lost, termsWithUnusedTimestamps(ONE_MILLISECOND, NO_COOL_DOWN)),
+        "another owner has it");
+    store.giveBack(lost, termsWithUnusedTimestamps(ONE_MILLISECOND, NO_COOL_DOWN));
+    awaitShortLeaseExpiry(store);
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, freshTerms(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(store, ONE_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
         "another owner still has it");
-    assertTrue(store.renew(next, freshTerms(HOUR, NO_COOL_DOWN)));
+    assertTrue(store.renew(next, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)));
   }
 
   @Test
   final void aTimeThatMayHaveBeenUsedIsNotUsedAgain() {
     WorkerLeases store = openStore();
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsReserving(ONE_MILLISECOND, 10_000, 20_000))
+        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(ONE_MILLISECOND, 10_000, 20_000))
             .isPresent());
-    awaitShortLeases(store);
+    awaitShortLeaseExpiry(store);
     assertTrue(
-        tryTakeLease(openStore(), ONE_WORKER, termsReserving(HOUR, 20_000, 30_000)).isEmpty(),
+        tryTakeLease(openStore(), ONE_WORKER, termsReservingTimestamps(HOUR, 20_000, 30_000))
+            .isEmpty(),
         "used up to 20,000");
-    assertTrue(tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 20_001, 30_000)).isPresent());
+    assertTrue(
+        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 20_001, 30_000))
+            .isPresent());
   }
 
   @Test
   final void afterAReleaseOnlyTheUsedTimeCounts() {
     WorkerLeases store = openStore();
     WorkerLease lease =
-        tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 10_000, 20_000)).orElseThrow();
-    store.giveBack(lease, termsReserving(HOUR, 15_000, 15_000));
-    awaitShortLeases(store);
+        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 10_000, 20_000))
+            .orElseThrow();
+    store.giveBack(lease, termsReservingTimestamps(HOUR, 15_000, 15_000));
+    awaitShortLeaseExpiry(store);
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 15_000, 30_000)).isEmpty(),
+        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 15_000, 30_000)).isEmpty(),
         "used up to 15,000");
-    assertTrue(tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 15_001, 30_000)).isPresent());
+    assertTrue(
+        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 15_001, 30_000))
+            .isPresent());
   }
 
   @Test
   final void renewalsRaiseTheReservedTimeAndNeverLowerIt() {
     WorkerLeases store = openStore();
     WorkerLease lease =
-        tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 10_000, 20_000)).orElseThrow();
-    assertTrue(store.renew(lease, termsReserving(HOUR, 10_000, 30_000)));
-    assertTrue(store.renew(lease, termsReserving(ONE_MILLISECOND, 10_000, 25_000)));
-    awaitShortLeases(store);
+        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 10_000, 20_000))
+            .orElseThrow();
+    assertTrue(store.renew(lease, termsReservingTimestamps(HOUR, 10_000, 30_000)));
+    assertTrue(store.renew(lease, termsReservingTimestamps(ONE_MILLISECOND, 10_000, 25_000)));
+    awaitShortLeaseExpiry(store);
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 30_000, 40_000)).isEmpty(),
+        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 30_000, 40_000)).isEmpty(),
         "used up to 30,000");
-    assertTrue(tryTakeLease(store, ONE_WORKER, termsReserving(HOUR, 30_001, 40_000)).isPresent());
+    assertTrue(
+        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 30_001, 40_000))
+            .isPresent());
   }
 
   @Test
@@ -281,23 +302,26 @@ public abstract class WorkerLeasesConformance {
     WorkerLeases store = openStore();
     WorkerRange both = new WorkerRange(ONE_WORKER.first(), ONE_WORKER.first() + 1);
     WorkerLease ahead =
-        tryTakeLease(store, both, termsReserving(ONE_MILLISECOND, 10_000, 1_000_000)).orElseThrow();
+        tryTakeLease(store, both, termsReservingTimestamps(ONE_MILLISECOND, 10_000, 1_000_000))
+            .orElseThrow();
     WorkerLease other =
-        tryTakeLease(store, both, termsReserving(ONE_MILLISECOND, 10_000, 20_000)).orElseThrow();
+        tryTakeLease(store, both, termsReservingTimestamps(ONE_MILLISECOND, 10_000, 20_000))
+            .orElseThrow();
     assertNotEquals(ahead.worker(), other.worker(), "used up to 1,000,000");
-    awaitShortLeases(store);
+    awaitShortLeaseExpiry(store);
     WorkerLease next =
-        tryTakeLease(store, both, termsReserving(HOUR, 30_000, 40_000)).orElseThrow();
+        tryTakeLease(store, both, termsReservingTimestamps(HOUR, 30_000, 40_000)).orElseThrow();
     assertEquals(other.worker(), next.worker(), "not " + ahead.worker());
   }
 
   @Test
   final void manyAtOnceGetDifferentWorkerIds() throws Exception {
     WorkerRange range = new WorkerRange(10, 9 + THREADS * THREADS);
-    LeaseTerms terms = freshTerms(HOUR, NO_COOL_DOWN);
+    LeaseTerms terms = termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN);
     List<WorkerLeases> stores = Stream.generate(this::openStore).limit(THREADS).toList();
     List<Integer> all =
-        Concurrently.collect(THREADS, thread -> takeWorkerIds(stores.get(thread), range, terms));
+        Concurrently.callAllAndFlatten(
+            THREADS, thread -> takeWorkerIds(stores.get(thread), range, terms));
     assertEquals(THREADS * THREADS, Set.copyOf(all).size());
   }
 

@@ -66,12 +66,12 @@ final class BrokenIsolation {
     }
 
     @Override
-    boolean hasDefaultLimits() {
+    boolean usesDefaultConsumerLimits() {
       return false;
     }
 
     @Override
-    Optional<BrokerFault> slowLink() {
+    Optional<BrokerFault> bandwidthLimitFault() {
       return Optional.of(link);
     }
   }

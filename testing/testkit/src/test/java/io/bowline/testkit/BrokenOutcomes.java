@@ -43,7 +43,7 @@ final class BrokenOutcomes {
     }
 
     @Override
-    int speedFactor() {
+    int durationDivisor() {
       return 5;
     }
 

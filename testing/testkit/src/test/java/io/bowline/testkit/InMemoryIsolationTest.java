@@ -21,7 +21,7 @@ final class InMemoryIsolationTest extends IsolationConformance {
   }
 
   @Override
-  Optional<BrokerFault> slowLink() {
+  Optional<BrokerFault> bandwidthLimitFault() {
     return Optional.of(link);
   }
 }

@@ -99,13 +99,13 @@ final class MovingProducersTest {
     transport.frozen = true;
     grow(4);
     grow(8);
-    assertEquals(0, topic.sendRound(producer));
+    assertEquals(0, topic.sendRoundAndGetSlowKeyLane(producer));
     transport.frozen = false;
-    topic.sendUntilMoved(producer, 8);
+    topic.sendUntilLaneCountIsUsed(producer, 8);
 
     topic.startMember();
     topic.awaitWaitingLanes(3);
-    topic.assertInOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.place.group());
     assertTrue(topic.metricSum("bowline.consumer.misplaced") > 0);
   }
 
@@ -113,7 +113,7 @@ final class MovingProducersTest {
   void aProducerThatCannotWriteItsFencesContinuesWithItsOldLanes() {
     ReliableProducer producer =
         topic.producerBuilder(new FreezingGrowth(env.transport(), OFTEN)).open();
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
     AtomicInteger failures = new AtomicInteger();
     broker.failMatching(message -> message.lane() == 3 && failures.incrementAndGet() > 0);
     Growable growth = env.transport().capability(Growable.class).orElseThrow();
@@ -121,12 +121,12 @@ final class MovingProducersTest {
     growth.advance(topic.name(), new Growth(2, 4, Growth.State.MOVING));
     Patience.until("a fence has failed", () -> failures.get() > 0);
 
-    assertEquals(0, topic.sendRound(producer));
+    assertEquals(0, topic.sendRoundAndGetSlowKeyLane(producer));
     broker.failMatching(message -> false);
-    topic.sendUntilMoved(producer, 4);
+    topic.sendUntilLaneCountIsUsed(producer, 4);
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.assertInOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.place.group());
   }
 
   @Test
@@ -152,16 +152,16 @@ final class MovingProducersTest {
           }
         };
     ReliableProducer producer = topic.producerBuilder(lagging).open();
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
     broker.addLanes(topic.name(), 4);
-    topic.sendUntilMoved(producer, 4);
+    topic.sendUntilLaneCountIsUsed(producer, 4);
 
     lags.set(true);
     Patience.until(
         "two failures have made the producer count the lanes",
         () -> {
           broker.failNext(1, Verdict.NOT_STORED);
-          assertEquals(2, topic.sendRound(producer));
+          assertEquals(2, topic.sendRoundAndGetSlowKeyLane(producer));
           return recounts.get() > 1;
         });
   }
@@ -176,15 +176,15 @@ final class MovingProducersTest {
     AtomicBoolean failed = new AtomicBoolean();
     broker.failMatching(
         message -> GrowingTopic.SLOW_KEY.equals(message.key()) && !failed.getAndSet(true));
-    CompletableFuture<BatchResult> first = producer.sendAll(topic.nextRound());
+    CompletableFuture<BatchResult> first = producer.sendAll(topic.nextMessageOfEachKey());
     grow(4);
     Patience.until("the producer has moved", () -> fences(2) > 1);
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
     assertEquals(List.of(), first.join().unconfirmed());
 
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.assertInOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.place.group());
   }
 
   @Test
@@ -192,7 +192,8 @@ final class MovingProducersTest {
     AtomicReference<Runnable> atNextRejection = new AtomicReference<>(() -> {});
     MeterRegistry meters = onRejection(() -> atNextRejection.getAndSet(() -> {}).run());
     ReliableProducer producer =
-        new ProducerBuilder(env.connected().telemetry(Telemetry.NONE.meters(meters)), "shop")
+        new ProducerBuilder(
+                env.defaultConnection().telemetry(Telemetry.NONE.meters(meters)), "shop")
             .window(10_000, 1_000)
             .maxBlock(Duration.ZERO)
             .open();
@@ -210,12 +211,12 @@ final class MovingProducersTest {
         () -> {
           broker.resume();
           grow(4);
-          topic.sendUntilMoved(producer, 4);
+          topic.sendUntilLaneCountIsUsed(producer, 4);
         });
 
     List<SendResult> results = producer.sendAll(batch).join().results();
 
-    assertEquals(2, topic.sendRound(producer));
+    assertEquals(2, topic.sendRoundAndGetSlowKeyLane(producer));
     assertEquals(Outcome.CONFIRMED, results.get(0).outcome());
     assertEquals(
         List.of(Outcome.REJECTED),
@@ -254,13 +255,13 @@ final class MovingProducersTest {
     env.awaitReceipt(producer.send(Message.to(topic.name()).text("opens the topic")));
     transport.frozen = true;
     grow(4);
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
     transport.frozen = false;
-    topic.sendUntilMoved(producer, 4);
+    topic.sendUntilLaneCountIsUsed(producer, 4);
 
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.assertInOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.place.group());
     assertEquals(1, topic.metricSum("bowline.producer.unprotected.moves"));
   }
 
@@ -276,18 +277,18 @@ final class MovingProducersTest {
         topic.producerBuilder(env.transport()).watermarks(Duration.ofMillis(200)).open();
     topic.releaseSlowMessage();
     topic.startMember();
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
 
     broker.addLanes(topic.name(), 5);
     Patience.until(
         "the producer has moved",
         () ->
-            topic.sendRound(producer) >= 0
+            topic.sendRoundAndGetSlowKeyLane(producer) >= 0
                 && topic.metricSum("bowline.producer.unprotected.moves") > 0);
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
     producer.close();
 
-    topic.awaitAll(topic.place.group());
+    topic.awaitAllHandled(topic.place.group());
     Patience.until("all is read", () -> broker.unaccepted(topic.name(), topic.place.group()) == 0);
     assertEquals(List.of(), topic.gapsAndSilences());
     assertEquals(5, broker.stored(topic.name()).stream().map(Outgoing::lane).distinct().count());
@@ -327,7 +328,7 @@ final class MovingProducersTest {
   @Test
   void theNumbersOfForgottenKeysDoNotStartAgainInTheirNewLanes() {
     ReliableProducer producer = topic.producerBuilder(env.transport()).open();
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
     List<Message> beyondMemory =
         IntStream.range(0, 110_000)
             .mapToObj(i -> Message.to(topic.name()).key("once-" + i).text("1"))
@@ -338,7 +339,7 @@ final class MovingProducersTest {
     }
     grow(4);
     Patience.until("the producer has moved", () -> fences(2) > 1);
-    assertEquals(2, topic.sendRound(producer));
+    assertEquals(2, topic.sendRoundAndGetSlowKeyLane(producer));
 
     numbersByKey()
         .forEach(
@@ -352,25 +353,25 @@ final class MovingProducersTest {
     StoredKeys stored = store.keys(topic.name(), topic.place.group());
     ReliableProducer producer = topic.producerBuilder(env.transport()).open();
     ReliableConsumer first = storing(store);
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
     grow(4);
-    topic.sendUntilMoved(producer, 4);
+    topic.sendUntilLaneCountIsUsed(producer, 4);
     awaitAcknowledged();
     first.close();
 
     storing(store); // it has seen no fence
-    topic.sendRound(producer);
+    topic.sendRoundAndGetSlowKeyLane(producer);
     grow(8);
-    topic.sendUntilMoved(producer, 8);
+    topic.sendUntilLaneCountIsUsed(producer, 8);
     awaitAcknowledged();
 
     assertEquals(List.of(), topic.finishedNumbers(GrowingTopic.SLOW_KEY));
     assertEquals(1, stored.summary().keys());
     topic.releaseSlowMessage();
     assertTrue(stored.retry(GrowingTopic.SLOW_KEY));
-    topic.assertInOrder(topic.place.group());
-    topic.sendRound(producer);
-    topic.assertInOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.sendRoundAndGetSlowKeyLane(producer);
+    topic.releaseAndAssertKeyOrder(topic.place.group());
   }
 
   @Test
@@ -383,12 +384,12 @@ final class MovingProducersTest {
     grow(4);
     storing(store);
     List<Message> forEachLane = Collections.nCopies(4, Message.to(topic.name()).text("no key"));
-    env.send("other", forEachLane);
+    env.sendByNewProducer("other", forEachLane);
     awaitAcknowledged();
 
-    topic.sendRound(late);
+    topic.sendRoundAndGetSlowKeyLane(late);
     transport.frozen = false;
-    topic.sendUntilMoved(late, 4);
+    topic.sendUntilLaneCountIsUsed(late, 4);
     awaitAcknowledged();
 
     assertEquals(List.of(), topic.finishedNumbers(GrowingTopic.SLOW_KEY));
@@ -403,14 +404,16 @@ final class MovingProducersTest {
     grow(4);
     topic.startMember();
     ReliableProducer dying =
-        new ProducerBuilder(env.connected(), "dying").watermarks(Duration.ofMillis(200)).open();
+        new ProducerBuilder(env.defaultConnection(), "dying")
+            .watermarks(Duration.ofMillis(200))
+            .open();
     env.addCleanup(() -> dying.close(Duration.ZERO));
     dying.sendAll(Collections.nCopies(4, Message.to(topic.name()).text("no key"))).join();
     Patience.until("each lane has a watermark", () -> lanesWithWatermarks() == 4);
     awaitAcknowledged();
-    topic.sendRound(late);
+    topic.sendRoundAndGetSlowKeyLane(late);
     transport.frozen = false;
-    topic.sendUntilMoved(late, 4);
+    topic.sendUntilLaneCountIsUsed(late, 4);
     topic.awaitWaitingLanes(1);
 
     int before = topic.gapsAndSilences().size();
@@ -450,7 +453,7 @@ final class MovingProducersTest {
         .retryStore(store, Duration.ofSeconds(1))
         .start(
             message -> {
-              if (topic.isSlow(message)) {
+              if (topic.isBlockedSlowMessage(message)) {
                 throw new IllegalStateException("not yet");
               }
               topic.recordFinished(group, message);
@@ -489,7 +492,7 @@ final class MovingProducersTest {
             task -> new Thread(task, "grow").start());
 
     Map<String, Integer> sent = new ConcurrentHashMap<>();
-    Concurrently.collect(
+    Concurrently.callAllAndFlatten(
         4, thread -> List.of(sendUntil(grown, thread, producer, sent, highestLane)));
 
     grown.join();

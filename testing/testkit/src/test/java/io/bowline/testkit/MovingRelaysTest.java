@@ -87,16 +87,16 @@ final class MovingRelaysTest {
     link.cut = true;
     beginGrowth();
     try (OutboxRelay moved = relay(outbox, NEVER)) {
-      relayed(topic.nextRound());
+      relayed(topic.nextMessageOfEachKey());
       assertEquals(outbox.lanes(), moved.lanes());
     }
     link.cut = false;
-    relayed(topic.nextRound());
+    relayed(topic.nextMessageOfEachKey());
 
     topic.startMember();
     topic.awaitWaitingLanes(0);
     assertEquals(List.of(2, 2), lanesOfSlowKey());
-    topic.assertInOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.place.group());
   }
 
   @Test
@@ -109,16 +109,16 @@ final class MovingRelaysTest {
       Patience.until(
           "the first relay has moved",
           () -> broker.stored(topic.name()).stream().anyMatch(stored -> stored.lane() == 2));
-      relayed(topic.nextRound());
+      relayed(topic.nextMessageOfEachKey());
       assertEquals(outbox.lanes(), unaware.lanes());
     }
     link.cut = false;
-    relayed(topic.nextRound());
+    relayed(topic.nextMessageOfEachKey());
 
     assertEquals(List.of(0, 2), lanesOfSlowKey());
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.assertInOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.place.group());
   }
 
   @Test
@@ -128,7 +128,7 @@ final class MovingRelaysTest {
     Patience.until(
         "the relay has moved",
         () -> {
-          relayed(topic.nextRound());
+          relayed(topic.nextMessageOfEachKey());
           return lanesOfSlowKey().contains(2);
         });
 
@@ -142,12 +142,12 @@ final class MovingRelaysTest {
     Supplier<String> reasons = () -> String.join("\n", relay.health().reasons());
     Patience.until("no lane is reported", () -> !reasons.get().contains(topic.name()));
     broker.failMatching(message -> message.lane() == lane);
-    outbox.append(topic.nextRound());
+    outbox.append(topic.nextMessageOfEachKey());
     Patience.until("a lane is reported", () -> reasons.get().contains(topic.name()));
     String reported = reasons.get();
     broker.failMatching(message -> false);
     relay.retryNow();
-    relayed(topic.nextRound());
+    relayed(topic.nextMessageOfEachKey());
     return reported;
   }
 

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 /** A link to an in-memory broker that passes sends at a fixed rate while it is slow, in order. */
 final class SlowLink implements BrokerFault {
   private static final long NANOS_PER_SEND =
-      TimeUnit.SECONDS.toNanos(1) / SendIsolationConformance.BODIES_PER_SECOND;
+      TimeUnit.SECONDS.toNanos(1) / SendIsolationConformance.SLOW_LINK_BODIES_PER_SECOND;
 
   private final Queue<Runnable> waiting = new ArrayDeque<>();
   private boolean slow;

@@ -25,7 +25,7 @@ public final class SuppliedLogin implements AuthenticateCallbackHandler {
 
   private record Source(Supplier<Credentials> credentials) {}
 
-  private volatile @Nullable Source source;
+  private volatile @Nullable Source credentialsSource;
 
   /**
    * The credentials whose user name was last sent. SCRAM asks for the password a round trip after
@@ -34,7 +34,7 @@ public final class SuppliedLogin implements AuthenticateCallbackHandler {
   private volatile @Nullable Credentials loginCredentials;
 
   /** The settings that make a client log in with these credentials. */
-  public static Map<String, Object> settings(Supplier<Credentials> credentials) {
+  public static Map<String, Object> toClientSettings(Supplier<Credentials> credentials) {
     return Map.of(
         SaslConfigs.SASL_CLIENT_CALLBACK_HANDLER_CLASS,
         SuppliedLogin.class,
@@ -45,14 +45,14 @@ public final class SuppliedLogin implements AuthenticateCallbackHandler {
   @Override
   public void configure(
       Map<String, ?> settings, String mechanism, List<AppConfigurationEntry> jaas) {
-    source = (Source) settings.get(SUPPLIER_SETTING);
+    credentialsSource = (Source) settings.get(SUPPLIER_SETTING);
   }
 
   @Override
   public void handle(Callback[] callbacks) throws UnsupportedCallbackException {
     for (Callback callback : callbacks) {
       if (callback instanceof NameCallback name) {
-        Credentials current = Objects.requireNonNull(source).credentials.get();
+        Credentials current = Objects.requireNonNull(credentialsSource).credentials.get();
         loginCredentials = current;
         name.setName(current.user());
       } else if (callback instanceof PasswordCallback password) {

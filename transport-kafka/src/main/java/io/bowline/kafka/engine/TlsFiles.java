@@ -38,7 +38,7 @@ public final class TlsFiles {
   /** Everything that a TLS context is made from. */
   private record Source(Map<String, Object> settings, List<ByteBuffer> contents) {}
 
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * The TLS settings of the newest client, which may have a newer password from a config provider.
@@ -54,19 +54,19 @@ public final class TlsFiles {
    * Returns the client settings that enable reloading. Empty if the user configured no store files,
    * or an SSL engine factory of their own.
    */
-  public static Map<String, Object> settings(Map<String, String> user) {
+  public static Map<String, Object> reloadingSettings(Map<String, String> userProperties) {
     String factory = SslConfigs.SSL_ENGINE_FACTORY_CLASS_CONFIG;
-    return user.containsKey(factory)
-            || STORE_LOCATION_SETTINGS.stream().noneMatch(user::containsKey)
+    return userProperties.containsKey(factory)
+            || STORE_LOCATION_SETTINGS.stream().noneMatch(userProperties::containsKey)
         ? Map.of()
         : Map.of(factory, Engines.class, TLS_FILES_SETTING, new TlsFiles());
   }
 
-  private synchronized void configure(Map<String, ?> ofClient) {
+  private synchronized void configure(Map<String, ?> clientSettings) {
     settings = new HashMap<>();
-    for (String name : ofClient.keySet()) {
+    for (String name : clientSettings.keySet()) {
       if (name.startsWith("ssl.") || name.startsWith("security.")) {
-        settings.put(name, ofClient.get(name));
+        settings.put(name, clientSettings.get(name));
       }
     }
     var unused = reloadIfChanged();
@@ -94,7 +94,7 @@ public final class TlsFiles {
       if (loadedFactory == null) {
         throw e;
       }
-      if (warnings.allows("load")) {
+      if (warningThrottle.allows("load")) {
         // The exception's message is not logged, since it may quote a part of a key.
         LOG.warn(
             "Loading the changed certificates in {} failed with {}, so new connections to Kafka use"
@@ -160,7 +160,7 @@ public final class TlsFiles {
     }
 
     @Override
-    public boolean shouldBeRebuilt(Map<String, Object> next) {
+    public boolean shouldBeRebuilt(Map<String, Object> newSettings) {
       return false;
     }
 

@@ -23,9 +23,9 @@ import java.util.concurrent.locks.LockSupport;
 /** The transaction outbox of gruelbox, flushed by 16 threads; this version keeps no order. */
 public final class GruelboxOutbox implements AutoCloseable {
   private static final int THREADS = 16;
-  private static final int AT_ONCE = 500;
-  private static final int FLUSHED_AT_ONCE = 4_096;
-  private static final Duration NOT_AGAIN = Duration.ofMinutes(30);
+  private static final int SENDS_PER_TRANSACTION = 500;
+  private static final int FLUSH_BATCH_SIZE = 4_096;
+  private static final Duration RETRY_INTERVAL = Duration.ofMinutes(30);
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final HikariDataSource pool;
@@ -35,11 +35,12 @@ public final class GruelboxOutbox implements AutoCloseable {
   private final TransactionOutbox outbox;
   private volatile boolean draining;
 
-  /** Opens it with the settings hosts, topic and database. */
+  /** Opens the outbox with the settings hosts, topic and database. */
   public GruelboxOutbox(Map<String, String> settings) {
     HikariConfig config = new HikariConfig();
     config.setJdbcUrl(settings.getOrDefault("database", ""));
-    config.setDriverClassName("org.postgresql.Driver"); // of a class loader of its own
+    // The driver must be named, because this module has its own class loader.
+    config.setDriverClassName("org.postgresql.Driver");
     config.setMaximumPoolSize(THREADS + 1);
     this.pool = new HikariDataSource(config);
     this.sends = new Sends(settings);
@@ -50,8 +51,8 @@ public final class GruelboxOutbox implements AutoCloseable {
             .transactionManager(transactions)
             .persistor(Persistor.forDialect(Dialect.POSTGRESQL_9))
             .instantiator(Instantiator.using(type -> sends))
-            .attemptFrequency(NOT_AGAIN)
-            .flushBatchSize(FLUSHED_AT_ONCE)
+            .attemptFrequency(RETRY_INTERVAL)
+            .flushBatchSize(FLUSH_BATCH_SIZE)
             .submitter(
                 (entry, work) -> {
                   if (draining) {
@@ -63,10 +64,10 @@ public final class GruelboxOutbox implements AutoCloseable {
 
   /** Schedules this many sends without starting them. */
   public void fill(int messages) throws SQLException {
-    execute("truncate txno_outbox");
-    for (int from = 0; from < messages; from += AT_ONCE) {
+    executeSql("truncate txno_outbox");
+    for (int from = 0; from < messages; from += SENDS_PER_TRANSACTION) {
       int begin = from;
-      int end = Math.min(messages, from + AT_ONCE);
+      int end = Math.min(messages, from + SENDS_PER_TRANSACTION);
       transactions.inTransaction(
           () -> {
             for (int number = begin; number < end; number++) {
@@ -74,7 +75,8 @@ public final class GruelboxOutbox implements AutoCloseable {
             }
           });
     }
-    execute("update txno_outbox set nextattempttime = now() - interval '1 hour'"); // all are due
+    // Makes all rows due.
+    executeSql("update txno_outbox set nextattempttime = now() - interval '1 hour'");
   }
 
   /** Sends all messages, and returns when none is left. */
@@ -83,12 +85,12 @@ public final class GruelboxOutbox implements AutoCloseable {
     while (outbox.flush()) {
       Thread.onSpinWait();
     }
-    while (sends.sent() < messages || isAny()) {
+    while (sends.confirmedCount() < messages || hasPendingRows()) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
 
-  private boolean isAny() throws SQLException {
+  private boolean hasPendingRows() throws SQLException {
     try (Connection connection = pool.getConnection();
         Statement statement = connection.createStatement();
         var row = statement.executeQuery("select 1 from txno_outbox limit 1")) {
@@ -96,7 +98,7 @@ public final class GruelboxOutbox implements AutoCloseable {
     }
   }
 
-  private void execute(String sql) throws SQLException {
+  private void executeSql(String sql) throws SQLException {
     try (Connection connection = pool.getConnection();
         Statement statement = connection.createStatement()) {
       statement.execute(sql);

@@ -24,36 +24,36 @@ import org.springframework.transaction.support.DefaultTransactionDefinition;
 /** Namastack Outbox in its own Spring Boot application, configured for speed. */
 public final class NamastackOutbox implements AutoCloseable {
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
-  private static final String BEGUN = "begun";
+  private static final String START_PROBE_KEY = "begun";
 
-  private final CountDownLatch begun = new CountDownLatch(1);
+  private final CountDownLatch startProbeHandled = new CountDownLatch(1);
   private final Sends sends;
   private final ConfigurableApplicationContext application;
   private final JdbcTemplate database;
-  private @Nullable TransactionStatus filled;
+  private @Nullable TransactionStatus fillTransaction;
 
   /** The stored part of a message. */
   public record Payload(String key, String text) {}
 
-  /** The application. */
+  /** The Spring Boot application in which Namastack Outbox runs. */
   @SpringBootConfiguration
   @EnableAutoConfiguration
   public static class Application {}
 
   /** Sends the stored messages, except those that only signal the start. */
-  public record Handler(Sending sends, CountDownLatch begun)
+  public record Handler(Sending sends, CountDownLatch startProbeHandled)
       implements OutboxTypedHandler<Payload> {
     @Override
     public void handle(Payload payload, OutboxRecordMetadata metadata) {
-      if (payload.key().equals(BEGUN)) {
-        begun.countDown();
+      if (payload.key().equals(START_PROBE_KEY)) {
+        startProbeHandled.countDown();
       } else {
         sends.send(payload.key(), payload.text());
       }
     }
   }
 
-  /** Opens it with the settings hosts, topic and database. */
+  /** Opens the outbox with the settings hosts, topic and database. */
   public NamastackOutbox(Map<String, String> settings) {
     this.sends = new Sends(settings);
     Map<String, Object> properties = new HashMap<>();
@@ -72,17 +72,18 @@ public final class NamastackOutbox implements AutoCloseable {
             .properties(properties)
             .initializers(
                 (GenericApplicationContext context) ->
-                    context.registerBean(Handler.class, () -> new Handler(sends, begun)))
+                    context.registerBean(
+                        Handler.class, () -> new Handler(sends, startProbeHandled)))
             .run();
     this.database = application.getBean(JdbcTemplate.class);
-    awaitBegun();
+    sendAndAwaitStartProbe();
   }
 
   /** Waits until the instance has its partitions, which is not measured. */
-  private void awaitBegun() {
-    application.getBean(Outbox.class).schedule(new Payload(BEGUN, ""), BEGUN);
+  private void sendAndAwaitStartProbe() {
+    application.getBean(Outbox.class).schedule(new Payload(START_PROBE_KEY, ""), START_PROBE_KEY);
     try {
-      if (!begun.await(2, TimeUnit.MINUTES)) {
+      if (!startProbeHandled.await(2, TimeUnit.MINUTES)) {
         throw new IllegalStateException("Namastack Outbox has not begun to send");
       }
     } catch (InterruptedException ended) {
@@ -94,7 +95,7 @@ public final class NamastackOutbox implements AutoCloseable {
   /** Schedules this many sends in an open transaction, so that none starts. */
   public void fill(int messages) {
     database.execute("truncate outbox_record");
-    filled =
+    fillTransaction =
         application
             .getBean(PlatformTransactionManager.class)
             .getTransaction(new DefaultTransactionDefinition());
@@ -107,16 +108,16 @@ public final class NamastackOutbox implements AutoCloseable {
 
   /** Commits, and returns when all messages are sent. */
   public void drain(int messages) {
-    if (filled == null) {
+    if (fillTransaction == null) {
       throw new IllegalStateException("It is not filled");
     }
-    application.getBean(PlatformTransactionManager.class).commit(filled);
-    while (sends.sent() < messages || isAny()) {
+    application.getBean(PlatformTransactionManager.class).commit(fillTransaction);
+    while (sends.confirmedCount() < messages || hasPendingRows()) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
 
-  private boolean isAny() {
+  private boolean hasPendingRows() {
     return !database.queryForList("select 1 from outbox_record limit 1").isEmpty();
   }
 

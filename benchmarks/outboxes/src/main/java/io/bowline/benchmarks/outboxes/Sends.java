@@ -14,13 +14,13 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /** Sends one message and waits for the confirm, as the handler of an outbox must. */
 final class Sends implements Sending, AutoCloseable {
-  private static final int SIZE = 1_024;
-  private static final int KEYS = 10_000;
+  private static final int BODY_BYTES = 1_024;
+  private static final int KEY_COUNT = 10_000;
 
   private final KafkaProducer<String, byte[]> producer;
   private final String topic;
   private final String body;
-  private final AtomicLong sent = new AtomicLong();
+  private final AtomicLong confirmedCount = new AtomicLong();
 
   /** Sends to a topic without linger, which would delay a sender that waits for each message. */
   Sends(Map<String, String> settings) {
@@ -38,14 +38,14 @@ final class Sends implements Sending, AutoCloseable {
             new ByteArraySerializer());
     this.body =
         new Random(7)
-            .ints(SIZE, '0', 'z')
+            .ints(BODY_BYTES, '0', 'z')
             .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
             .toString();
-    producer.partitionsFor(topic); // that it knows where to send is no part of draining
+    producer.partitionsFor(topic); // Fetches the metadata before the measurement begins.
   }
 
-  static String key(int number) {
-    return "user-" + Math.floorMod(number * 7919L, KEYS);
+  static String key(int messageNumber) {
+    return "user-" + Math.floorMod(messageNumber * 7919L, KEY_COUNT);
   }
 
   String body() {
@@ -56,7 +56,7 @@ final class Sends implements Sending, AutoCloseable {
   public void send(String key, String text) {
     try {
       producer.send(new ProducerRecord<>(topic, key, text.getBytes(ISO_8859_1))).get();
-      sent.incrementAndGet();
+      confirmedCount.incrementAndGet();
     } catch (InterruptedException ended) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("Interrupted", ended);
@@ -65,8 +65,8 @@ final class Sends implements Sending, AutoCloseable {
     }
   }
 
-  long sent() {
-    return sent.get();
+  long confirmedCount() {
+    return confirmedCount.get();
   }
 
   @Override

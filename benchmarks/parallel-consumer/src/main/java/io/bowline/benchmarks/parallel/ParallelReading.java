@@ -50,12 +50,15 @@ public final class ParallelReading {
                 .consumer(new KafkaConsumer<>(client))
                 .build());
     processor.subscribe(List.of(settings.getOrDefault("topic", "")));
-    processor.poll(record -> handle(handler, record.value()));
+    processor.poll(record -> callHandler(handler, record.value()));
     return processor::closeDontDrainFirst;
   }
 
-  /** It logs a stack trace for each failure that is not of this class. */
-  private static void handle(Consumer<byte[]> handler, byte[] body) {
+  /**
+   * Wraps the handler's failure in a PCRetriableException, because the Parallel Consumer logs a
+   * stack trace for any other exception.
+   */
+  private static void callHandler(Consumer<byte[]> handler, byte[] body) {
     try {
       handler.accept(body);
     } catch (IllegalStateException failure) {

@@ -18,7 +18,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** The transaction outbox of gruelbox, which sends each message right after its commit. */
 final class GruelboxOrders implements Orders, AutoCloseable {
-  /** As many as Boot gives to Modulith's listener. */
+  /** The outbox gets as many threads as Spring Boot gives to Modulith's listener. */
   private static final int THREADS = 8;
 
   private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);

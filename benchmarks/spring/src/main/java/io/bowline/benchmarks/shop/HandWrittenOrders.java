@@ -15,11 +15,11 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** An outbox table with one poller, which keeps no order after a failure. */
 class HandWrittenOrders implements Orders, AutoCloseable {
-  private static final int BATCH = 500;
-  private static final int PAUSE_MILLIS = 40;
-  private static final String TAKE =
+  private static final int BATCH_SIZE = 500;
+  private static final int POLL_INTERVAL_MILLIS = 40;
+  private static final String TAKE_BATCH_SQL =
       "delete from unsent where id in (select id from unsent order by id limit "
-          + BATCH
+          + BATCH_SIZE
           + " for update skip locked) returning key_name, body";
 
   private final JdbcTemplate jdbc;
@@ -27,7 +27,7 @@ class HandWrittenOrders implements Orders, AutoCloseable {
   private final KafkaAnnouncements kafka;
   private final TransactionTemplate transactions;
   private final ScheduledExecutorService poller = Executors.newSingleThreadScheduledExecutor();
-  private final Future<?> polling;
+  private final Future<?> pollTask;
 
   HandWrittenOrders(
       JdbcTemplate jdbc,
@@ -38,7 +38,9 @@ class HandWrittenOrders implements Orders, AutoCloseable {
     this.json = json;
     this.kafka = kafka;
     this.transactions = transactions;
-    polling = poller.scheduleWithFixedDelay(this::drain, 0, PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+    pollTask =
+        poller.scheduleWithFixedDelay(
+            this::drainOutbox, 0, POLL_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
   }
 
   @Override
@@ -51,23 +53,23 @@ class HandWrittenOrders implements Orders, AutoCloseable {
         json.writeValueAsBytes(order));
   }
 
-  private void drain() {
-    int sent = BATCH;
-    while (sent == BATCH) {
+  private void drainOutbox() {
+    int sent = BATCH_SIZE;
+    while (sent == BATCH_SIZE) {
       sent = Objects.requireNonNull(transactions.execute(status -> sendBatch()));
     }
   }
 
   private int sendBatch() {
     List<CompletableFuture<?>> sends =
-        jdbc.query(TAKE, (row, at) -> kafka.send(row.getString(1), row.getBytes(2)));
+        jdbc.query(TAKE_BATCH_SQL, (row, at) -> kafka.send(row.getString(1), row.getBytes(2)));
     sends.forEach(CompletableFuture::join);
     return sends.size();
   }
 
   @Override
   public void close() {
-    polling.cancel(false);
+    pollTask.cancel(false);
     poller.shutdown();
   }
 }

@@ -4,10 +4,10 @@ package io.bowline.benchmarks.shop;
 import java.util.concurrent.atomic.LongAdder;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** The effect of an order's message. */
+/** Writes and counts invoices, which are the effect of the orders' messages. */
 final class Invoices {
   private final JdbcTemplate jdbc;
-  private final LongAdder created = new LongAdder();
+  private final LongAdder createdCount = new LongAdder();
 
   Invoices(JdbcTemplate jdbc) {
     this.jdbc = jdbc;
@@ -15,10 +15,10 @@ final class Invoices {
 
   void create(PlacedOrder order) {
     jdbc.update("insert into invoices values (?, ?)", order.id(), order.cents());
-    created.increment();
+    createdCount.increment();
   }
 
   long count() {
-    return created.sum();
+    return createdCount.sum();
   }
 }

@@ -24,7 +24,10 @@ class ModulithOrders implements Orders {
     events.publishEvent(order);
   }
 
-  /** Holds no connection while it waits for the broker. */
+  /**
+   * The listener that sends each order. It holds no database connection while it waits for the
+   * broker.
+   */
   static class Sending {
     private final Announcements kafka;
 

@@ -18,14 +18,16 @@ import org.springframework.core.env.StandardEnvironment;
  * One running service, with JSON, Actuator and Prometheus. The benchmarks call it by reflection.
  */
 public final class Shop implements AutoCloseable {
-  private static final String SERIALIZATION = "org.apache.kafka.common.serialization.";
-  private static final List<String> SPRING_KAFKA =
+  private static final String SERIALIZER_PACKAGE = "org.apache.kafka.common.serialization.";
+  private static final List<String> SPRING_KAFKA_PROPERTIES =
       List.of(
           "spring.kafka.consumer.auto-offset-reset=earliest",
-          "spring.kafka.consumer.value-deserializer=" + SERIALIZATION + "ByteArrayDeserializer",
-          "spring.kafka.producer.value-serializer=" + SERIALIZATION + "ByteArraySerializer");
+          "spring.kafka.consumer.value-deserializer="
+              + SERIALIZER_PACKAGE
+              + "ByteArrayDeserializer",
+          "spring.kafka.producer.value-serializer=" + SERIALIZER_PACKAGE + "ByteArraySerializer");
 
-  /** For outboxes that wait for each message. */
+  /** Turns off the producer's linger, for outboxes that wait for the confirm of each message. */
   private static final String NO_LINGER = "spring.kafka.producer.properties.linger.ms=0";
 
   private final ConfigurableApplicationContext context;
@@ -39,15 +41,15 @@ public final class Shop implements AutoCloseable {
    * Starts a service.
    *
    * @param kind {@code starter}, {@code hand-written}, {@code gruelbox} or {@code modulith}
-   * @param given properties, each as {@code name=value}
+   * @param givenProperties properties, each as {@code name=value}
    */
-  public Shop(String kind, List<String> given) {
-    List<String> properties = new ArrayList<>(given);
+  public Shop(String kind, List<String> givenProperties) {
+    List<String> properties = new ArrayList<>(givenProperties);
     SpringApplicationBuilder application =
         new SpringApplicationBuilder(Application.class, Invoices.class);
     if (!kind.equals("starter")) {
       application.sources(KafkaAnnouncements.class, HandWrittenBilling.class);
-      properties.addAll(SPRING_KAFKA);
+      properties.addAll(SPRING_KAFKA_PROPERTIES);
     }
     switch (kind) {
       case "starter" -> application.sources(StarterOrders.class);
@@ -65,11 +67,12 @@ public final class Shop implements AutoCloseable {
       }
       default -> throw new IllegalArgumentException("There is no service of kind " + kind);
     }
-    properties.add("spring.autoconfigure.exclude=" + ofOtherKinds(kind));
+    properties.add("spring.autoconfigure.exclude=" + excludedAutoConfigurations(kind));
     properties.add("spring.datasource.driver-class-name=org.postgresql.Driver");
     properties.add("spring.main.banner-mode=off");
     StandardEnvironment environment = new StandardEnvironment();
-    // The settings of the benchmarks begin with "bowline" too.
+    // System properties and environment variables are hidden from Spring, because the
+    // benchmarks' own settings begin with "bowline" too.
     environment
         .getPropertySources()
         .remove(StandardEnvironment.SYSTEM_PROPERTIES_PROPERTY_SOURCE_NAME);
@@ -87,7 +90,7 @@ public final class Shop implements AutoCloseable {
   }
 
   /** The auto-configurations that a service of this kind would not have on its class path. */
-  private static String ofOtherKinds(String kind) {
+  private static String excludedAutoConfigurations(String kind) {
     boolean starter = kind.equals("starter");
     return ImportCandidates.load(AutoConfiguration.class, Shop.class.getClassLoader())
         .getCandidates()
@@ -115,7 +118,7 @@ public final class Shop implements AutoCloseable {
         .forEach(CompletableFuture::join);
   }
 
-  /** How many invoices its listener has written. */
+  /** How many invoices the service's listener has written. */
   public long billed() {
     return invoices.count();
   }

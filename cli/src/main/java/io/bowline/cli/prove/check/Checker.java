@@ -19,31 +19,31 @@ import java.util.stream.LongStream;
 
 /**
  * Judges a run. It follows the ledger during the run, then gets what the broker and the database
- * hold, and then {@linkplain #judge judges} once. Confined to one thread.
+ * hold, and then {@linkplain #findContradictionsAndCount judges} once. Confined to one thread.
  */
 public final class Checker {
   /** The heap that the checker needs for each message. */
-  public static final int BYTES_PER_MESSAGE = Long.BYTES;
+  public static final int HEAP_BYTES_PER_MESSAGE = Long.BYTES;
 
   public static final int MAX_KEYS = 1_000_000;
 
-  private static final int MAX_UNSENT_ARRIVALS = 1_000;
+  private static final int MAX_NEVER_SENT_ARRIVALS_KEPT = 1_000;
 
   private final Path ledger;
   private final LedgerReader reader;
   private final long startMillis;
   private final boolean usesInbox;
   private final MessageTable messages = new MessageTable();
-  private final long[] latestEffectByKey = new long[MAX_KEYS];
+  private final long[] highestAppliedMessageByKey = new long[MAX_KEYS];
   private final ReportedGaps gaps = new ReportedGaps();
-  private final Set<Long> unsentArrivals = new TreeSet<>();
+  private final Set<Long> arrivedButNeverSent = new TreeSet<>();
   private final Set<String> readyProcesses = new HashSet<>();
   private final Map<Promise, String> uncheckedReasons = new EnumMap<>(Promise.class);
   private final Timeline timeline = new Timeline();
   private final Recovery recovery = new Recovery();
   private List<String> recoveryProblems = List.of();
-  private long removableUntilMillis = -1;
-  private String removableReason = "";
+  private long removableIfSentByMillis = -1;
+  private String brokerRemovalReason = "";
   private long confirmedCount;
   private long backlog;
 
@@ -61,14 +61,14 @@ public final class Checker {
 
   /** Reads the new entries of the ledger. */
   public void readNewEntries() throws IOException {
-    reader.readNew(this::applyEntry);
+    reader.readNewEntries(this::applyEntry);
   }
 
   private void applyEntry(Entry entry) {
     long[] values = entry.values();
-    long at = Math.max(0, entry.millis() - startMillis);
+    long at = Math.max(0, entry.epochMillis() - startMillis);
     if (entry.kind() == Entry.Kind.INTENDED && !messages.canAdd(values[0], values[1], at)) {
-      reader.countDamaged();
+      reader.recordDamagedLine();
       return;
     }
     switch (entry.kind()) {
@@ -85,19 +85,19 @@ public final class Checker {
         recovery.onSendSucceeded(entry.process(), values[0]);
       }
       case REJECTED -> {
-        tryMark(values[0], Mark.REJECTED);
+        trySetFlag(values[0], Mark.REJECTED);
         onSendFailed(entry.process(), values[0], at);
       }
       case ROLLED_BACK -> {
-        tryMark(values[0], Mark.REJECTED);
+        trySetFlag(values[0], Mark.REJECTED);
         recovery.onSendSucceeded(entry.process(), values[0]);
       }
       case UNKNOWN -> onSendFailed(entry.process(), values[0], at);
-      case RECEIVED -> tryMark(values[0], Mark.ARRIVED);
-      case DAMAGED -> tryMark(values[0], Mark.DAMAGED);
-      case POISON -> onFinished(values[0], at);
+      case RECEIVED -> trySetFlag(values[0], Mark.ARRIVED);
+      case DAMAGED -> trySetFlag(values[0], Mark.DAMAGED);
+      case POISON -> onHandlerFinished(values[0], at);
       case HANDLED -> {
-        onFinished(values[0], at);
+        onHandlerFinished(values[0], at);
         if (!usesInbox) {
           recordEffect(values[0]);
         }
@@ -107,32 +107,32 @@ public final class Checker {
     timeline.recordBacklog(at, backlog);
   }
 
-  private void onConfirmed(long message, long at) {
-    if (tryMark(message, Mark.CONFIRMED)) {
+  private void onConfirmed(long message, long elapsedMillis) {
+    if (trySetFlag(message, Mark.CONFIRMED)) {
       confirmedCount++;
-      backlog += messages.hasMark(message, Mark.FINISHED) ? 0 : 1;
-      timeline.recordConfirmed(at);
+      backlog += messages.hasFlag(message, Mark.FINISHED) ? 0 : 1;
+      timeline.recordConfirmed(elapsedMillis);
     }
   }
 
-  private void onSendFailed(String sender, long message, long at) {
-    timeline.recordFailedSend(messages.sentAtMillis(message), at);
+  private void onSendFailed(String sender, long message, long elapsedMillis) {
+    timeline.recordFailedSend(messages.sentAtMillis(message), elapsedMillis);
     recovery.onSendFailed(sender, messages.sentAtMillis(message));
   }
 
-  private void onFinished(long message, long at) {
-    if (tryMark(message, Mark.FINISHED)) {
-      backlog -= messages.hasMark(message, Mark.CONFIRMED) ? 1 : 0;
-      timeline.recordHandled(messages.sentAtMillis(message), at);
+  private void onHandlerFinished(long message, long elapsedMillis) {
+    if (trySetFlag(message, Mark.FINISHED)) {
+      backlog -= messages.hasFlag(message, Mark.CONFIRMED) ? 1 : 0;
+      timeline.recordHandled(messages.sentAtMillis(message), elapsedMillis);
     }
   }
 
-  private boolean tryMark(long message, Mark mark) {
-    if (messages.hasMark(message, Mark.INTENDED)) {
-      return messages.tryMark(message, mark);
+  private boolean trySetFlag(long message, Mark mark) {
+    if (messages.hasFlag(message, Mark.INTENDED)) {
+      return messages.trySetFlag(message, mark);
     }
-    if (unsentArrivals.size() < MAX_UNSENT_ARRIVALS) {
-      unsentArrivals.add(message);
+    if (arrivedButNeverSent.size() < MAX_NEVER_SENT_ARRIVALS_KEPT) {
+      arrivedButNeverSent.add(message);
     }
     return false;
   }
@@ -141,44 +141,48 @@ public final class Checker {
    * Records the effect of a message. Effects must be passed in the order in which they happened.
    */
   public void recordEffect(long message) {
-    tryMark(message, Mark.ARRIVED);
+    trySetFlag(message, Mark.ARRIVED);
     int key = messages.keyOf(message);
-    if (!tryMark(message, Mark.EFFECT)) {
-      tryMark(message, Mark.REPEATED);
-    } else if (message < latestEffectByKey[key]) {
-      tryMark(message, Mark.OVERTAKEN);
+    if (!trySetFlag(message, Mark.EFFECT)) {
+      trySetFlag(message, Mark.REPEATED);
+    } else if (message < highestAppliedMessageByKey[key]) {
+      trySetFlag(message, Mark.OVERTAKEN);
     } else {
-      latestEffectByKey[key] = message;
+      highestAppliedMessageByKey[key] = message;
     }
   }
 
   /** Records that a message was found in the dead-letter topic. */
   public void recordDeadLetter(long message) {
-    tryMark(message, Mark.ARRIVED);
-    tryMark(message, Mark.DEAD);
+    trySetFlag(message, Mark.ARRIVED);
+    trySetFlag(message, Mark.DEAD);
   }
 
   /** Records that the group will still get a message. */
   public void recordWaiting(long message) {
-    tryMark(message, Mark.ARRIVED);
-    tryMark(message, Mark.WAITS);
+    trySetFlag(message, Mark.ARRIVED);
+    trySetFlag(message, Mark.WAITS);
   }
 
-  /** Records a message that the late group found, or that has not left the outbox. */
+  /**
+   * Records that a message is still stored: the group that reads the topic only at the end has
+   * found it, or it has not left the outbox.
+   */
   public void recordStored(long message) {
-    tryMark(message, Mark.ARRIVED);
-    tryMark(message, Mark.STORED);
+    trySetFlag(message, Mark.ARRIVED);
+    trySetFlag(message, Mark.STORED);
   }
 
   /**
    * Notes that the broker may have removed messages by design, so that their absence proves no
    * fault of its storage.
    *
-   * @param sentUntil it concerns the messages sent up to this many milliseconds after the start
+   * @param sentUntilMillis it concerns the messages sent up to this many milliseconds after the
+   *     start
    */
-  public void recordRemovable(long sentUntil, String because) {
-    removableUntilMillis = sentUntil;
-    removableReason = because;
+  public void recordPossibleBrokerRemoval(long sentUntilMillis, String reason) {
+    removableIfSentByMillis = sentUntilMillis;
+    brokerRemovalReason = reason;
   }
 
   /** Notes that a process is started again; it works once it writes that it is ready. */
@@ -197,9 +201,9 @@ public final class Checker {
   }
 
   /** Notes that evidence for these promises is missing. */
-  public void recordMissingEvidence(String why, Promise... promises) {
+  public void recordMissingEvidence(String reason, Promise... promises) {
     for (Promise promise : promises) {
-      uncheckedReasons.putIfAbsent(promise, why);
+      uncheckedReasons.putIfAbsent(promise, reason);
     }
   }
 
@@ -213,8 +217,8 @@ public final class Checker {
   }
 
   /** A number above those of all messages so far. */
-  public long nextNumber() {
-    return messages.nextNumber();
+  public long nextMessageNumber() {
+    return messages.nextMessageNumber();
   }
 
   public long confirmedCount() {
@@ -231,18 +235,19 @@ public final class Checker {
   }
 
   /** Passes on every contradiction, and counts the messages. */
-  public Counts judge(Consumer<Contradiction> found) throws IOException {
+  public Counts findContradictionsAndCount(Consumer<Contradiction> onContradiction)
+      throws IOException {
     // A missing line could be the one that explains what looks wrong.
-    Consumer<Contradiction> proven = reader.damagedLines() == 0 ? found : ignored -> {};
+    Consumer<Contradiction> proven = reader.damagedLines() == 0 ? onContradiction : ignored -> {};
     if (reader.damagedLines() > 0) {
       recordMissingEvidence(
           "Lines of the ledger are damaged: " + reader.damagedLines(), Promise.values());
     }
-    unsentArrivals.forEach(
+    arrivedButNeverSent.forEach(
         message ->
             proven.accept(
                 new Contradiction(Promise.INTACT, message, "arrived, but was never sent")));
-    for (long message = 0; message < messages.nextNumber(); message++) {
+    for (long message = 0; message < messages.nextMessageNumber(); message++) {
       judgeMessage(message, proven);
     }
     Counts counts = computeCounts();
@@ -252,7 +257,7 @@ public final class Checker {
     if (removed > 0) {
       recordMissingEvidence(
           "The late group did not find %s of the confirmed messages, but %s"
-              .formatted(removed, removableReason),
+              .formatted(removed, brokerRemovalReason),
           Promise.STORED);
     }
     recoveryProblems = recovery.findProblems(counts.waiting(), timeline);
@@ -262,12 +267,12 @@ public final class Checker {
     return counts;
   }
 
-  private void judgeGaps(boolean lostForTheMembers, Consumer<Contradiction> found)
+  private void judgeGaps(boolean lostForTheMembers, Consumer<Contradiction> onContradiction)
       throws IOException {
     boolean anyLost = lostForTheMembers || countMatching(this::isDroppedByBroker) > 0;
     long refuted =
         gaps.reportFalseGaps(
-            ledger, message -> messages.hasMark(message, Mark.STORED), anyLost, found);
+            ledger, message -> messages.hasFlag(message, Mark.STORED), anyLost, onContradiction);
     if (refuted < gaps.count() && !anyLost) {
       recordMissingEvidence(
           "A gap was reported, but no confirmed message is known to be lost. The logs of the"
@@ -276,36 +281,36 @@ public final class Checker {
     }
   }
 
-  private void judgeMessage(long message, Consumer<Contradiction> found) {
+  private void judgeMessage(long message, Consumer<Contradiction> onContradiction) {
     BiConsumer<Promise, String> broken =
         (promise, seen) ->
-            found.accept(
+            onContradiction.accept(
                 new Contradiction(
                     promise, message, "of key-" + messages.keyOf(message) + " " + seen));
     if (isConfirmedButUnprocessed(message)
-        && (messages.hasMark(message, Mark.WAITS)
+        && (messages.hasFlag(message, Mark.WAITS)
             || uncheckedReasons.containsKey(Promise.NOT_LOST))) {
-      if (!messages.hasMark(message, Mark.FINISHED)) {
+      if (!messages.hasFlag(message, Mark.FINISHED)) {
         timeline.recordUnfinished(messages.sentAtMillis(message));
       }
     } else if (isConfirmedButUnprocessed(message)) {
       broken.accept(
           Promise.NOT_LOST,
-          messages.hasMark(message, Mark.ARRIVED)
+          messages.hasFlag(message, Mark.ARRIVED)
               ? "was confirmed and reached a member, but has no effect and is stored nowhere"
               : "was confirmed, but reached no handler and is stored nowhere");
     }
-    if (messages.hasMark(message, Mark.REJECTED) && messages.hasMark(message, Mark.ARRIVED)) {
+    if (messages.hasFlag(message, Mark.REJECTED) && messages.hasFlag(message, Mark.ARRIVED)) {
       broken.accept(Promise.REJECTED_ABSENT, "was rejected, but arrived");
     }
     // A send that ended as UNKNOWN may still be stored after the next one of its key.
-    if (messages.hasMark(message, Mark.CONFIRMED) && isOvertaken(message)) {
+    if (messages.hasFlag(message, Mark.CONFIRMED) && isOvertaken(message)) {
       broken.accept(Promise.IN_ORDER, "was overtaken by a later message of its key");
     }
-    if (usesInbox && messages.hasMark(message, Mark.REPEATED)) {
+    if (usesInbox && messages.hasFlag(message, Mark.REPEATED)) {
       broken.accept(Promise.ONCE, "took effect more than once");
     }
-    if (messages.hasMark(message, Mark.DAMAGED)) {
+    if (messages.hasFlag(message, Mark.DAMAGED)) {
       broken.accept(Promise.INTACT, "arrived with another key or body");
     }
     if (isDroppedByBroker(message)) {
@@ -314,7 +319,7 @@ public final class Checker {
   }
 
   private boolean isConfirmedButNotStored(long message) {
-    return messages.hasMark(message, Mark.CONFIRMED) && !messages.hasMark(message, Mark.STORED);
+    return messages.hasFlag(message, Mark.CONFIRMED) && !messages.hasFlag(message, Mark.STORED);
   }
 
   /**
@@ -324,48 +329,48 @@ public final class Checker {
   private boolean isDroppedByBroker(long message) {
     return isConfirmedButNotStored(message)
         && !uncheckedReasons.containsKey(Promise.STORED)
-        && messages.sentAtMillis(message) > removableUntilMillis;
+        && messages.sentAtMillis(message) > removableIfSentByMillis;
   }
 
   private boolean isOvertaken(long message) {
-    return messages.hasMark(message, Mark.OVERTAKEN)
+    return messages.hasFlag(message, Mark.OVERTAKEN)
         || (isWaiting(message)
-            && !messages.hasMark(message, Mark.FINISHED)
-            && message < latestEffectByKey[messages.keyOf(message)]);
+            && !messages.hasFlag(message, Mark.FINISHED)
+            && message < highestAppliedMessageByKey[messages.keyOf(message)]);
   }
 
   private boolean isConfirmedButUnprocessed(long message) {
-    return messages.hasMark(message, Mark.CONFIRMED)
-        && !messages.hasMark(message, Mark.EFFECT)
-        && !messages.hasMark(message, Mark.DEAD);
+    return messages.hasFlag(message, Mark.CONFIRMED)
+        && !messages.hasFlag(message, Mark.EFFECT)
+        && !messages.hasFlag(message, Mark.DEAD);
   }
 
   private boolean isWaiting(long message) {
-    return isConfirmedButUnprocessed(message) && messages.hasMark(message, Mark.WAITS);
+    return isConfirmedButUnprocessed(message) && messages.hasFlag(message, Mark.WAITS);
   }
 
   private Counts computeCounts() {
-    long sent = countMarked(Mark.INTENDED);
-    long rejected = countMarked(Mark.REJECTED);
+    long sent = countWithFlag(Mark.INTENDED);
+    long rejected = countWithFlag(Mark.REJECTED);
     long waiting = countMatching(this::isWaiting);
     return new Counts(
         sent,
         confirmedCount,
         rejected,
         sent - confirmedCount - rejected,
-        countMarked(Mark.EFFECT),
-        countMarked(Mark.REPEATED),
-        countMarked(Mark.DEAD),
+        countWithFlag(Mark.EFFECT),
+        countWithFlag(Mark.REPEATED),
+        countWithFlag(Mark.DEAD),
         waiting,
         countMatching(this::isConfirmedButUnprocessed) - waiting,
         gaps.count());
   }
 
-  private long countMarked(Mark mark) {
-    return countMatching(message -> messages.hasMark(message, mark));
+  private long countWithFlag(Mark mark) {
+    return countMatching(message -> messages.hasFlag(message, mark));
   }
 
-  private long countMatching(LongPredicate which) {
-    return LongStream.range(0, messages.nextNumber()).filter(which).count();
+  private long countMatching(LongPredicate filter) {
+    return LongStream.range(0, messages.nextMessageNumber()).filter(filter).count();
   }
 }

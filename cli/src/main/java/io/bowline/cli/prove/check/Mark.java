@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.prove.check;
 
-/** What is known of a message. {@link MessageTable} has room for twelve marks. */
+/**
+ * A flag for one fact that is known about a message of a proof. {@link MessageTable} has room for
+ * twelve flags.
+ */
 enum Mark {
   INTENDED,
   CONFIRMED,
@@ -16,6 +19,9 @@ enum Mark {
   OVERTAKEN,
   DEAD,
   WAITS,
-  /** The late group found the message, or the message has not left the outbox. */
+  /**
+   * The group that reads the topic only at the end found the message, or the message has not left
+   * the outbox.
+   */
   STORED
 }

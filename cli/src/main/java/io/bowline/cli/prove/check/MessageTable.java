@@ -4,7 +4,7 @@ package io.bowline.cli.prove.check;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Marks, key and send time of all messages, by their numbers, in eight bytes each. */
+/** Holds the flags, key and send time of all messages, by their numbers, in eight bytes each. */
 final class MessageTable {
   private static final int MESSAGES_PER_PAGE = 1 << 14;
   private static final int KEY_SHIFT = 12;
@@ -15,42 +15,42 @@ final class MessageTable {
    * How far a new message number may exceed the highest so far. Each number up to the highest takes
    * memory, and senders count up from a known one.
    */
-  private static final long MAX_NUMBER_JUMP = 1 << 22;
+  private static final long MAX_MESSAGE_NUMBER_JUMP = 1 << 22;
 
   private final List<long[]> pages = new ArrayList<>();
-  private long nextNumber;
+  private long nextMessageNumber;
 
   /** Whether these values fit, and the number is not far beyond those that senders have reached. */
-  boolean canAdd(long message, long key, long millis) {
+  boolean canAdd(long message, long key, long sentAtMillis) {
     return message >= 0
-        && message <= nextNumber + MAX_NUMBER_JUMP
+        && message <= nextMessageNumber + MAX_MESSAGE_NUMBER_JUMP
         && key >= 0
         && key <= KEY_MASK
-        && millis >>> TIME_SHIFT == 0;
+        && sentAtMillis >>> TIME_SHIFT == 0;
   }
 
   /** Adds a message for which {@link #canAdd} is true. */
-  void add(long message, long key, long millis) {
+  void add(long message, long key, long sentAtMillis) {
     while (pages.size() <= message / MESSAGES_PER_PAGE) {
       pages.add(new long[MESSAGES_PER_PAGE]);
     }
-    nextNumber = Math.max(nextNumber, message + 1);
-    setBits(message, (millis << TIME_SHIFT) | (key << KEY_SHIFT) | bitOf(Mark.INTENDED));
+    nextMessageNumber = Math.max(nextMessageNumber, message + 1);
+    setBits(message, (sentAtMillis << TIME_SHIFT) | (key << KEY_SHIFT) | bitOf(Mark.INTENDED));
   }
 
   /** One more than the highest message number. */
-  long nextNumber() {
-    return nextNumber;
+  long nextMessageNumber() {
+    return nextMessageNumber;
   }
 
-  /** Marks an added message; returns false if it had that mark. */
-  boolean tryMark(long message, Mark mark) {
-    boolean had = hasMark(message, mark);
+  /** Sets a flag of a message that was added. Returns false if the flag was set already. */
+  boolean trySetFlag(long message, Mark mark) {
+    boolean had = hasFlag(message, mark);
     setBits(message, bitOf(mark));
     return !had;
   }
 
-  boolean hasMark(long message, Mark mark) {
+  boolean hasFlag(long message, Mark mark) {
     return (readBits(message) & bitOf(mark)) != 0;
   }
 
@@ -62,13 +62,13 @@ final class MessageTable {
     return readBits(message) >>> TIME_SHIFT;
   }
 
-  @SuppressWarnings("EnumOrdinal") // never stored
+  @SuppressWarnings("EnumOrdinal") // The ordinal is never stored outside this process.
   private static long bitOf(Mark mark) {
     return 1L << mark.ordinal();
   }
 
   private long readBits(long message) {
-    return message < 0 || message >= nextNumber
+    return message < 0 || message >= nextMessageNumber
         ? 0
         : pages.get((int) (message / MESSAGES_PER_PAGE))[(int) (message % MESSAGES_PER_PAGE)];
   }

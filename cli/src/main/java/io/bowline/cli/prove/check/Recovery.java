@@ -15,7 +15,7 @@ import java.util.TreeSet;
 final class Recovery {
   /** The last sends of one sender; times are milliseconds since the start. */
   private static final class Sends {
-    long lastMessage;
+    long lastMessageNumber;
     long lastSentAtMillis;
     long lastSuccessfulMessage = -1;
     long lastFailedSendMillis = Long.MIN_VALUE;
@@ -25,7 +25,7 @@ final class Recovery {
      * since the failure may be that of another lane.
      */
     boolean isFailingAtEnd() {
-      return lastSuccessfulMessage < lastMessage
+      return lastSuccessfulMessage < lastMessageNumber
           || lastFailedSendMillis >= lastSentAtMillis - Timeline.OUTAGE_MERGE_MILLIS;
     }
   }
@@ -33,10 +33,10 @@ final class Recovery {
   private final Map<String, Sends> sendsBySender = new TreeMap<>();
   private final Set<String> restartingProcesses = new TreeSet<>();
 
-  void onSendIntended(String sender, long message, long at) {
+  void onSendIntended(String sender, long message, long elapsedMillis) {
     Sends sends = sendsOf(sender);
-    sends.lastMessage = message;
-    sends.lastSentAtMillis = at;
+    sends.lastMessageNumber = message;
+    sends.lastSentAtMillis = elapsedMillis;
   }
 
   /** Records a send that was confirmed, or rolled back as planned. */
@@ -45,9 +45,9 @@ final class Recovery {
     sends.lastSuccessfulMessage = Math.max(sends.lastSuccessfulMessage, message);
   }
 
-  void onSendFailed(String sender, long sentAt) {
+  void onSendFailed(String sender, long sentAtMillis) {
     Sends sends = sendsOf(sender);
-    sends.lastFailedSendMillis = Math.max(sends.lastFailedSendMillis, sentAt);
+    sends.lastFailedSendMillis = Math.max(sends.lastFailedSendMillis, sentAtMillis);
   }
 
   private Sends sendsOf(String sender) {
@@ -63,10 +63,10 @@ final class Recovery {
   }
 
   /** Returns what did not work at the end, and leaves the outage of a failing sender open. */
-  List<String> findProblems(long waiting, Timeline timeline) {
+  List<String> findProblems(long waitingMessageCount, Timeline timeline) {
     List<String> seen = new ArrayList<>();
-    if (waiting > 0) {
-      seen.add("its backlog was still " + waiting);
+    if (waitingMessageCount > 0) {
+      seen.add("its backlog was still " + waitingMessageCount);
     }
     sendsBySender.forEach(
         (name, sends) -> {

@@ -18,15 +18,15 @@ import java.util.function.LongPredicate;
  */
 final class ReportedGaps {
   /** Bounds the memory for one gap: later numbers count as one, which refutes no true gap. */
-  private static final int MAX_OFFSET = 1 << 24;
+  private static final int MAX_TRACKED_OFFSET_IN_GAP = 1 << 24;
 
   private record Range(long lane, long from, long to) {}
 
   /** What members received of one gap. */
   private static final class Arrivals {
-    final BitSet numbers = new BitSet();
-    long firstMessage;
-    boolean lostLater;
+    final BitSet receivedOffsetsInGap = new BitSet();
+    long messageAtLowestOffset;
+    boolean lostAfterDelivery;
   }
 
   private final Map<Long, Map<Range, Arrivals>> gapsByChain = new HashMap<>();
@@ -43,7 +43,7 @@ final class ReportedGaps {
 
   /** How many gaps include a message that was lost after a member had received it. */
   long countWithReceivedMessages() {
-    return allGaps().stream().filter(gap -> gap.getValue().lostLater).count();
+    return allGaps().stream().filter(gap -> gap.getValue().lostAfterDelivery).count();
   }
 
   private List<Map.Entry<Range, Arrivals>> allGaps() {
@@ -54,18 +54,22 @@ final class ReportedGaps {
    * Passes on the false gaps, and returns how many they are. It reads the ledger again, since
    * numbers arrive before and after their report.
    *
-   * @param stored whether the broker still has a message
+   * @param isStillStored whether the broker still has a message
    * @param anyLost whether the run has lost a message, which a number that never arrived can be
    */
   long reportFalseGaps(
-      Path ledger, LongPredicate stored, boolean anyLost, Consumer<Contradiction> found)
+      Path ledger,
+      LongPredicate isStillStored,
+      boolean anyLost,
+      Consumer<Contradiction> onContradiction)
       throws IOException {
     if (!gapsByChain.isEmpty()) {
       new LedgerReader(ledger)
-          .readNew(
+          .readNewEntries(
               entry -> {
                 if (entry.kind() == Entry.Kind.RECEIVED) {
-                  recordArrival(entry.values()[0], entry.values()[1], entry.values()[2], stored);
+                  recordArrival(
+                      entry.values()[0], entry.values()[1], entry.values()[2], isStillStored);
                 }
               });
     }
@@ -74,36 +78,43 @@ final class ReportedGaps {
             .filter(gap -> isFalseGap(gap.getKey(), gap.getValue(), anyLost))
             .map(gap -> toContradiction(gap.getKey(), gap.getValue()))
             .toList();
-    refuted.forEach(found);
+    refuted.forEach(onContradiction);
     return refuted.size();
   }
 
-  private void recordArrival(long message, long chain, long number, LongPredicate stored) {
+  private void recordArrival(
+      long message, long chain, long sequenceNumber, LongPredicate isStillStored) {
     gapsByChain
         .getOrDefault(chain, Map.of())
         .forEach(
             (gap, arrivals) -> {
-              if (number > 0 && gap.from <= number && number <= gap.to) {
-                int offset = (int) Math.min(MAX_OFFSET, number - Math.max(0, gap.from));
-                arrivals.numbers.set(offset);
-                if (arrivals.numbers.nextSetBit(0) == offset) {
-                  arrivals.firstMessage = message;
+              if (sequenceNumber > 0 && gap.from <= sequenceNumber && sequenceNumber <= gap.to) {
+                int offset =
+                    (int)
+                        Math.min(MAX_TRACKED_OFFSET_IN_GAP, sequenceNumber - Math.max(0, gap.from));
+                arrivals.receivedOffsetsInGap.set(offset);
+                if (arrivals.receivedOffsetsInGap.nextSetBit(0) == offset) {
+                  arrivals.messageAtLowestOffset = message;
                 }
-                arrivals.lostLater |= !stored.test(message);
+                arrivals.lostAfterDelivery |= !isStillStored.test(message);
               }
             });
   }
 
   private static boolean isFalseGap(Range gap, Arrivals arrivals, boolean anyLost) {
     long needed = anyLost ? gap.to - gap.from + 1 : 1;
-    return !arrivals.lostLater && arrivals.numbers.cardinality() >= needed;
+    return !arrivals.lostAfterDelivery && arrivals.receivedOffsetsInGap.cardinality() >= needed;
   }
 
   private static Contradiction toContradiction(Range gap, Arrivals arrivals) {
     return new Contradiction(
         Promise.GAPS_REAL,
-        arrivals.firstMessage,
+        arrivals.messageAtLowestOffset,
         "arrived as number %s of lane %s, but %s to %s were reported as lost"
-            .formatted(gap.from + arrivals.numbers.nextSetBit(0), gap.lane, gap.from, gap.to));
+            .formatted(
+                gap.from + arrivals.receivedOffsetsInGap.nextSetBit(0),
+                gap.lane,
+                gap.from,
+                gap.to));
   }
 }

@@ -11,8 +11,11 @@ import org.jspecify.annotations.Nullable;
  * Throughput, latency, backlog and outages. All times are milliseconds since the start of the run.
  */
 public final class Timeline {
-  /** Beyond this many steps, their length is doubled. */
-  private static final int MAX_STEPS = 600;
+  /**
+   * The most time steps that a timeline keeps. Beyond that, neighbouring steps are merged, which
+   * doubles their length.
+   */
+  private static final int MAX_TIME_STEPS = 600;
 
   /** Latencies are counted in buckets, each this much wider than the one before. */
   private static final double BUCKET_GROWTH_FACTOR = 1.1;
@@ -22,7 +25,7 @@ public final class Timeline {
   /** Outages that are at most this far apart are one. */
   static final long OUTAGE_MERGE_MILLIS = 1_000;
 
-  private final TreeMap<Long, Outage> outages = new TreeMap<>();
+  private final TreeMap<Long, Outage> outagesByStartMillis = new TreeMap<>();
   private List<Step> steps = new ArrayList<>();
   private long stepMillis = 1_000;
   private long backlog;
@@ -54,11 +57,11 @@ public final class Timeline {
       maxBacklog = Math.max(maxBacklog, other.maxBacklog);
     }
 
-    @Nullable Long latencyPercentileMillis(double share) {
+    @Nullable Long latencyPercentileMillis(double fraction) {
       long seen = 0;
       for (int at = 0; at < LATENCY_BUCKETS && handledCount > 0; at++) {
         seen += latencyHistogram[at];
-        if (seen >= share * handledCount) {
+        if (seen >= fraction * handledCount) {
           return (long) Math.pow(BUCKET_GROWTH_FACTOR, at);
         }
       }
@@ -66,47 +69,49 @@ public final class Timeline {
     }
   }
 
-  void recordConfirmed(long at) {
-    stepAt(at).confirmedCount++;
+  void recordConfirmed(long elapsedMillis) {
+    stepAt(elapsedMillis).confirmedCount++;
   }
 
-  void recordHandled(long sentAt, long at) {
-    Step step = stepAt(at);
+  void recordHandled(long sentAtMillis, long handledAtMillis) {
+    Step step = stepAt(handledAtMillis);
     step.handledCount++;
-    lastHandledMillis = Math.max(lastHandledMillis, at);
+    lastHandledMillis = Math.max(lastHandledMillis, handledAtMillis);
     double size =
-        Math.ceil(Math.log((double) Math.max(1, at - sentAt)) / Math.log(BUCKET_GROWTH_FACTOR));
+        Math.ceil(
+            Math.log((double) Math.max(1, handledAtMillis - sentAtMillis))
+                / Math.log(BUCKET_GROWTH_FACTOR));
     step.latencyHistogram[Math.min(LATENCY_BUCKETS - 1, (int) size)]++;
-    if (at - sentAt > Outage.LATE_THRESHOLD.toMillis()) {
-      addOutage(new Outage(sentAt, at, 1, 0, true));
+    if (handledAtMillis - sentAtMillis > Outage.LATE_THRESHOLD.toMillis()) {
+      addOutage(new Outage(sentAtMillis, handledAtMillis, 1, 0, true));
     }
   }
 
-  void recordFailedSend(long sentAt, long at) {
-    addOutage(new Outage(Math.min(sentAt, at), at, 0, 1, true));
+  void recordFailedSend(long sentAtMillis, long failedAtMillis) {
+    addOutage(new Outage(Math.min(sentAtMillis, failedAtMillis), failedAtMillis, 0, 1, true));
   }
 
   /** Records a message that was still not handled at the end of the run. */
-  void recordUnfinished(long sentAt) {
-    if (endMillis - sentAt > Outage.LATE_THRESHOLD.toMillis()) {
-      addOutage(new Outage(sentAt, endMillis, 1, 0, false));
+  void recordUnfinished(long sentAtMillis) {
+    if (endMillis - sentAtMillis > Outage.LATE_THRESHOLD.toMillis()) {
+      addOutage(new Outage(sentAtMillis, endMillis, 1, 0, false));
     }
   }
 
   /** Records that a sender's sends failed from this time until the end of the run. */
-  void recordFailingSince(long sentAt) {
-    addOutage(new Outage(sentAt, endMillis, 0, 0, false));
+  void recordFailingSince(long sentAtMillis) {
+    addOutage(new Outage(sentAtMillis, endMillis, 0, 0, false));
   }
 
-  void recordBacklog(long at, long messages) {
-    Step step = stepAt(at);
+  void recordBacklog(long elapsedMillis, long messages) {
+    Step step = stepAt(elapsedMillis);
     step.maxBacklog = Math.max(step.maxBacklog, messages);
     backlog = messages;
   }
 
   /** Extends the timeline to a moment, also if nothing has happened. */
-  public void extendTo(long at) {
-    recordBacklog(at, backlog);
+  public void extendTo(long elapsedMillis) {
+    recordBacklog(elapsedMillis, backlog);
   }
 
   public long endMillis() {
@@ -115,26 +120,26 @@ public final class Timeline {
 
   private void addOutage(Outage outage) {
     Outage joined = outage;
-    var near = outages.floorEntry(joined.to() + OUTAGE_MERGE_MILLIS);
+    var near = outagesByStartMillis.floorEntry(joined.to() + OUTAGE_MERGE_MILLIS);
     while (near != null && near.getValue().to() + OUTAGE_MERGE_MILLIS >= joined.from()) {
       joined = joined.mergeWith(near.getValue());
-      outages.remove(near.getKey());
-      near = outages.floorEntry(joined.to() + OUTAGE_MERGE_MILLIS);
+      outagesByStartMillis.remove(near.getKey());
+      near = outagesByStartMillis.floorEntry(joined.to() + OUTAGE_MERGE_MILLIS);
     }
-    outages.put(joined.from(), joined);
+    outagesByStartMillis.put(joined.from(), joined);
   }
 
-  private Step stepAt(long at) {
-    endMillis = Math.max(endMillis, at);
-    while (at / stepMillis >= MAX_STEPS) {
+  private Step stepAt(long elapsedMillis) {
+    endMillis = Math.max(endMillis, elapsedMillis);
+    while (elapsedMillis / stepMillis >= MAX_TIME_STEPS) {
       doubleStepLength();
     }
-    while (steps.size() <= at / stepMillis) {
+    while (steps.size() <= elapsedMillis / stepMillis) {
       Step next = new Step();
       next.maxBacklog = backlog;
       steps.add(next);
     }
-    return steps.get((int) (at / stepMillis));
+    return steps.get((int) (elapsedMillis / stepMillis));
   }
 
   private void doubleStepLength() {
@@ -151,7 +156,7 @@ public final class Timeline {
   }
 
   public List<Outage> outages() {
-    return outages.values().stream()
+    return outagesByStartMillis.values().stream()
         .map(
             one ->
                 one.to() <= lastHandledMillis

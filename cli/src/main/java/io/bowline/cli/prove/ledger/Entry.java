@@ -6,10 +6,10 @@ import java.util.Arrays;
 /**
  * A line of the ledger, such as {@code 1700000000000 sender-1 INTENDED 17 3}.
  *
- * @param millis the time since 1970; only charts rely on it
+ * @param epochMillis the time since 1970; only charts rely on it
  * @param values as many as the kind has
  */
-public record Entry(long millis, String process, Kind kind, long... values) {
+public record Entry(long epochMillis, String process, Kind kind, long... values) {
   /** What happened. The first value is the number of a message, unless stated otherwise. */
   public enum Kind {
     /** The process has connected. No values. */
@@ -64,7 +64,12 @@ public record Entry(long millis, String process, Kind kind, long... values) {
   @Override
   public String toString() {
     StringBuilder line =
-        new StringBuilder().append(millis).append(' ').append(process).append(' ').append(kind);
+        new StringBuilder()
+            .append(epochMillis)
+            .append(' ')
+            .append(process)
+            .append(' ')
+            .append(kind);
     for (long value : values) {
       line.append(' ').append(value);
     }

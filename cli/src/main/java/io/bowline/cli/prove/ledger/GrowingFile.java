@@ -16,19 +16,19 @@ public final class GrowingFile {
   private final Path path;
   private final byte[] lineBuffer = new byte[MAX_LINE_BYTES];
   private int lineLength;
-  private long position;
+  private long readOffsetBytes;
 
   public GrowingFile(Path path) {
     this.path = path;
   }
 
   /** Passes on the lines that were completed since the last call. */
-  public void readNew(Consumer<String> lines) throws IOException {
+  public void readNewLines(Consumer<String> lines) throws IOException {
     try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "r")) {
-      file.seek(position);
+      file.seek(readOffsetBytes);
       byte[] block = new byte[1 << 16];
       for (int read = file.read(block); read > 0; read = file.read(block)) {
-        position += read;
+        readOffsetBytes += read;
         for (int at = 0; at < read; at++) {
           if (block[at] == '\n') {
             lines.accept(new String(lineBuffer, 0, lineLength, UTF_8));

@@ -16,8 +16,8 @@ public final class LedgerReader {
   }
 
   /** Passes on the entries that were added since the last call. */
-  public void readNew(Consumer<Entry> entries) throws IOException {
-    file.readNew(line -> parseOrCountDamaged(line).ifPresent(entries));
+  public void readNewEntries(Consumer<Entry> entries) throws IOException {
+    file.readNewLines(line -> parseOrCountDamaged(line).ifPresent(entries));
   }
 
   private Optional<Entry> parseOrCountDamaged(String line) {
@@ -30,7 +30,7 @@ public final class LedgerReader {
   }
 
   /** Counts a line whose values are impossible. */
-  public void countDamaged() {
+  public void recordDamagedLine() {
     damagedLines++;
   }
 

@@ -23,10 +23,10 @@ public final class LedgerWriter implements AutoCloseable {
   private final FileOutputStream file;
 
   private final String process;
-  private final IntConsumer halt;
+  private final IntConsumer haltWithStatus;
 
-  public LedgerWriter(Path ledger, String process, IntConsumer halt) throws IOException {
-    this.halt = halt;
+  public LedgerWriter(Path ledger, String process, IntConsumer haltWithStatus) throws IOException {
+    this.haltWithStatus = haltWithStatus;
     this.file = new FileOutputStream(ledger.toFile(), true);
     this.process = process;
   }
@@ -34,12 +34,12 @@ public final class LedgerWriter implements AutoCloseable {
   /**
    * Records an entry. If that fails the process ends at once, so that it does nothing unrecorded.
    */
-  public void write(Entry.Kind kind, long... values) {
+  public void writeOrHalt(Entry.Kind kind, long... values) {
     try {
       file.write(
           (new Entry(System.currentTimeMillis(), process, kind, values) + "\n").getBytes(US_ASCII));
     } catch (IOException full) {
-      halt.accept(UNWRITABLE_EXIT_STATUS);
+      haltWithStatus.accept(UNWRITABLE_EXIT_STATUS);
     }
   }
 

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * Confined to one thread.
  */
 public final class Report {
-  private static final int MAX_NAMED_PER_PROMISE = 100;
-  private static final int MAX_PRINTED_PER_PROMISE = 5;
+  private static final int MAX_LISTED_CONTRADICTIONS_PER_PROMISE = 100;
+  private static final int MAX_PRINTED_CONTRADICTIONS_PER_PROMISE = 5;
   private static final int MAX_EVENTS = 1_000;
 
   enum Verdict {
@@ -75,11 +75,11 @@ public final class Report {
   final List<String> cleanupFailures = new ArrayList<>();
   final List<Event> events = new ArrayList<>();
   final List<Audited> auditFindings = new ArrayList<>();
-  final List<Check> checks = new ArrayList<>();
+  final List<Check> promiseResults = new ArrayList<>();
   Counts counts = new Counts(0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
   Timeline timeline = new Timeline();
-  boolean recovered = true;
-  String broker;
+  boolean serviceRecovered = true;
+  String brokerDescription;
 
   public Report(
       Secrets secrets,
@@ -88,7 +88,7 @@ public final class Report {
       boolean usesInbox) {
     this.secrets = secrets;
     this.usesInbox = usesInbox;
-    this.broker = kindOfBroker;
+    this.brokerDescription = kindOfBroker;
     this.settings = new LinkedHashMap<>(settings);
     this.settings.put("stores", "none");
     versions.put(
@@ -103,7 +103,7 @@ public final class Report {
     settings.put("stores", kinds);
   }
 
-  public Instant start() {
+  public Instant startTime() {
     return start;
   }
 
@@ -120,21 +120,21 @@ public final class Report {
   }
 
   /** Notes why the run cannot be clean. */
-  public void markIncomplete(String why) {
-    incompleteReasons.add(secrets.hideIn(why));
+  public void markIncomplete(String reason) {
+    incompleteReasons.add(secrets.hideIn(reason));
   }
 
   /** Notes something that could not be read, and on which no promise depends. */
-  public void addUnchecked(String what, String why) {
-    unreadableSettings.add(new Unchecked(what, secrets.hideIn(why)));
+  public void addUnreadableSetting(String setting, String reason) {
+    unreadableSettings.add(new Unchecked(setting, secrets.hideIn(reason)));
   }
 
-  public void addCleanupFailure(String what) {
-    cleanupFailures.add(secrets.hideIn(what));
+  public void addCleanupFailure(String description) {
+    cleanupFailures.add(secrets.hideIn(description));
   }
 
-  public void addVersion(String of, String version) {
-    versions.put(of, version);
+  public void addVersion(String component, String version) {
+    versions.put(component, version);
   }
 
   public void addEvent(String text) {
@@ -147,7 +147,7 @@ public final class Report {
   }
 
   public void setAudit(AuditReport found) {
-    broker = secrets.hideIn(found.broker());
+    brokerDescription = secrets.hideIn(found.broker());
     auditFindings.clear();
     found.topics().stream()
         .flatMap(topic -> topic.findings().stream())
@@ -164,22 +164,24 @@ public final class Report {
   }
 
   /** Takes the checker's judgement, and passes on every contradiction as a sentence. */
-  public void judge(Checker checker, Consumer<String> all) throws IOException {
+  public void recordCheckerResults(Checker checker, Consumer<String> onContradiction)
+      throws IOException {
     Map<Promise, Long> broken = new EnumMap<>(Promise.class);
     Map<Promise, List<String>> named = new EnumMap<>(Promise.class);
     counts =
-        checker.judge(
+        checker.findContradictionsAndCount(
             one -> {
               String sentence = "Message " + one.message() + " " + one.seen();
-              all.accept(sentence);
-              if (broken.merge(one.promise(), 1L, Long::sum) <= MAX_NAMED_PER_PROMISE) {
+              onContradiction.accept(sentence);
+              if (broken.merge(one.promise(), 1L, Long::sum)
+                  <= MAX_LISTED_CONTRADICTIONS_PER_PROMISE) {
                 named.computeIfAbsent(one.promise(), unused -> new ArrayList<>()).add(sentence);
               }
             });
     timeline = checker.timeline();
     gapsWithReceivedMessages = checker.gapsWithReceivedMessages();
-    recovered = checker.recoveryProblems().isEmpty();
-    if (!recovered) {
+    serviceRecovered = checker.recoveryProblems().isEmpty();
+    if (!serviceRecovered) {
       markIncomplete(
           "The service had not recovered when the run ended: %s. The logs of its processes say why. End each failure earlier, or raise --duration or --patience"
               .formatted(String.join("; ", checker.recoveryProblems())));
@@ -192,7 +194,7 @@ public final class Report {
         if (why != null) {
           uncheckedPromises.add(new Unchecked(promise.text(), secrets.hideIn(why)));
         }
-        checks.add(
+        promiseResults.add(
             new Check(
                 promise,
                 promise.text(),
@@ -204,7 +206,7 @@ public final class Report {
   }
 
   Verdict verdict() {
-    if (checks.stream().anyMatch(check -> check.state == State.BROKEN)) {
+    if (promiseResults.stream().anyMatch(check -> check.state == State.BROKEN)) {
       return Verdict.BROKEN;
     }
     return incompleteReasons.isEmpty() ? Verdict.CLEAN : Verdict.INCONCLUSIVE;
@@ -222,7 +224,7 @@ public final class Report {
   List<String> remarks() {
     List<String> remarks = new ArrayList<>();
     if (counts.gaps() == 0
-        && checks.stream()
+        && promiseResults.stream()
             .anyMatch(check -> check.promise == Promise.NOT_LOST && check.state == State.BROKEN)) {
       remarks.add(
           "The members reported no gap for the lost messages. That takes a later message in the"
@@ -279,11 +281,11 @@ public final class Report {
         "verdict",
         verdict().name(),
         "broker",
-        broker,
+        brokerDescription,
         "start",
         start.toString(),
         "checks",
-        checks,
+        promiseResults,
         "incomplete",
         incompleteReasons,
         "unchecked",
@@ -312,15 +314,15 @@ public final class Report {
   }
 
   public void print(Output output) {
-    for (Check check : checks) {
+    for (Check check : promiseResults) {
       output.print("  %-9s  %s".formatted(check.state, check.text));
       check.first.stream()
-          .limit(MAX_PRINTED_PER_PROMISE)
+          .limit(MAX_PRINTED_CONTRADICTIONS_PER_PROMISE)
           .forEach(line -> output.print("             " + line));
-      if (check.contradictions > MAX_PRINTED_PER_PROMISE) {
+      if (check.contradictions > MAX_PRINTED_CONTRADICTIONS_PER_PROMISE) {
         output.print(
             "             and %s more in contradictions.txt"
-                .formatted(check.contradictions - MAX_PRINTED_PER_PROMISE));
+                .formatted(check.contradictions - MAX_PRINTED_CONTRADICTIONS_PER_PROMISE));
       }
     }
     remarks().forEach(output::print);

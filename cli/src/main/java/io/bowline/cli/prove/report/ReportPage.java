@@ -24,7 +24,7 @@ final class ReportPage {
     Counts counts = report.counts;
     List<Outage> outages = report.timeline.outages();
     return new Templates()
-        .renderAlone(
+        .renderWithoutLayout(
             "proof",
             fields(
                 "verdict", report.verdict(),
@@ -39,12 +39,12 @@ final class ReportPage {
                       case CLEAN -> "Every promise was kept";
                       case BROKEN -> "A promise was broken";
                       case INCONCLUSIVE ->
-                          report.recovered
+                          report.serviceRecovered
                               ? "Not everything could be checked"
                               : "The service did not recover";
                     },
-                "broker", report.broker,
-                "start", report.start().truncatedTo(ChronoUnit.SECONDS),
+                "broker", report.brokerDescription,
+                "start", report.startTime().truncatedTo(ChronoUnit.SECONDS),
                 "length", Report.formatElapsed(report.timeline.endMillis()),
                 "notices",
                     Stream.of(
@@ -71,7 +71,7 @@ final class ReportPage {
                             counts.waiting(),
                             "Not found",
                             counts.missing())),
-                "checks", report.checks.stream().map(ReportPage::checkModel).toList(),
+                "checks", report.promiseResults.stream().map(ReportPage::checkModel).toList(),
                 "charts", new TimeCharts(report.timeline, report.events).chartModels(),
                 "late", Outage.LATE_THRESHOLD.toSeconds(),
                 "hasOutages", !outages.isEmpty(),
@@ -159,26 +159,26 @@ final class ReportPage {
             .collect(Collectors.joining("\n")));
   }
 
-  private static Map<String, ?> findingModel(Report.Audited one) {
+  private static Map<String, ?> findingModel(Report.Audited finding) {
     return fields(
         "check",
-        one.check(),
+        finding.check(),
         "status",
-        one.status(),
+        finding.status(),
         "severity",
-        one.severity(),
+        finding.severity(),
         "level",
-        switch (one.status()) {
+        switch (finding.status()) {
           case PASS -> "good";
           case FAIL -> "bad";
           case UNVERIFIABLE -> "warn";
         },
         "read",
-        one.read(),
+        finding.read(),
         "meaning",
-        one.meaning(),
+        finding.meaning(),
         "remedy",
-        one.remedy());
+        finding.remedy());
   }
 
   private static List<?> toNameValuePairs(Map<String, ?> values) {

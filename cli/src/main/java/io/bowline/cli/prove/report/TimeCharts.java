@@ -57,9 +57,10 @@ final class TimeCharts {
                 new Series("confirmed and not handled", "first", Sample::backlog)));
   }
 
-  private Map<String, ?> chartModel(String title, String unit, boolean logarithmic, Series... all) {
+  private Map<String, ?> chartModel(
+      String title, String unit, boolean logarithmic, Series... allSeries) {
     double most =
-        Stream.of(all)
+        Stream.of(allSeries)
             .flatMap(series -> samples.stream().map(series.value))
             .filter(Objects::nonNull)
             .mapToDouble(Number::doubleValue)
@@ -100,7 +101,7 @@ final class TimeCharts {
             .map(event -> "M" + xCoordinate(event.at()) + " 100v5")
             .collect(Collectors.joining()),
         "series",
-        Stream.of(all)
+        Stream.of(allSeries)
             .map(
                 series ->
                     fields(
@@ -108,7 +109,7 @@ final class TimeCharts {
             .toList());
   }
 
-  private String svgPath(Series series, DoubleUnaryOperator share) {
+  private String svgPath(Series series, DoubleUnaryOperator toHeightFraction) {
     StringBuilder path = new StringBuilder();
     boolean open = false;
     for (Sample sample : samples) {
@@ -119,7 +120,7 @@ final class TimeCharts {
                 Locale.ROOT,
                 "%s %.1f",
                 xCoordinate(sample.second() * 1000),
-                HEIGHT * (1 - share.applyAsDouble(value.doubleValue())));
+                HEIGHT * (1 - toHeightFraction.applyAsDouble(value.doubleValue())));
         path.append(open ? "L" + point : "M" + point + "h0");
       }
       open = value != null;

@@ -30,12 +30,12 @@ public final class Member {
 
   private final Workload workload;
   private final LedgerWriter ledger;
-  private final Stop stop;
+  private final Stop stopSignal;
 
-  public Member(Workload workload, LedgerWriter ledger, Stop stop) {
+  public Member(Workload workload, LedgerWriter ledger, Stop stopSignal) {
     this.workload = workload;
     this.ledger = ledger;
-    this.stop = stop;
+    this.stopSignal = stopSignal;
   }
 
   /** Consumes until the process is asked to stop. */
@@ -46,7 +46,7 @@ public final class Member {
             .concurrency(CONCURRENCY)
             .retry(RETRY)
             .fatal(Poison.class)
-            .deadLetters(workload.deadLetters())
+            .deadLetters(workload.deadLetterTopic())
             .onGap(this::recordGap)
             .intercept(this::recordInvocation);
     if (stores.isEmpty()) {
@@ -65,29 +65,29 @@ public final class Member {
 
   private ReliableConsumer startConsumer(
       ConsumerBuilder builder, Handler single, BatchHandler batch) {
-    return workload.batch() == 1
+    return workload.maxBatchSize() == 1
         ? builder.start(single)
-        : builder.startBatchesAcrossKeys(workload.batch(), batch);
+        : builder.startBatchesAcrossKeys(workload.maxBatchSize(), batch);
   }
 
   private void runUntilStopped(ReliableConsumer consumer) {
     try (consumer) {
-      ledger.write(Kind.READY);
-      stop.awaitRequest(Duration.ofNanos(Long.MAX_VALUE));
+      ledger.writeOrHalt(Kind.READY);
+      stopSignal.awaitRequest(Duration.ofNanos(Long.MAX_VALUE));
     }
   }
 
   private void recordInvocation(HandlerInterceptor.Invocation call) throws Exception {
     call.messages().forEach(this::recordReceived);
     call.proceed();
-    call.messages().forEach(message -> ledger.write(Kind.HANDLED, messageNumber(message)));
+    call.messages().forEach(message -> ledger.writeOrHalt(Kind.HANDLED, messageNumber(message)));
   }
 
   private void recordReceived(Received message) {
     long number = messageNumber(message);
     Optional<Stamp> stamp = message.stamp();
     Optional<LaneNumber> lane = stamp.flatMap(Stamp::laneNumber);
-    ledger.write(
+    ledger.writeOrHalt(
         Kind.RECEIVED,
         number,
         lane.map(
@@ -95,7 +95,7 @@ public final class Member {
             .orElse(0L),
         lane.map(LaneNumber::sequence).orElse(0L));
     if (!workload.isIntact(number, message)) {
-      ledger.write(Kind.DAMAGED, number);
+      ledger.writeOrHalt(Kind.DAMAGED, number);
     }
   }
 
@@ -105,7 +105,7 @@ public final class Member {
       if (Workload.isPoison(number)) {
         // A failed batch is split first, so only a single message fails for good.
         if (messages.size() == 1) {
-          ledger.write(Kind.POISON, number);
+          ledger.writeOrHalt(Kind.POISON, number);
         }
         throw new Poison();
       }
@@ -116,7 +116,7 @@ public final class Member {
   }
 
   private void recordGap(Gap gap) {
-    ledger.write(
+    ledger.writeOrHalt(
         Kind.GAP, chainId(gap.source(), gap.epoch(), gap.lane()), gap.lane(), gap.from(), gap.to());
   }
 
@@ -128,7 +128,7 @@ public final class Member {
   }
 
   static long messageNumber(Received message) {
-    return Workload.number(message.headers()).orElse(-1);
+    return Workload.parseMessageNumber(message.headers()).orElse(-1);
   }
 
   private static final class Poison extends Exception {

@@ -52,12 +52,12 @@ public final class RunCollections extends RunStores {
   }
 
   @Override
-  public String name() {
+  public String description() {
     return "collections of database " + database.getName();
   }
 
   @Override
-  public String kinds() {
+  public String describeStoreKinds() {
     return "outbox, inbox, gap store";
   }
 
@@ -89,13 +89,13 @@ public final class RunCollections extends RunStores {
   void withInbox(
       ConsumerBuilder consumer,
       String group,
-      BatchHandler last,
+      BatchHandler afterEffects,
       BiConsumer<Handler, BatchHandler> member) {
     MongoInbox inbox = MongoInbox.in(client, database.getName(), group);
     MongoInbox.BatchWork work =
         (messages, session) -> {
           addEffects(session, messages);
-          last.handle(messages);
+          afterEffects.handle(messages);
         };
     consumer.gapStore(MongoGapStore.in(client, database.getName()));
     member.accept(
@@ -121,18 +121,18 @@ public final class RunCollections extends RunStores {
   }
 
   @Override
-  public void readEffects(AtomicLong after, LongConsumer messages) {
+  public void readEffects(AtomicLong lastReadPosition, LongConsumer messages) {
     List<Document> page;
     do {
       page =
           effects
-              .find(Filters.gt("id", new BsonTimestamp(after.get())))
+              .find(Filters.gt("id", new BsonTimestamp(lastReadPosition.get())))
               .sort(Sorts.ascending("id"))
               .limit(PAGE_SIZE)
               .into(new ArrayList<>());
       for (Document effect : page) {
         messages.accept(effect.getLong("message"));
-        after.set(effect.get("id", BsonTimestamp.class).getValue());
+        lastReadPosition.set(effect.get("id", BsonTimestamp.class).getValue());
       }
     } while (!page.isEmpty());
   }

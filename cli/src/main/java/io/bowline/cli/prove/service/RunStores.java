@@ -28,10 +28,10 @@ public abstract class RunStores {
   RunStores() {}
 
   /** Names the run's stores for a person, such as {@code tables that begin with prove_1a2b_}. */
-  public abstract String name();
+  public abstract String description();
 
   /** Which kinds of store a run uses. */
-  public abstract String kinds();
+  public abstract String describeStoreKinds();
 
   /** The name and version of the database. */
   public abstract String readServerVersion() throws SQLException;
@@ -45,17 +45,18 @@ public abstract class RunStores {
    * Adds the stores to a consumer, passes the handlers of an inbox to a member, and releases their
    * connections afterwards.
    *
-   * @param last runs in the transaction after the effects, so that its failure has some to roll
-   *     back
+   * @param afterEffects runs in the transaction after the effects, so that its failure has some to
+   *     roll back
    */
   abstract void withInbox(
       ConsumerBuilder consumer,
       String group,
-      BatchHandler last,
+      BatchHandler afterEffects,
       BiConsumer<Handler, BatchHandler> member);
 
   /** Passes on the effects after a position, in their order, and advances that position. */
-  public abstract void readEffects(AtomicLong after, LongConsumer messages) throws SQLException;
+  public abstract void readEffects(AtomicLong lastReadPosition, LongConsumer messages)
+      throws SQLException;
 
   /** Passes on the messages in the outbox. */
   public abstract void readOutbox(LongConsumer messages) throws SQLException;

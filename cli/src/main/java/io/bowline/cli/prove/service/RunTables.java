@@ -37,20 +37,20 @@ public final class RunTables extends RunStores {
   private static final int NETWORK_TIMEOUT_MILLIS = 30_000;
 
   private final DataSource database;
-  private final String prefix;
+  private final String tableNamePrefix;
 
   public RunTables(DataSource database, String runId) {
-    this.prefix = "prove_" + runId + "_";
-    this.database = RenamedTables.of(database, prefix);
+    this.tableNamePrefix = "prove_" + runId + "_";
+    this.database = RenamedTables.of(database, tableNamePrefix);
   }
 
   @Override
-  public String name() {
-    return "tables that begin with " + prefix;
+  public String description() {
+    return "tables that begin with " + tableNamePrefix;
   }
 
   @Override
-  public String kinds() {
+  public String describeStoreKinds() {
     return "outbox, inbox, retry store, gap store";
   }
 
@@ -100,14 +100,14 @@ public final class RunTables extends RunStores {
   void withInbox(
       ConsumerBuilder consumer,
       String group,
-      BatchHandler last,
+      BatchHandler afterEffects,
       BiConsumer<Handler, BatchHandler> member) {
     try (HikariDataSource pool = createPool(Member.CONCURRENCY + 4);
         JdbcInbox inbox = JdbcInbox.in(pool, group).open()) {
       InboxBatchHandler work =
           (messages, transaction) -> {
             addEffects(transaction, messages.stream().map(Member::messageNumber).toList());
-            last.handle(messages);
+            afterEffects.handle(messages);
           };
       consumer
           .retryStore(JdbcRetryStore.in(pool), RETRY_STORE_DELAY)
@@ -140,12 +140,14 @@ public final class RunTables extends RunStores {
   }
 
   @Override
-  public void readEffects(AtomicLong after, LongConsumer messages) throws SQLException {
+  public void readEffects(AtomicLong lastReadPosition, LongConsumer messages) throws SQLException {
     forEachRow(
-        "select id, message from bowline_effect where id > " + after.get() + " order by id",
+        "select id, message from bowline_effect where id > "
+            + lastReadPosition.get()
+            + " order by id",
         row -> {
           messages.accept(row.getLong(2));
-          after.set(row.getLong(1));
+          lastReadPosition.set(row.getLong(1));
         });
   }
 
@@ -190,9 +192,9 @@ public final class RunTables extends RunStores {
     try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
       while (tables.find()) {
-        statement.execute("drop table if exists " + prefix + tables.group(1));
+        statement.execute("drop table if exists " + tableNamePrefix + tables.group(1));
       }
-      statement.execute("drop table if exists " + prefix + "bowline_effect");
+      statement.execute("drop table if exists " + tableNamePrefix + "bowline_effect");
     }
   }
 

@@ -28,28 +28,34 @@ import org.slf4j.LoggerFactory;
 public final class Sender {
   private static final Logger log = LoggerFactory.getLogger(Sender.class);
   private static final Duration PACING_INTERVAL = Duration.ofMillis(50);
-  private static final int MAX_PER_TRANSACTION = 100;
-  private static final int TRANSACTIONS_PER_ROLLBACK = 50;
+  private static final int MAX_MESSAGES_PER_TRANSACTION = 100;
+  private static final int TRANSACTIONS_PER_PLANNED_ROLLBACK = 50;
 
   private final Workload workload;
   private final LedgerWriter ledger;
-  private final Stop stop;
+  private final Stop stopSignal;
   private final int index;
-  private final OncePerMinute warnings = new OncePerMinute();
-  private long nextNumber;
+  private final OncePerMinute warningRateLimiter = new OncePerMinute();
+  private long nextMessageNumber;
   private long transactionCount;
 
   /**
    * Prepares the sender with this index, from 0.
    *
-   * @param first no lower number is used, since a killed predecessor may have used it
+   * @param lowestMessageNumber no lower number is used, since a killed predecessor may have used it
    */
-  public Sender(Workload workload, LedgerWriter ledger, Stop stop, int index, long first) {
+  public Sender(
+      Workload workload,
+      LedgerWriter ledger,
+      Stop stopSignal,
+      int index,
+      long lowestMessageNumber) {
     this.workload = workload;
     this.ledger = ledger;
-    this.stop = stop;
+    this.stopSignal = stopSignal;
     this.index = index;
-    this.nextNumber = first + Math.floorMod(index - first, Workload.SENDERS);
+    this.nextMessageNumber =
+        lowestMessageNumber + Math.floorMod(index - lowestMessageNumber, Workload.SENDERS);
   }
 
   /** Sends while {@code sending} holds, and returns when the process is asked to stop. */
@@ -78,13 +84,14 @@ public final class Sender {
       sendAtRate(
           sending,
           count -> {
-            for (int i = 0; i < count && sending.getAsBoolean() && !stop.isRequested(); i++) {
-              long number = recordNextIntent();
+            for (int i = 0; i < count && sending.getAsBoolean() && !stopSignal.isRequested(); i++) {
+              long number = takeNumberAndRecordIntent();
               var unused =
                   producer
                       .send(workload.message(number))
                       .whenComplete(
-                          (receipt, failure) -> ledger.write(classifyOutcome(failure), number));
+                          (receipt, failure) ->
+                              ledger.writeOrHalt(classifyOutcome(failure), number));
             }
           });
     }
@@ -101,8 +108,8 @@ public final class Sender {
   }
 
   private void appendToOutbox(RunStores.Appender outbox, int count) {
-    List<Long> numbers = Stream.generate(this::recordNextIntent).limit(count).toList();
-    boolean rollsBack = ++transactionCount % TRANSACTIONS_PER_ROLLBACK == 0;
+    List<Long> numbers = Stream.generate(this::takeNumberAndRecordIntent).limit(count).toList();
+    boolean rollsBack = ++transactionCount % TRANSACTIONS_PER_PLANNED_ROLLBACK == 0;
     AtomicBoolean mayCommit = new AtomicBoolean();
     Kind outcome = Kind.CONFIRMED;
     try {
@@ -121,20 +128,20 @@ public final class Sender {
       outcome = mayCommit.get() ? Kind.UNKNOWN : Kind.REJECTED;
     }
     for (long number : numbers) {
-      ledger.write(outcome, number);
+      ledger.writeOrHalt(outcome, number);
     }
   }
 
   private void warnOfFailedSend(Throwable failure) {
-    if (warnings.allows(failure.getClass().getName())) {
+    if (warningRateLimiter.allows(failure.getClass().getName())) {
       log.warn("A send failed: {}", failure.getMessage());
     }
   }
 
-  private long recordNextIntent() {
-    long number = nextNumber;
-    nextNumber += Workload.SENDERS;
-    ledger.write(Kind.INTENDED, number, workload.keyOf(number));
+  private long takeNumberAndRecordIntent() {
+    long number = nextMessageNumber;
+    nextMessageNumber += Workload.SENDERS;
+    ledger.writeOrHalt(Kind.INTENDED, number, workload.keyOf(number));
     return number;
   }
 
@@ -143,15 +150,15 @@ public final class Sender {
    * most one second.
    */
   private void sendAtRate(BooleanSupplier sending, IntConsumer send) {
-    ledger.write(Kind.READY);
-    double rate = (double) workload.rate() / Workload.SENDERS;
+    ledger.writeOrHalt(Kind.READY);
+    double rate = (double) workload.messagesPerSecond() / Workload.SENDERS;
     double due = 0;
     long before = System.nanoTime();
-    while (!stop.awaitRequest(due >= 1 ? Duration.ZERO : PACING_INTERVAL)) {
+    while (!stopSignal.awaitRequest(due >= 1 ? Duration.ZERO : PACING_INTERVAL)) {
       long now = System.nanoTime();
       due = sending.getAsBoolean() ? Math.min(rate + 1, due + rate * (now - before) / 1e9) : 0;
       before = now;
-      int count = Math.min(MAX_PER_TRANSACTION, (int) due);
+      int count = Math.min(MAX_MESSAGES_PER_TRANSACTION, (int) due);
       if (count > 0) {
         due -= count;
         send.accept(count);

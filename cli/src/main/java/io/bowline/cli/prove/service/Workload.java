@@ -14,21 +14,30 @@ import java.util.SplittableRandom;
  * The names and the messages of a run. Key, body and failures of a message follow from its number.
  * Immutable.
  *
- * @param id eight random hexadecimal digits, which are part of every name
- * @param rate messages per second, of all senders together
- * @param size bytes of a body
- * @param batch the most messages in one call of a handler
+ * @param runId eight random hexadecimal digits, which are part of every name
+ * @param messagesPerSecond messages per second, of all senders together
+ * @param bodyBytes bytes of a body
+ * @param maxBatchSize the most messages in one call of a handler
  */
 public record Workload(
-    String prefix, String id, int rate, int keys, int size, int lanes, int batch) {
-  /** Each sender has its own keys, since order is promised for one sender. */
+    String prefix,
+    String runId,
+    int messagesPerSecond,
+    int keyCount,
+    int bodyBytes,
+    int lanes,
+    int maxBatchSize) {
+  /**
+   * The number of sender processes. Each sender has its own keys, since order is promised for one
+   * sender.
+   */
   public static final int SENDERS = 2;
 
   private static final String NUMBER_HEADER = "prove-number";
   private static final String ID_PREFIX = "message-";
 
   public String topic() {
-    return prefix + "-" + id;
+    return prefix + "-" + runId;
   }
 
   public String group() {
@@ -36,29 +45,29 @@ public record Workload(
   }
 
   /** The group that reads only at the end, so that the broker must keep every message for it. */
-  public String lateGroup() {
+  public String groupReadingAtEnd() {
     return topic() + "-late";
   }
 
-  public String deadLetters() {
+  public String deadLetterTopic() {
     return topic() + "-dead";
   }
 
   public TopicSpec spec() {
     return TopicSpec.of(topic())
         .lanes(lanes)
-        .groups(group(), lateGroup())
-        .deadLetters(deadLetters());
+        .groups(group(), groupReadingAtEnd())
+        .deadLetters(deadLetterTopic());
   }
 
   public TopicSpec deadLetterSpec() {
-    return TopicSpec.of(deadLetters())
+    return TopicSpec.of(deadLetterTopic())
         .lanes(1)
-        .groups(TopicSpec.replayGroup(group()), TopicSpec.replayGroup(lateGroup()));
+        .groups(TopicSpec.replayGroup(group()), TopicSpec.replayGroup(groupReadingAtEnd()));
   }
 
   /** The number of a message; empty for the SDK's own records, such as watermarks. */
-  public static OptionalLong number(Map<String, String> headers) {
+  public static OptionalLong parseMessageNumber(Map<String, String> headers) {
     String number = headers.getOrDefault(NUMBER_HEADER, "");
     return number.matches("\\d{1,18}")
         ? OptionalLong.of(Long.parseLong(number))
@@ -75,7 +84,7 @@ public record Workload(
    */
   int keyOf(long message) {
     int sender = (int) (message % SENDERS);
-    int own = (keys - sender + SENDERS - 1) / SENDERS;
+    int own = (keyCount - sender + SENDERS - 1) / SENDERS;
     double draw = new SplittableRandom(message).nextDouble();
     int rank = (int) (draw * draw * own);
     return rank * SENDERS + sender;
@@ -95,7 +104,7 @@ public record Workload(
   }
 
   private byte[] bodyOf(long message) {
-    byte[] body = new byte[size];
+    byte[] body = new byte[bodyBytes];
     new SplittableRandom(message).nextBytes(body);
     return body;
   }

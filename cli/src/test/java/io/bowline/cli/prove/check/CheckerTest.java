@@ -50,7 +50,7 @@ final class CheckerTest {
 
   private static String found(Checker checker) throws IOException {
     List<String> found = new ArrayList<>();
-    checker.judge(one -> found.add(one.promise() + " " + one.message()));
+    checker.findContradictionsAndCount(one -> found.add(one.promise() + " " + one.message()));
     return String.join(", ", found);
   }
 
@@ -86,7 +86,8 @@ final class CheckerTest {
     checker.recordDeadLetter(0);
     checker.recordWaiting(2);
     assertEquals(
-        new Counts(3, 3, 0, 0, 1, 0, 1, 1, 0, 0), checker.judge(one -> fail(one.toString())));
+        new Counts(3, 3, 0, 0, 1, 0, 1, 1, 0, 0),
+        checker.findContradictionsAndCount(one -> fail(one.toString())));
   }
 
   @Test
@@ -190,7 +191,7 @@ final class CheckerTest {
       }
       Checker checker = new Checker(ledger, Instant.EPOCH, false);
       checker.readNewEntries();
-      LongStream.range(0, checker.nextNumber()).forEach(checker::recordStored);
+      LongStream.range(0, checker.nextMessageNumber()).forEach(checker::recordStored);
       System.out.print(checker.confirmedCount() + " " + found(checker));
     }
   }

@@ -34,7 +34,7 @@ class DamagedLedgerTest {
               Checker checker = new Checker(ledger, Instant.ofEpochMilli(START), false);
               try {
                 checker.readNewEntries();
-                checker.judge(contradiction -> {});
+                checker.findContradictionsAndCount(contradiction -> {});
                 assertTrue(checker.backlog() >= 0 && checker.backlog() <= checker.confirmedCount());
               } catch (IOException refused) {
                 assertTrue(

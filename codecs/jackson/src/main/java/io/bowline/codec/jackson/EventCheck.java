@@ -42,10 +42,10 @@ final class EventCheck {
   }
 
   /** Checks what a codec for this class writes. A class that is only read needs no getters. */
-  static SimpleModule module(Class<?> root) {
+  static SimpleModule newDataLossCheckModule(Class<?> codecValueClass) {
     SimpleModule module = new SimpleModule("bowline-events");
     module.setSerializerModifier(
-        new Writing(DeclaredEvent.allInHierarchy(root).findAny().isPresent()));
+        new Writing(DeclaredEvent.allInHierarchy(codecValueClass).findAny().isPresent()));
     return module;
   }
 
@@ -56,7 +56,7 @@ final class EventCheck {
         key ->
             fieldsByClass
                 .computeIfAbsent(value.getClass(), this::introspectFields)
-                .expectsKey(message, value, key));
+                .isMissingKeyAnError(message, value, key));
   }
 
   private EventFields introspectFields(Class<?> type) {
@@ -104,35 +104,35 @@ final class EventCheck {
     private static final long serialVersionUID = 1;
 
     /** Whether every value is an event or a part of one. */
-    private final boolean inEvent;
+    private final boolean isEventCodec;
 
-    Writing(boolean inEvent) {
-      this.inEvent = inEvent;
+    Writing(boolean isEventCodec) {
+      this.isEventCodec = isEventCodec;
     }
 
     @Override
     public ValueSerializer<?> modifySerializer(
-        SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> found) {
+        SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
       boolean checked =
-          (found instanceof BeanSerializerBase || found instanceof UnknownSerializer)
-              && (inEvent || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent())
+          (serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer)
+              && (isEventCodec || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent())
               && bean.get().findAnyGetter() == null;
       Optional<String> loss =
           checked ? fieldsOf(config, bean.get()).findDataLoss() : Optional.empty();
-      return loss.isPresent() ? new Refusing(loss.get()) : found;
+      return loss.isPresent() ? new Refusing(loss.get()) : serializer;
     }
   }
 
   private static final class Refusing extends ValueSerializer<Object> {
-    private final String error;
+    private final String errorMessage;
 
-    Refusing(String error) {
-      this.error = error;
+    Refusing(String errorMessage) {
+      this.errorMessage = errorMessage;
     }
 
     @Override
     public void serialize(Object value, JsonGenerator json, SerializationContext context) {
-      throw new EventFields.Unwritable(error);
+      throw new EventFields.Unwritable(errorMessage);
     }
 
     @Override

@@ -29,21 +29,21 @@ final class Faults {
   private static final Pattern MISSING_VALUE_MESSAGE =
       Pattern.compile("Missing required |Cannot map `null`");
 
-  private final JavaType type;
+  private final JavaType valueType;
   private final JsonMapper mapper;
 
-  Faults(JavaType type, JsonMapper mapper) {
-    this.type = type;
+  Faults(JavaType valueType, JsonMapper mapper) {
+    this.valueType = valueType;
     this.mapper = mapper;
   }
 
   /** Describes why a body could not be read. */
   String describeReadFailure(JacksonException failure) {
-    return messagePrefix() + describeProblem(failure) + describeLocation(failure);
+    return errorMessagePrefix() + describeProblem(failure) + describeLocation(failure);
   }
 
   String describeNullBody() {
-    return messagePrefix() + "the whole body is null";
+    return errorMessagePrefix() + "the whole body is null";
   }
 
   String describeWrongContentType(String contentType) {
@@ -51,18 +51,21 @@ final class Faults {
         contentType.length() <= MAX_CONTENT_TYPE_LENGTH
             ? contentType
             : contentType.substring(0, MAX_CONTENT_TYPE_LENGTH) + "…";
-    return messagePrefix() + "its content-type is '" + shown + "', which is not JSON";
+    return errorMessagePrefix() + "its content-type is '" + shown + "', which is not JSON";
   }
 
-  private String messagePrefix() {
-    return "no " + type.toCanonical() + ": ";
+  private String errorMessagePrefix() {
+    return "no " + valueType.toCanonical() + ": ";
   }
 
-  /** The type itself is invalid, so the message may be fine and is not dead-lettered at once. */
+  /**
+   * Creates the error for a Java type that Jackson cannot construct. The message may be fine, so it
+   * is not dead-lettered at once.
+   */
   IllegalStateException invalidDefinitionError(InvalidDefinitionException failure) {
     return new IllegalStateException(
         "Jackson cannot make a "
-            + type.toCanonical()
+            + valueType.toCanonical()
             + " of any JSON, as the type is defined"
             + describePath(failure)
             + "; give it a constructor, or the annotations that it needs");
@@ -79,7 +82,7 @@ final class Faults {
     Throwable own = failure.getCause() instanceof JacksonException ? null : failure.getCause();
     return new IllegalArgumentException(
         "A value of "
-            + type.toCanonical()
+            + valueType.toCanonical()
             + " cannot be written as JSON: "
             + failure.getClass().getSimpleName()
             + describePath(failure),
@@ -137,9 +140,9 @@ final class Faults {
   }
 
   /** Whether the name is a property of the class; otherwise it comes from the body. */
-  private boolean isDeclaredProperty(JacksonException.Reference step) {
-    Object from = step.from();
-    if (from == null || from instanceof Map || step.getPropertyName() == null) {
+  private boolean isDeclaredProperty(JacksonException.Reference pathStep) {
+    Object from = pathStep.from();
+    if (from == null || from instanceof Map || pathStep.getPropertyName() == null) {
       return false;
     }
     Class<?> owner = from instanceof Class<?> type ? type : from.getClass();
@@ -147,7 +150,7 @@ final class Faults {
       var context = mapper._deserializationContext();
       var deserializer = context.findRootValueDeserializer(context.constructType(owner));
       var names = deserializer.getKnownPropertyNames();
-      return names != null && names.contains(step.getPropertyName());
+      return names != null && names.contains(pathStep.getPropertyName());
     } catch (JacksonException undefined) {
       return false;
     }

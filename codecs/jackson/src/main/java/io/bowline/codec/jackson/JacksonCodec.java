@@ -41,7 +41,7 @@ public final class JacksonCodec<T> implements Codec<T> {
   private final JavaType type;
   private final ObjectReader reader;
   private final ObjectWriter writer;
-  private final Faults faults;
+  private final Faults failureDescriber;
   private final EventCheck eventCheck;
   private final Optional<DeclaredEvent> declaredEvent;
 
@@ -50,16 +50,16 @@ public final class JacksonCodec<T> implements Codec<T> {
         mapper
             .rebuild()
             .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
-            .addModule(TimeUnitCheck.module())
-            .addModule(EventCheck.module(type.getRawClass()))
+            .addModule(TimeUnitCheck.newJacksonModule())
+            .addModule(EventCheck.newDataLossCheckModule(type.getRawClass()))
             .build();
     this.type = type;
     this.reader = silent.readerFor(type);
     this.writer = silent.writerFor(type);
-    this.faults = new Faults(type, silent);
+    this.failureDescriber = new Faults(type, silent);
     this.eventCheck = new EventCheck(silent);
     this.declaredEvent = DeclaredEvent.of(type.getRawClass());
-    checkDefinition();
+    requireSupportedType();
   }
 
   /**
@@ -97,7 +97,7 @@ public final class JacksonCodec<T> implements Codec<T> {
    * @throws IllegalArgumentException if Jackson does not support the type
    */
   public static <T> JacksonCodec<T> of(TypeReference<T> type, JsonMapper mapper) {
-    DeclaredEvent.requireDistinctType(type.getType());
+    DeclaredEvent.rejectAmbiguousGenericType(type.getType());
     return new JacksonCodec<>(mapper.constructType(type), mapper);
   }
 
@@ -108,8 +108,11 @@ public final class JacksonCodec<T> implements Codec<T> {
     return DEFAULT_MAPPER;
   }
 
-  /** Reads a null: this checks the type without creating an object. */
-  private void checkDefinition() {
+  /**
+   * Deserializes the JSON text {@code null}, which makes Jackson check the codec's type without
+   * creating an object.
+   */
+  private void requireSupportedType() {
     try {
       reader.readValue("null");
     } catch (InvalidDefinitionException undefined) {
@@ -131,7 +134,7 @@ public final class JacksonCodec<T> implements Codec<T> {
     try {
       return writer.writeValueAsBytes(value);
     } catch (JacksonException failure) {
-      throw faults.writeFailure(failure);
+      throw failureDescriber.writeFailure(failure);
     }
   }
 
@@ -143,18 +146,18 @@ public final class JacksonCodec<T> implements Codec<T> {
     }
     String given = message.headers().get(CONTENT_TYPE);
     if (given != null && !ContentTypes.mayBeJson(given)) {
-      throw new Undecodable(message, faults.describeWrongContentType(given));
+      throw new Undecodable(message, failureDescriber.describeWrongContentType(given));
     }
     T value;
     try {
       value = reader.readValue(message.body());
     } catch (InvalidDefinitionException undefined) {
-      throw faults.invalidDefinitionError(undefined);
+      throw failureDescriber.invalidDefinitionError(undefined);
     } catch (JacksonException failure) {
-      throw new Undecodable(message, faults.describeReadFailure(failure));
+      throw new Undecodable(message, failureDescriber.describeReadFailure(failure));
     }
     if (value == null) {
-      throw new Undecodable(message, faults.describeNullBody());
+      throw new Undecodable(message, failureDescriber.describeNullBody());
     }
     eventCheck.requireKey(message, value);
     return value;

@@ -21,10 +21,10 @@ final class SafeMapper {
   private SafeMapper() {}
 
   static JsonMapper build() {
-    return configureTimes(configureEnums(configureValues(JsonMapper.builder()))).build();
+    return configureTimes(configureEnums(configureStrictValues(JsonMapper.builder()))).build();
   }
 
-  private static JsonMapper.Builder configureValues(JsonMapper.Builder mapper) {
+  private static JsonMapper.Builder configureStrictValues(JsonMapper.Builder mapper) {
     return mapper
         .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
         .enable(
@@ -65,7 +65,7 @@ final class SafeMapper {
   /** Writes times as ISO 8601, and keeps the offset that was sent when it reads them. */
   private static JsonMapper.Builder configureTimes(JsonMapper.Builder mapper) {
     return mapper
-        .addModule(TimeUnitCheck.module())
+        .addModule(TimeUnitCheck.newJacksonModule())
         .disable(DateTimeFeature.WRITE_DATES_AS_TIMESTAMPS)
         .disable(DateTimeFeature.WRITE_DURATIONS_AS_TIMESTAMPS)
         .disable(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);

@@ -26,7 +26,7 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
 
   private TimeUnitCheck() {}
 
-  static SimpleModule module() {
+  static SimpleModule newJacksonModule() {
     return new SimpleModule("bowline-times").setDeserializerModifier(new TimeUnitCheck());
   }
 
@@ -41,8 +41,10 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
 
   @Override
   public ValueDeserializer<?> modifyDeserializer(
-      DeserializationConfig config, BeanDescription.Supplier type, ValueDeserializer<?> found) {
-    return EpochNumbers.isTime(type.getBeanClass()) ? new Values(found) : found;
+      DeserializationConfig config,
+      BeanDescription.Supplier type,
+      ValueDeserializer<?> deserializer) {
+    return EpochNumbers.isTimeType(type.getBeanClass()) ? new Values(deserializer) : deserializer;
   }
 
   /**
@@ -51,23 +53,25 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
    */
   @Override
   public KeyDeserializer modifyKeyDeserializer(
-      DeserializationConfig config, JavaType type, KeyDeserializer found) {
-    if (!EpochNumbers.isTime(type.getRawClass()) || found instanceof ContextualKeyDeserializer) {
-      return found;
+      DeserializationConfig config, JavaType type, KeyDeserializer deserializer) {
+    if (!EpochNumbers.isTimeType(type.getRawClass())
+        || deserializer instanceof ContextualKeyDeserializer) {
+      return deserializer;
     }
     return new KeyDeserializer() {
       @Override
       public @Nullable Object deserializeKey(String key, DeserializationContext context) {
-        return readAndCheckUnit(context.getParser(), key, () -> found.deserializeKey(key, context));
+        return readAndCheckUnit(
+            context.getParser(), key, () -> deserializer.deserializeKey(key, context));
       }
     };
   }
 
   private static @Nullable Object readAndCheckUnit(
-      JsonParser parser, String text, Supplier<@Nullable Object> reading) {
+      JsonParser parser, String text, Supplier<@Nullable Object> readTime) {
     Object time;
     try {
-      time = reading.get();
+      time = readTime.get();
     } catch (DateTimeException | ArithmeticException tooLarge) {
       throw new WrongUnit(parser, "a time that is out of range");
     }
@@ -79,8 +83,8 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
   }
 
   private static final class Values extends DelegatingDeserializer {
-    Values(ValueDeserializer<?> times) {
-      super(times);
+    Values(ValueDeserializer<?> timeDeserializer) {
+      super(timeDeserializer);
     }
 
     @Override

@@ -70,17 +70,18 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
   private record Rule(Predicate<Throwable> applies, Failure failure) {}
 
   private final Serializers<T> serializers;
-  private final List<Rule> rules;
-  private final boolean concurrent;
+  private final List<Rule> failureRules;
+  private final boolean deserializesConcurrently;
 
   private KafkaCodec(Serializers<T> serializers) {
     this(serializers, List.of(), false);
   }
 
-  private KafkaCodec(Serializers<T> serializers, List<Rule> rules, boolean concurrent) {
-    this.concurrent = concurrent;
+  private KafkaCodec(
+      Serializers<T> serializers, List<Rule> failureRules, boolean deserializesConcurrently) {
+    this.deserializesConcurrently = deserializesConcurrently;
     this.serializers = serializers;
-    this.rules = rules;
+    this.failureRules = failureRules;
   }
 
   /**
@@ -125,9 +126,9 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * closes both.
    */
   public KafkaCodec<T> when(Predicate<Throwable> condition, Failure failure) {
-    List<Rule> more = new ArrayList<>(rules);
+    List<Rule> more = new ArrayList<>(failureRules);
     more.add(new Rule(Objects.requireNonNull(condition), Objects.requireNonNull(failure)));
-    return new KafkaCodec<>(serializers, List.copyOf(more), concurrent);
+    return new KafkaCodec<>(serializers, List.copyOf(more), deserializesConcurrently);
   }
 
   /**
@@ -136,7 +137,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * closing one closes both. The default is one call at a time.
    */
   public KafkaCodec<T> concurrent() {
-    return new KafkaCodec<>(serializers, rules, true);
+    return new KafkaCodec<>(serializers, failureRules, true);
   }
 
   /** {@code application/octet-stream}, since the format is not known; it is not sent. */
@@ -200,9 +201,9 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
   public T decode(Received message) {
     RawMessage raw = message.raw();
     byte[] body = bytesToDeserialize(message, raw);
-    Headers headers = SerializerHeaders.of(raw.headers());
+    Headers headers = SerializerHeaders.toKafkaHeaders(raw.headers());
     return serializers.withDeserializer(
-        concurrent,
+        deserializesConcurrently,
         deserializer -> {
           T value;
           try {
@@ -226,9 +227,9 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
   }
 
   private RuntimeException decodeFailure(
-      Received message, RuntimeException thrown, boolean tombstone) {
+      Received message, RuntimeException thrown, boolean isTombstone) {
     Optional<String> defect =
-        tombstone ? Optional.of(TOMBSTONE_REASON) : KnownFailures.findBodyDefect(thrown);
+        isTombstone ? Optional.of(TOMBSTONE_REASON) : KnownFailures.findBodyDefect(thrown);
     return switch (classifyFailure(thrown, defect.isPresent())) {
       case POSTPONED ->
           new Postponed(
@@ -247,17 +248,17 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
     };
   }
 
-  private Failure classifyFailure(RuntimeException thrown, boolean defective) {
+  private Failure classifyFailure(RuntimeException thrown, boolean isBodyDefective) {
     List<Throwable> causes = Causes.of(thrown);
     Optional<Rule> own =
-        rules.stream().filter(rule -> causes.stream().anyMatch(rule.applies)).findFirst();
+        failureRules.stream().filter(rule -> causes.stream().anyMatch(rule.applies)).findFirst();
     if (own.isPresent()) {
       return own.get().failure;
     }
-    if (KnownFailures.isOutage(thrown)) {
+    if (KnownFailures.isRegistryOutage(thrown)) {
       return Failure.POSTPONED;
     }
-    return defective ? Failure.UNDECODABLE : Failure.RETRIED;
+    return isBodyDefective ? Failure.UNDECODABLE : Failure.RETRIED;
   }
 
   /**

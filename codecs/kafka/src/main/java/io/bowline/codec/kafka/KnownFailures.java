@@ -57,23 +57,25 @@ final class KnownFailures {
       Set.of("artifactId cannot be null", "artifact reference cannot be null");
 
   /** How Confluent's client ends a message: an HTTP status, perhaps with two more digits. */
-  private static final Pattern ERROR_CODE = Pattern.compile("; error code: (\\d{3})(\\d{2})?$");
+  private static final Pattern CONFLUENT_ERROR_CODE =
+      Pattern.compile("; error code: (\\d{3})(\\d{2})?$");
 
   /** The packages of the JDK's two HTTP clients. */
   private static final List<String> HTTP_CLIENT_PACKAGES =
       List.of("sun.net.www.", "jdk.internal.net.http.");
 
   /** How {@code HttpURLConnection} reports a status; for 404 it throws FileNotFoundException. */
-  private static final Pattern RESPONSE_CODE = Pattern.compile("HTTP response code: (\\d{3})");
+  private static final Pattern JDK_HTTP_STATUS_PATTERN =
+      Pattern.compile("HTTP response code: (\\d{3})");
 
-  private static final String SCHEMA_NOT_FOUND = "; error code: 40403";
+  private static final String SCHEMA_NOT_FOUND_SUFFIX = "; error code: 40403";
   private static final Set<Integer> RETRYABLE_HTTP_STATUSES = Set.of(401, 403, 408, 429);
 
   private KnownFailures() {}
 
   /** Whether the exception shows that the schema registry is not available, for any message. */
-  static boolean isOutage(Throwable thrown) {
-    return Causes.include(
+  static boolean isRegistryOutage(Throwable thrown) {
+    return Causes.includeAnyOf(
             thrown,
             Postponed.class,
             SocketException.class,
@@ -90,7 +92,7 @@ final class KnownFailures {
             .anyMatch(
                 cause ->
                     OUTAGE_EXCEPTIONS.contains(cause.getClass().getName())
-                        || isBrokenRequest(cause)
+                        || isHttpFailureWithoutStatus(cause)
                         || httpStatusOf(cause) >= 500
                         || RETRYABLE_HTTP_STATUSES.contains(httpStatusOf(cause)));
   }
@@ -99,7 +101,7 @@ final class KnownFailures {
    * Parsers throw {@code IOException} too, so only one that an HTTP client threw counts as a broken
    * request.
    */
-  private static boolean isBrokenRequest(Throwable cause) {
+  private static boolean isHttpFailureWithoutStatus(Throwable cause) {
     return isThrownByHttpClient(cause)
         && !(cause instanceof FileNotFoundException)
         && httpStatusOf(cause) == 0;
@@ -114,8 +116,8 @@ final class KnownFailures {
   private static int httpStatusOf(Throwable cause) {
     Matcher code =
         isThrownByHttpClient(cause)
-            ? RESPONSE_CODE.matcher(Objects.toString(cause.getMessage(), ""))
-            : ERROR_CODE.matcher(registryResponseOf(cause));
+            ? JDK_HTTP_STATUS_PATTERN.matcher(Objects.toString(cause.getMessage(), ""))
+            : CONFLUENT_ERROR_CODE.matcher(registryResponseOf(cause));
     return code.find() ? Integer.parseInt(code.group(1)) : 0;
   }
 
@@ -132,14 +134,16 @@ final class KnownFailures {
 
   /** Why the body can never be read; empty unless the exception proves that. */
   static Optional<String> findBodyDefect(Throwable thrown) {
-    return Causes.of(thrown).stream().flatMap(cause -> defectOf(cause).stream()).findFirst();
+    return Causes.of(thrown).stream()
+        .flatMap(cause -> describeBodyDefect(cause).stream())
+        .findFirst();
   }
 
-  private static Optional<String> defectOf(Throwable cause) {
+  private static Optional<String> describeBodyDefect(Throwable cause) {
     String name = cause.getClass().getName();
     String text = Objects.toString(cause.getMessage(), "");
     if (UNKNOWN_SCHEMA_EXCEPTIONS.contains(name)
-        || registryResponseOf(cause).endsWith(SCHEMA_NOT_FOUND)) {
+        || registryResponseOf(cause).endsWith(SCHEMA_NOT_FOUND_SUFFIX)) {
       return Optional.of("the registry does not know its schema id");
     }
     if (text.startsWith("Unknown magic byte") || MISSING_SCHEMA_ID_MESSAGES.contains(text)) {

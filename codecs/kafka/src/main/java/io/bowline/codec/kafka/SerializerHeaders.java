@@ -14,7 +14,10 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
 
-/** Shows a message's headers to a serializer, and takes over its changes. For one call. */
+/**
+ * Passes a message's headers to a Kafka serializer, and copies the serializer's changes back. An
+ * instance serves one call.
+ */
 final class SerializerHeaders {
   private final Message message;
   private final Headers mutableHeaders;
@@ -22,14 +25,14 @@ final class SerializerHeaders {
 
   SerializerHeaders(Message message) {
     this.message = message;
-    this.mutableHeaders = of(message.raw().map(RawMessage::headers).orElse(List.of()));
+    this.mutableHeaders = toKafkaHeaders(message.raw().map(RawMessage::headers).orElse(List.of()));
     Map<String, String> texts =
         message.raw().map(raw -> raw.rest(message.headers())).orElse(message.headers());
     texts.forEach((name, value) -> mutableHeaders.add(name, value.getBytes(UTF_8)));
     this.originalHeaders = new RecordHeaders(mutableHeaders.toArray());
   }
 
-  static Headers of(List<RawMessage.Header> headers) {
+  static Headers toKafkaHeaders(List<RawMessage.Header> headers) {
     Headers all = new RecordHeaders();
     headers.forEach(header -> all.add(header.name(), header.bytes().orElse(null)));
     return all;

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Owns a serializer and a deserializer: creates, lends and closes them. Thread-safe. */
 final class Serializers<T> {
-  private static final String SERIALIZER = "serializer";
-  private static final String DESERIALIZER = "deserializer";
+  private static final String SERIALIZER_PROPERTY_SUFFIX = "serializer";
+  private static final String DESERIALIZER_PROPERTY_SUFFIX = "deserializer";
 
   /** Whether the serializers convert keys rather than values. */
   final boolean forKeys;
@@ -35,29 +35,31 @@ final class Serializers<T> {
     if (serializer == null && deserializer == null) {
       throw new IllegalArgumentException(
           "A codec needs a serializer, a deserializer or both (%s, %s), but it got neither"
-              .formatted(propertyName(forKeys, SERIALIZER), propertyName(forKeys, DESERIALIZER)));
+              .formatted(
+                  propertyName(forKeys, SERIALIZER_PROPERTY_SUFFIX),
+                  propertyName(forKeys, DESERIALIZER_PROPERTY_SUFFIX)));
     }
     this.serializer = serializer;
     this.deserializer = deserializer;
   }
 
   @SuppressWarnings("unchecked") // as in Kafka's clients, properties say nothing about the type
-  static <T> Serializers<T> fromProperties(Map<String, ?> properties, boolean keys) {
+  static <T> Serializers<T> fromProperties(Map<String, ?> properties, boolean forKeys) {
     Serializer<T> serializer =
         createAndConfigure(
             properties,
-            propertyName(keys, SERIALIZER),
+            propertyName(forKeys, SERIALIZER_PROPERTY_SUFFIX),
             Serializer.class,
-            one -> one.configure(properties, keys));
+            one -> one.configure(properties, forKeys));
     try {
       return new Serializers<T>(
           serializer,
           createAndConfigure(
               properties,
-              propertyName(keys, DESERIALIZER),
+              propertyName(forKeys, DESERIALIZER_PROPERTY_SUFFIX),
               Deserializer.class,
-              one -> one.configure(properties, keys)),
-          keys);
+              one -> one.configure(properties, forKeys)),
+          forKeys);
     } catch (RuntimeException failure) {
       try (serializer) {
         throw failure;
@@ -66,32 +68,35 @@ final class Serializers<T> {
   }
 
   private static <S> @Nullable S createAndConfigure(
-      Map<String, ?> properties, String name, Class<S> kind, Consumer<S> configure) {
-    Object named = properties.get(name);
+      Map<String, ?> properties,
+      String classProperty,
+      Class<S> expectedType,
+      Consumer<S> configure) {
+    Object named = properties.get(classProperty);
     if (named == null) {
       return null;
     }
     S instance;
     try {
       Class<?> type = named instanceof Class<?> given ? given : loadClass(named.toString().strip());
-      instance = type.asSubclass(kind).getConstructor().newInstance();
+      instance = type.asSubclass(expectedType).getConstructor().newInstance();
     } catch (ReflectiveOperationException | ClassCastException | LinkageError failure) {
       throw new IllegalArgumentException(
           "%s %s cannot be created (%s). Name a %s with a public constructor without parameters, and add its library"
-              .formatted(name, named, failure, kind.getName()),
+              .formatted(classProperty, named, failure, expectedType.getName()),
           failure);
     }
     try {
       configure.accept(instance);
     } catch (RuntimeException failure) {
       throw new IllegalArgumentException(
-          "%s %s refused its properties: see the cause".formatted(name, named), failure);
+          "%s %s refused its properties: see the cause".formatted(classProperty, named), failure);
     }
     return instance;
   }
 
-  private static String propertyName(boolean keys, String name) {
-    return (keys ? "key." : "value.") + name;
+  private static String propertyName(boolean forKeys, String suffix) {
+    return (forKeys ? "key." : "value.") + suffix;
   }
 
   private static Class<?> loadClass(String name) throws ClassNotFoundException {
@@ -99,13 +104,13 @@ final class Serializers<T> {
   }
 
   Serializer<T> serializer() {
-    return requireUsable(serializer, "write", SERIALIZER);
+    return requireUsable(serializer, "write", SERIALIZER_PROPERTY_SUFFIX);
   }
 
   /** Runs the function with the deserializer, under a lock unless {@code concurrent} is set. */
   T withDeserializer(boolean concurrent, Function<Deserializer<T>, T> read) {
     if (concurrent) {
-      return read.apply(requireUsable(deserializer, "read", DESERIALIZER));
+      return read.apply(requireUsable(deserializer, "read", DESERIALIZER_PROPERTY_SUFFIX));
     }
     try {
       deserializerLock.lockInterruptibly();
@@ -114,21 +119,23 @@ final class Serializers<T> {
       throw new Postponed(this + " was interrupted while it read another message", interrupted);
     }
     try {
-      return read.apply(requireUsable(deserializer, "read", DESERIALIZER));
+      return read.apply(requireUsable(deserializer, "read", DESERIALIZER_PROPERTY_SUFFIX));
     } finally {
       deserializerLock.unlock();
     }
   }
 
-  private <S> S requireUsable(@Nullable S part, String use, String name) {
-    if (part == null) {
+  private <S> S requireUsable(
+      @Nullable S serializerOrDeserializer, String operation, String propertySuffix) {
+    if (serializerOrDeserializer == null) {
       throw new IllegalStateException(
-          "%s cannot %s: give it a %s".formatted(this, use, propertyName(forKeys, name)));
+          "%s cannot %s: give it a %s"
+              .formatted(this, operation, propertyName(forKeys, propertySuffix)));
     }
     if (closed.get()) { // a closed codec is not the message's fault
       throw new Postponed(this + " is closed. Close it after its consumers and senders");
     }
-    return part;
+    return serializerOrDeserializer;
   }
 
   @SuppressWarnings("try") // closes both, also if one fails

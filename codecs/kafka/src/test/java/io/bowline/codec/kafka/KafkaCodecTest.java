@@ -105,7 +105,7 @@ final class KafkaCodecTest {
       Patience.until("both are replayed", () -> received.size() == 4);
 
       for (Received message : received) {
-        Headers seen = SerializerHeaders.of(message.raw().headers());
+        Headers seen = SerializerHeaders.toKafkaHeaders(message.raw().headers());
         assertArrayEquals(body, message.body());
         assertEquals(Format.ofSerializer(headers), Format.ofSerializer(seen));
         assertEquals(plainValue.toString(), message.body(codec).toString());
@@ -126,7 +126,7 @@ final class KafkaCodecTest {
     producer.send(order().headers(earlier).body("arabica", codec)).join();
 
     Patience.until("it is handled", () -> !received.isEmpty());
-    Headers seen = SerializerHeaders.of(received.get(0).raw().headers());
+    Headers seen = SerializerHeaders.toKafkaHeaders(received.get(0).raw().headers());
     assertEquals(Format.ofSerializer(plain), Format.ofSerializer(seen));
   }
 

@@ -47,7 +47,7 @@ public final class Circuit {
   private static final Duration DEFAULT_OUTAGE_LIMIT = Duration.ofMinutes(30);
 
   /** A message with more attempts left than this takes turns with others to probe. */
-  private static final int MAX_PROBES_IN_A_ROW = 30;
+  private static final int MAX_PROBES_BY_SAME_MESSAGE = 30;
 
   private static final Duration ONE_SECOND = Duration.ofSeconds(1);
 
@@ -72,29 +72,29 @@ public final class Circuit {
    * After the circuit has given up, failures count again once they have paused for at least this
    * long: the longest wait between probes, but at least a second.
    */
-  private final long quietPeriodNanos;
+  private final long quietPeriodAfterGiveUpNanos;
 
   private final long outageLimitNanos;
   private final boolean givesUpAtLimit;
   private final FailureClasses failureClasses;
-  private final Backoff failedMessageBackoff;
-  private final Backoff freshMessageBackoff;
+  private final Backoff failedMessageProbeBackoff;
+  private final Backoff untriedMessageProbeBackoff;
   private State state = State.CLOSED;
   private int consecutiveFailures;
-  private boolean probeIsFresh;
-  private boolean nextProbeIsNewest;
+  private boolean probeUsesUntriedMessage;
+  private boolean nextProbeUsesNewestMessage;
 
   /** The time from which the limit of an outage is measured. */
   private long outageStartNanos;
 
   /** The highest place in the gate's wait queue that a message used as a probe has had. */
-  private long newestProbePlace;
+  private long newestProbeWaitPosition;
 
   /** When the circuit opened or its last probe failed. */
   private long lastFailureNanos;
 
   /** Whether the default limit has passed without a success since. */
-  private boolean overdue;
+  private boolean pastOutageLimit;
 
   /** After giving up, failures are ignored until they pause, or one limit after a success. */
   private long ignoreFailuresUntilNanos = NEVER;
@@ -118,17 +118,17 @@ public final class Circuit {
     Duration longest =
         Duration.ofNanos(
             Math.max(SteadyClock.nanos(breakerSettings.longest()), ONE_SECOND.toNanos()));
-    this.quietPeriodNanos = longest.toNanos();
+    this.quietPeriodAfterGiveUpNanos = longest.toNanos();
     this.outageLimitNanos =
         SteadyClock.nanos(giveUpAfter == null ? DEFAULT_OUTAGE_LIMIT : giveUpAfter);
     this.givesUpAtLimit = giveUpAfter != null;
     this.failureClasses = failureClasses;
     Retry waits = Retry.forever().backoff(breakerSettings.first(), breakerSettings.longest());
-    this.failedMessageBackoff = new Backoff(waits, random);
-    this.freshMessageBackoff = new Backoff(waits, random);
+    this.failedMessageProbeBackoff = new Backoff(waits, random);
+    this.untriedMessageProbeBackoff = new Backoff(waits, random);
   }
 
-  /** Whether a failure counts towards the opening. */
+  /** Whether a failure counts towards opening the circuit. */
   boolean countsTowardsOpening(Throwable failure) {
     if (failure instanceof ClaimBusy
         || failure instanceof OutOfTurn
@@ -169,10 +169,10 @@ public final class Circuit {
    * Whether the circuit has given up, and the failures have not paused since. If so, this failure
    * extends the time for which they are ignored.
    */
-  boolean ignoresFailure(long now) {
-    boolean ignores = now < Math.min(ignoreFailuresUntilNanos, ignoreFailuresDeadlineNanos);
+  boolean tryIgnoreFailure(long nowNanos) {
+    boolean ignores = nowNanos < Math.min(ignoreFailuresUntilNanos, ignoreFailuresDeadlineNanos);
     if (ignores) {
-      extendIgnorePeriod(now);
+      extendIgnorePeriod(nowNanos);
     }
     return ignores;
   }
@@ -181,9 +181,10 @@ public final class Circuit {
    * Keeps ignoring failures for longer than any back-off of a retry, which must not look like their
    * end.
    */
-  private void extendIgnorePeriod(long now) {
+  private void extendIgnorePeriod(long nowNanos) {
     ignoreFailuresUntilNanos =
-        now + Math.max(quietPeriodNanos, 2 * SteadyClock.nanos(messageRetry.longest()));
+        nowNanos
+            + Math.max(quietPeriodAfterGiveUpNanos, 2 * SteadyClock.nanos(messageRetry.longest()));
   }
 
   /** How long the circuit waits for a success before failures use up attempts. */
@@ -192,17 +193,17 @@ public final class Circuit {
   }
 
   /** Measures the limit of an outage from now on. */
-  void restartOutageTimer(long now) {
-    outageStartNanos = now;
-    lastFailureNanos = now;
-    overdue = false;
+  void restartOutageTimer(long nowNanos) {
+    outageStartNanos = nowNanos;
+    lastFailureNanos = nowNanos;
+    pastOutageLimit = false;
   }
 
   /**
    * Whether the circuit has stayed open beyond its limit, so that repeated probes use up attempts.
    */
-  boolean isOverdue() {
-    return overdue;
+  boolean isPastOutageLimit() {
+    return pastOutageLimit;
   }
 
   /**
@@ -211,7 +212,8 @@ public final class Circuit {
    */
   boolean shouldProbeWithSameMessage(Call call) {
     int used = call.firstMessage.attempts.usedAttemptsWithLastCall();
-    return messageRetry.allowsAfter(used) && !messageRetry.allowsAfter(used + MAX_PROBES_IN_A_ROW);
+    return messageRetry.allowsAfter(used)
+        && !messageRetry.allowsAfter(used + MAX_PROBES_BY_SAME_MESSAGE);
   }
 
   /**
@@ -236,12 +238,12 @@ public final class Circuit {
 
   /** Bad messages often arrive together, so probes take the oldest and the newest in turn. */
   boolean isNextProbeNewest() {
-    return nextProbeIsNewest;
+    return nextProbeUsesNewestMessage;
   }
 
   /** Whether the running probe was chosen as the newest. */
   boolean isRunningProbeNewest() {
-    return probeIsFresh && !nextProbeIsNewest;
+    return probeUsesUntriedMessage && !nextProbeUsesNewestMessage;
   }
 
   boolean isClosed() {
@@ -258,10 +260,12 @@ public final class Circuit {
   /**
    * The time until a call may start, in nanoseconds; 0 if now. During a probe the end is unknown.
    */
-  long nanosUntilNextCall(long now, boolean fresh) {
+  long nanosUntilNextCall(long nowNanos, boolean isUntriedMessage) {
     return switch (state) {
       case CLOSED -> 0;
-      case OPEN -> (fresh ? freshMessageBackoff : failedMessageBackoff).remainingNanos(now);
+      case OPEN ->
+          (isUntriedMessage ? untriedMessageProbeBackoff : failedMessageProbeBackoff)
+              .remainingNanos(nowNanos);
       case PROBING -> UNKNOWN_WAIT;
     };
   }
@@ -269,13 +273,13 @@ public final class Circuit {
   /**
    * Starts a call, after {@link #nanosUntilNextCall} was 0, and returns whether it is the probe.
    */
-  boolean beginCall(boolean fresh) {
+  boolean beginProbeIfOpen(boolean isUntriedMessage) {
     if (state == State.CLOSED) {
       return false;
     }
     state = State.PROBING;
-    probeIsFresh = fresh;
-    nextProbeIsNewest ^= fresh;
+    probeUsesUntriedMessage = isUntriedMessage;
+    nextProbeUsesNewestMessage ^= isUntriedMessage;
     return true;
   }
 
@@ -284,31 +288,32 @@ public final class Circuit {
    * earlier probes, the consumer still reads, so a good message would be found: there is no need to
    * give up yet.
    */
-  void onNewMessageProbeFailed(long place, long now) {
-    if (place > newestProbePlace) {
-      newestProbePlace = place;
-      outageStartNanos = now;
-      lastFailureNanos = now;
+  void onNewMessageProbeFailed(long waitPosition, long nowNanos) {
+    if (waitPosition > newestProbeWaitPosition) {
+      newestProbeWaitPosition = waitPosition;
+      outageStartNanos = nowNanos;
+      lastFailureNanos = nowNanos;
     }
   }
 
-  void onCallSucceeded(boolean probe, long now) {
-    ignoreFailuresDeadlineNanos = Math.min(ignoreFailuresDeadlineNanos, now + outageLimitNanos);
-    if (now >= Math.min(ignoreFailuresUntilNanos, ignoreFailuresDeadlineNanos)) {
+  void onCallSucceeded(boolean wasProbe, long nowNanos) {
+    ignoreFailuresDeadlineNanos =
+        Math.min(ignoreFailuresDeadlineNanos, nowNanos + outageLimitNanos);
+    if (nowNanos >= Math.min(ignoreFailuresUntilNanos, ignoreFailuresDeadlineNanos)) {
       ignoreFailuresUntilNanos = NEVER;
     }
-    restartOutageTimer(now);
-    if (probe || state == State.CLOSED) {
-      close();
+    restartOutageTimer(nowNanos);
+    if (wasProbe || state == State.CLOSED) {
+      closeCircuit();
     }
   }
 
-  private void close() {
+  private void closeCircuit() {
     state = State.CLOSED;
     consecutiveFailures = 0;
-    nextProbeIsNewest = false;
-    failedMessageBackoff.reset();
-    freshMessageBackoff.reset();
+    nextProbeUsesNewestMessage = false;
+    failedMessageProbeBackoff.reset();
+    untriedMessageProbeBackoff.reset();
   }
 
   /**
@@ -316,38 +321,39 @@ public final class Circuit {
    *
    * @return whether that counts against its message: not while it waits for an outage to end
    */
-  boolean onCallFailed(boolean probe, Throwable failure, long now) {
+  boolean onCallFailed(boolean wasProbe, Throwable failure, long nowNanos) {
     boolean postponed = Deferral.isDeferral(failure);
-    if (probe && postponed) {
-      outageStartNanos += now - lastFailureNanos; // deferrals do not count towards the limit
-    } else if (probe && now - outageStartNanos >= outageLimitNanos) {
+    if (wasProbe && postponed) {
+      outageStartNanos += nowNanos - lastFailureNanos; // deferrals do not count towards the limit
+    } else if (wasProbe && nowNanos - outageStartNanos >= outageLimitNanos) {
       if (givesUpAtLimit) {
-        close();
+        closeCircuit();
         ignoreFailuresDeadlineNanos = Long.MAX_VALUE;
-        extendIgnorePeriod(now);
+        extendIgnorePeriod(nowNanos);
         return true;
       }
-      overdue = true;
+      pastOutageLimit = true;
     }
     boolean wasClosed = isClosed();
     if (wasClosed) {
       consecutiveFailures++;
     }
-    if (probe || (wasClosed && consecutiveFailures >= breakerSettings.failures())) {
+    if (wasProbe || (wasClosed && consecutiveFailures >= breakerSettings.failures())) {
       if (wasClosed) {
-        restartOutageTimer(now);
+        restartOutageTimer(nowNanos);
       }
-      lastFailureNanos = now;
+      lastFailureNanos = nowNanos;
       state = State.OPEN;
-      long wait = failedMessageBackoff.recordFailure(now);
-      if (!probe || probeIsFresh) {
-        freshMessageBackoff.recordFailure(now);
-        if (freshMessageBackoff.failures() == failedMessageBackoff.failures()) {
-          freshMessageBackoff.endWaitAt(now + wait); // both back-offs get the same jitter
+      long wait = failedMessageProbeBackoff.recordFailure(nowNanos);
+      if (!wasProbe || probeUsesUntriedMessage) {
+        untriedMessageProbeBackoff.recordFailure(nowNanos);
+        if (untriedMessageProbeBackoff.failureCount() == failedMessageProbeBackoff.failureCount()) {
+          untriedMessageProbeBackoff.endWaitAt(
+              nowNanos + wait); // both back-offs get the same jitter
         }
       }
     }
-    return wasClosed || (overdue && probe && !probeIsFresh && !postponed);
+    return wasClosed || (pastOutageLimit && wasProbe && !probeUsesUntriedMessage && !postponed);
   }
 
   /** The result of the probe says nothing about other messages: the next call may probe at once. */

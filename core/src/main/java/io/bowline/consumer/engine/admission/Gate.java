@@ -30,7 +30,7 @@ public final class Gate {
   private static final Logger log = LoggerFactory.getLogger(Gate.class);
 
   /** What an operator can do about an overdue circuit, for the log and for health. */
-  public static final String OVERDUE_ADVICE =
+  public static final String LONG_OPEN_CIRCUIT_ADVICE =
       "Trial calls of messages that have failed before now use up their attempts. If a dependency"
           + " is down, pause the consumer to prevent that. If the messages are bad, throw"
           + " Unprocessable for them, or set the breaker's giveUpAfter so that all use up their"
@@ -60,10 +60,10 @@ public final class Gate {
    * The place that the running probe had in the wait queue; 0 if its message has been tried or
    * delivered before.
    */
-  private long placeOfNewProbe;
+  private long untriedProbeWaitPosition;
 
-  private boolean timerSet;
-  private long timerDueNanos;
+  private boolean isWakeUpScheduled;
+  private long wakeUpDueNanos;
   private volatile boolean admitsWithoutLock;
   private volatile boolean hasNoRecentFailures;
   private volatile State state;
@@ -80,14 +80,14 @@ public final class Gate {
    * @param pause set during a pause
    * @param openCircuit set while the circuit is open
    * @param admittingSinceNanos when calls were last allowed again; initially the start
-   * @param isCircuitOverdue whether the circuit has been open for so long that its probes use
+   * @param isPastOutageLimit whether the circuit has been open for so long that its probes use
    *     attempts
    */
   public record State(
       @Nullable Obstacle pause,
       @Nullable Obstacle openCircuit,
       long admittingSinceNanos,
-      boolean isCircuitOverdue) {
+      boolean isPastOutageLimit) {
     public State(
         @Nullable Obstacle pause, @Nullable Obstacle openCircuit, long admittingSinceNanos) {
       this(pause, openCircuit, admittingSinceNanos, false);
@@ -143,7 +143,7 @@ public final class Gate {
     if (!admitsWithoutLock && call.firstMessage.lane.isOpen() && !tryAdmitInOrder(call, wake)) {
       return false;
     }
-    call.queue.placeAtGate = 0;
+    call.queue.gateWaitPosition = 0;
     call.failureCountAtAdmission = recentFailures.failureCount();
     return true;
   }
@@ -151,7 +151,7 @@ public final class Gate {
   private boolean tryAdmitInOrder(Call call, Consumer<KeyQueue> wake) {
     lock.lock();
     try {
-      Waiting asking = waitQueue.add(call, wake, recentFailures.isFresh(call.firstMessage));
+      Waiting asking = waitQueue.add(call, wake, recentFailures.hasNeverFailed(call.firstMessage));
       if (!asking.equals(nextWaiting())) {
         return false;
       }
@@ -162,18 +162,18 @@ public final class Gate {
         return false;
       }
       if (sharedConcurrency != null && !sharedConcurrency.tryAcquire()) {
-        scheduleWakeUp(SharedConcurrency.OFFER_TIMEOUT.toNanos());
+        scheduleWakeUp(SharedConcurrency.PERMIT_OFFER_TIMEOUT.toNanos());
         return false;
       }
-      call.hasPermit = sharedConcurrency != null;
+      call.hasSharedConcurrencyPermit = sharedConcurrency != null;
       waitQueue.remove(asking);
       if (rateLimit != null) {
         rateLimit.takeToken(now);
       }
-      if (circuit != null && circuit.beginCall(asking.fresh())) {
+      if (circuit != null && circuit.beginProbeIfOpen(asking.isUntried())) {
         runningProbe = call;
-        placeOfNewProbe =
-            asking.fresh() && call.firstMessage.delivery.attempt() == 1
+        untriedProbeWaitPosition =
+            asking.isUntried() && call.firstMessage.delivery.attempt() == 1
                 ? asking.placeInWaitQueue()
                 : 0;
       }
@@ -194,15 +194,15 @@ public final class Gate {
    *
    * @return null if there is none
    */
-  public @Nullable KeyQueue takeWaiting(Predicate<InFlightMessage> shares) {
+  public @Nullable KeyQueue takeWaitingQueueForBatch(Predicate<InFlightMessage> fitsInBatch) {
     lock.lock();
     try {
-      Waiting found = waitQueue.findFreshCall(shares);
+      Waiting found = waitQueue.findUntriedCall(fitsInBatch);
       if (found == null) {
         return null;
       }
       waitQueue.remove(found);
-      found.call().queue.placeAtGate = 0;
+      found.call().queue.gateWaitPosition = 0;
       return found.call().queue;
     } finally {
       lock.unlock();
@@ -210,13 +210,13 @@ public final class Gate {
   }
 
   /** The time until the waiting call may start; 0 if it may start now. */
-  private long nanosUntilStart(Waiting waiting, long now) {
+  private long nanosUntilStart(Waiting waiting, long nowNanos) {
     if (isPaused()) {
       return Circuit.UNKNOWN_WAIT;
     }
     return Math.max(
-        rateLimit == null ? 0 : rateLimit.nanosUntilAvailable(now),
-        circuit == null ? 0 : circuit.nanosUntilNextCall(now, waiting.fresh()));
+        rateLimit == null ? 0 : rateLimit.nanosUntilAvailable(nowNanos),
+        circuit == null ? 0 : circuit.nanosUntilNextCall(nowNanos, waiting.isUntried()));
   }
 
   /** Wakes as many queues as could start now. A timer follows, since they may never ask again. */
@@ -244,8 +244,8 @@ public final class Gate {
                     ? PROBE_START_TIMEOUT_NANOS
                     : rateLimit.nanosUntilNextToken();
           } else if (wait == 0 && started == slots && sharedConcurrency != null) {
-            sharedConcurrency.requestPermit(started);
-            wait = SharedConcurrency.OFFER_TIMEOUT.toNanos();
+            sharedConcurrency.wakeWhenPermitAvailable(started);
+            wait = SharedConcurrency.PERMIT_OFFER_TIMEOUT.toNanos();
           }
           if (wait > 0) {
             scheduleWakeUp(wait);
@@ -266,26 +266,26 @@ public final class Gate {
   }
 
   /** A pause and a probe need no timer: their ends wake the wait queue. */
-  private void scheduleWakeUp(long wait) {
-    if (wait == Circuit.UNKNOWN_WAIT) {
+  private void scheduleWakeUp(long delayNanos) {
+    if (delayNanos == Circuit.UNKNOWN_WAIT) {
       return;
     }
-    long delay = Math.max(wait, MIN_TIMER_DELAY_NANOS);
+    long delay = Math.max(delayNanos, MIN_TIMER_DELAY_NANOS);
     long at = nanoClock.getAsLong() + delay;
-    if (!timerSet || at < timerDueNanos) {
-      timerSet = true;
-      timerDueNanos = at;
+    if (!isWakeUpScheduled || at < wakeUpDueNanos) {
+      isWakeUpScheduled = true;
+      wakeUpDueNanos = at;
       timer.runAfter(Duration.ofNanos(delay), () -> onTimerExpired(at));
     }
   }
 
-  private void onTimerExpired(long at) {
+  private void onTimerExpired(long dueNanos) {
     lock.lock();
     try {
-      if (at != timerDueNanos) {
+      if (dueNanos != wakeUpDueNanos) {
         return; // an earlier timer has replaced this one
       }
-      timerSet = false;
+      isWakeUpScheduled = false;
     } finally {
       lock.unlock();
     }
@@ -330,7 +330,7 @@ public final class Gate {
   }
 
   /** Whether the consumer is paused, or its circuit is open. */
-  public boolean isHalted() {
+  public boolean isPausedOrCircuitOpen() {
     return isPaused() || isCircuitOpen();
   }
 
@@ -340,9 +340,9 @@ public final class Gate {
    * @return whether a failure counts against its message: not if an outage may be its cause
    */
   public boolean onCallEnded(Call call, @Nullable Throwable failure) {
-    releasePermit(call);
+    releaseSharedConcurrencyPermit(call);
     if (call.handlerSkipped && rateLimit != null) {
-      returnToken(rateLimit);
+      returnRateLimitToken(rateLimit);
     }
     if (circuit == null || (failure == null && hasNoRecentFailures)) {
       return true;
@@ -362,13 +362,14 @@ public final class Gate {
         circuit.onCallSucceeded(runningProbe == call, nanoClock.getAsLong());
       }
       changed = endProbe(call);
-      hasNoRecentFailures = circuit.isClosedWithoutFailures() && recentFailures.isEmpty();
+      hasNoRecentFailures =
+          circuit.isClosedWithoutFailures() && recentFailures.hasSucceededSinceAllFailures();
       if (closed != circuit.isClosed()) {
         changed = true;
         onCircuitChanged(circuit, failure);
         updateAdmitsWithoutLock();
       }
-      reportOverdue(circuit);
+      updateOutageLimitState(circuit);
     } finally {
       lock.unlock();
     }
@@ -380,7 +381,7 @@ public final class Gate {
 
   /** Releases what an admitted call holds, when it will have no result. */
   public void cancelCall(Call call) {
-    releasePermit(call);
+    releaseSharedConcurrencyPermit(call);
     boolean probed;
     lock.lock();
     try {
@@ -393,7 +394,7 @@ public final class Gate {
     }
   }
 
-  private void returnToken(TokenBucket bucket) {
+  private void returnRateLimitToken(TokenBucket bucket) {
     lock.lock();
     try {
       bucket.returnToken(nanoClock.getAsLong());
@@ -403,9 +404,9 @@ public final class Gate {
     wakeWaiting();
   }
 
-  private void releasePermit(Call call) {
-    if (sharedConcurrency != null && call.hasPermit) {
-      call.hasPermit = false;
+  private void releaseSharedConcurrencyPermit(Call call) {
+    if (sharedConcurrency != null && call.hasSharedConcurrencyPermit) {
+      call.hasSharedConcurrencyPermit = false;
       sharedConcurrency.release();
     }
   }
@@ -434,7 +435,7 @@ public final class Gate {
     long now = nanoClock.getAsLong();
     if (!call.firstMessage.lane.isOpen()
         || !circuit.countsTowardsOpening(failure)
-        || circuit.ignoresFailure(now)) {
+        || circuit.tryIgnoreFailure(now)) {
       return true;
     }
     boolean mayBeOutage = recentFailures.onCallFailed(call);
@@ -442,8 +443,8 @@ public final class Gate {
     if (closed && !mayBeOutage) {
       return true;
     }
-    if (runningProbe == call && placeOfNewProbe > 0) {
-      circuit.onNewMessageProbeFailed(placeOfNewProbe, now);
+    if (runningProbe == call && untriedProbeWaitPosition > 0) {
+      circuit.onNewMessageProbeFailed(untriedProbeWaitPosition, now);
     }
     boolean counts = circuit.onCallFailed(runningProbe == call, failure, now);
     if (closed && circuit.shouldSpareLastAttempt(call, failure)) {
@@ -459,19 +460,22 @@ public final class Gate {
     return counts;
   }
 
-  private void reportOverdue(Circuit circuit) {
-    if (state.isCircuitOverdue() == circuit.isOverdue()) {
+  private void updateOutageLimitState(Circuit circuit) {
+    if (state.isPastOutageLimit() == circuit.isPastOutageLimit()) {
       return;
     }
     state =
         new State(
-            state.pause(), state.openCircuit(), state.admittingSinceNanos(), circuit.isOverdue());
-    if (state.isCircuitOverdue()) {
+            state.pause(),
+            state.openCircuit(),
+            state.admittingSinceNanos(),
+            circuit.isPastOutageLimit());
+    if (state.isPastOutageLimit()) {
       log.warn(
           "{} has had no successful call for {}, and its circuit breaker stays open. {}",
           consumerName,
           Durations.format(circuit.outageLimit()),
-          OVERDUE_ADVICE);
+          LONG_OPEN_CIRCUIT_ADVICE);
     }
   }
 

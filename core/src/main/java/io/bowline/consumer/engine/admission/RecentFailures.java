@@ -18,10 +18,10 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class RecentFailures {
   /** The most ids that are remembered. Beyond that, every failure may show an outage. */
-  private static final int MAX_SUSPECTS = 10_000;
+  private static final int MAX_REMEMBERED_MESSAGES = 10_000;
 
   /** The messages since whose first failure no call has succeeded, the oldest first. */
-  private final Map<String, Suspect> suspectsById = new LinkedHashMap<>();
+  private final Map<String, Suspect> failedMessagesById = new LinkedHashMap<>();
 
   private final AtomicLong failureCount = new AtomicLong();
   private boolean hasAnySucceeded;
@@ -45,19 +45,20 @@ final class RecentFailures {
    * Whether a call has succeeded and no message is suspect, so that another success would change
    * nothing.
    */
-  boolean isEmpty() {
-    return hasAnySucceeded && suspectsById.isEmpty();
+  boolean hasSucceededSinceAllFailures() {
+    return hasAnySucceeded && failedMessagesById.isEmpty();
   }
 
   /** Whether a message has not failed yet, neither in this delivery nor in an earlier one. */
-  boolean isFresh(InFlightMessage message) {
-    Suspect earlier = suspectsById.isEmpty() ? null : suspectsById.get(message.message.id());
-    return message.attempts.isFresh() && (earlier == null || !earlier.failedAlone);
+  boolean hasNeverFailed(InFlightMessage message) {
+    Suspect earlier =
+        failedMessagesById.isEmpty() ? null : failedMessagesById.get(message.message.id());
+    return message.attempts.hasNoFailureOrDeferral() && (earlier == null || !earlier.failedAlone);
   }
 
   void onCallSucceeded(Call call) {
     hasAnySucceeded = true;
-    Iterator<Suspect> oldest = suspectsById.values().iterator();
+    Iterator<Suspect> oldest = failedMessagesById.values().iterator();
     while (oldest.hasNext() && oldest.next().firstFailureNumber <= call.failureCountAtAdmission) {
       oldest.remove();
     }
@@ -66,25 +67,25 @@ final class RecentFailures {
   /** The breaker has given up, so every message that has failed so far is taken to be bad. */
   void treatAllAsBadMessages() {
     hasAnySucceeded = true;
-    suspectsById.clear();
+    failedMessagesById.clear();
   }
 
   /** Notes a failed call, and returns whether it may show an outage. */
   boolean onCallFailed(Call call) {
     long failure = failureCount.incrementAndGet();
-    if (isFirstFailure(call.firstMessage) && !call.narrowsDownFailure()) {
+    if (isFirstFailure(call.firstMessage) && !call.isSplitOfFailedBatch()) {
       for (InFlightMessage inFlight : call.messages()) {
-        if (suspectsById.size() < MAX_SUSPECTS) {
-          suspectsById.putIfAbsent(inFlight.message.id(), new Suspect(failure));
+        if (failedMessagesById.size() < MAX_REMEMBERED_MESSAGES) {
+          failedMessagesById.putIfAbsent(inFlight.message.id(), new Suspect(failure));
         }
       }
     }
-    Suspect first = suspectsById.get(call.firstMessage.message.id());
+    Suspect first = failedMessagesById.get(call.firstMessage.message.id());
     if (first == null) {
-      return !hasAnySucceeded || suspectsById.size() == MAX_SUSPECTS;
+      return !hasAnySucceeded || failedMessagesById.size() == MAX_REMEMBERED_MESSAGES;
     }
     // Ever smaller calls that begin with the same bad message count once.
-    boolean repeated = first.wasFirstInCall && call.narrowsDownFailure();
+    boolean repeated = first.wasFirstInCall && call.isSplitOfFailedBatch();
     first.wasFirstInCall = true;
     first.failedAlone |= call.size() == 1;
     return !repeated;
@@ -95,8 +96,8 @@ final class RecentFailures {
    * not count as a failure.
    */
   private static boolean isFirstFailure(InFlightMessage message) {
-    return message.attempts.isFresh()
-        || message.attempts.lastFailure() == OutOfTurn.class
-        || message.attempts.lastFailure() == ClaimBusy.class;
+    return message.attempts.hasNoFailureOrDeferral()
+        || message.attempts.lastFailureClass() == OutOfTurn.class
+        || message.attempts.lastFailureClass() == ClaimBusy.class;
   }
 }

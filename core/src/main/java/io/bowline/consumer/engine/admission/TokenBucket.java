@@ -19,11 +19,11 @@ public final class TokenBucket {
   private long lastRefillNanos;
 
   /** Creates a bucket that is full at the given time, in nanoseconds. */
-  public TokenBucket(double perSecond, long now) {
+  public TokenBucket(double perSecond, long nowNanos) {
     tokensPerNano = perSecond / NANOS_PER_SECOND;
     burstTokens = Math.max(1, perSecond * BURST_SECONDS);
     tokens = burstTokens;
-    lastRefillNanos = now;
+    lastRefillNanos = nowNanos;
   }
 
   double burstTokens() {
@@ -31,14 +31,14 @@ public final class TokenBucket {
   }
 
   /** The time until a call may start, in nanoseconds; 0 if now. */
-  long nanosUntilAvailable(long now) {
-    refillTokens(now);
+  long nanosUntilAvailable(long nowNanos) {
+    refillTokens(nowNanos);
     return tokens >= 1 ? 0 : Math.max(1, (long) Math.ceil((1 - tokens) / tokensPerNano));
   }
 
   /** How many calls may start now. */
-  int availableTokens(long now) {
-    refillTokens(now);
+  int availableTokens(long nowNanos) {
+    refillTokens(nowNanos);
     return (int) tokens;
   }
 
@@ -48,22 +48,22 @@ public final class TokenBucket {
   }
 
   /** Takes a token, after {@link #nanosUntilAvailable} was 0. */
-  void takeToken(long now) {
-    refillTokens(now);
+  void takeToken(long nowNanos) {
+    refillTokens(nowNanos);
     tokens -= 1;
   }
 
   /** Returns the token of a call that did not reach the handler. */
-  void returnToken(long now) {
-    refillTokens(now);
+  void returnToken(long nowNanos) {
+    refillTokens(nowNanos);
     tokens = Math.min(burstTokens, tokens + 1);
   }
 
-  private void refillTokens(long now) {
-    long passed = now - lastRefillNanos;
+  private void refillTokens(long nowNanos) {
+    long passed = nowNanos - lastRefillNanos;
     if (passed > 0) {
       tokens = Math.min(burstTokens, tokens + passed * tokensPerNano);
-      lastRefillNanos = now;
+      lastRefillNanos = nowNanos;
     }
   }
 }

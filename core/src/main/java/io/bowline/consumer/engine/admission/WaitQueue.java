@@ -11,67 +11,73 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The queues that wait at the gate, by their places. Guarded by the gate's lock. */
+/**
+ * The key queues that wait for the gate to admit their handler calls, in the order of their
+ * arrival. Guarded by the gate's lock.
+ */
 final class WaitQueue {
   /**
    * A call that waits at the gate.
    *
-   * @param countsAsGatedKey whether it is among the {@code gatedKeys} of its lane
+   * @param countsAsGatedKey whether it is among the {@code keyCountAtGate} of its lane
    */
   record Waiting(
-      Call call, Consumer<KeyQueue> wakeAction, boolean fresh, boolean countsAsGatedKey) {
+      Call call, Consumer<KeyQueue> wakeAction, boolean isUntried, boolean countsAsGatedKey) {
     long placeInWaitQueue() {
-      return call.queue.placeAtGate;
+      return call.queue.gateWaitPosition;
     }
   }
 
-  private final NavigableMap<Long, Waiting> freshCallsByPlace = new TreeMap<>();
-  private final NavigableMap<Long, Waiting> retriedCallsByPlace = new TreeMap<>();
-  private long lastAssignedPlace;
+  private final NavigableMap<Long, Waiting> untriedCallsByPosition = new TreeMap<>();
+  private final NavigableMap<Long, Waiting> retriedCallsByPosition = new TreeMap<>();
+  private long lastAssignedPosition;
 
   /** Adds the queue of a call: at the end, or where it stood before it was woken. */
-  Waiting add(Call call, Consumer<KeyQueue> wake, boolean isFresh) {
-    if (call.queue.placeAtGate == 0) {
-      call.queue.placeAtGate = ++lastAssignedPlace;
+  Waiting add(Call call, Consumer<KeyQueue> wake, boolean isUntried) {
+    if (call.queue.gateWaitPosition == 0) {
+      call.queue.gateWaitPosition = ++lastAssignedPosition;
     }
-    Waiting waiting = new Waiting(call, wake, isFresh, !call.firstMessage.attempts.blocksKey());
-    (waiting.fresh ? freshCallsByPlace : retriedCallsByPlace)
+    Waiting waiting = new Waiting(call, wake, isUntried, !call.firstMessage.attempts.blocksKey());
+    (waiting.isUntried ? untriedCallsByPosition : retriedCallsByPosition)
         .put(waiting.placeInWaitQueue(), waiting);
-    call.firstMessage.lane.gatedKeys.addAndGet(waiting.countsAsGatedKey ? 1 : 0);
+    call.firstMessage.lane.keyCountAtGate.addAndGet(waiting.countsAsGatedKey ? 1 : 0);
     return waiting;
   }
 
   /** Gives a queue that is not in the wait queue a place ahead of all others, for its next call. */
   void reserveFront(KeyQueue queue) {
-    lastAssignedPlace++;
-    queue.placeAtGate = -lastAssignedPlace;
+    lastAssignedPosition++;
+    queue.gateWaitPosition = -lastAssignedPosition;
   }
 
   void remove(Waiting waiting) {
-    (waiting.fresh ? freshCallsByPlace : retriedCallsByPlace).remove(waiting.placeInWaitQueue());
-    waiting.call.firstMessage.lane.gatedKeys.addAndGet(waiting.countsAsGatedKey ? -1 : 0);
+    (waiting.isUntried ? untriedCallsByPosition : retriedCallsByPosition)
+        .remove(waiting.placeInWaitQueue());
+    waiting.call.firstMessage.lane.keyCountAtGate.addAndGet(waiting.countsAsGatedKey ? -1 : 0);
   }
 
   /** The call that has waited longest; null if none waits. */
   @Nullable Waiting longestWaiting() {
     boolean isFresh =
-        !freshCallsByPlace.isEmpty()
-            && (retriedCallsByPlace.isEmpty()
-                || freshCallsByPlace.firstKey() < retriedCallsByPlace.firstKey());
-    return valueOrNull((isFresh ? freshCallsByPlace : retriedCallsByPlace).firstEntry());
+        !untriedCallsByPosition.isEmpty()
+            && (retriedCallsByPosition.isEmpty()
+                || untriedCallsByPosition.firstKey() < retriedCallsByPosition.firstKey());
+    return valueOrNull((isFresh ? untriedCallsByPosition : retriedCallsByPosition).firstEntry());
   }
 
   /**
    * The call with which to probe an open circuit; null if none waits. Messages that have failed
    * stand behind all others.
    *
-   * @param newest whether to take the newest message that has not failed, instead of the oldest
+   * @param preferNewest whether to take the newest message that has not failed, instead of the
+   *     oldest
    */
-  @Nullable Waiting chooseProbe(boolean newest) {
-    if (freshCallsByPlace.isEmpty()) {
-      return valueOrNull(retriedCallsByPlace.firstEntry());
+  @Nullable Waiting chooseProbe(boolean preferNewest) {
+    if (untriedCallsByPosition.isEmpty()) {
+      return valueOrNull(retriedCallsByPosition.firstEntry());
     }
-    return valueOrNull(newest ? freshCallsByPlace.lastEntry() : freshCallsByPlace.firstEntry());
+    return valueOrNull(
+        preferNewest ? untriedCallsByPosition.lastEntry() : untriedCallsByPosition.firstEntry());
   }
 
   private static @Nullable Waiting valueOrNull(Map.@Nullable Entry<Long, Waiting> entry) {
@@ -82,8 +88,8 @@ final class WaitQueue {
    * The first waiting call whose first message has not failed yet and passes the test; null if
    * there is none.
    */
-  @Nullable Waiting findFreshCall(Predicate<InFlightMessage> test) {
-    for (Waiting waiting : freshCallsByPlace.values()) {
+  @Nullable Waiting findUntriedCall(Predicate<InFlightMessage> test) {
+    for (Waiting waiting : untriedCallsByPosition.values()) {
       if (test.test(waiting.call.firstMessage)) {
         return waiting;
       }

@@ -41,16 +41,16 @@ public final class BacklogAlarm {
    */
   private boolean isAdvicePending;
 
-  /** Estimates who works on the backlog. */
+  /** Estimates the members and handlers that the group has for its backlog. */
   @FunctionalInterface
   public interface Teams {
     /**
      * Estimates the capacity of the group.
      *
-     * @param owned the lanes of this member alone
-     * @param lanes all lanes
+     * @param ownedLaneCount the lanes of this member alone
+     * @param topicLaneCount all lanes
      */
-    Team estimateCapacity(int owned, int lanes);
+    Team estimateCapacity(int ownedLaneCount, int topicLaneCount);
   }
 
   /**
@@ -80,15 +80,16 @@ public final class BacklogAlarm {
   /**
    * Adds a measurement of the backlog, and notifies if it has crossed a threshold.
    *
-   * @param nanos the time, by a steady clock
+   * @param nowNanos the time, by a steady clock
    */
-  void onMeasurement(BacklogView view, HeldBacklog.Seen seen, long nanos) {
-    if (seen.ownedLaneCount() != ownedLaneCount) {
+  void onMeasurement(BacklogView view, HeldBacklog.Seen memorySnapshot, long nowNanos) {
+    if (memorySnapshot.ownedLaneCount() != ownedLaneCount) {
       rates.restart(); // the rates of this member no longer apply
-      ownedLaneCount = seen.ownedLaneCount();
+      ownedLaneCount = memorySnapshot.ownedLaneCount();
     }
     rates.add(
-        new BacklogRates.Sample(nanos, view.messages(), seen.acknowledgedCount(), seen.work()));
+        new BacklogRates.Sample(
+            nowNanos, view.messages(), memorySnapshot.acknowledgedCount(), memorySnapshot.work()));
     BacklogLevel.Change change = level.next(view);
     if (change == BacklogLevel.Change.NONE) {
       if (isAdvicePending) {

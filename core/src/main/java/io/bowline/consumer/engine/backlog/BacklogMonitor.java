@@ -26,7 +26,7 @@ public final class BacklogMonitor {
 
   private final Question backlogQuery;
   private final Machine machine;
-  private final HeldBacklog heldBacklog;
+  private final HeldBacklog inMemoryBacklog;
   private final @Nullable BacklogAlarm alarm;
   private final @Nullable LoadShedder loadShedder;
   private final SteadyClock clock;
@@ -56,7 +56,7 @@ public final class BacklogMonitor {
     this.clock = machine.clock();
     this.alarm = alarm;
     this.loadShedder = loadShedder;
-    this.heldBacklog = new HeldBacklog(alarm != null);
+    this.inMemoryBacklog = new HeldBacklog(alarm != null);
   }
 
   /** The size of the backlog at the last check; not a number if unknown. */
@@ -70,8 +70,8 @@ public final class BacklogMonitor {
   }
 
   /** The part of the backlog that is in memory, as the polling thread reports it. */
-  public HeldBacklog heldBacklog() {
-    return heldBacklog;
+  public HeldBacklog inMemoryBacklog() {
+    return inMemoryBacklog;
   }
 
   /** Whether an alarm or load shedding needs the checks from the consumer's start. */
@@ -110,7 +110,7 @@ public final class BacklogMonitor {
 
   private void measureBacklog(CountDownLatch closing) {
     HeldBacklog.Seen seen =
-        heldBacklog.snapshot(); // before asking the broker, to count nothing twice
+        inMemoryBacklog.snapshot(); // before asking the broker, to count nothing twice
     Backlog answer = null;
     try {
       answer = backlogQuery.backlog.get();
@@ -132,13 +132,13 @@ public final class BacklogMonitor {
     }
   }
 
-  private void updateShedderAndAlarm(BacklogView now, HeldBacklog.Seen seen) {
+  private void updateShedderAndAlarm(BacklogView view, HeldBacklog.Seen memorySnapshot) {
     try {
       if (loadShedder != null) {
-        loadShedder.onMeasurement(now);
+        loadShedder.onMeasurement(view);
       }
       if (alarm != null) {
-        alarm.onMeasurement(now, seen, clock.nanos());
+        alarm.onMeasurement(view, memorySnapshot, clock.nanos());
       }
     } catch (RuntimeException | Error failure) { // the next check is not affected
       log.error(

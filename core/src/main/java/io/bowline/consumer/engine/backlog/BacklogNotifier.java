@@ -18,7 +18,7 @@ public final class BacklogNotifier {
 
   private final BacklogListener listener;
   private final Machine machine;
-  private boolean running;
+  private boolean isDeliveringAlerts;
   private boolean closed;
   private @Nullable BacklogAlert pendingAlert;
   private @Nullable Thread listenerThread;
@@ -32,21 +32,21 @@ public final class BacklogNotifier {
     if (closed) {
       return;
     }
-    if (running) {
+    if (isDeliveringAlerts) {
       pendingAlert = pendingAlert == null ? alert : null;
       return;
     }
-    running = true;
+    isDeliveringAlerts = true;
     try {
       machine.start(() -> deliverAlerts(alert), "bowline-backlog-listener-" + alert.group());
     } catch (RuntimeException | Error noThread) {
-      running = false;
+      isDeliveringAlerts = false;
       log.warn("The backlog listener could not be called with {}", alert, noThread);
     }
   }
 
-  private void deliverAlerts(BacklogAlert first) {
-    for (BacklogAlert next = first; next != null; next = takePendingAlert()) {
+  private void deliverAlerts(BacklogAlert firstAlert) {
+    for (BacklogAlert next = firstAlert; next != null; next = takePendingAlert()) {
       callListener(next);
     }
   }
@@ -69,7 +69,7 @@ public final class BacklogNotifier {
   private synchronized @Nullable BacklogAlert takePendingAlert() {
     BacklogAlert next = closed ? null : pendingAlert;
     pendingAlert = null;
-    running = next != null;
+    isDeliveringAlerts = next != null;
     listenerThread = null;
     return next;
   }

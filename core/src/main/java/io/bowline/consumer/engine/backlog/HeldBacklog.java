@@ -18,7 +18,7 @@ public final class HeldBacklog {
   /** The most messages whose keys are counted, so that a check stays short. */
   private static final int MAX_SCANNED_MESSAGES = 10_000;
 
-  private final boolean measuresWork;
+  private final boolean samplesHandlerLoad;
   private volatile Seen snapshot = new Seen(Map.of(), 0, 0, WorkSum.ZERO);
   private long previousSettledCount;
 
@@ -39,18 +39,18 @@ public final class HeldBacklog {
   /**
    * Starts with nothing held.
    *
-   * @param measuresWork whether running handlers and keys are counted
+   * @param samplesHandlerLoad whether running handlers and keys are counted
    */
-  HeldBacklog(boolean measuresWork) {
-    this.measuresWork = measuresWork;
+  HeldBacklog(boolean samplesHandlerLoad) {
+    this.samplesHandlerLoad = samplesHandlerLoad;
   }
 
   /**
-   * Checks what is held now.
+   * Takes a new snapshot of the messages in memory.
    *
-   * @param settled how many messages the current subscription has acknowledged
+   * @param settledCount how many messages the current subscription has acknowledged
    */
-  public void update(HeldMessages held, int owned, long settled) {
+  public void update(HeldMessages held, int ownedLaneCount, long settledCount) {
     Map<Integer, HeldLane> lanes = new HashMap<>();
     for (LaneMessages lane : held.allLanes()) {
       lanes.put(
@@ -58,10 +58,11 @@ public final class HeldBacklog {
           new HeldLane(lane.messageCount, OldestMessageAge.createdAtMillis(lane.oldest())));
     }
     Seen last = snapshot;
-    long fresh = settled < previousSettledCount ? settled : settled - previousSettledCount;
-    previousSettledCount = settled;
-    WorkSum work = measuresWork ? addWorkSample(held, last.work) : last.work;
-    snapshot = new Seen(lanes, owned, last.acknowledgedCount + fresh, work);
+    long fresh =
+        settledCount < previousSettledCount ? settledCount : settledCount - previousSettledCount;
+    previousSettledCount = settledCount;
+    WorkSum work = samplesHandlerLoad ? addWorkSample(held, last.work) : last.work;
+    snapshot = new Seen(lanes, ownedLaneCount, last.acknowledgedCount + fresh, work);
   }
 
   private static WorkSum addWorkSample(HeldMessages held, WorkSum before) {
@@ -87,7 +88,7 @@ public final class HeldBacklog {
     return before.plus(running, keys.size() + unkeyed, looked, most);
   }
 
-  /** The state at the last check. */
+  /** The messages in memory and the load of the handlers, as of the polling thread's last check. */
   Seen snapshot() {
     return snapshot;
   }

@@ -70,8 +70,8 @@ public final class LoadShedder {
     }
   }
 
-  private void logSheddingChange(boolean on, BacklogView view) {
-    if (!on) {
+  private void logSheddingChange(boolean isShedding, BacklogView view) {
+    if (!isShedding) {
       log.info("{} stopped diverting messages", consumerName);
     } else if (warningThrottle.allows("on")) {
       log.warn(
@@ -99,7 +99,7 @@ public final class LoadShedder {
 
   private boolean matchesShedPredicate(InFlightMessage inFlight) {
     try {
-      return shedPredicate.test(inFlight.atNextAttempt());
+      return shedPredicate.test(inFlight.messageForNextAttempt());
     } catch (RuntimeException | Error broken) { // the predicate is user code
       if (warningThrottle.allows("choice")) {
         log.warn(
@@ -112,7 +112,7 @@ public final class LoadShedder {
     }
   }
 
-  /** Sends the copy of a message. */
+  /** Sends a copy of a shed message to the parking topic. */
   CompletableFuture<Receipt> sendToParkingTopic(InFlightMessage inFlight) {
     String now = shedReason;
     return parkingSender.send(

@@ -31,32 +31,32 @@ public final class MessageDiverter implements Diversion {
    */
   @Override
   public boolean shouldDivert(InFlightMessage front) {
-    return front.source.isBroker() && !gate.isPaused() && loadShedder.shouldShed(front);
+    return front.deliverySource.isBroker() && !gate.isPaused() && loadShedder.shouldShed(front);
   }
 
   @Override
   public void divert(KeyQueue queue, InFlightMessage inFlight) {
     if (inFlight.tryBeginWork()) {
-      steps.whenSent(
+      steps.runStepAfterSend(
           queue,
           loadShedder.sendToParkingTopic(inFlight),
           refused -> onCopyCompleted(queue, inFlight, refused));
     } else {
-      steps.dropFront(queue);
+      steps.dropFirstMessage(queue);
     }
   }
 
   private void onCopyCompleted(
-      KeyQueue queue, InFlightMessage inFlight, @Nullable Throwable refused) {
-    if (refused == null) {
+      KeyQueue queue, InFlightMessage inFlight, @Nullable Throwable sendFailure) {
+    if (sendFailure == null) {
       inFlight.finish(Ending.SHED);
     } else {
       inFlight.shedDecision = InFlightMessage.Shedding.KEPT;
       inFlight.endWork();
     }
     steps.schedule(queue);
-    if (refused != null) {
-      SafeLogging.run(() -> loadShedder.logUnconfirmedCopy(inFlight, refused));
+    if (sendFailure != null) {
+      SafeLogging.run(() -> loadShedder.logUnconfirmedCopy(inFlight, sendFailure));
     }
   }
 }

@@ -67,7 +67,7 @@ public final class BatchesAcrossKeys implements Batching {
    */
   private int batchLimitOf(InFlightMessage message) {
     if (message.attempts.failedCalls() > 0
-        || message.attempts.deferrals() > 0
+        || message.attempts.consecutiveDeferrals() > 0
         || earlierDeliveries.wasHandled(message.delivery)) {
       return 1;
     }
@@ -94,24 +94,24 @@ public final class BatchesAcrossKeys implements Batching {
     }
   }
 
-  private void addOtherQueues(Call call, int limit, List<KeyQueue> diverted) {
+  private void addOtherQueues(Call call, int batchLimit, List<KeyQueue> queuesToDivert) {
     LaneMessages lane = call.firstMessage.lane;
     boolean more = true;
     // Keys that wait at the gate have waited longest, and need no permit of their own.
-    while (more && call.size() < limit && lane.gatedKeys.get() > 0) {
-      KeyQueue next = gate.takeWaiting(front -> fitsInCall(call, front));
-      more = next != null && offerQueueToCall(call, next, limit, true, diverted);
+    while (more && call.size() < batchLimit && lane.keyCountAtGate.get() > 0) {
+      KeyQueue next = gate.takeWaitingQueueForBatch(front -> fitsInCall(call, front));
+      more = next != null && offerQueueToCall(call, next, batchLimit, true, queuesToDivert);
     }
     more = true;
-    while (more && call.size() < limit) {
-      KeyQueue next = steps.readyKeys().takeForSameCall(lane, call.queue.takenAsFailing);
-      more = next != null && offerQueueToCall(call, next, limit, false, diverted);
+    while (more && call.size() < batchLimit) {
+      KeyQueue next = steps.readyKeys().takeForSameCall(lane, call.queue.usesFailingKeySlot);
+      more = next != null && offerQueueToCall(call, next, batchLimit, false, queuesToDivert);
     }
   }
 
   /** Adds the queue to the call, or passes it on; returns whether to look for further ones. */
   private boolean offerQueueToCall(
-      Call call, KeyQueue next, int limit, boolean fromGate, List<KeyQueue> diverted) {
+      Call call, KeyQueue next, int batchLimit, boolean fromGate, List<KeyQueue> queuesToDivert) {
     try {
       InFlightMessage front = steps.scheduler().front(next);
       if (front != null && front.isDone()) {
@@ -121,18 +121,18 @@ public final class BatchesAcrossKeys implements Batching {
         return true;
       }
       // A queue that does not fit, or fills a batch by itself, leads the next one of the lane.
-      if (!fromGate && (!fitsInCall(call, front) || next.length >= maxBatchSize)) {
+      if (!fromGate && (!fitsInCall(call, front) || next.lengthAtLastTake >= maxBatchSize)) {
         steps.readyKeys().putBack(next, call.firstMessage.lane);
         return false;
       }
       if (diversions.mustStayOutOfBatch(front)) {
-        diverted.add(next);
+        queuesToDivert.add(next);
       } else {
-        call.add(next, messagesThatFit(call, next, limit - call.size()));
+        call.add(next, messagesThatFit(call, next, batchLimit - call.size()));
       }
       return true;
     } catch (Throwable broken) {
-      if (steps.recoverQueue(next, broken)) {
+      if (steps.resetQueueAndPause(next, broken)) {
         steps.schedule(next);
       }
       return false;
@@ -146,8 +146,9 @@ public final class BatchesAcrossKeys implements Batching {
   }
 
   /** The front of a queue, and the messages behind it that fit too. */
-  private List<InFlightMessage> messagesThatFit(Call call, KeyQueue queue, int room) {
-    List<InFlightMessage> first = steps.scheduler().peekFirstMessages(queue, room, Long.MAX_VALUE);
+  private List<InFlightMessage> messagesThatFit(Call call, KeyQueue queue, int maxMessages) {
+    List<InFlightMessage> first =
+        steps.scheduler().peekFirstMessages(queue, maxMessages, Long.MAX_VALUE);
     int size = 1;
     while (size < first.size()
         && fitsInCall(call, first.get(size))
@@ -163,11 +164,11 @@ public final class BatchesAcrossKeys implements Batching {
   }
 
   @Override
-  public boolean tryHandleFailure(Call call, Throwable failure, boolean counts) {
+  public boolean tryHandleFailure(Call call, Throwable failure, boolean countsAsAttempt) {
     boolean mayWait =
         (failure instanceof Postponed || failure instanceof Deferral)
-            && counts
-            && call.firstMessage.source.isBroker()
+            && countsAsAttempt
+            && call.firstMessage.deliverySource.isBroker()
             && batchLimitOf(call.firstMessage) > 1;
     boolean waits = mayWait && postponedBatches.countAndCheckForOutage();
     if (call.size() == 1 && !waits) {
@@ -182,7 +183,7 @@ public final class BatchesAcrossKeys implements Batching {
     } else {
       // A batch in which one message may have crashed a process is not tried in halves.
       int half = failure instanceof AttemptsExhausted ? 1 : (call.size() + 1) / 2;
-      if (counts) {
+      if (countsAsAttempt) {
         call.messages().forEach(message -> message.attempts.limitBatchSizeTo(half));
       }
       steps.readyKeys().add(queues);
@@ -190,21 +191,21 @@ public final class BatchesAcrossKeys implements Batching {
     if (queues.size() > 1) {
       call.joinedQueues().clear();
     }
-    if (counts) {
+    if (countsAsAttempt) {
       SafeLogging.run(
           () -> logBatchFailure(call, waits ? "after a back-off" : "in smaller batches", failure));
     }
     return true;
   }
 
-  private void logBatchFailure(Call call, String how, Throwable failure) {
-    if (warningThrottle.allows(how + failure.getClass().getName())) {
+  private void logBatchFailure(Call call, String retryDescription, Throwable failure) {
+    if (warningThrottle.allows(retryDescription + failure.getClass().getName())) {
       log.warn(
           "A batch of {}, the first one {}, failed: they are handled again {}, without"
               + " using up attempts. Logged at most once a minute",
           Plural.of(call.size(), "message"),
           call.firstMessage.describeForLog(),
-          how,
+          retryDescription,
           failure);
     }
   }

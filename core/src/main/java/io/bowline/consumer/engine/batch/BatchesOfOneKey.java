@@ -69,7 +69,7 @@ public final class BatchesOfOneKey implements Batching {
   }
 
   @Override
-  public boolean tryHandleFailure(Call call, Throwable failure, boolean counts) {
+  public boolean tryHandleFailure(Call call, Throwable failure, boolean countsAsAttempt) {
     if (call.size() == 1) {
       return false;
     }
@@ -77,20 +77,20 @@ public final class BatchesOfOneKey implements Batching {
     for (InFlightMessage message : call.messages()) {
       message.attempts.limitBatchSizeTo(call.size());
       if (message != call.firstMessage) {
-        message.attempts.recordSharedFailure(counts && !deferred);
+        message.attempts.recordFailedCall(countsAsAttempt && !deferred);
       } else if (deferred) {
         message.attempts.recordDeferral(failure);
       } else {
-        message.attempts.recordFailure(failure, counts);
+        message.attempts.recordFailure(failure, countsAsAttempt);
       }
     }
     Optional<Duration> delay =
-        counts || deferred
-            ? failureHandler.backOffInMemory(call.firstMessage, failure)
+        countsAsAttempt || deferred
+            ? failureHandler.inMemoryRetryDelay(call.firstMessage, failure)
             : Optional.of(Duration.ZERO);
     // A batch in which one message may have crashed a process is not retried as a batch.
     if (delay.isEmpty() || failure instanceof AttemptsExhausted) {
-      call.messages().forEach(message -> message.attempts.continueAlone());
+      call.messages().forEach(message -> message.attempts.excludeFromBatches());
       call.firstMessage.endWork();
       steps.schedule(call.queue);
       SafeLogging.run(
@@ -108,15 +108,16 @@ public final class BatchesOfOneKey implements Batching {
     return true;
   }
 
-  private void logBatchFailure(boolean notable, Call call, String next, Throwable failure) {
-    boolean warns = notable && warningThrottle.allows(failure.getClass().getName());
+  private void logBatchFailure(
+      boolean deservesWarning, Call call, String nextStepDescription, Throwable failure) {
+    boolean warns = deservesWarning && warningThrottle.allows(failure.getClass().getName());
     log.atLevel(warns ? Level.WARN : Level.DEBUG)
         .setCause(failure)
         .log(
             "A batch of {} messages, the first one {}, failed: {}{}",
             call.size(),
             call.firstMessage.describeForLog(),
-            next,
+            nextStepDescription,
             warns ? ". Logged at most once a minute" : "");
   }
 }

@@ -14,9 +14,9 @@ public interface Batching {
   /**
    * Arranges what follows a failed call.
    *
-   * @param counts false if every call would have failed, as the circuit breaker knows
+   * @param countsAsAttempt false if every call would have failed, as the circuit breaker knows
    * @return whether it has taken over the queues; if not, the call has one message, whose failure
    *     is treated as with any handler
    */
-  boolean tryHandleFailure(Call call, Throwable failure, boolean counts);
+  boolean tryHandleFailure(Call call, Throwable failure, boolean countsAsAttempt);
 }

@@ -38,8 +38,11 @@ final class PostponedBatches {
   private int consecutiveBackoffs;
   private int probesLeft;
 
-  /** Counts releases, so that the timer of an earlier back-off has no effect. */
-  private long releaseCount;
+  /**
+   * Counts how often the paused queues were resumed, so that the timer of an earlier back-off has
+   * no effect.
+   */
+  private long backoffGeneration;
 
   private record Paused(KeyQueue queue, int pauseNumber) {}
 
@@ -57,10 +60,13 @@ final class PostponedBatches {
     return false;
   }
 
-  /** Takes over the queues of a batch. */
+  /**
+   * Pauses the key queues of a postponed batch until the shared back-off ends, except a few that
+   * are tried alone.
+   */
   synchronized void addBatch(List<KeyQueue> queues) {
     if (waitingBatchCount == 0) {
-      long release = releaseCount;
+      long release = backoffGeneration;
       steps.threads().runAfter(backOff.apply(++consecutiveBackoffs), () -> onBackoffEnded(release));
       probesLeft = PROBES_PER_BACKOFF;
     }
@@ -101,8 +107,8 @@ final class PostponedBatches {
     }
   }
 
-  private synchronized void onBackoffEnded(long release) {
-    if (release == releaseCount) {
+  private synchronized void onBackoffEnded(long generation) {
+    if (generation == backoffGeneration) {
       resumePausedQueues();
     }
   }
@@ -117,7 +123,7 @@ final class PostponedBatches {
     }
     pausedQueues.clear();
     waitingBatchCount = 0;
-    releaseCount++;
+    backoffGeneration++;
     steps.readyKeys().add(due);
   }
 }

@@ -84,22 +84,24 @@ public final class AttemptCounter {
     if (failure == null) {
       updateStoreOrWarn("clear", call.messages(), store::clear);
     } else if (!(failure instanceof Deferral)
-        && (!countsAgainstMessage || Deferral.isPostponed(failure) || call.size() > 1)) {
+        && (!countsAgainstMessage || Deferral.isDeferredByHandler(failure) || call.size() > 1)) {
       call.firstMessage.attempts.decrementStoredAttempts();
       updateStoreOrWarn("forgive", call.messages(), store::forgive);
     }
   }
 
   private void updateStoreOrWarn(
-      String what, List<InFlightMessage> messages, Consumer<List<AttemptKey>> call) {
+      String operationName,
+      List<InFlightMessage> messages,
+      Consumer<List<AttemptKey>> storeOperation) {
     try {
-      call.accept(toAttemptKeys(messages));
+      storeOperation.accept(toAttemptKeys(messages));
     } catch (RuntimeException | Error failure) { // at worst, too many attempts are counted
-      if (warningThrottle.allows(what)) {
+      if (warningThrottle.allows(operationName)) {
         log.warn(
             "The attempt store could not {} the attempts of {}: if it is redelivered, too many are"
                 + " counted. Logged at most once a minute",
-            what,
+            operationName,
             messages.get(0).describeForLog(),
             failure);
       }

@@ -34,17 +34,17 @@ final class DeadLetterCopy {
   private static final int MAX_SHORT_REASON_BYTES = 100;
   private static final int MAX_NAME_BYTES = 250;
 
-  private final String topic;
+  private final String deadLetterTopic;
   private final String group;
 
-  DeadLetterCopy(String topic, String group) {
-    this.topic = topic;
+  DeadLetterCopy(String deadLetterTopic, String group) {
+    this.deadLetterTopic = deadLetterTopic;
     this.group = group;
   }
 
   /** Creates a dead letter with all headers: at most 6 KiB in addition to the message's own. */
-  Message withFullHeaders(Received received, Throwable failure, Instant at) {
-    return copyWithFailureHeaders(received, at, failure)
+  Message withFullHeaders(Received received, Throwable failure, Instant failedAt) {
+    return copyWithFailureHeaders(received, failedAt, failure)
         .header(
             REASON, TruncatedText.truncateToBytes(MAX_REASON_BYTES, exceptionMessageOf(failure)))
         .header(STACK, StackSummary.of(failure));
@@ -54,25 +54,25 @@ final class DeadLetterCopy {
    * Creates a dead letter without the stack summary and with a shorter reason, for a broker that
    * refused the full one.
    */
-  Message withShortHeaders(Received received, Throwable failure, Instant at) {
-    return copyWithFailureHeaders(received, at, failure)
+  Message withShortHeaders(Received received, Throwable failure, Instant failedAt) {
+    return copyWithFailureHeaders(received, failedAt, failure)
         .header(
             REASON,
             TruncatedText.truncateToBytes(MAX_SHORT_REASON_BYTES, exceptionMessageOf(failure)))
         .withoutHeaders(STACK::equals);
   }
 
-  private Message copyWithFailureHeaders(Received received, Instant at, Throwable failure) {
+  private Message copyWithFailureHeaders(Received received, Instant failedAt, Throwable failure) {
     Map<String, String> why = new LinkedHashMap<>();
     why.put(EXCEPTION, TruncatedText.truncateToBytes(MAX_NAME_BYTES, failure.getClass().getName()));
     why.put(ATTEMPTS, Integer.toString(received.attempt()));
     why.put(DEATHS, Integer.toString(1 + earlierDeadLetterCount(received)));
     why.put(GROUP, group);
-    why.put(AT, at.toString());
+    why.put(AT, failedAt.toString());
     if (!received.headers().containsKey(TOPIC)) {
       putOriginHeaders(received, why);
     }
-    return Message.copyOf(received, topic).headers(why);
+    return Message.copyOf(received, deadLetterTopic).headers(why);
   }
 
   /**
@@ -90,21 +90,22 @@ final class DeadLetterCopy {
     }
   }
 
-  private static void putOriginHeaders(Received received, Map<String, String> why) {
-    why.put(TOPIC, received.topic());
-    why.put(LANE, Integer.toString(received.origin().lane()));
-    why.put(POSITION, TruncatedText.truncateToBytes(MAX_NAME_BYTES, received.origin().position()));
-    received.stamp().ifPresent(stamp -> putStampHeaders(stamp, why));
+  private static void putOriginHeaders(Received received, Map<String, String> headers) {
+    headers.put(TOPIC, received.topic());
+    headers.put(LANE, Integer.toString(received.origin().lane()));
+    headers.put(
+        POSITION, TruncatedText.truncateToBytes(MAX_NAME_BYTES, received.origin().position()));
+    received.stamp().ifPresent(stamp -> putStampHeaders(stamp, headers));
   }
 
   /**
    * Adds the original's stamp under header names of its own, since the copy's stamp has the numbers
    * of the dead-letter topic.
    */
-  private static void putStampHeaders(Stamp stamp, Map<String, String> why) {
-    why.put(SOURCE, TruncatedText.truncateToBytes(MAX_NAME_BYTES, stamp.source()));
-    why.put(EPOCH, Long.toHexString(stamp.epoch()));
-    stamp.keyNumber().ifPresent(number -> why.put(NUMBER, Long.toString(number.sequence())));
+  private static void putStampHeaders(Stamp stamp, Map<String, String> headers) {
+    headers.put(SOURCE, TruncatedText.truncateToBytes(MAX_NAME_BYTES, stamp.source()));
+    headers.put(EPOCH, Long.toHexString(stamp.epoch()));
+    stamp.keyNumber().ifPresent(number -> headers.put(NUMBER, Long.toString(number.sequence())));
   }
 
   static String exceptionMessageOf(Throwable failure) {

@@ -57,13 +57,14 @@ public final class DeadLetterSender {
   /** Sends the copy. It never throws, since the queue of the message must continue in any case. */
   public CompletableFuture<Receipt> send(InFlightMessage inFlight, Throwable failure) {
     try {
-      return sendWithFallback(inFlight.atLastAttempt(), failure);
+      return sendWithShortHeaderFallback(inFlight.messageAtLastAttempt(), failure);
     } catch (RuntimeException | Error broken) {
       return CompletableFuture.failedFuture(broken);
     }
   }
 
-  private CompletableFuture<Receipt> sendWithFallback(Received received, Throwable failure) {
+  private CompletableFuture<Receipt> sendWithShortHeaderFallback(
+      Received received, Throwable failure) {
     Instant now = copySettings.clock.instant();
     return sendObserved(received, copyFactory.withFullHeaders(received, failure, now))
         .exceptionallyComposeAsync(

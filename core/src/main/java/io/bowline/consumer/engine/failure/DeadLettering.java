@@ -44,19 +44,22 @@ public final class DeadLettering {
   /**
    * Diverts the messages of parked keys; empty if no key is ever parked in memory.
    *
-   * @param diverted called for each such message
+   * @param onMessageDiverted called for each such message
    */
-  public Optional<Diversion> parkedKeyDiversion(Runnable diverted) {
+  public Optional<Diversion> parkedKeyDiversion(Runnable onMessageDiverted) {
     return Optional.ofNullable(rules.parkedKeys())
-        .map(keys -> new MessagesOfParkedKeys(keys, diverted));
+        .map(keys -> new MessagesOfParkedKeys(keys, onMessageDiverted));
   }
 
-  /** Takes over a queue whose front has failed for good. */
-  void deadLetterOrHold(KeyQueue queue, InFlightMessage front, Throwable failure) {
+  /**
+   * Dead-letters the first message of a key queue, which has failed permanently. If its key should
+   * be parked but the limit is reached, the message is retried later instead.
+   */
+  void deadLetterUnlessParkLimitReached(KeyQueue queue, InFlightMessage front, Throwable failure) {
     if (tryParkKeyIfEnabled(front)) {
       sendDeadLetter(queue, front, failure);
     } else {
-      holdAtParkedKeyLimit(queue, front, failure);
+      retryLaterAtParkedKeyLimit(queue, front, failure);
     }
   }
 
@@ -66,7 +69,7 @@ public final class DeadLettering {
       front.attempts.blockKey();
       sendDeadLetter(queue, front, reason);
     } else {
-      steps.dropFront(queue);
+      steps.dropFirstMessage(queue);
     }
   }
 
@@ -77,8 +80,9 @@ public final class DeadLettering {
     return parked == null || key == null || parked.tryPark(key, inFlight.message.id());
   }
 
-  private void holdAtParkedKeyLimit(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
-    Duration delay = rules.policy().holdDelay();
+  private void retryLaterAtParkedKeyLimit(
+      KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+    Duration delay = rules.policy().permanentFailureRetryDelay();
     steps.pause(queue, inFlight, delay);
     if (warningThrottle.allows("parked")) {
       SafeLogging.run(
@@ -86,7 +90,7 @@ public final class DeadLettering {
               log.warn(
                   "{} failed permanently, but the limit of {} parked keys is reached: it is retried"
                       + " every {}, and later messages of its key wait. Fix the cause and unpark"
-                      + " keys, or set a higher limit by parkKey(most). Logged at most once a"
+                      + " keys, or set a higher limit by parkKey(maxKeys). Logged at most once a"
                       + " minute",
                   inFlight.describeForLog(),
                   rules.parkedKeys() == null ? 0 : rules.parkedKeys().maxKeys(),
@@ -99,13 +103,16 @@ public final class DeadLettering {
     DeadLetterSender sender = rules.deadLetterSender();
     CompletableFuture<?> copy =
         sender == null ? inFlight.delivery.copyToDeadLetterRoute() : sender.send(inFlight, failure);
-    steps.whenSent(
+    steps.runStepAfterSend(
         queue, copy, refused -> onDeadLetterCompleted(queue, inFlight, failure, refused));
   }
 
   private void onDeadLetterCompleted(
-      KeyQueue queue, InFlightMessage inFlight, Throwable failure, @Nullable Throwable refused) {
-    if (refused == null) {
+      KeyQueue queue,
+      InFlightMessage inFlight,
+      Throwable failure,
+      @Nullable Throwable sendFailure) {
+    if (sendFailure == null) {
       endAsDeadLetter(
           queue,
           inFlight,
@@ -114,7 +121,7 @@ public final class DeadLettering {
       return;
     }
     int sends = inFlight.attempts.countFailedDeadLetter();
-    Duration delay = rules.policy().deadLetterDelay(sends, rules.random());
+    Duration delay = rules.policy().deadLetterResendDelay(sends, rules.random());
     steps.pause(queue, inFlight, delay, () -> retryDeadLetter(queue, inFlight, failure));
 
     if (warningThrottle.allows("unconfirmed")) {
@@ -127,7 +134,7 @@ public final class DeadLettering {
                   inFlight.describeForLog(),
                   describeDestination(),
                   format(delay),
-                  refused));
+                  sendFailure));
     }
   }
 
@@ -187,7 +194,7 @@ public final class DeadLettering {
 
     @Override
     public boolean shouldDivert(InFlightMessage message) {
-      return message.source.isBroker() && deadLetteredPredecessorId(message) != null;
+      return message.deliverySource.isBroker() && deadLetteredPredecessorId(message) != null;
     }
 
     private @Nullable String deadLetteredPredecessorId(InFlightMessage inFlight) {

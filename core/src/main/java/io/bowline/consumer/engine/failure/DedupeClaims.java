@@ -48,7 +48,7 @@ public final class DedupeClaims {
    * The claimed messages whose handlers have succeeded, but which the store has not yet recorded as
    * processed.
    */
-  private final Set<InFlightMessage> unrecordedMessages = ConcurrentHashMap.newKeySet();
+  private final Set<InFlightMessage> handledButUnrecordedMessages = ConcurrentHashMap.newKeySet();
 
   /** The claims at the last call of {@link #extendClaims}. */
   private Set<Claim> claimsAtLastExtension = Set.of();
@@ -79,7 +79,7 @@ public final class DedupeClaims {
    * @throws DedupeFailed if the store did not answer
    */
   public boolean claimUnlessProcessed(InFlightMessage inFlight) {
-    if (unrecordedMessages.contains(inFlight)) {
+    if (handledButUnrecordedMessages.contains(inFlight)) {
       return false;
     }
     Claim brokenOff = claimsByMessage.remove(inFlight);
@@ -89,10 +89,10 @@ public final class DedupeClaims {
     Answer answer = requestClaim(inFlight);
     if (answer instanceof Answer.Mine mine) {
       claimsByMessage.put(inFlight, mine.claim());
-      if (inFlight.attempts.lastFailure() == ClaimBusy.class
-          || inFlight.attempts.lastFailure() == DedupeFailed.class) {
+      if (inFlight.attempts.lastFailureClass() == ClaimBusy.class
+          || inFlight.attempts.lastFailureClass() == DedupeFailed.class) {
         inFlight.attempts
-            .endDeferrals(); // the wait for the claim is over; other back-offs keep growing
+            .resetDeferralCount(); // the wait for the claim is over; other back-offs keep growing
       }
       return true;
     }
@@ -108,7 +108,7 @@ public final class DedupeClaims {
   private Answer requestClaim(InFlightMessage inFlight) {
     try {
       Received message = inFlight.message;
-      DedupeKey key = new DedupeKey(message.topic(), group, identity.of(message));
+      DedupeKey key = new DedupeKey(message.topic(), group, identity.dedupeIdOf(message));
       return Objects.requireNonNull(store.claim(key), "it answered nothing");
     } catch (RuntimeException | Error failure) { // the store may be user code
       throw DedupeFailed.claimFailure(failure);
@@ -130,14 +130,14 @@ public final class DedupeClaims {
       releaseClaim(inFlight, claim);
       return failure;
     }
-    unrecordedMessages.add(inFlight);
+    handledButUnrecordedMessages.add(inFlight);
     boolean ours;
     try {
       ours = store.done(claim);
     } catch (RuntimeException | Error unknown) { // the store may be user code
-      return DedupeFailed.recordFailure(unknown);
+      return DedupeFailed.completionFailure(unknown);
     }
-    unrecordedMessages.remove(inFlight);
+    handledButUnrecordedMessages.remove(inFlight);
     claimsByMessage.remove(inFlight);
     if (!ours) {
       meters.possiblyProcessedTwice().increment();
@@ -184,7 +184,7 @@ public final class DedupeClaims {
     claimsByMessage.forEach(
         (inFlight, claim) -> {
           if (!inFlight.lane.isOpen() && !inFlight.isRunning()) {
-            unrecordedMessages.remove(inFlight);
+            handledButUnrecordedMessages.remove(inFlight);
             claimsByMessage.remove(inFlight, claim); // no handler here will continue with it
           } else if (now.add(claim) && claimsAtLastExtension.contains(claim)) {
             lasting.add(claim);

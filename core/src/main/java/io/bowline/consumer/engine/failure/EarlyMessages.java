@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 public final class EarlyMessages {
   private static final Logger log = LoggerFactory.getLogger(EarlyMessages.class);
 
-  private static final String GROWTH_REPLAY_RUN = "growth";
+  private static final String LANE_GROWTH_REPLAY_ID = "growth";
 
   private final Connected broker;
   private final String group;
@@ -67,7 +67,7 @@ public final class EarlyMessages {
     }
     List<InFlightMessage> all =
         steps.scheduler().peekFirstMessages(queue, Integer.MAX_VALUE, Long.MAX_VALUE);
-    sendNext(
+    resendRemaining(
         queue,
         all.stream().takeWhile(EarlyMessages::isBlockingNewLanes).toList().iterator(),
         pauseOnFailure);
@@ -79,20 +79,21 @@ public final class EarlyMessages {
   }
 
   /** Sends the messages one at a time, so that none overtakes another whose copy is refused. */
-  private void sendNext(KeyQueue queue, Iterator<InFlightMessage> left, Duration pauseOnFailure) {
-    InFlightMessage message = left.hasNext() ? left.next() : null;
+  private void resendRemaining(
+      KeyQueue queue, Iterator<InFlightMessage> remainingMessages, Duration pauseOnFailure) {
+    InFlightMessage message = remainingMessages.hasNext() ? remainingMessages.next() : null;
     if (message == null || !message.tryBeginWork()) {
       steps.schedule(queue);
       return;
     }
-    steps.whenSent(
+    steps.runStepAfterSend(
         queue,
         sendCopy(message.message),
         failure -> {
           if (failure == null) {
             message.finish(Ending.RESENT);
             steps.scheduler().removeFront(queue);
-            sendNext(queue, left, pauseOnFailure);
+            resendRemaining(queue, remainingMessages, pauseOnFailure);
           } else {
             steps.pause(queue, message, pauseOnFailure);
           }
@@ -114,8 +115,8 @@ public final class EarlyMessages {
    */
   private Message toReplayCopy(Received message) {
     Map<String, String> headers = new LinkedHashMap<>();
-    headers.put(DeadLetterHeaders.REPLAY_RUN, GROWTH_REPLAY_RUN);
-    headers.put(DeadLetterHeaders.REPLAY_FOR, group + " " + GROWTH_REPLAY_RUN);
+    headers.put(DeadLetterHeaders.REPLAY_RUN, LANE_GROWTH_REPLAY_ID);
+    headers.put(DeadLetterHeaders.REPLAY_FOR, group + " " + LANE_GROWTH_REPLAY_ID);
     if (!message.headers().containsKey(DeadLetterHeaders.REPLAYS)) {
       headers.put(DeadLetterHeaders.REPLAYS, "0");
       message

@@ -31,44 +31,44 @@ public final class FailureHandler {
   private final QueueSteps steps;
   private final FailureRules rules;
   private final DeadLettering deadLetters;
-  private final EarlyMessages earlyMessages;
-  private final @Nullable LongWaits longWaits;
+  private final EarlyMessages outOfTurnResender;
+  private final @Nullable LongWaits retryStoreWaits;
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * Creates the failure handler of one consumer.
    *
-   * @param longWaits null if messages wait in memory only
+   * @param retryStoreWaits null if messages wait in memory only
    */
   public FailureHandler(
       QueueSteps steps,
       FailureRules rules,
       DeadLettering deadLetters,
-      EarlyMessages earlyMessages,
-      @Nullable LongWaits longWaits) {
+      EarlyMessages outOfTurnResender,
+      @Nullable LongWaits retryStoreWaits) {
     this.steps = steps;
     this.rules = rules;
     this.deadLetters = deadLetters;
-    this.earlyMessages = earlyMessages;
-    this.longWaits = longWaits;
+    this.outOfTurnResender = outOfTurnResender;
+    this.retryStoreWaits = retryStoreWaits;
   }
 
   /**
    * Arranges what follows a failed call of one message. After that, the queue no longer belongs to
    * the caller.
    *
-   * @param counts false if every call would have failed, as the circuit breaker knows
+   * @param countsAsAttempt false if every call would have failed, as the circuit breaker knows
    */
-  public void onCallFailed(Call call, Throwable failure, boolean counts) {
+  public void onCallFailed(Call call, Throwable failure, boolean countsAsAttempt) {
     InFlightMessage inFlight = call.firstMessage;
     if (Deferral.isDeferral(failure)) {
       inFlight.attempts.recordDeferral(failure);
     } else {
-      inFlight.attempts.recordFailure(failure, counts);
+      inFlight.attempts.recordFailure(failure, countsAsAttempt);
     }
-    boolean parks = longWaits != null && longWaits.wouldPark(inFlight);
+    boolean parks = retryStoreWaits != null && retryStoreWaits.wouldPark(inFlight);
     applyDisposition(
-        rules.policy().chooseDisposition(inFlight, failure, counts, parks, rules.random()),
+        rules.policy().chooseDisposition(inFlight, failure, countsAsAttempt, parks, rules.random()),
         call,
         failure);
   }
@@ -85,13 +85,14 @@ public final class FailureHandler {
     } else if (next instanceof Disposition.AwaitCircuit) {
       steps.pause(queue, message, call.delayAfterUncountedFailure); // then it waits at the gate
     } else if (next instanceof Disposition.Hold held) {
-      holdWithoutDeadLetterTopic(queue, message, held.delay(), failure);
+      keepRetryingPermanentFailure(queue, message, held.delay(), failure);
     } else if (next instanceof Disposition.Park) {
       rules.forgetAttempts(message); // an operator's retry has all attempts again
-      Objects.requireNonNull(longWaits).park(queue, message, rules.policy().holdDelay(), failure);
+      Objects.requireNonNull(retryStoreWaits)
+          .park(queue, message, rules.policy().permanentFailureRetryDelay(), failure);
 
     } else {
-      deadLetters.deadLetterOrHold(queue, message, failure);
+      deadLetters.deadLetterUnlessParkLimitReached(queue, message, failure);
     }
   }
 
@@ -99,10 +100,10 @@ public final class FailureHandler {
    * The wait after a failure that has been counted; empty if the message would not spend it in
    * memory, or has no attempt left.
    */
-  public Optional<Duration> backOffInMemory(InFlightMessage inFlight, Throwable failure) {
+  public Optional<Duration> inMemoryRetryDelay(InFlightMessage inFlight, Throwable failure) {
     Optional<Duration> delay = Optional.empty();
     if (Deferral.isDeferral(failure)) {
-      delay = Optional.of(deferralDelay(inFlight.attempts.deferrals()));
+      delay = Optional.of(deferralDelay(inFlight.attempts.consecutiveDeferrals()));
     } else if (rules
             .policy()
             .dispositionAfterFailures(inFlight.attempts.failedCalls(), failure, rules.random())
@@ -124,7 +125,7 @@ public final class FailureHandler {
   }
 
   private void logRetry(InFlightMessage inFlight, Duration delay, Throwable failure) {
-    long failures = warningThrottle.count(rootCauseSignature(failure));
+    long failures = warningThrottle.countOccurrencesToLog(rootCauseSignature(failure));
     if (failures > 0) {
       log.warn(
           "{} failed and is tried again in {}. {}Logged at most once a minute for each cause",
@@ -145,7 +146,7 @@ public final class FailureHandler {
     return root.getClass().getName() + " at " + (frames.length == 0 ? "" : frames[0]);
   }
 
-  private void holdWithoutDeadLetterTopic(
+  private void keepRetryingPermanentFailure(
       KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
     retryAfter(queue, inFlight, delay, failure);
     SafeLogging.run(
@@ -160,7 +161,7 @@ public final class FailureHandler {
   }
 
   private boolean waitsInMemory(InFlightMessage inFlight, Duration delay, Throwable failure) {
-    return longWaits == null || !longWaits.wouldStore(inFlight, delay, failure);
+    return retryStoreWaits == null || !retryStoreWaits.wouldStore(inFlight, delay, failure);
   }
 
   private void retryAfter(
@@ -168,7 +169,7 @@ public final class FailureHandler {
     if (waitsInMemory(inFlight, delay, failure)) {
       steps.pause(queue, inFlight, delay);
     } else {
-      Objects.requireNonNull(longWaits).retryAfter(queue, inFlight, delay, failure);
+      Objects.requireNonNull(retryStoreWaits).retryAfter(queue, inFlight, delay, failure);
     }
   }
 
@@ -181,9 +182,9 @@ public final class FailureHandler {
     // All messages of the queue are out of turn. The oldest is first again, and decides where
     // the queue waits.
     InFlightMessage front = Objects.requireNonNull(steps.scheduler().front(queue));
-    Duration delay = deferralDelay(front.attempts.deferrals());
+    Duration delay = deferralDelay(front.attempts.consecutiveDeferrals());
     if (!waitsInMemory(front, delay, failure)
-        || !earlyMessages.resendIfBlockingNewLanes(queue, delay)) {
+        || !outOfTurnResender.resendIfBlockingNewLanes(queue, delay)) {
       deferMessage(queue, front, delay, failure);
     }
   }

@@ -25,65 +25,69 @@ public final class FailurePolicy {
   /**
    * Decides about a message whose failure or deferral has been counted.
    *
-   * @param counts false if every call would have failed, as the circuit breaker knows
-   * @param parks whether it waits for an operator instead of becoming a dead letter
+   * @param countsAsAttempt false if every call would have failed, as the circuit breaker knows
+   * @param parksInRetryStore whether it waits for an operator instead of becoming a dead letter
    */
   Disposition chooseDisposition(
       InFlightMessage message,
       Throwable failure,
-      boolean counts,
-      boolean parks,
+      boolean countsAsAttempt,
+      boolean parksInRetryStore,
       RandomGenerator random) {
     if (failure instanceof OutOfTurn) {
       return new Disposition.LetPass();
     }
     if (Deferral.isDeferral(failure)) {
-      Duration delay = deferralDelay(message.attempts.deferrals(), random);
+      Duration delay = deferralDelay(message.attempts.consecutiveDeferrals(), random);
       return new Disposition.Defer(
           failure instanceof ClaimBusy busy ? busy.capToRemainingLease(delay) : delay);
     }
-    if (!counts) {
+    if (!countsAsAttempt) {
       return new Disposition.AwaitCircuit();
     }
     Disposition next = dispositionAfterFailures(message.attempts.usedAttempts(), failure, random);
     if (next instanceof Disposition.Hold
-        && failureClasses.isRejected(failure)
+        && failureClasses.mayUseDeadLetterRoute(failure)
         && message.delivery.hasDeadLetterRoute()) {
       return new Disposition.DeadLetter();
     }
-    return next instanceof Disposition.DeadLetter && parks ? new Disposition.Park() : next;
+    return next instanceof Disposition.DeadLetter && parksInRetryStore
+        ? new Disposition.Park()
+        : next;
   }
 
   /**
    * Decides between a retry, a dead letter and holding the message, after this many failed calls.
    */
-  Disposition dispositionAfterFailures(int calls, Throwable failure, RandomGenerator random) {
-    if (canRetry(calls, failure)) {
-      return new Disposition.TryAgain(retry.delayAfter(calls, random));
+  Disposition dispositionAfterFailures(int failedCalls, Throwable failure, RandomGenerator random) {
+    if (canRetry(failedCalls, failure)) {
+      return new Disposition.TryAgain(retry.delayAfter(failedCalls, random));
     }
-    return hasDeadLetterTopic ? new Disposition.DeadLetter() : new Disposition.Hold(holdDelay());
+    return hasDeadLetterTopic
+        ? new Disposition.DeadLetter()
+        : new Disposition.Hold(permanentFailureRetryDelay());
   }
 
-  private boolean canRetry(int calls, Throwable failure) {
-    return !failureClasses.isFatal(failure) && retry.allowsAfter(calls);
+  private boolean canRetry(int failedCalls, Throwable failure) {
+    return !failureClasses.isFatal(failure) && retry.allowsAfter(failedCalls);
   }
 
   /** The wait between retries of a message that cannot be dead-lettered. */
-  Duration holdDelay() {
+  Duration permanentFailureRetryDelay() {
     return retry.longest();
   }
 
   /**
    * The wait before a deferred message is retried.
    *
-   * @param tries how often it was deferred in a row
+   * @param consecutiveDeferrals how often it was deferred in a row
    */
-  Duration deferralDelay(int tries, RandomGenerator random) {
-    return retry.delayAfter(tries, random);
+  Duration deferralDelay(int consecutiveDeferrals, RandomGenerator random) {
+    return retry.delayAfter(consecutiveDeferrals, random);
   }
 
   /** The wait before an unconfirmed dead letter is sent again. */
-  Duration deadLetterDelay(int sends, RandomGenerator random) {
-    return retry.delayAfter(sends, random);
+  Duration deadLetterResendDelay(int failedSends, RandomGenerator random) {
+    return retry.delayAfter(failedSends, random);
   }
 }

@@ -22,7 +22,7 @@ public interface LongWaits {
   /**
    * Takes over and parks a queue for whose first message {@link #wouldPark} is true.
    *
-   * @param otherwise when that message is tried again if no more keys can be parked
+   * @param retryDelayIfFull when that message is tried again if no more keys can be parked
    */
-  void park(KeyQueue queue, InFlightMessage front, Duration otherwise, Throwable failure);
+  void park(KeyQueue queue, InFlightMessage front, Duration retryDelayIfFull, Throwable failure);
 }

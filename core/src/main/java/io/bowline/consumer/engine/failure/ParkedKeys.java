@@ -24,11 +24,11 @@ public final class ParkedKeys {
   }
 
   /** Parks a key for this message; false if the limit is reached and this key is not parked. */
-  synchronized boolean tryPark(String key, String id) {
+  synchronized boolean tryPark(String key, String messageId) {
     if (messageIdByKey.size() >= maxKeys && !messageIdByKey.containsKey(key)) {
       return false;
     }
-    messageIdByKey.putIfAbsent(key, id);
+    messageIdByKey.putIfAbsent(key, messageId);
     return true;
   }
 

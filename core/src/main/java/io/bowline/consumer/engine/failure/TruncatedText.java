@@ -8,12 +8,12 @@ final class TruncatedText {
   private TruncatedText() {}
 
   /** The text, or as much of it as fits into this many bytes of UTF-8, followed by {@code …}. */
-  static String truncateToBytes(int bytes, String text) {
+  static String truncateToBytes(int maxBytes, String text) {
     int used = 0;
     for (int i = 0; i < text.length(); ) {
       int point = text.codePointAt(i);
       used += utf8Length(point);
-      if (used > bytes) {
+      if (used > maxBytes) {
         return text.substring(0, i) + ELLIPSIS;
       }
       i += Character.charCount(point);
@@ -21,13 +21,13 @@ final class TruncatedText {
     return text;
   }
 
-  private static int utf8Length(int point) {
-    if (point < 0x80) {
+  private static int utf8Length(int codePoint) {
+    if (codePoint < 0x80) {
       return 1;
     }
-    if (point < 0x800) {
+    if (codePoint < 0x800) {
       return 2;
     }
-    return point < 0x10000 ? 3 : 4;
+    return codePoint < 0x10000 ? 3 : 4;
   }
 }

@@ -59,7 +59,10 @@ final class ArrivalChecks {
     }
   }
 
-  /** Reports what the number of a message has shown. */
+  /**
+   * Counts how a message's sequence number was classified, and warns if the message comes from a
+   * replaced producer or is in the wrong lane.
+   */
   void reportArrivalKind(ArrivalKind kind, Received message) {
     meters.countArrival(kind);
     if (kind == ArrivalKind.ZOMBIE && warningThrottle.allows("zombie")) {

@@ -31,7 +31,7 @@ final class BrokerLosses {
   static final int MAX_UNSAVED_LOSSES = 1_000;
 
   /** How often the store is asked while a loss is open or the store fails: every 10 s. */
-  private static final long READ_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long STORE_SYNC_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
   private final String topic;
   private final String group;
@@ -47,9 +47,9 @@ final class BrokerLosses {
    */
   private final Map<Gap.Chain, Gap> unsavedLosses = new LinkedHashMap<>();
 
-  private final Set<Gap.Chain> unpublishedChains = new HashSet<>();
+  private final Set<Gap.Chain> chainsOfUnreportedLosses = new HashSet<>();
   private List<Gap> savedLosses = List.of();
-  private long nextReadNanos;
+  private long nextStoreSyncNanos;
 
   /** Whether the store may have something that this member has not read. */
   private boolean needsRefresh = true;
@@ -61,16 +61,16 @@ final class BrokerLosses {
     this.reporter = reporter;
     this.view = view;
     this.clock = clock;
-    this.nextReadNanos = clock.nanos();
+    this.nextStoreSyncNanos = clock.nanos();
   }
 
   /**
    * Logs and saves a loss. Does not throw.
    *
-   * @return its gap, to be {@linkplain #publish published} or {@linkplain #withdrawLoss withdrawn};
-   *     null if it was known
+   * @return its gap, to be {@linkplain #reportLoss published} or {@linkplain #withdrawLoss
+   *     withdrawn}; null if it was known
    */
-  @Nullable Gap add(Loss loss) {
+  @Nullable Gap recordLossIfNew(Loss loss) {
     Gap.Chain chain =
         new Gap.Chain(topic, group, loss.cause().source(), loss.incident(), loss.lane());
     long messages = loss.messages();
@@ -81,20 +81,20 @@ final class BrokerLosses {
       return null;
     }
     log.warn("Messages lost at the broker: {}. {}", gap, loss.detail());
-    unpublishedChains.add(chain);
+    chainsOfUnreportedLosses.add(chain);
     return gap;
   }
 
   /** Reports a loss that was added. */
-  void publish(Gap gap) {
-    unpublishedChains.remove(gap.chain());
+  void reportLoss(Gap gap) {
+    chainsOfUnreportedLosses.remove(gap.chain());
     syncStoreAndView();
-    reporter.publish(gap);
+    reporter.countAndNotifyListener(gap);
   }
 
   /** Closes a loss that was added, since its messages are reported by their numbers. */
   void withdrawLoss(Gap gap) {
-    unpublishedChains.remove(gap.chain());
+    chainsOfUnreportedLosses.remove(gap.chain());
     unsavedLosses.put(gap.chain(), asDismissed(gap));
     syncStoreAndView();
   }
@@ -131,7 +131,7 @@ final class BrokerLosses {
 
   /** Exchanges losses with the store, if that is due. */
   void syncIfDue() {
-    if (needsRefresh && store != null && clock.nanos() - nextReadNanos >= 0) {
+    if (needsRefresh && store != null && clock.nanos() - nextStoreSyncNanos >= 0) {
       syncStoreAndView();
     }
   }
@@ -153,18 +153,18 @@ final class BrokerLosses {
         needsRefresh = true;
         logStoreFailure(failure);
       }
-      nextReadNanos = clock.nanos() + READ_INTERVAL_NANOS;
+      nextStoreSyncNanos = clock.nanos() + STORE_SYNC_INTERVAL_NANOS;
     }
     Map<Gap.Chain, Gap> all = new LinkedHashMap<>();
     savedLosses.forEach(gap -> all.put(gap.chain(), gap));
     all.putAll(unsavedLosses);
-    all.keySet().removeAll(unpublishedChains);
+    all.keySet().removeAll(chainsOfUnreportedLosses);
     view.setBrokerLosses(all.values().stream().filter(gap -> gap.state() == State.GAP).toList());
   }
 
-  private void saveAll(GapStore to) {
+  private void saveAll(GapStore gapStore) {
     for (Gap gap : List.copyOf(unsavedLosses.values())) {
-      to.saveLoss(gap);
+      gapStore.saveLoss(gap);
       unsavedLosses.remove(gap.chain());
     }
   }
@@ -203,7 +203,7 @@ final class BrokerLosses {
       return Dismissal.NOT_OPEN;
     }
     log.info("Gap dismissed: {}. Reason: {}", gap, UserText.escape(reason));
-    reporter.publish(closed);
+    reporter.countAndNotifyListener(closed);
     return Dismissal.DISMISSED;
   }
 }

@@ -63,11 +63,12 @@ public final class GapMeters {
   /** Registers gauges for open gaps. */
   public void registerGauges(GapView view) {
     String suspect = "Numbers that may still come";
-    meters.addGauge(
-        gaugeId("bowline.consumer.gaps.suspect", "numbers", suspect, tags), view::suspectedCount);
+    meters.addSumGauge(
+        gaugeId("bowline.consumer.gaps.suspect", "numbers", suspect, tags),
+        view::suspectedMessageCount);
     String open = "Numbers that are missing";
-    meters.addGauge(
-        gaugeId("bowline.consumer.gaps.open", "numbers", open, tags), view::missingCount);
+    meters.addSumGauge(
+        gaugeId("bowline.consumer.gaps.open", "numbers", open, tags), view::missingMessageCount);
     String age = "How long the oldest gap has been missed";
     meters.addMaxGauge(
         gaugeId("bowline.consumer.gaps.age", "seconds", age, tags), view::oldestGapAgeSeconds);
@@ -82,13 +83,13 @@ public final class GapMeters {
   }
 
   /** Counts absent numbers of which it is unknown whether they are lost. */
-  void countUncheckedNumbers(long absent) {
-    uncheckedNumbers.increment((double) absent);
+  void countUncheckedNumbers(long absentCount) {
+    uncheckedNumbers.increment((double) absentCount);
   }
 
   /** Counts a message whose number is not simply the next one of its lane. */
-  void countArrival(ArrivalKind sight) {
-    Counter counter = countersByArrivalKind.get(sight);
+  void countArrival(ArrivalKind kind) {
+    Counter counter = countersByArrivalKind.get(kind);
     if (counter != null) {
       counter.increment();
     }

@@ -38,7 +38,7 @@ final class GapReporter {
   private final GapMeters meters;
   private final GapView view;
   private final OncePerMinute warningThrottle = new OncePerMinute();
-  private long shownChangeCount;
+  private long changeCountAtViewUpdate;
   private long viewUpdatedAtMillis;
 
   GapReporter(
@@ -52,13 +52,13 @@ final class GapReporter {
   void report(GapNews news) {
     if (news instanceof GapNews.Found found) {
       log.warn("Missing numbers: {}", found.gap());
-      publish(found.gap());
+      countAndNotifyListener(found.gap());
     } else if (news instanceof GapNews.Changed changed) {
       reportChangedGap(changed.gap());
     } else if (news instanceof GapNews.Unchecked unchecked) {
       reportUncheckedNumbers(unchecked);
     } else if (news instanceof GapNews.Forgotten forgotten) {
-      reportForgottenRun(forgotten);
+      reportForgottenEpoch(forgotten);
     } else if (news instanceof GapNews.Dropped dropped) {
       reportDroppedGap(dropped);
     }
@@ -77,7 +77,7 @@ final class GapReporter {
     if (gap.state() != State.DISMISSED) {
       log.info("No longer missing: {}", gap);
     }
-    publish(gap);
+    countAndNotifyListener(gap);
   }
 
   private void reportUncheckedNumbers(GapNews.Unchecked numbers) {
@@ -94,7 +94,7 @@ final class GapReporter {
     }
   }
 
-  private void reportForgottenRun(GapNews.Forgotten run) {
+  private void reportForgottenEpoch(GapNews.Forgotten run) {
     meters.countUncheckedNumbers(1); // the count of absent numbers is unknown
     if (warningThrottle.allows("forgotten")) {
       log.warn(
@@ -107,7 +107,7 @@ final class GapReporter {
   }
 
   private void reportDroppedGap(GapNews.Dropped dropped) {
-    if (!dropped.stored() && dropped.gap().state() == State.SUSPECT) {
+    if (!dropped.isStillInStore() && dropped.gap().state() == State.SUSPECT) {
       meters.countUncheckedNumbers(GapView.countMissingNumbers(dropped.gap()));
     }
     if (warningThrottle.allows("dropped")) {
@@ -115,12 +115,12 @@ final class GapReporter {
           "Too many gaps are open, so this consumer no longer lists {}. {} Dismiss the gaps that"
               + " are dealt with. Logged at most once a minute",
           dropped.gap(),
-          dropped.stored() ? "The gap store still has it." : "No gap store has it either.");
+          dropped.isStillInStore() ? "The gap store still has it." : "No gap store has it either.");
     }
   }
 
   /** Reports a gap that was logged already. */
-  void publish(Gap gap) {
+  void countAndNotifyListener(Gap gap) {
     meters.countGap(gap);
     GapListener to = listener;
     if (to != null) {
@@ -138,8 +138,8 @@ final class GapReporter {
     }
   }
 
-  private void callListenerAsync(Runnable listener, Record what) {
-    Call call = new Call(listener, what);
+  private void callListenerAsync(Runnable listener, Record event) {
+    Call call = new Call(listener, event);
     pendingListenerCalls.add(call);
     threads.execute(call);
   }
@@ -179,7 +179,7 @@ final class GapReporter {
   void finishListenerCalls() {
     List<Call> open = List.copyOf(pendingListenerCalls);
     if (!open.isEmpty()) {
-      threads.runOnExtraThread(
+      threads.runOnExtraThreadAndWait(
           () -> open.forEach(Call::run),
           open.stream().map(call -> call.completion).toList(),
           LISTENER_DRAIN_TIMEOUT);
@@ -187,17 +187,17 @@ final class GapReporter {
   }
 
   /** Updates the view if the open gaps have changed. */
-  void updateView(GapDetector detector, long now) {
-    if (detector.changeCount() != shownChangeCount
-        && now - viewUpdatedAtMillis >= VIEW_UPDATE_INTERVAL_MILLIS) {
-      shownChangeCount = detector.changeCount();
-      viewUpdatedAtMillis = now;
+  void updateView(GapDetector detector, long nowMillis) {
+    if (detector.changeCount() != changeCountAtViewUpdate
+        && nowMillis - viewUpdatedAtMillis >= VIEW_UPDATE_INTERVAL_MILLIS) {
+      changeCountAtViewUpdate = detector.changeCount();
+      viewUpdatedAtMillis = nowMillis;
       view.setSequenceGaps(detector.openGaps());
     }
   }
 
   void clearView() {
-    shownChangeCount = 0; // the next subscription has a new detector
+    changeCountAtViewUpdate = 0; // the next subscription has a new detector
     view.setSequenceGaps(List.of());
   }
 }

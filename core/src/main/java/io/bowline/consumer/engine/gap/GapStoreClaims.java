@@ -43,7 +43,7 @@ public final class GapStoreClaims implements SavedChains {
    * The pause between two saves is this many times the duration of a save, which spares the store
    * and the polls.
    */
-  private static final int SAVE_PAUSE_FACTOR = 9;
+  private static final int PAUSE_TO_SAVE_TIME_RATIO = 9;
 
   /** The longest pause between two saves, which delays acknowledgements: 100 ms. */
   private static final long MAX_SAVE_PAUSE_NANOS = Duration.ofMillis(100).toNanos();
@@ -77,7 +77,7 @@ public final class GapStoreClaims implements SavedChains {
 
   private Future<?> runningSave = CompletableFuture.completedFuture(null);
   private long nextSaveNanos;
-  private long failedAtNanos;
+  private long saveFailedAtNanos;
   private boolean lastSaveFailed;
 
   /** The lane of the last request to the store for a single lane, if that request has thrown. */
@@ -205,10 +205,10 @@ public final class GapStoreClaims implements SavedChains {
   }
 
   /** Saves all changed chains, and returns whether nothing is left unsaved. */
-  public boolean save() {
+  public boolean trySaveAllLanes() {
     awaitBackgroundSave();
     if (lastSaveFailed
-        && (clock.nanos() - failedAtNanos < SAVE_RETRY_DELAY_NANOS
+        && (clock.nanos() - saveFailedAtNanos < SAVE_RETRY_DELAY_NANOS
             || storeIsUnresponsive.getAsBoolean())) {
       return false;
     }
@@ -221,7 +221,7 @@ public final class GapStoreClaims implements SavedChains {
 
   /**
    * Begins to save everything on another thread, unless nothing has changed or the store has
-   * failed; whether it did. The next {@link #save} returns the result.
+   * failed; whether it did. The next {@link #trySaveAllLanes} returns the result.
    */
   boolean saveInBackground(Machine machine, Executor thread) {
     if (lastSaveFailed || unsavedChainsByLane.isEmpty() || !lanesClaimedByOthers.isEmpty()) {
@@ -234,7 +234,7 @@ public final class GapStoreClaims implements SavedChains {
     return true;
   }
 
-  /** Whether {@link #save} would have to wait for a save in the background. */
+  /** Whether {@link #trySaveAllLanes} would have to wait for a save in the background. */
   boolean isSaving() {
     return !runningSave.isDone();
   }
@@ -252,15 +252,16 @@ public final class GapStoreClaims implements SavedChains {
       Saved saved = call.get();
       saved.refusedLanes.forEach(lane -> lanesClaimedByOthers.add(lane.lane()));
       unsavedChainsByLane.keySet().retainAll(lanesClaimedByOthers);
-      saved.changes.forEach(change -> trimIfDue(change.claim()));
+      saved.changes.forEach(change -> deleteOldChainsIfDue(change.claim()));
       nextSaveNanos =
           saved.endNanos
               + Math.min(
-                  MAX_SAVE_PAUSE_NANOS, SAVE_PAUSE_FACTOR * (saved.endNanos - saved.startNanos));
+                  MAX_SAVE_PAUSE_NANOS,
+                  PAUSE_TO_SAVE_TIME_RATIO * (saved.endNanos - saved.startNanos));
       lastSaveFailed = false;
     } catch (RuntimeException failure) {
       lastSaveFailed = true;
-      failedAtNanos = clock.nanos();
+      saveFailedAtNanos = clock.nanos();
       if (warningThrottle.allows("store")) {
         log.warn(
             "The progress of group {} of {} cannot be saved in its gap store: nothing is"
@@ -291,7 +292,7 @@ public final class GapStoreClaims implements SavedChains {
     return new Saved(changes, ofOthers, began, clock.nanos());
   }
 
-  private void trimIfDue(Claim claim) {
+  private void deleteOldChainsIfDue(Claim claim) {
     int lane = claim.lane().lane();
     if (newChainCountByLane.getOrDefault(lane, 0) < NEW_CHAINS_PER_TRIM) {
       return;
@@ -323,7 +324,7 @@ public final class GapStoreClaims implements SavedChains {
    *
    * @throws RuntimeException if the store fails
    */
-  public boolean save(Integer lane) {
+  public boolean trySaveLane(Integer lane) {
     Claim claim = claimsByLane.get(lane);
     List<ChainState> chains = unsavedChainsByLane.get(lane);
     beginLaneRequest(lane);

@@ -46,7 +46,7 @@ public final class GapTracker {
   private static final Logger log = LoggerFactory.getLogger(GapTracker.class);
 
   /** How often producers that stopped without being closed are searched: every second. */
-  private static final long SILENCE_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long SILENT_PRODUCER_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** How often to check whether lanes with open gaps have moved to another member: 1 s. */
   private static final long OWNER_CHECK_INTERVAL_MILLIS = 1_000;
@@ -63,7 +63,7 @@ public final class GapTracker {
   private final GapReporter reporter;
   private final BrokerLosses losses;
   private final ArrivalChecks arrivalChecks;
-  private final @Nullable GapStoreClaims claims;
+  private final @Nullable GapStoreClaims storeClaims;
 
   /** Assigned lanes that are not claimed in the store yet. */
   private final Set<Integer> unclaimedLanes = new HashSet<>();
@@ -81,9 +81,9 @@ public final class GapTracker {
   private BooleanSupplier isTopicCompacted = () -> false;
   private boolean compactionLogged;
   private boolean detectsGaps;
-  private boolean savesProgress;
-  private long nowMillis;
-  private long silenceCheckedAtNanos;
+  private boolean savesBeforeAcknowledging;
+  private long pollArrivalMillis;
+  private long silentProducersCheckedAtNanos;
   private long ownersCheckedAtMillis;
   private long nextDismissalCheckNanos;
 
@@ -94,7 +94,7 @@ public final class GapTracker {
       ConsumerGaps gaps,
       HeldMessages heldMessages,
       Machine machine,
-      BooleanSupplier storeIsSilent) {
+      BooleanSupplier storeIsUnresponsive) {
     this.machine = machine;
     this.saveExecutor =
         machine.pool(
@@ -111,16 +111,18 @@ public final class GapTracker {
     this.detector = new GapDetector(settings.topic(), settings.group(), GapDetector.DEFAULT_GRACE);
     this.lossesAwaitingNumbers = new LossesAwaitingNumbers(losses, 0);
     GapStore store = settings.store();
-    this.claims =
+    this.storeClaims =
         store == null
             ? null
-            : new GapStoreClaims(store, settings.topic(), settings.group(), clock, storeIsSilent);
+            : new GapStoreClaims(
+                store, settings.topic(), settings.group(), clock, storeIsUnresponsive);
   }
 
   /** Starts to detect gaps, as far as the subscription allows that. */
   public void startTracking(Subscription subscription) {
     LossFacts facts = Capabilities.lossFacts(subscription);
-    detector = new GapDetector(settings.topic(), settings.group(), facts.maxLateness(), claims);
+    detector =
+        new GapDetector(settings.topic(), settings.group(), facts.maxLateness(), storeClaims);
     lossesAwaitingNumbers = new LossesAwaitingNumbers(losses, facts.maxLateness().toMillis());
     isTopicCompacted = facts::isCompacted;
     if (facts.isFiltered()) {
@@ -128,12 +130,12 @@ public final class GapTracker {
       return;
     }
     boolean inTurns = !subscription.holdsLanesAlone() && facts.deliversInTurns();
-    if (inTurns && claims != null) {
-      rotatingLanes = new RotatingLanes(subscription, detector, claims, heldMessages);
+    if (inTurns && storeClaims != null) {
+      rotatingLanes = new RotatingLanes(subscription, detector, storeClaims, heldMessages);
     }
     detectsGaps = subscription.holdsLanesAlone() || rotatingLanes != null;
-    savesProgress = detectsGaps && claims != null;
-    if (!detectsGaps && (settings.listener() != null || claims != null)) {
+    savesBeforeAcknowledging = detectsGaps && storeClaims != null;
+    if (!detectsGaps && (settings.listener() != null || storeClaims != null)) {
       log.warn(
           "Group {} of {}: lost messages are NOT detected, since this broker shares a lane among"
               + " members, and numbers that another member received would look missing{}",
@@ -144,7 +146,7 @@ public final class GapTracker {
   }
 
   private void logDetectionDisabledByFilter() {
-    boolean wanted = settings.listener() != null || claims != null;
+    boolean wanted = settings.listener() != null || storeClaims != null;
     log.atLevel(wanted ? Level.WARN : Level.INFO)
         .log(
             "Group {} of {}: lost messages are NOT detected by their numbers, since the broker {}",
@@ -157,26 +159,26 @@ public final class GapTracker {
   }
 
   /** Whether processed messages are saved before they are acknowledged. */
-  public boolean savesProgress() {
-    return savesProgress;
+  public boolean savesBeforeAcknowledging() {
+    return savesBeforeAcknowledging;
   }
 
   /** Whether a failure of the gap store has kept this member from claiming a lane. */
   public boolean hasFailedClaim() {
-    return claims != null && claims.laneOfFailedRequest != null;
+    return storeClaims != null && storeClaims.laneOfFailedRequest != null;
   }
 
   /**
    * Repeats the claim that has failed, unless its lane has moved on, and returns whether it failed
    * again.
    */
-  public boolean retryOfClaimFails() {
-    Integer lane = claims == null ? null : claims.laneOfFailedRequest;
+  public boolean retryClaimAndCheckFailed() {
+    Integer lane = storeClaims == null ? null : storeClaims.laneOfFailedRequest;
     try {
-      if (claims != null
+      if (storeClaims != null
           && lane != null
           && (rotatingLanes != null || assignedLanes.contains(lane))) {
-        var unused = claims.claimLane(lane);
+        var unused = storeClaims.claimLane(lane);
       }
       return false;
     } catch (RuntimeException failure) {
@@ -193,7 +195,7 @@ public final class GapTracker {
 
   /** The transport has learned of a loss. */
   public void onBrokerLoss(Loss loss) {
-    Gap gap = losses.add(loss);
+    Gap gap = losses.recordLossIfNew(loss);
     if (gap == null) {
       return;
     }
@@ -201,13 +203,13 @@ public final class GapTracker {
     if (detectsGaps && held && loss.cause() == Gap.Cause.RETENTION && loss.messages() > 0) {
       lossesAwaitingNumbers.add(gap);
     } else {
-      losses.publish(gap);
+      losses.reportLoss(gap);
     }
   }
 
   /** The messages of a poll are about to be added. */
   public void beginArrivals() {
-    nowMillis = clock.millis();
+    pollArrivalMillis = clock.millis();
     if (rotatingLanes != null && !rotatingLanes.beginBatch()) {
       rotatingLanes = null;
       detectsGaps = false;
@@ -228,43 +230,45 @@ public final class GapTracker {
     int lane = delivery.lane();
     prepareLaneForArrival(lane, batch);
     arrivalChecks.reportArrivalKind(
-        detector.onMessageArrived(lane, message, delivery.attempt() > 1, nowMillis), message);
+        detector.onMessageArrived(lane, message, delivery.attempt() > 1, pollArrivalMillis),
+        message);
   }
 
-  public void onWatermarkArrived(Delivery delivery, Watermark mark, List<Delivery> batch) {
+  public void onWatermarkArrived(Delivery delivery, Watermark watermark, List<Delivery> batch) {
     if (detectsGaps) {
       prepareLaneForArrival(delivery.lane(), batch);
-      detector.onWatermarkArrived(delivery.lane(), mark, delivery.attempt() > 1, nowMillis);
+      detector.onWatermarkArrived(
+          delivery.lane(), watermark, delivery.attempt() > 1, pollArrivalMillis);
     }
   }
 
   /** The consumer has received everything that the broker had of these lanes. */
-  public void onCaughtUp(IntPredicate lanes) {
+  public void onCaughtUp(IntPredicate isLaneCaughtUp) {
     long asked = clock.nanos();
     // If members take turns, messages that do not arrive here may go to another one.
     if (!detectsGaps
         || rotatingLanes != null
-        || asked - silenceCheckedAtNanos < SILENCE_CHECK_NANOS) {
+        || asked - silentProducersCheckedAtNanos < SILENT_PRODUCER_CHECK_NANOS) {
       return;
     }
-    silenceCheckedAtNanos = asked;
+    silentProducersCheckedAtNanos = asked;
     Set<Integer> read = new HashSet<>();
-    assignedLanes.stream().filter(lanes::test).forEach(read::add);
+    assignedLanes.stream().filter(isLaneCaughtUp::test).forEach(read::add);
     detector.takeSilentProducers(clock.millis(), read::contains).forEach(reporter::report);
   }
 
   private void prepareLaneForArrival(int lane, List<Delivery> batch) {
-    lossesAwaitingNumbers.onArrival(lane, nowMillis);
+    lossesAwaitingNumbers.onArrival(lane, pollArrivalMillis);
     if (rotatingLanes != null) {
-      rotatingLanes.onMessageArrived(lane, batch, messagesAwaitingSave, nowMillis);
-    } else if (savesProgress) {
+      rotatingLanes.onMessageArrived(lane, batch, messagesAwaitingSave, pollArrivalMillis);
+    } else if (savesBeforeAcknowledging) {
       ensureLaneClaimed(lane);
     }
   }
 
   private void ensureLaneClaimed(int lane) {
-    if (claims != null && claims.claimOf(lane) == null) {
-      GapStore.Claim claim = claims.claimLane(lane);
+    if (storeClaims != null && storeClaims.claimOf(lane) == null) {
+      GapStore.Claim claim = storeClaims.claimLane(lane);
       detector.restoreLane(lane, claim.chains(), clock.millis());
       if (claim.number() > 1) {
         detector.markSavedByPreviousOwner(lane);
@@ -281,7 +285,10 @@ public final class GapTracker {
   public void reportGaps() {
     failIfLaneClaimedByOthers();
     losses.syncIfDue();
-    if (detectsGaps && savesProgress && rotatingLanes == null && !unclaimedLanes.isEmpty()) {
+    if (detectsGaps
+        && savesBeforeAcknowledging
+        && rotatingLanes == null
+        && !unclaimedLanes.isEmpty()) {
       unclaimedLanes.forEach(this::ensureLaneClaimed); // shows open gaps of idle lanes too
       unclaimedLanes.clear();
     }
@@ -290,7 +297,7 @@ public final class GapTracker {
       logCompaction();
       detector.discardSuspectedGaps(moment);
     }
-    List<GapNews> news = detector.takeNews(moment);
+    List<GapNews> news = detector.takeGapEvents(moment);
     lossesAwaitingNumbers.withdrawOrPublish(detector, moment);
     for (GapNews one : news) {
       if (rotatingLanes == null
@@ -303,7 +310,7 @@ public final class GapTracker {
         && !view.gaps().isEmpty()
         && moment - ownersCheckedAtMillis >= OWNER_CHECK_INTERVAL_MILLIS) {
       ownersCheckedAtMillis = moment;
-      checkOwners(rotatingLanes);
+      verifyOwnershipOfGapLanes(rotatingLanes);
     }
     reporter.updateView(detector, moment);
   }
@@ -311,7 +318,7 @@ public final class GapTracker {
   private void logCompaction() {
     if (!compactionLogged) {
       compactionLogged = true;
-      log.atLevel(settings.listener() != null || claims != null ? Level.WARN : Level.INFO)
+      log.atLevel(settings.listener() != null || storeClaims != null ? Level.WARN : Level.INFO)
           .log(
               "Group {} of {}: lost messages are NOT detected by their numbers, since the topic is"
                   + " compacted, and messages that later ones have replaced would look missing",
@@ -321,7 +328,7 @@ public final class GapTracker {
   }
 
   private void failIfLaneClaimedByOthers() {
-    Integer refused = claims == null ? null : claims.anyLaneClaimedByOthers();
+    Integer refused = storeClaims == null ? null : storeClaims.anyLaneClaimedByOthers();
     if (refused != null && rotatingLanes == null) {
       throw new IllegalStateException(
           "Lane "
@@ -334,9 +341,9 @@ public final class GapTracker {
     }
   }
 
-  private void checkOwners(RotatingLanes taken) {
+  private void verifyOwnershipOfGapLanes(RotatingLanes lanes) {
     for (Gap gap : view.gaps()) {
-      taken.verifyOwnership(gap.lane(), messagesAwaitingSave, ownersCheckedAtMillis);
+      lanes.verifyOwnership(gap.lane(), messagesAwaitingSave, ownersCheckedAtMillis);
     }
   }
 
@@ -352,21 +359,23 @@ public final class GapTracker {
 
   /** Whether more processed messages should be collected, so that they share one save. */
   public boolean isCollectingForNextSave() {
-    return claims != null && rotatingLanes == null && claims.isPausingBetweenSaves();
+    return storeClaims != null && rotatingLanes == null && storeClaims.isPausingBetweenSaves();
   }
 
   /**
    * Returns the messages that a save in the background has covered, if one has ended.
    *
-   * @param waits whether to wait for a running one
+   * @param awaitRunningSave whether to wait for a running one
    */
-  public List<InFlightMessage> takeSavedInBackground(boolean waits) {
-    if (claims == null || messagesBeingSaved.isEmpty() || (!waits && claims.isSaving())) {
+  public List<InFlightMessage> takeSavedInBackground(boolean awaitRunningSave) {
+    if (storeClaims == null
+        || messagesBeingSaved.isEmpty()
+        || (!awaitRunningSave && storeClaims.isSaving())) {
       return List.of();
     }
     List<InFlightMessage> covered = messagesBeingSaved;
     messagesBeingSaved = List.of();
-    if (claims.save()) {
+    if (storeClaims.trySaveAllLanes()) {
       return covered;
     }
     messagesAwaitingSave.addAll(0, covered);
@@ -379,12 +388,12 @@ public final class GapTracker {
    */
   public boolean saveInBackground() {
     if (messagesBeingSaved.isEmpty()
-        && claims != null
+        && storeClaims != null
         && rotatingLanes == null
         && unsavedDismissals.isEmpty()
         && !messagesAwaitingSave.isEmpty()) {
-      claims.addUnsavedStates(detector.takeChangedStates());
-      if (claims.saveInBackground(machine, saveExecutor)) {
+      storeClaims.addUnsavedStates(detector.takeChangedStates());
+      if (storeClaims.saveInBackground(machine, saveExecutor)) {
         messagesBeingSaved = messagesAwaitingSave;
         messagesAwaitingSave = new ArrayList<>();
       }
@@ -397,9 +406,9 @@ public final class GapTracker {
    * acknowledged.
    */
   public List<InFlightMessage> saveAndTakeMessages() {
-    if (claims != null) {
-      claims.addUnsavedStates(detector.takeChangedStates());
-      if (!claims.save()) {
+    if (storeClaims != null) {
+      storeClaims.addUnsavedStates(detector.takeChangedStates());
+      if (!storeClaims.trySaveAllLanes()) {
         if (rotatingLanes != null) {
           rotatingLanes.onSavesRefused(messagesAwaitingSave, clock.millis());
         }
@@ -421,7 +430,9 @@ public final class GapTracker {
 
   /** Carries out dismissals that other threads have requested, or that are in the store. */
   public void processDismissals() {
-    if (savesProgress && !view.gaps().isEmpty() && clock.nanos() >= nextDismissalCheckNanos) {
+    if (savesBeforeAcknowledging
+        && !view.gaps().isEmpty()
+        && clock.nanos() >= nextDismissalCheckNanos) {
       nextDismissalCheckNanos = clock.nanos() + DISMISSAL_CHECK_INTERVAL_NANOS;
       applyStoredDismissals();
     }
@@ -455,32 +466,32 @@ public final class GapTracker {
     }
   }
 
-  private void applyDismissal(Asked asked) {
-    if (asked.gap().cause() != Gap.Cause.UNKNOWN) {
-      asked.complete(losses.dismiss(asked.gap(), asked.reason()));
+  private void applyDismissal(Asked request) {
+    if (request.gap().cause() != Gap.Cause.UNKNOWN) {
+      request.complete(losses.dismiss(request.gap(), request.reason()));
       return;
     }
-    int lane = asked.gap().lane();
+    int lane = request.gap().lane();
     if (!detectsGaps || (rotatingLanes == null && !assignedLanes.contains(lane))) {
-      asked.complete(Dismissal.NOT_HELD);
+      request.complete(Dismissal.NOT_HELD);
       return;
     }
     if (rotatingLanes != null) {
       rotatingLanes.claimForDismissal(lane, messagesAwaitingSave, clock.millis());
-    } else if (savesProgress) {
+    } else if (savesBeforeAcknowledging) {
       ensureLaneClaimed(lane);
     }
-    detector.loadChainOf(asked.gap(), clock.millis());
-    if (!detector.closeGap(asked.gap(), State.DISMISSED)) {
-      asked.complete(asked.repeated() ? Dismissal.DISMISSED : Dismissal.NOT_OPEN);
+    detector.loadChainOf(request.gap(), clock.millis());
+    if (!detector.closeGap(request.gap(), State.DISMISSED)) {
+      request.complete(request.isRequeued() ? Dismissal.DISMISSED : Dismissal.NOT_OPEN);
       return;
     }
-    log.info("Gap dismissed: {}. Reason: {}", asked.gap(), UserText.escape(asked.reason()));
-    detector.takeNews(clock.millis()).forEach(reporter::report);
-    if (savesProgress && claims != null) {
-      unsavedDismissals.add(new UnsavedDismissal(asked, claims.claimOf(lane)));
+    log.info("Gap dismissed: {}. Reason: {}", request.gap(), UserText.escape(request.reason()));
+    detector.takeGapEvents(clock.millis()).forEach(reporter::report);
+    if (savesBeforeAcknowledging && storeClaims != null) {
+      unsavedDismissals.add(new UnsavedDismissal(request, storeClaims.claimOf(lane)));
     } else {
-      asked.complete(Dismissal.DISMISSED);
+      request.complete(Dismissal.DISMISSED);
     }
   }
 
@@ -489,12 +500,12 @@ public final class GapTracker {
    * again since, so that their change may have been dropped.
    */
   private List<Asked> answerSavedDismissals() {
-    if (claims == null || unsavedDismissals.isEmpty()) {
+    if (storeClaims == null || unsavedDismissals.isEmpty()) {
       return List.of();
     }
     List<Asked> dropped = new ArrayList<>();
     for (UnsavedDismissal one : unsavedDismissals) {
-      if (Objects.equals(one.claim, claims.claimOf(one.request.gap().lane()))) {
+      if (Objects.equals(one.claim, storeClaims.claimOf(one.request.gap().lane()))) {
         one.request.complete(Dismissal.DISMISSED);
       } else {
         dropped.add(one.request);
@@ -520,8 +531,8 @@ public final class GapTracker {
     assignedLanes.removeAll(lanes);
     unclaimedLanes.removeAll(lanes);
     detector.forgetLanes(lanes);
-    if (claims != null) {
-      claims.forgetLanes(lanes);
+    if (storeClaims != null) {
+      storeClaims.forgetLanes(lanes);
     }
   }
 }

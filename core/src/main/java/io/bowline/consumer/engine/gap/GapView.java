@@ -49,15 +49,15 @@ public final class GapView {
    * A requested dismissal. The future is completed on another thread than the polling thread, which
    * must not run dependent stages.
    *
-   * @param repeated whether it has found the gap open before, and may have been saved since
+   * @param isRequeued whether it has found the gap open before, and may have been saved since
    */
-  record Asked(Gap gap, String reason, CompletableFuture<Dismissal> answer, boolean repeated) {
+  record Asked(Gap gap, String reason, CompletableFuture<Dismissal> answer, boolean isRequeued) {
     Asked(Gap gap, String reason, CompletableFuture<Dismissal> answer) {
       this(gap, reason, answer, false);
     }
 
-    void complete(Dismissal what) {
-      answer.completeAsync(() -> what);
+    void complete(Dismissal outcome) {
+      answer.completeAsync(() -> outcome);
     }
 
     void completeExceptionally(RuntimeException failure) {
@@ -74,14 +74,14 @@ public final class GapView {
   }
 
   /** Sets the open gaps in the numbers of producers. */
-  void setSequenceGaps(List<Gap> open) {
-    sequenceGaps = open;
+  void setSequenceGaps(List<Gap> openGaps) {
+    sequenceGaps = openGaps;
     rebuildSnapshot();
   }
 
   /** Sets the open losses that the broker revealed, which are listed first. */
-  void setBrokerLosses(List<Gap> open) {
-    brokerLosses = open;
+  void setBrokerLosses(List<Gap> openLosses) {
+    brokerLosses = openLosses;
     rebuildSnapshot();
   }
 
@@ -124,11 +124,11 @@ public final class GapView {
     return snapshot.gaps;
   }
 
-  double suspectedCount() {
+  double suspectedMessageCount() {
     return snapshot.suspectedCount;
   }
 
-  double missingCount() {
+  double missingMessageCount() {
     return snapshot.missingCount;
   }
 

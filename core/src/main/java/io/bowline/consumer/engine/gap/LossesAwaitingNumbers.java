@@ -17,7 +17,7 @@ final class LossesAwaitingNumbers {
   private static final long NEXT_MESSAGE_TIMEOUT_MILLIS = 10_000;
 
   /** How long further messages of the lane may take to confirm the missing numbers: 1 s. */
-  private static final long CONFIRMATION_MILLIS = 1_000;
+  private static final long GAP_CONFIRMATION_WAIT_MILLIS = 1_000;
 
   private final BrokerLosses losses;
   private final long graceMillis;
@@ -50,18 +50,18 @@ final class LossesAwaitingNumbers {
   }
 
   /** A message or watermark of this lane arrived. */
-  void onArrival(int lane, long now) {
+  void onArrival(int lane, long nowMillis) {
     for (int i = 0; i < waitingLosses.size(); i++) {
       Waiting one = waitingLosses.get(i);
       if (one.loss.lane() == lane && !one.laterMessageArrived) {
         one.laterMessageArrived = true;
-        one.deadlineMillis = now + graceMillis + CONFIRMATION_MILLIS;
+        one.deadlineMillis = nowMillis + graceMillis + GAP_CONFIRMATION_WAIT_MILLIS;
       }
     }
   }
 
   /** Withdraws the losses that the detector has found whole, and publishes overdue ones. */
-  void withdrawOrPublish(GapDetector detector, long now) {
+  void withdrawOrPublish(GapDetector detector, long nowMillis) {
     if (waitingLosses.isEmpty()) {
       return;
     }
@@ -70,15 +70,15 @@ final class LossesAwaitingNumbers {
       if (countMissingSinceLoss(found, one.loss) >= one.loss.to()) {
         waitingLosses.remove(one);
         losses.withdrawLoss(one.loss);
-      } else if (now >= one.deadlineMillis) {
+      } else if (nowMillis >= one.deadlineMillis) {
         publishLossesOf(lane -> lane == one.loss.lane());
       }
     }
   }
 
-  private static long countMissingSinceLoss(List<Gap> found, Gap loss) {
+  private static long countMissingSinceLoss(List<Gap> openGaps, Gap loss) {
     long since = loss.since().toEpochMilli();
-    return found.stream()
+    return openGaps.stream()
         .filter(gap -> gap.state() == Gap.State.GAP && gap.lane() == loss.lane())
         .filter(gap -> gap.since().toEpochMilli() >= since)
         .mapToLong(GapView::countMissingNumbers)
@@ -90,7 +90,7 @@ final class LossesAwaitingNumbers {
     for (Waiting one : List.copyOf(waitingLosses)) {
       if (lanes.test(one.loss.lane())) {
         waitingLosses.remove(one);
-        losses.publish(one.loss);
+        losses.reportLoss(one.loss);
       }
     }
   }

@@ -32,7 +32,7 @@ public record NeededGapStore(GapStore store, String topic, String group) impleme
    * is full, so members must not leave earlier.
    */
   @Override
-  public boolean canExplain(Standstill standstill) {
+  public boolean couldOutageExplain(Standstill standstill) {
     return !standstill.handlerRunning() && standstill.awaitingGapSave();
   }
 }

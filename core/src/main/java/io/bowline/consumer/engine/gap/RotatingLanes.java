@@ -58,9 +58,9 @@ public final class RotatingLanes {
 
   /** A message of the batch arrived. */
   public void onMessageArrived(
-      int lane, List<Delivery> batch, List<InFlightMessage> completed, long now) {
+      int lane, List<Delivery> batch, List<InFlightMessage> processedUnsaved, long nowMillis) {
     if (lanesOfCurrentBatch.add(lane)) {
-      takeOverLane(lane, batch, completed, now);
+      takeOverLane(lane, batch, processedUnsaved, nowMillis);
     }
   }
 
@@ -69,16 +69,16 @@ public final class RotatingLanes {
    * here from an earlier turn was not delivered to another member, since everything that is open
    * comes before new messages.
    *
-   * @param completed what was processed and is not saved
+   * @param processedUnsaved what was processed and is not saved
    */
   private void takeOverLane(
-      int lane, List<Delivery> batch, List<InFlightMessage> completed, long now) {
+      int lane, List<Delivery> batch, List<InFlightMessage> processedUnsaved, long nowMillis) {
     claims.addUnsavedStates(detector.takeChangedStates());
     Claim before = claims.claimOf(lane);
     boolean saved =
         before != null
             && !temporarilyClaimedLanes.remove(lane)
-            && claims.save(Integer.valueOf(lane));
+            && claims.trySaveLane(Integer.valueOf(lane));
     boolean inPart = claims.hasManyChains(lane);
     Claim claim =
         inPart
@@ -87,11 +87,11 @@ public final class RotatingLanes {
     if (saved && before != null && claim.number() == before.number() + 1) {
       return; // no other member had the lane in between
     }
-    restoreDetectorState(claim, inPart, completed, now);
+    restoreDetectorState(claim, inPart, processedUnsaved, nowMillis);
     for (InFlightMessage inFlight = heldMessages.getOrCreateLane(lane).oldest();
         inFlight != null;
         inFlight = inFlight.nextInLane) {
-      replayArrival(inFlight, now);
+      repeatArrivalInDetector(inFlight, nowMillis);
     }
   }
 
@@ -102,16 +102,16 @@ public final class RotatingLanes {
   }
 
   private void restoreDetectorState(
-      Claim claim, boolean inPart, List<InFlightMessage> completed, long now) {
+      Claim claim, boolean isPartialClaim, List<InFlightMessage> processedUnsaved, long nowMillis) {
     int lane = claim.lane().lane();
     detector.forgetLanes(Set.of(lane));
-    detector.restoreRotatingLane(lane, claim.chains(), now);
-    if (inPart) {
+    detector.restoreRotatingLane(lane, claim.chains(), nowMillis);
+    if (isPartialClaim) {
       detector.markPartlyRestored(lane);
     }
-    for (InFlightMessage inFlight : completed) {
+    for (InFlightMessage inFlight : processedUnsaved) {
       if (inFlight.lane.lane == lane) {
-        detector.addEarlierArrival(lane, inFlight.message, now);
+        detector.addArrivalFromBeforeRestore(lane, inFlight.message, nowMillis);
         detector.markCompleted(lane, inFlight.message, inFlight.isDeadLetteredOrShed());
       }
     }
@@ -122,56 +122,57 @@ public final class RotatingLanes {
    * No new gaps are reported meanwhile: messages that did not arrive here may be in process there.
    * The owner takes the lane back in the same way.
    */
-  private void claimTemporarily(int lane, List<InFlightMessage> completed, long now) {
+  private void claimTemporarily(int lane, List<InFlightMessage> processedUnsaved, long nowMillis) {
     boolean inPart = claims.hasManyChains(lane);
     Claim claim = inPart ? claims.claimLanePartially(lane, Stream.empty()) : claims.claimLane(lane);
-    restoreDetectorState(claim, inPart, completed, now);
+    restoreDetectorState(claim, inPart, processedUnsaved, nowMillis);
     temporarilyClaimedLanes.add(lane);
   }
 
-  private void replayArrival(InFlightMessage inFlight, long now) {
+  private void repeatArrivalInDetector(InFlightMessage inFlight, long nowMillis) {
     if (inFlight.isControlRecord()) {
       Watermark.in(inFlight.message)
-          .ifPresent(mark -> detector.onWatermarkArrived(inFlight.lane.lane, mark, true, now));
+          .ifPresent(
+              mark -> detector.onWatermarkArrived(inFlight.lane.lane, mark, true, nowMillis));
     } else {
-      detector.onMessageArrived(inFlight.lane.lane, inFlight.message, true, now);
+      detector.onMessageArrived(inFlight.lane.lane, inFlight.message, true, nowMillis);
     }
   }
 
   /** A message was processed; its lane may have moved on. */
   public void onMessageProcessed(
-      InFlightMessage inFlight, List<InFlightMessage> completed, long now) {
+      InFlightMessage inFlight, List<InFlightMessage> processedUnsaved, long nowMillis) {
     int lane = inFlight.lane.lane;
     if (claims.claimOf(lane) == null) {
-      claimTemporarily(lane, completed, now);
+      claimTemporarily(lane, processedUnsaved, nowMillis);
     }
     if (temporarilyClaimedLanes.contains(lane)) {
-      detector.addEarlierArrival(lane, inFlight.message, now);
+      detector.addArrivalFromBeforeRestore(lane, inFlight.message, nowMillis);
     }
   }
 
   /** A dismissal needs the saved state of a lane, also if another member owns it. */
-  void claimForDismissal(int lane, List<InFlightMessage> completed, long now) {
+  void claimForDismissal(int lane, List<InFlightMessage> processedUnsaved, long nowMillis) {
     if (claims.claimOf(lane) == null || !claims.isClaimCurrent(lane)) {
-      claimTemporarily(lane, completed, now);
+      claimTemporarily(lane, processedUnsaved, nowMillis);
     }
   }
 
   /** Whether this member still has the lane; if not, gaps are reported by its owner. */
-  public boolean verifyOwnership(int lane, List<InFlightMessage> completed, long now) {
+  public boolean verifyOwnership(int lane, List<InFlightMessage> processedUnsaved, long nowMillis) {
     boolean ours = claims.isClaimCurrent(lane);
     if (!ours) {
-      endTurn(lane, completed, now);
+      giveUpLane(lane, processedUnsaved, nowMillis);
     }
     return ours;
   }
 
   /** Other members have claimed lanes that were to be saved. */
-  public void onSavesRefused(List<InFlightMessage> completed, long now) {
+  public void onSavesRefused(List<InFlightMessage> processedUnsaved, long nowMillis) {
     for (Integer lane = claims.anyLaneClaimedByOthers();
         lane != null;
         lane = claims.anyLaneClaimedByOthers()) {
-      endTurn(lane, completed, now);
+      giveUpLane(lane, processedUnsaved, nowMillis);
     }
   }
 
@@ -179,15 +180,18 @@ public final class RotatingLanes {
    * Ends this member's turn with a lane. What it has processed is still saved: that holds for every
    * owner, and the subscription knows whether a message can still be acknowledged.
    */
-  private void endTurn(int lane, List<InFlightMessage> completed, long now) {
-    if (completed.stream().anyMatch(inFlight -> inFlight.lane.lane == lane)) {
-      claimTemporarily(lane, completed, now);
+  private void giveUpLane(int lane, List<InFlightMessage> processedUnsaved, long nowMillis) {
+    if (processedUnsaved.stream().anyMatch(inFlight -> inFlight.lane.lane == lane)) {
+      claimTemporarily(lane, processedUnsaved, nowMillis);
     } else {
       forgetLane(lane);
     }
   }
 
-  /** Everything is saved: releases lanes that were claimed only for that. */
+  /**
+   * Releases the lanes that were claimed in the gap store only to save changes. Called once
+   * everything is saved.
+   */
   public void releaseTemporaryClaims() {
     if (!temporarilyClaimedLanes.isEmpty()) {
       List.copyOf(temporarilyClaimedLanes).forEach(this::forgetLane);

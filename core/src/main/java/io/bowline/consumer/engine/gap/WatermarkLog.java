@@ -28,10 +28,10 @@ public final class WatermarkLog {
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
-   * The newest mark of each chain that is still to be written; guarded by this, as is {@code
+   * The newest watermark of each chain that is still to be written; guarded by this, as is {@code
    * writing}.
    */
-  private final Map<SentChain, SentMark> unsavedMarks = new HashMap<>();
+  private final Map<SentChain, SentMark> unsavedWatermarks = new HashMap<>();
 
   private boolean writing;
 
@@ -40,21 +40,24 @@ public final class WatermarkLog {
     this.threads = threads;
   }
 
-  public void onWatermarkArrived(String topic, Watermark mark) {
-    SentChain chain = new SentChain(topic, mark.lane().lane(), mark.source(), mark.epoch());
-    Instant at = Instant.ofEpochMilli(mark.at());
+  public void onWatermarkArrived(String topic, Watermark watermark) {
+    SentChain chain =
+        new SentChain(topic, watermark.lane().lane(), watermark.source(), watermark.epoch());
+    Instant at = Instant.ofEpochMilli(watermark.at());
     synchronized (this) {
-      unsavedMarks.put(chain, new SentMark(chain, mark.lane().promised(), at));
+      unsavedWatermarks.put(chain, new SentMark(chain, watermark.lane().promised(), at));
       if (writing) {
         return;
       }
       writing = true;
     }
-    threads.execute(this::writeUnsavedMarks);
+    threads.execute(this::writeUnsavedWatermarks);
   }
 
-  private void writeUnsavedMarks() {
-    for (List<SentMark> marks = takeUnsavedMarks(); !marks.isEmpty(); marks = takeUnsavedMarks()) {
+  private void writeUnsavedWatermarks() {
+    for (List<SentMark> marks = takeUnsavedWatermarks();
+        !marks.isEmpty();
+        marks = takeUnsavedWatermarks()) {
       try {
         sentLog.add(marks);
       } catch (RuntimeException failure) {
@@ -70,9 +73,9 @@ public final class WatermarkLog {
     }
   }
 
-  private synchronized List<SentMark> takeUnsavedMarks() {
-    List<SentMark> taken = new ArrayList<>(unsavedMarks.values());
-    unsavedMarks.clear();
+  private synchronized List<SentMark> takeUnsavedWatermarks() {
+    List<SentMark> taken = new ArrayList<>(unsavedWatermarks.values());
+    unsavedWatermarks.clear();
     writing = !taken.isEmpty();
     return taken;
   }

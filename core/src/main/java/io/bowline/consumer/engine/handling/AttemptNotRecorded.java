@@ -10,7 +10,7 @@ public final class AttemptNotRecorded extends Deferral {
   }
 
   @Override
-  public String failedStore() {
+  public String failedStoreName() {
     return "the attempt store";
   }
 }

@@ -15,13 +15,13 @@ public final class DedupeFailed extends Deferral {
   }
 
   /** The message was processed, but that is not recorded, so it is not acknowledged. */
-  public static DedupeFailed recordFailure(Throwable cause) {
+  public static DedupeFailed completionFailure(Throwable cause) {
     return new DedupeFailed(
         "The message was processed, but the dedupe store did not record that", cause);
   }
 
   @Override
-  public String failedStore() {
+  public String failedStoreName() {
     return "the dedupe store";
   }
 }

@@ -18,17 +18,17 @@ public abstract class Deferral extends RuntimeException {
   }
 
   /** The store whose failure is the cause; null if none has failed. */
-  public @Nullable String failedStore() {
+  public @Nullable String failedStoreName() {
     return null;
   }
 
   /** Whether a handler deferred its message. */
-  public static boolean isPostponed(Throwable failure) {
+  public static boolean isDeferredByHandler(Throwable failure) {
     return failure instanceof Postponed || failure instanceof OutOfTurn;
   }
 
   /** Whether a store or the handler deferred the message. */
   public static boolean isDeferral(Throwable failure) {
-    return failure instanceof Deferral || isPostponed(failure);
+    return failure instanceof Deferral || isDeferredByHandler(failure);
   }
 }

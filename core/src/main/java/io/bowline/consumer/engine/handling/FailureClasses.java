@@ -69,7 +69,7 @@ public final class FailureClasses {
     return new FailureClasses(isFatalByClass, failures);
   }
 
-  public boolean isRejected(Throwable failure) {
+  public boolean mayUseDeadLetterRoute(Throwable failure) {
     return rejectionPredicate != null && rejectionPredicate.test(failure);
   }
 

@@ -33,7 +33,7 @@ public final class HandleObservations {
   private final Receiver receiver;
 
   public HandleObservations(Telemetry telemetry, Receiver receiver) {
-    this.registry = telemetry.observations().orElse(Watched.FALLBACK_REGISTRY);
+    this.registry = telemetry.observations().orElse(Watched.AGENT_FALLBACK_REGISTRY);
     this.receiver = receiver;
   }
 
@@ -51,8 +51,8 @@ public final class HandleObservations {
   }
 
   private CompletionStage<?> observeAsyncCall(
-      ObservationRegistry to, AsyncHandler handler, Received message) throws Exception {
-    Watched watched = startObservation(to, message, Step.PROCESS);
+      ObservationRegistry targetRegistry, AsyncHandler handler, Received message) throws Exception {
+    Watched watched = startObservation(targetRegistry, message, Step.PROCESS);
     if (watched == null) {
       return handler.handle(message);
     }
@@ -80,10 +80,11 @@ public final class HandleObservations {
   }
 
   private void observeBlockingCall(
-      ObservationRegistry to, BatchHandler handler, List<Received> messages) throws Exception {
+      ObservationRegistry targetRegistry, BatchHandler handler, List<Received> messages)
+      throws Exception {
     List<Watched> watched = new ArrayList<>(messages.size());
     for (Received message : messages) {
-      Watched one = startObservation(to, message, Step.PROCESS);
+      Watched one = startObservation(targetRegistry, message, Step.PROCESS);
       if (one != null) {
         watched.add(one);
       }
@@ -104,7 +105,7 @@ public final class HandleObservations {
   }
 
   /** Starts the observation of an attempt, which the caller must stop; null if there is none. */
-  @Nullable Watched beginProcessing(Received message) {
+  @Nullable Watched startProcessingObservation(Received message) {
     return registry == null ? null : startObservation(registry, message, Step.PROCESS);
   }
 
@@ -128,13 +129,14 @@ public final class HandleObservations {
     return sent.whenComplete((receipt, failure) -> watched.stop(failure));
   }
 
-  private @Nullable Watched startObservation(ObservationRegistry to, Received message, Step step) {
+  private @Nullable Watched startObservation(
+      ObservationRegistry targetRegistry, Received message, Step step) {
     return Watched.start(
         () ->
             Observation.createNotStarted(
                 null,
                 step == Step.PROCESS ? PROCESS_CONVENTION : DEAD_LETTER_CONVENTION,
                 () -> new HandleContext(receiver, message, step),
-                to));
+                targetRegistry));
   }
 }

@@ -53,7 +53,7 @@ public final class HandlerCall {
   public static HandlerCall ofBlockingHandler(Handler handler) {
     return new HandlerCall(
         call -> {
-          handler.handle(call.firstMessage.atNextAttempt());
+          handler.handle(call.firstMessage.messageForNextAttempt());
           return null;
         },
         Kind.BLOCKING,
@@ -63,21 +63,21 @@ public final class HandlerCall {
   public static HandlerCall ofAsyncHandler(AsyncHandler handler) {
     return new HandlerCall(
         call -> {
-          Received message = call.firstMessage.atNextAttempt();
+          Received message = call.firstMessage.messageForNextAttempt();
           return requireStage(handler.handle(message), message);
         },
         Kind.ASYNC,
         1);
   }
 
-  public static HandlerCall ofBatchHandler(int most, BatchHandler handler) {
+  public static HandlerCall ofBatchHandler(int maxBatchSize, BatchHandler handler) {
     return new HandlerCall(
         call -> {
           handler.handle(call.messagesForHandler());
           return null;
         },
         Kind.BLOCKING,
-        most);
+        maxBatchSize);
   }
 
   /** Returns a copy whose batches may have messages of several keys. */
@@ -86,8 +86,8 @@ public final class HandlerCall {
   }
 
   /** A blocking call of batches across keys, whose messages share a transaction. */
-  static HandlerCall sharingTransactions(int most, Way way) {
-    return new HandlerCall(way, Kind.BLOCKING, most, Grouping.SHARED_TRANSACTION);
+  static HandlerCall sharingTransactions(int maxBatchSize, Way invoker) {
+    return new HandlerCall(invoker, Kind.BLOCKING, maxBatchSize, Grouping.SHARED_TRANSACTION);
   }
 
   /**

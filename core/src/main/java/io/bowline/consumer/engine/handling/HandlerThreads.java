@@ -26,17 +26,17 @@ public final class HandlerThreads {
   private static final Logger log = LoggerFactory.getLogger(HandlerThreads.class);
 
   /** How long to wait for memory before a retry. */
-  private static final long MEMORY_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long OUT_OF_MEMORY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The instance to which the current thread belongs, if it is a handler thread. */
   private static final ThreadLocal<HandlerThreads> CURRENT_THREAD_OWNER = new ThreadLocal<>();
 
   private final Machine machine;
-  private final String name;
+  private final String threadNameSuffix;
   private final ThreadPoolExecutor handlerPool;
   private final TimerTasks timer;
   private volatile @Nullable ScheduledExecutorService leaseTimer;
-  private final AtomicInteger waitingTasks = new AtomicInteger();
+  private final AtomicInteger waitingTaskCount = new AtomicInteger();
 
   /**
    * Creates the pool of one consumer.
@@ -44,16 +44,16 @@ public final class HandlerThreads {
    * @param threadFactory creates the threads for handlers
    */
   public HandlerThreads(
-      Machine machine, String name, int concurrency, ThreadFactory threadFactory) {
+      Machine machine, String threadNameSuffix, int concurrency, ThreadFactory threadFactory) {
     this.machine = machine;
-    this.name = name;
+    this.threadNameSuffix = threadNameSuffix;
     handlerPool =
         machine.pool(
             concurrency,
             task ->
                 configureDaemonThread(
                     threadFactory.newThread(() -> runAsHandlerThread(task)),
-                    "bowline-handler-" + name),
+                    "bowline-handler-" + threadNameSuffix),
             new ThreadPoolExecutor.DiscardPolicy());
     timer = new TimerTasks(machine);
   }
@@ -75,16 +75,16 @@ public final class HandlerThreads {
   public void execute(Runnable task) {
     Runnable counted =
         () -> {
-          waitingTasks.decrementAndGet();
+          waitingTaskCount.decrementAndGet();
           task.run();
         };
-    waitingTasks.incrementAndGet();
+    waitingTaskCount.incrementAndGet();
     executeYielding(counted);
   }
 
   /** Whether a task of {@link #execute} waits for a thread. */
   public boolean hasWaitingTask() {
-    return waitingTasks.get() > 0;
+    return waitingTaskCount.get() > 0;
   }
 
   /** As {@link #execute}, for a long task that ends as soon as {@link #hasWaitingTask}. */
@@ -95,18 +95,19 @@ public final class HandlerThreads {
         handlerPool.execute(task);
         taken = true;
       } catch (OutOfMemoryError scarce) {
-        taken = !waitForMemory();
+        taken = !pauseAndCheckRunning();
       }
     }
   }
 
   /** Runs user code on one more thread, and waits at most this long until all latches are open. */
-  public void runOnExtraThread(Runnable task, List<CountDownLatch> until, Duration longest) {
+  public void runOnExtraThreadAndWait(
+      Runnable task, List<CountDownLatch> completionLatches, Duration timeout) {
     SteadyClock clock = machine.clock();
-    long end = clock.nanos() + longest.toNanos();
-    machine.start(() -> runAsHandlerThread(task), "bowline-handler-" + name);
+    long end = clock.nanos() + timeout.toNanos();
+    machine.start(() -> runAsHandlerThread(task), "bowline-handler-" + threadNameSuffix);
     try {
-      for (CountDownLatch latch : until) {
+      for (CountDownLatch latch : completionLatches) {
         machine.await(latch, Duration.ofNanos(Math.max(0, end - clock.nanos())));
       }
     } catch (InterruptedException interrupt) {
@@ -134,7 +135,8 @@ public final class HandlerThreads {
   public void runPeriodicallyOnOwnThread(Duration period, Runnable check) {
     ScheduledExecutorService apart =
         machine.timer(
-            task -> configureDaemonThread(new Thread(task), "bowline-lease-" + name), true);
+            task -> configureDaemonThread(new Thread(task), "bowline-lease-" + threadNameSuffix),
+            true);
     leaseTimer = apart;
     var unused = Threads.repeat(apart, period, check);
   }
@@ -145,8 +147,8 @@ public final class HandlerThreads {
   }
 
   /** Waits a moment on the calling thread; false if these threads were stopped. */
-  boolean waitForMemory() {
-    LockSupport.parkNanos(MEMORY_WAIT_NANOS);
+  boolean pauseAndCheckRunning() {
+    LockSupport.parkNanos(OUT_OF_MEMORY_PAUSE_NANOS);
     return !handlerPool.isShutdown();
   }
 

@@ -74,8 +74,8 @@ public record InterceptorChain(
     private final List<Received> messages;
     private final BatchHandler restOfChain;
     private final Thread interceptingThread = Thread.currentThread();
-    private boolean proceedUsedUp;
-    private @Nullable Throwable failure;
+    private boolean isProceedForbidden;
+    private @Nullable Throwable downstreamFailure;
 
     Link(String group, List<Received> messages, BatchHandler restOfChain) {
       this.group = group;
@@ -86,7 +86,7 @@ public record InterceptorChain(
     void runInterceptor(HandlerInterceptor interceptor) throws Exception {
       try {
         interceptor.intercept(this);
-        if (!proceedUsedUp) {
+        if (!isProceedForbidden) {
           throw new IllegalStateException(
               "Interceptor %s returned without calling proceed(), so the message was not handled. To skip a message, return from the handler"
                   .formatted(interceptor.getClass().getName()));
@@ -96,13 +96,15 @@ public record InterceptorChain(
           throw thrown;
         }
       } finally {
-        proceedUsedUp = true;
+        isProceedForbidden = true;
       }
-      if (failure instanceof Error error) {
+      if (downstreamFailure instanceof Error error) {
         throw error;
       }
-      if (failure != null) {
-        throw failure instanceof Exception exception ? exception : new CompletionException(failure);
+      if (downstreamFailure != null) {
+        throw downstreamFailure instanceof Exception exception
+            ? exception
+            : new CompletionException(downstreamFailure);
       }
     }
 
@@ -111,10 +113,10 @@ public record InterceptorChain(
      * which must not turn a wait into a dead letter.
      */
     private boolean isWrappedDeferral(Exception thrown) {
-      return failure != null
-          && Deferral.isPostponed(failure)
-          && failure.equals(thrown.getCause())
-          && !Deferral.isPostponed(thrown)
+      return downstreamFailure != null
+          && Deferral.isDeferredByHandler(downstreamFailure)
+          && downstreamFailure.equals(thrown.getCause())
+          && !Deferral.isDeferredByHandler(thrown)
           && !(thrown instanceof Unprocessable);
     }
 
@@ -130,16 +132,16 @@ public record InterceptorChain(
 
     @Override
     public void proceed() throws Exception {
-      if (!Thread.currentThread().equals(interceptingThread) || proceedUsedUp) {
+      if (!Thread.currentThread().equals(interceptingThread) || isProceedForbidden) {
         throw new IllegalStateException(
             "An interceptor may call proceed() only once, on its own thread, before it returns",
-            failure);
+            downstreamFailure);
       }
-      proceedUsedUp = true;
+      isProceedForbidden = true;
       try {
         restOfChain.handle(messages);
       } catch (Throwable thrown) {
-        failure = thrown;
+        downstreamFailure = thrown;
         throw thrown;
       }
     }

@@ -30,7 +30,10 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThr
         threads);
   }
 
-  /** Continues with the queue in its turn; it no longer belongs to the caller. */
+  /**
+   * Adds the key queue to those that wait for a handler. The caller must not use the queue
+   * afterwards.
+   */
   public void schedule(KeyQueue queue) {
     readyKeys.add(List.of(queue));
   }
@@ -43,7 +46,8 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThr
   }
 
   /** Ends the work on the first message of the queue, and runs a step after a delay. */
-  public void pause(KeyQueue queue, InFlightMessage front, Duration delay, Runnable then) {
+  public void pause(
+      KeyQueue queue, InFlightMessage front, Duration delay, Runnable stepAfterPause) {
     front.endWork();
     OptionalInt pause = scheduler.pause(queue);
     if (pause.isEmpty()) {
@@ -54,7 +58,7 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThr
         delay,
         () -> {
           if (scheduler.resume(queue, pause.getAsInt())) {
-            runStep(queue, then);
+            runStep(queue, stepAfterPause);
           }
         });
   }
@@ -63,12 +67,12 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThr
    * Runs a step on a handler thread when the send of a copy has ended. The step gets the failure,
    * or null if the copy is confirmed.
    */
-  public void whenSent(
-      KeyQueue queue, CompletableFuture<?> copy, Consumer<@Nullable Throwable> then) {
+  public void runStepAfterSend(
+      KeyQueue queue, CompletableFuture<?> copyResult, Consumer<@Nullable Throwable> step) {
     var unused =
-        copy.whenComplete(
+        copyResult.whenComplete(
             (receipt, failure) ->
-                threads.execute(() -> runStep(queue, () -> then.accept(failure))));
+                threads.execute(() -> runStep(queue, () -> step.accept(failure))));
   }
 
   /** Passes on the queues that joined a call. It allocates nothing, so that none is left behind. */
@@ -97,7 +101,7 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThr
   }
 
   /** Drops the first message of the queue, whose lane is no longer assigned, and continues. */
-  public void dropFront(KeyQueue queue) {
+  public void dropFirstMessage(KeyQueue queue) {
     scheduler.removeFront(queue);
     schedule(queue);
   }
@@ -107,7 +111,7 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThr
     try {
       step.run();
     } catch (Throwable broken) {
-      if (recoverQueue(queue, broken)) {
+      if (resetQueueAndPause(queue, broken)) {
         schedule(queue);
       }
     }
@@ -117,19 +121,19 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThr
    * Makes the queue ready to run again after an internal failure; false if the consumer has
    * stopped.
    */
-  public boolean recoverQueue(KeyQueue queue, Throwable broken) {
+  public boolean resetQueueAndPause(KeyQueue queue, Throwable engineFailure) {
     InFlightMessage front = scheduler.resetAfterEngineFailure(queue);
     if (front != null) {
       front.resetAfterEngineFailure();
     }
-    boolean continues = threads.waitForMemory();
+    boolean continues = threads.pauseAndCheckRunning();
     SafeLogging.run(
         () ->
             log.error(
                 "The engine failed at {}, {}",
                 front == null ? "an idle key" : front.describeForLog(),
                 continues ? "which is tried again" : "and is closed",
-                broken));
+                engineFailure));
     return continues;
   }
 }

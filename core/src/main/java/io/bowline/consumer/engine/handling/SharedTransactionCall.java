@@ -32,35 +32,37 @@ public final class SharedTransactionCall extends MessageScope {
   /**
    * The calls of a handler that runs each message in the current {@link MessageScope}.
    *
-   * @param wanted null for all messages
+   * @param messageFilter null for all messages
    */
   public static HandlerCall of(
-      int most,
+      int maxBatchSize,
       InterceptorChain chain,
-      @Nullable Predicate<Received> wanted,
+      @Nullable Predicate<Received> messageFilter,
       BatchHandler handler) {
     return HandlerCall.sharingTransactions(
-        most,
+        maxBatchSize,
         call -> {
-          new SharedTransactionCall(chain).handleBatch(call, wanted, handler);
+          new SharedTransactionCall(chain).handleBatch(call, messageFilter, handler);
           return null;
         });
   }
 
-  private void handleBatch(Call call, @Nullable Predicate<Received> wanted, BatchHandler handler)
+  private void handleBatch(
+      Call call, @Nullable Predicate<Received> messageFilter, BatchHandler handler)
       throws Exception {
     List<Received> messages = call.messagesForHandler();
     Throwable thrown = null;
     try {
       messages.forEach(this::startObservation);
       MessageScope.set(this);
-      List<Received> passed = wanted == null ? messages : filterMessages(messages, wanted);
+      List<Received> passed =
+          messageFilter == null ? messages : filterMessages(messages, messageFilter);
       if (passed.isEmpty()) {
-        CurrentCall.markSkipped();
+        CurrentCall.recordHandlerSkipped();
       } else {
         handler.handle(passed);
       }
-      call.skippedMessages = messages.size() - handledMessages.size();
+      call.skippedMessageCount = messages.size() - handledMessages.size();
     } catch (Throwable failure) {
       thrown = failure;
       throw failure;
@@ -73,20 +75,20 @@ public final class SharedTransactionCall extends MessageScope {
   }
 
   private void startObservation(Received message) {
-    Watched watched = chain.observations().beginProcessing(message);
+    Watched watched = chain.observations().startProcessingObservation(message);
     if (watched != null) {
       observationsByMessage.put(message, watched);
     }
   }
 
-  private List<Received> filterMessages(List<Received> messages, Predicate<Received> wanted)
+  private List<Received> filterMessages(List<Received> messages, Predicate<Received> messageFilter)
       throws Exception {
     List<Received> passed = new ArrayList<>();
     for (Received message : messages) {
       runInScope(
           message,
           () -> {
-            if (wanted.test(message)) {
+            if (messageFilter.test(message)) {
               passed.add(message);
             }
           });

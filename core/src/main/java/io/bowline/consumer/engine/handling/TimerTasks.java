@@ -47,7 +47,7 @@ final class TimerTasks {
     return thread;
   }
 
-  synchronized void runAfter(long nanos, Runnable task) {
+  synchronized void runAfter(long delayNanos, Runnable task) {
     Runnable once =
         new Runnable() {
           @Override
@@ -57,7 +57,7 @@ final class TimerTasks {
           }
         };
     if (!stopped) {
-      scheduledTasks.put(once, timer.schedule(once, nanos, TimeUnit.NANOSECONDS));
+      scheduledTasks.put(once, timer.schedule(once, delayNanos, TimeUnit.NANOSECONDS));
     }
   }
 

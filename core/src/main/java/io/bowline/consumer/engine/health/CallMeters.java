@@ -63,7 +63,7 @@ public final class CallMeters {
     int calls = countUserCodeCalls(call);
     for (int i = 0; i < calls; i++) {
       Timer outcome =
-          call.handlerSkipped || i < call.skippedMessages ? skippedCalls : succeededCalls;
+          call.handlerSkipped || i < call.skippedMessageCount ? skippedCalls : succeededCalls;
       outcome.record(nanos / calls, TimeUnit.NANOSECONDS);
     }
   }

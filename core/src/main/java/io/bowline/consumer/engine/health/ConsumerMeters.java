@@ -39,7 +39,7 @@ public final class ConsumerMeters implements AutoCloseable {
   private final Counter parkedKeyMessages;
   private final Counter shedMessages;
   private final Counter redeliveredMessages;
-  private final Counter misplacedMessages;
+  private final Counter messagesInOutdatedLane;
   private final Counter lanesAssigned;
   private final Counter lanesRevoked;
   private final Counter lanesLost;
@@ -77,7 +77,7 @@ public final class ConsumerMeters implements AutoCloseable {
             "bowline.consumer.filtered", "Messages acknowledged since their tag is unwanted", tags);
     redeliveredMessages =
         meters.counter("bowline.consumer.redelivered", "Arrivals that are not the first one", tags);
-    misplacedMessages =
+    messagesInOutdatedLane =
         meters.counter(
             "bowline.consumer.misplaced",
             "Messages in the old lane of their key after a growth",
@@ -113,7 +113,7 @@ public final class ConsumerMeters implements AutoCloseable {
   }
 
   /** Registers gauges for the messages in memory and the bytes of their bodies. */
-  public void registerHeldGauges(DoubleSupplier messages, DoubleSupplier bytes) {
+  public void registerMemoryUsageGauges(DoubleSupplier messages, DoubleSupplier bytes) {
     registerMemoryGauge("bowline.consumer.held.messages", "messages", messages);
     registerMemoryGauge("bowline.consumer.held.bytes", "bytes", bytes);
   }
@@ -126,15 +126,15 @@ public final class ConsumerMeters implements AutoCloseable {
 
   private void registerMemoryGauge(String name, String unit, DoubleSupplier value) {
     String what = name.contains("held") ? "In memory, not settled: " : "The most in memory: ";
-    meters.addGauge(gaugeId(name, unit, what + unit), value);
+    meters.addSumGauge(gaugeId(name, unit, what + unit), value);
   }
 
-  private Meter.Id gaugeId(String name, String unit, String what) {
-    return MeterSet.gaugeId(name, unit, what, tags);
+  private Meter.Id gaugeId(String name, String unit, String description) {
+    return MeterSet.gaugeId(name, unit, description, tags);
   }
 
   /** Registers a gauge for the age of the oldest message in memory. */
-  public void registerAgeGauge(Clock clock) {
+  public void registerOldestMessageAgeGauge(Clock clock) {
     if (isEnabled()) {
       oldestMessageAge = new OldestMessageAge(clock);
       String what = "Age of the oldest message in memory";
@@ -144,22 +144,23 @@ public final class ConsumerMeters implements AutoCloseable {
   }
 
   /** Registers a gauge for the lanes that wait at a fence. */
-  public void registerWaitingLanesGauge(DoubleSupplier lanes) {
+  public void registerFencedLanesGauge(DoubleSupplier lanes) {
     String what = "New lanes that wait for the lanes that had their keys";
-    meters.addGauge(gaugeId("bowline.consumer.lanes.waiting", "lanes", what), lanes);
+    meters.addSumGauge(gaugeId("bowline.consumer.lanes.waiting", "lanes", what), lanes);
   }
 
   /** Registers a gauge that is 1 while the consumer waits because its broker changes. */
-  public void registerOnHoldGauge(BooleanSupplier waits) {
+  public void registerOnHoldGauge(BooleanSupplier isOnHold) {
     String what = "Whether the consumer waits because of a change of its broker";
     meters.addMaxGauge(
         MeterSet.gaugeId("bowline.consumer.on.hold", null, what, tags),
-        () -> waits.getAsBoolean() ? 1 : 0);
+        () -> isOnHold.getAsBoolean() ? 1 : 0);
   }
 
   /** Registers a gauge for the parked keys. */
   public void registerParkedKeysGauge(DoubleSupplier keys) {
-    meters.addGauge(gaugeId("bowline.consumer.parked.keys", "keys", "Keys that are parked"), keys);
+    meters.addSumGauge(
+        gaugeId("bowline.consumer.parked.keys", "keys", "Keys that are parked"), keys);
   }
 
   /**
@@ -173,13 +174,14 @@ public final class ConsumerMeters implements AutoCloseable {
   }
 
   /** Registers a gauge that every member reports for the whole group, so values are not added. */
-  public void registerGroupGauge(String name, String unit, String what, DoubleSupplier value) {
-    meters.addMaxGauge(gaugeId(name, unit, what), value);
+  public void registerGroupWideGauge(
+      String name, String unit, String description, DoubleSupplier value) {
+    meters.addMaxGauge(gaugeId(name, unit, description), value);
   }
 
   /** Registers a counter for an ending that only one feature has, before the consumer starts. */
-  public void registerEndingCounter(Ending ending, String name, String what) {
-    countersByEnding.put(ending, meters.counter(name, what, tags));
+  public void registerEndingCounter(Ending ending, String name, String description) {
+    countersByEnding.put(ending, meters.counter(name, description, tags));
   }
 
   /** Registers a gauge for each status, which is 1 for the current one. */
@@ -187,7 +189,7 @@ public final class ConsumerMeters implements AutoCloseable {
     for (Status status : Status.values()) {
       Tags by = tags.and("status", status.name().toLowerCase(Locale.ROOT));
       Meter.Id id = MeterSet.gaugeId("bowline.consumer.health", null, "Consumers of a status", by);
-      meters.addGauge(id, () -> health.get().status() == status ? 1 : 0);
+      meters.addSumGauge(id, () -> health.get().status() == status ? 1 : 0);
     }
   }
 
@@ -232,7 +234,7 @@ public final class ConsumerMeters implements AutoCloseable {
   }
 
   public void countMisplacedMessage() {
-    misplacedMessages.increment();
+    messagesInOutdatedLane.increment();
   }
 
   public void countAssignedLanes(int lanes) {

@@ -51,7 +51,7 @@ public final class HealthMonitor {
   private final HealthRules rules;
   private final LongSupplier nanoClock;
   private final Gate gate;
-  private final Supplier<List<String>> externalReasons;
+  private final Supplier<List<String>> externalDegradedReasons;
   private final AtomicInteger consecutiveFailures = new AtomicInteger();
 
   /** Messages of parked keys that were dead-lettered since the last successful call. */
@@ -60,81 +60,82 @@ public final class HealthMonitor {
   private volatile Failure lastFailure = new Failure("", null);
   private volatile @Nullable Obstacle postponement;
   private final HeldMessageScan messageScan = new HeldMessageScan();
-  private Supplier<List<InFlightMessage>> nonBrokerMessages = List::of;
-  private BooleanSupplier hasNonBrokerMessages = () -> false;
+  private Supplier<List<InFlightMessage>> runningRetryStoreMessages = List::of;
+  private BooleanSupplier hasRetryStoreMessages = () -> false;
   private final WaitingLanes waitingLanes;
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
   private volatile @Nullable Health healthAfterOtherThreadDied;
 
   /** The state of the polling thread. Only that thread writes this field and the following ones. */
-  private volatile Phase phase = Phase.WORKING;
+  private volatile Phase pollingPhase = Phase.WORKING;
 
   private volatile String pollFailureText = "";
   private volatile long lastPollNanos;
   private volatile long lastJoinAttemptNanos;
   private volatile long lastSettledNanos;
-  private volatile HealthSnapshot.Held heldSnapshot = HealthSnapshot.Held.NOTHING;
+  private volatile HealthSnapshot.Held heldMessagesSnapshot = HealthSnapshot.Held.NOTHING;
 
-  private volatile Flow flowSnapshot = Flow.UNOBSTRUCTED;
+  private volatile Flow deliveryObstacles = Flow.UNOBSTRUCTED;
 
   /** When lanes were lost recently; replaced, never changed. */
   private volatile List<Long> laneLossTimesNanos = List.of();
 
-  private volatile int heldMessages;
+  private volatile int heldMessageCount;
   private volatile long heldBytes;
   private String subscriptionFailureText = "";
   private long settledCount;
-  private long heldSinceNanos;
+  private long nonEmptySinceNanos;
   private long lastScanNanos;
 
   /** The status at the last {@link #checkAndLogHealth}, which alone writes it. */
   private Status lastStatus = Status.UP;
 
-  private record Failure(String type, @Nullable String store) {}
+  private record Failure(String failureClassName, @Nullable String failedStoreName) {}
 
   /**
    * Creates the monitor of one consumer.
    *
    * @param consumerName names the consumer in the log
-   * @param stuckAfter in nanoseconds
-   * @param pace the time of two calls under a rate limit, in nanoseconds; otherwise 0
-   * @param externalReasons what is wrong with the broker's connections and the stores, a sentence
-   *     each; called by any thread
+   * @param stuckAfterNanos in nanoseconds
+   * @param twoCallIntervalNanos the time of two calls under a rate limit, in nanoseconds; otherwise
+   *     0
+   * @param externalDegradedReasons what is wrong with the broker's connections and the stores, a
+   *     sentence each; called by any thread
    */
   public HealthMonitor(
       String consumerName,
-      long stuckAfter,
-      long pace,
+      long stuckAfterNanos,
+      long twoCallIntervalNanos,
       int concurrency,
       LongSupplier nanoClock,
       Gate gate,
-      Supplier<List<String>> externalReasons) {
+      Supplier<List<String>> externalDegradedReasons) {
     this.waitingLanes = new WaitingLanes(concurrency, messageScan);
     this.consumerName = consumerName;
     this.nanoClock = nanoClock;
     this.gate = gate;
-    this.externalReasons = externalReasons;
-    rules = new HealthRules(stuckAfter, pace);
+    this.externalDegradedReasons = externalDegradedReasons;
+    rules = new HealthRules(stuckAfterNanos, twoCallIntervalNanos);
     checkIntervalNanos =
-        Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(stuckAfter / 4, MAX_CHECK_INTERVAL_NANOS));
+        Math.max(MIN_CHECK_INTERVAL_NANOS, Math.min(stuckAfterNanos / 4, MAX_CHECK_INTERVAL_NANOS));
     long now = nanoClock.getAsLong();
     lastPollNanos = now;
     lastSettledNanos = now;
-    heldSinceNanos = now;
+    nonEmptySinceNanos = now;
     lastScanNanos = now;
   }
 
   /**
    * Watches messages that do not come from the broker; called before the consumer starts.
    *
-   * @param current those that are being handled
-   * @param anyWaits whether there are any, also outside this member
+   * @param runningMessages those that are being handled
+   * @param hasStoredMessages whether there are any, also outside this member
    */
-  public void watchNonBrokerMessages(
-      Supplier<List<InFlightMessage>> current, BooleanSupplier anyWaits) {
-    this.nonBrokerMessages = current;
-    this.hasNonBrokerMessages = anyWaits;
+  public void watchRetryStoreMessages(
+      Supplier<List<InFlightMessage>> runningMessages, BooleanSupplier hasStoredMessages) {
+    this.runningRetryStoreMessages = runningMessages;
+    this.hasRetryStoreMessages = hasStoredMessages;
   }
 
   /** How long a message may fail before that is reported. */
@@ -155,7 +156,7 @@ public final class HealthMonitor {
     call.toggleRunning();
     if (failure == null) {
       // A skipped message shows nothing, unless it is one of those that have failed.
-      if (call.handlerSkipped && call.firstMessage.attempts.isFresh()) {
+      if (call.handlerSkipped && call.firstMessage.attempts.hasNoFailureOrDeferral()) {
         return;
       }
       if (consecutiveFailures.get() != 0) {
@@ -166,7 +167,7 @@ public final class HealthMonitor {
         consecutiveParkedKeyMessages.set(0);
       }
     } else if (call.firstMessage.lane.isOpen() && !(failure instanceof ClaimBusy)) {
-      String store = failure instanceof Deferral deferral ? deferral.failedStore() : null;
+      String store = failure instanceof Deferral deferral ? deferral.failedStoreName() : null;
       Throwable cause = store == null ? null : failure.getCause();
       String type = failure.getClass().getName();
       lastFailure =
@@ -181,8 +182,8 @@ public final class HealthMonitor {
     consecutiveParkedKeyMessages.incrementAndGet();
   }
 
-  private List<String> otherReasons() {
-    List<String> reasons = new ArrayList<>(externalReasons.get());
+  private List<String> externalAndParkedKeyReasons() {
+    List<String> reasons = new ArrayList<>(externalDegradedReasons.get());
     int inARow = consecutiveParkedKeyMessages.get();
     if (inARow >= HealthRules.CONSECUTIVE_FAILURE_THRESHOLD) {
       reasons.add(
@@ -209,16 +210,16 @@ public final class HealthMonitor {
       HeldMessages memory, long settledSoFar, Subscription subscription) {
     long now = nanoClock.getAsLong();
     lastPollNanos = now;
-    boolean fresh = phase != Phase.WORKING;
-    phase = Phase.WORKING;
+    boolean fresh = pollingPhase != Phase.WORKING;
+    pollingPhase = Phase.WORKING;
     if (settledSoFar != settledCount) {
       settledCount = settledSoFar;
       lastSettledNanos = now;
     }
-    heldMessages = memory.messageCount();
+    heldMessageCount = memory.messageCount();
     heldBytes = memory.bytes();
     if (fresh || memory.messageCount() == 0) {
-      heldSinceNanos = now;
+      nonEmptySinceNanos = now;
     }
     if (now - lastScanNanos < checkIntervalNanos) {
       return false;
@@ -226,14 +227,15 @@ public final class HealthMonitor {
     lastScanNanos = now;
     if (postponement != null
         && memory.messageCount() == 0
-        && !hasNonBrokerMessages.getAsBoolean()) {
+        && !hasRetryStoreMessages.getAsBoolean()) {
       // Other members have the postponed messages now, so no call here will end the report.
       postponement = null;
       consecutiveFailures.set(0);
     }
     messageScan.watchRunningOfRemovedLanes(memory.takeRunningOfRemovedLanes());
-    heldSnapshot = messageScan.scanMessages(memory, nonBrokerMessages.get(), heldSinceNanos, now);
-    flowSnapshot =
+    heldMessagesSnapshot =
+        messageScan.scanMessages(memory, runningRetryStoreMessages.get(), nonEmptySinceNanos, now);
+    deliveryObstacles =
         new Flow(
             waitingLanes.findWaitingLanes(
                 memory,
@@ -245,32 +247,32 @@ public final class HealthMonitor {
     return true;
   }
 
-  private Map<Integer, Fenced> toFencedLanes(Map<Integer, Integer> parents, long now) {
+  private Map<Integer, Fenced> toFencedLanes(Map<Integer, Integer> parentByLane, long nowNanos) {
     Map<Integer, Fenced> fenced = new TreeMap<>();
-    parents.forEach(
+    parentByLane.forEach(
         (lane, parent) -> {
-          Fenced before = flowSnapshot.fencedLanes().get(lane);
-          fenced.put(lane, new Fenced(parent, before == null ? now : before.sinceNanos()));
+          Fenced before = deliveryObstacles.fencedLanes().get(lane);
+          fenced.put(lane, new Fenced(parent, before == null ? nowNanos : before.sinceNanos()));
         });
     return fenced;
   }
 
   /** How many lanes waited at a fence at the last check. */
   public int fencedLaneCount() {
-    return flowSnapshot.fencedLanes().size();
+    return deliveryObstacles.fencedLanes().size();
   }
 
-  private Obstacle toReadObstacle(String why, long now) {
-    Obstacle before = flowSnapshot.readFailure();
-    return new Obstacle(why, before == null ? now : before.sinceNanos());
+  private Obstacle toReadObstacle(String why, long nowNanos) {
+    Obstacle before = deliveryObstacles.readFailure();
+    return new Obstacle(why, before == null ? nowNanos : before.sinceNanos());
   }
 
   /** An attempt to join the group again has failed. */
   public void onJoinFailed(Throwable failure) {
-    if (phase == Phase.WORKING) {
+    if (pollingPhase == Phase.WORKING) {
       subscriptionFailureText = describeFailure(failure);
       pollFailureText = subscriptionFailureText;
-      phase = Phase.JOINING;
+      pollingPhase = Phase.JOINING;
     } else {
       pollFailureText =
           subscriptionFailureText
@@ -280,9 +282,9 @@ public final class HealthMonitor {
     lastJoinAttemptNanos = nanoClock.getAsLong();
   }
 
-  /** Messages in memory after the last iteration. */
-  public int heldMessages() {
-    return heldMessages;
+  /** How many messages were in memory after the polling thread's last iteration. */
+  public int heldMessageCount() {
+    return heldMessageCount;
   }
 
   /** The bytes of the messages in memory, with keys and headers. */
@@ -302,22 +304,22 @@ public final class HealthMonitor {
     subscriptionFailureText = describeFailure(failure);
     pollFailureText = subscriptionFailureText;
     lastJoinAttemptNanos = nanoClock.getAsLong();
-    phase = Phase.JOINING;
+    pollingPhase = Phase.JOINING;
     messageScan.watchRunningOfRemovedLanes(memory.takeRunningOfRemovedLanes());
     clearHeldState();
   }
 
   /** The polling thread is alive, and stays out of the group on purpose. */
-  public void onStandby() {
+  public void onStayingOutOfGroup() {
     lastPollNanos = nanoClock.getAsLong();
-    phase = Phase.WORKING;
+    pollingPhase = Phase.WORKING;
     clearHeldState();
   }
 
   private void clearHeldState() {
-    flowSnapshot = Flow.UNOBSTRUCTED;
-    heldSnapshot = HealthSnapshot.Held.NOTHING;
-    heldMessages = 0;
+    deliveryObstacles = Flow.UNOBSTRUCTED;
+    heldMessagesSnapshot = HealthSnapshot.Held.NOTHING;
+    heldMessageCount = 0;
     heldBytes = 0;
     settledCount = 0;
   }
@@ -337,33 +339,33 @@ public final class HealthMonitor {
   }
 
   public void onClosing() {
-    if (phase != Phase.DIED) {
-      phase = Phase.CLOSING;
+    if (pollingPhase != Phase.DIED) {
+      pollingPhase = Phase.CLOSING;
     }
   }
 
   /** The consumer is closed; if its thread had died, that stays visible. */
   public void onClosed() {
-    if (phase != Phase.DIED) {
-      phase = Phase.CLOSED;
+    if (pollingPhase != Phase.DIED) {
+      pollingPhase = Phase.CLOSED;
     }
   }
 
   /** The polling thread was terminated by an unexpected exception. */
   public void onPollingThreadDied(Throwable failure) {
     pollFailureText = failure.getClass().getName();
-    phase = Phase.DIED;
+    pollingPhase = Phase.DIED;
   }
 
   /** Another thread that the consumer needs was terminated by an unexpected exception. */
-  public void onOtherThreadDied(String thread, Throwable failure) {
+  public void onOtherThreadDied(String threadDescription, Throwable failure) {
     healthAfterOtherThreadDied =
-        HealthRules.healthAfterThreadDied(thread, failure.getClass().getName());
+        HealthRules.healthAfterThreadDied(threadDescription, failure.getClass().getName());
   }
 
   public Health health() {
     Health death = healthAfterOtherThreadDied;
-    if (death != null && phase != Phase.CLOSED) {
+    if (death != null && pollingPhase != Phase.CLOSED) {
       return death;
     }
     long now = nanoClock.getAsLong();
@@ -373,13 +375,20 @@ public final class HealthMonitor {
     HealthSnapshot snapshot =
         new HealthSnapshot(
             new HealthSnapshot.Loop(
-                phase, lastPollNanos, lastJoinAttemptNanos, lastSettledNanos, pollFailureText),
-            heldSnapshot,
+                pollingPhase,
+                lastPollNanos,
+                lastJoinAttemptNanos,
+                lastSettledNanos,
+                pollFailureText),
+            heldMessagesSnapshot,
             new HealthSnapshot.Calls(
-                consecutiveFailures.get(), latest.type, latest.store, postponement),
+                consecutiveFailures.get(),
+                latest.failureClassName,
+                latest.failedStoreName,
+                postponement),
             gateState(),
-            otherReasons(),
-            flowSnapshot,
+            externalAndParkedKeyReasons(),
+            deliveryObstacles,
             (int) recent);
     return rules.evaluate(snapshot, now);
   }
@@ -388,7 +397,9 @@ public final class HealthMonitor {
   private Gate.State gateState() {
     Gate.State state = gate.state();
     boolean idle =
-        consecutiveFailures.get() == 0 && heldMessages == 0 && !hasNonBrokerMessages.getAsBoolean();
+        consecutiveFailures.get() == 0
+            && heldMessageCount == 0
+            && !hasRetryStoreMessages.getAsBoolean();
     return idle ? new Gate.State(state.pause(), null, state.admittingSinceNanos()) : state;
   }
 
@@ -402,7 +413,7 @@ public final class HealthMonitor {
     Health now = health();
     if (now.status() == Status.STUCK && warningThrottle.allows("stuck")) {
       log.warn("{} is STUCK: {}", consumerName, now.reason());
-    } else if (now.status() == Status.DEGRADED && !flowSnapshot.waitingLanes().isEmpty()) {
+    } else if (now.status() == Status.DEGRADED && !deliveryObstacles.waitingLanes().isEmpty()) {
       if (warningThrottle.allows("lanes")) {
         log.warn("{} is DEGRADED: {}. Logged at most once a minute", consumerName, now.reason());
       }

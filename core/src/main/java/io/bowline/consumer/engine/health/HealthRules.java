@@ -47,18 +47,20 @@ final class HealthRules {
    * Creates the rules, with thresholds that allow for a rate limit.
    *
    * @param stuckAfterNanos in nanoseconds
-   * @param pace the time of two calls under a rate limit, in nanoseconds; otherwise 0
+   * @param twoCallIntervalNanos the time of two calls under a rate limit, in nanoseconds; otherwise
+   *     0
    */
-  HealthRules(long stuckAfterNanos, long pace) {
-    this.stuckAfterNanos = Math.max(stuckAfterNanos, pace);
-    this.standstillThresholdNanos = Math.max(standstillThresholdNanos(stuckAfterNanos), pace);
+  HealthRules(long stuckAfterNanos, long twoCallIntervalNanos) {
+    this.stuckAfterNanos = Math.max(stuckAfterNanos, twoCallIntervalNanos);
+    this.standstillThresholdNanos =
+        Math.max(standstillThresholdNanos(stuckAfterNanos), twoCallIntervalNanos);
   }
 
-  static long standstillThresholdNanos(long stuckAfter) {
-    return Math.max(stuckAfter / 10, Math.min(stuckAfter, 30 * NANOS_PER_SECOND));
+  static long standstillThresholdNanos(long stuckAfterNanos) {
+    return Math.max(stuckAfterNanos / 10, Math.min(stuckAfterNanos, 30 * NANOS_PER_SECOND));
   }
 
-  Health evaluate(HealthSnapshot snapshot, long now) {
+  Health evaluate(HealthSnapshot snapshot, long nowNanos) {
     HealthSnapshot.Loop loop = snapshot.pollLoop();
     if (loop.phase() == Phase.CLOSED) {
       return new Health(Status.CLOSED, List.of("it was closed"));
@@ -68,11 +70,11 @@ final class HealthRules {
     }
     List<String> stuck = new ArrayList<>();
     List<String> degraded = new ArrayList<>();
-    addFlowReasons(snapshot, now, degraded);
-    addHeldMessageReasons(snapshot.heldMessages(), now, stuck, degraded);
-    addPollingReasons(loop, now, stuck, degraded);
-    addProgressReasons(snapshot, now, stuck, degraded);
-    addCallFailureReasons(snapshot.recentCalls(), now, degraded);
+    addBlockedDeliveryReasons(snapshot, nowNanos, degraded);
+    addHeldMessageReasons(snapshot.heldMessages(), nowNanos, stuck, degraded);
+    addPollingReasons(loop, nowNanos, stuck, degraded);
+    addProgressReasons(snapshot, nowNanos, stuck, degraded);
+    addCallFailureReasons(snapshot.recentCalls(), nowNanos, degraded);
     degraded.addAll(snapshot.externalReasons());
     if (snapshot.recentLaneLosses() >= LANE_LOSS_THRESHOLD) {
       degraded.add(
@@ -87,35 +89,41 @@ final class HealthRules {
     return new Health(status, stuck);
   }
 
-  private void addFlowReasons(HealthSnapshot snapshot, long now, List<String> degraded) {
+  private void addBlockedDeliveryReasons(
+      HealthSnapshot snapshot, long nowNanos, List<String> degradedReasons) {
     if (snapshot.gate().pause() == null && snapshot.gate().openCircuit() == null) {
-      WaitingLaneText.describe(snapshot.flow().waitingLanes(), now, degraded);
+      WaitingLaneText.addHealthReasons(
+          snapshot.deliveryObstacles().waitingLanes(), nowNanos, degradedReasons);
     }
-    Obstacle unreadable = snapshot.flow().readFailure();
+    Obstacle unreadable = snapshot.deliveryObstacles().readFailure();
     if (unreadable != null
-        && now - unreadable.sinceNanos() >= Math.min(READ_FAILURE_GRACE_NANOS, stuckAfterNanos)) {
-      degraded.add(
+        && nowNanos - unreadable.sinceNanos()
+            >= Math.min(READ_FAILURE_GRACE_NANOS, stuckAfterNanos)) {
+      degradedReasons.add(
           "reading has been failing for "
-              + formatDuration(now - unreadable.sinceNanos())
+              + formatDuration(nowNanos - unreadable.sinceNanos())
               + ": "
               + unreadable.reason());
     }
-    addFenceReasons(snapshot.flow().fencedLanes(), now, degraded);
+    addLaneGrowthWaitReasons(snapshot.deliveryObstacles().fencedLanes(), nowNanos, degradedReasons);
   }
 
-  private void addFenceReasons(Map<Integer, Fenced> fenced, long now, List<String> degraded) {
+  private void addLaneGrowthWaitReasons(
+      Map<Integer, Fenced> fenced, long nowNanos, List<String> degradedReasons) {
     List<String> waits = new ArrayList<>();
     fenced.forEach(
         (lane, fence) -> {
-          if (now - fence.sinceNanos() >= Math.min(READ_FAILURE_GRACE_NANOS, stuckAfterNanos)) {
+          if (nowNanos - fence.sinceNanos()
+              >= Math.min(READ_FAILURE_GRACE_NANOS, stuckAfterNanos)) {
             waits.add(
                 "lane %d has been waiting for lane %d for %s"
-                    .formatted(lane, fence.parentLane(), formatDuration(now - fence.sinceNanos())));
+                    .formatted(
+                        lane, fence.parentLane(), formatDuration(nowNanos - fence.sinceNanos())));
           }
         });
     if (!waits.isEmpty()) {
       int more = waits.size() - MAX_LISTED_FENCED_LANES;
-      degraded.add(
+      degradedReasons.add(
           "the topic has grown, and "
               + String.join(", ", waits.subList(0, Math.min(waits.size(), MAX_LISTED_FENCED_LANES)))
               + (more > 0 ? ", and " + more + " more lanes wait" : "")
@@ -124,24 +132,27 @@ final class HealthRules {
   }
 
   private void addHeldMessageReasons(
-      HealthSnapshot.Held held, long now, List<String> stuck, List<String> degraded) {
+      HealthSnapshot.Held held,
+      long nowNanos,
+      List<String> stuckReasons,
+      List<String> degradedReasons) {
     Place running = held.longestRunning();
-    if (running != null && now - running.sinceNanos() >= stuckAfterNanos) {
-      stuck.add(
+    if (running != null && nowNanos - running.sinceNanos() >= stuckAfterNanos) {
+      stuckReasons.add(
           "the handler of "
-              + running.message()
+              + running.messageDescription()
               + " has been at work for "
-              + formatDuration(now - running.sinceNanos())
+              + formatDuration(nowNanos - running.sinceNanos())
               + describeLaterMessages(running)
               + ". See what it waits for in a thread dump; a longer stuckAfter is for handlers that"
               + " may take so long");
     }
     Place failing = held.longestFailing();
-    if (failing != null && now - failing.sinceNanos() >= standstillThresholdNanos) {
-      degraded.add(
-          failing.message()
+    if (failing != null && nowNanos - failing.sinceNanos() >= standstillThresholdNanos) {
+      degradedReasons.add(
+          failing.messageDescription()
               + " has been failing for "
-              + formatDuration(now - failing.sinceNanos())
+              + formatDuration(nowNanos - failing.sinceNanos())
               + ", in "
               + failing.failedCalls()
               + " calls"
@@ -149,7 +160,7 @@ final class HealthRules {
               + ". The log has the reason");
     }
     if (held.unconfirmedDeadLetters() > 0) {
-      degraded.add(
+      degradedReasons.add(
           held.unconfirmedDeadLetters() == 1
               ? "the dead letter of 1 message is not confirmed: it stays at the broker, and its key"
                   + " waits. The WARNs in the log say why"
@@ -161,30 +172,33 @@ final class HealthRules {
     }
   }
 
-  private static String describeLaterMessages(Place place) {
-    return place.laterMessageCount() == 0
+  private static String describeLaterMessages(Place blockingMessage) {
+    return blockingMessage.laterMessageCount() == 0
         ? ""
         : String.format(
             Locale.ROOT,
             "; %,d later messages of its lane were taken since, which all come again after a crash"
                 + " where a lane is acknowledged from its beginning",
-            place.laterMessageCount());
+            blockingMessage.laterMessageCount());
   }
 
   /** The health of a consumer that has lost a thread by an exception of this class. */
-  static Health healthAfterThreadDied(String thread, String failure) {
+  static Health healthAfterThreadDied(String thread, String failureClassName) {
     String advice = ", see the ERROR in the log. Close this consumer and start another";
-    return new Health(Status.STUCK, List.of(thread + " died of " + failure + advice));
+    return new Health(Status.STUCK, List.of(thread + " died of " + failureClassName + advice));
   }
 
   private void addPollingReasons(
-      HealthSnapshot.Loop loop, long now, List<String> stuck, List<String> degraded) {
-    long silent = now - loop.lastPollNanos();
+      HealthSnapshot.Loop loop,
+      long nowNanos,
+      List<String> stuckReasons,
+      List<String> degradedReasons) {
+    long silent = nowNanos - loop.lastPollNanos();
     if (loop.phase() == Phase.JOINING) {
       // While the broker answers each attempt, a new process would get the same answer.
-      (now - loop.lastJoinAttemptNanos() >= Math.max(stuckAfterNanos, MAX_JOIN_NANOS)
-              ? stuck
-              : degraded)
+      (nowNanos - loop.lastJoinAttemptNanos() >= Math.max(stuckAfterNanos, MAX_JOIN_NANOS)
+              ? stuckReasons
+              : degradedReasons)
           .add(
               "the subscription broke by "
                   + loop.failureText()
@@ -192,7 +206,7 @@ final class HealthRules {
                   + formatDuration(silent)
                   + " so far. The WARNs in the log say what was seen");
     } else if (loop.phase() == Phase.WORKING && silent >= stuckAfterNanos) {
-      stuck.add(
+      stuckReasons.add(
           "the broker's client has not returned from a poll for "
               + formatDuration(silent)
               + ". See the thread bowline-poll-… in a thread dump, and the broker");
@@ -200,30 +214,36 @@ final class HealthRules {
   }
 
   private void addProgressReasons(
-      HealthSnapshot snapshot, long now, List<String> stuck, List<String> degraded) {
+      HealthSnapshot snapshot,
+      long nowNanos,
+      List<String> stuckReasons,
+      List<String> degradedReasons) {
     Gate.State gate = snapshot.gate();
     Obstacle paused = gate.pause();
     if (paused != null) {
-      degraded.add(
-          "paused for " + formatDuration(now - paused.sinceNanos()) + ": " + paused.reason());
+      degradedReasons.add(
+          "paused for " + formatDuration(nowNanos - paused.sinceNanos()) + ": " + paused.reason());
     }
     Obstacle postponed = snapshot.recentCalls().postponement();
     Obstacle broken = gate.openCircuit();
     if (broken != null) {
-      degraded.add(
+      degradedReasons.add(
           "messages have been held back for "
-              + formatDuration(now - broken.sinceNanos())
+              + formatDuration(nowNanos - broken.sinceNanos())
               + ", since "
               + Objects.requireNonNullElse(snapshot.recentCalls().failedStore(), "the handler")
               + " failed again and again by "
               + broken.reason()
               + ". One is tried now and then"
-              + (gate.isCircuitOverdue() ? ". " + Gate.OVERDUE_ADVICE : ""));
+              + (gate.isPastOutageLimit() ? ". " + Gate.LONG_OPEN_CIRCUIT_ADVICE : ""));
     } else if (paused == null
         && postponed == null
         && snapshot.heldMessages().unconfirmedDeadLetters() == 0) {
       addStandstillReason(
-          snapshot.heldMessages(), now - lastProgressNanos(snapshot), stuck, degraded);
+          snapshot.heldMessages(),
+          nowNanos - lastProgressNanos(snapshot),
+          stuckReasons,
+          degradedReasons);
     }
   }
 
@@ -232,51 +252,56 @@ final class HealthRules {
    * ends no back-off or outage.
    */
   private void addStandstillReason(
-      HealthSnapshot.Held held, long still, List<String> stuck, List<String> degraded) {
-    if (held.messages() == 0 || still < standstillThresholdNanos) {
+      HealthSnapshot.Held held,
+      long standstillNanos,
+      List<String> stuckReasons,
+      List<String> degradedReasons) {
+    if (held.messages() == 0 || standstillNanos < standstillThresholdNanos) {
       return;
     }
     String none =
         held.messages() == 1
-            ? "the only message in memory was not acknowledged for " + formatDuration(still)
+            ? "the only message in memory was not acknowledged for "
+                + formatDuration(standstillNanos)
             : String.format(
                 Locale.ROOT,
                 "none of the %,d messages in memory was acknowledged for %s",
                 held.messages(),
-                formatDuration(still));
+                formatDuration(standstillNanos));
     if (held.messagesAwaitingGapStore() > 0) {
-      degraded.add(none + ": handled ones wait for the gap store. The WARNs in the log say why");
+      degradedReasons.add(
+          none + ": handled ones wait for the gap store. The WARNs in the log say why");
     } else if (held.keysAwaitingRetryStore() > 0) {
-      degraded.add(none + ": their keys wait for the retry store");
+      degradedReasons.add(none + ": their keys wait for the retry store");
     } else if (held.longestFailing() != null) {
-      degraded.add(none + ": they fail, or wait behind one that does");
+      degradedReasons.add(none + ": they fail, or wait behind one that does");
     } else if (held.longestRunning() != null) {
-      degraded.add(none + ": no call of the handler has returned");
+      degradedReasons.add(none + ": no call of the handler has returned");
     } else {
-      (still >= stuckAfterNanos ? stuck : degraded).add(none);
+      (standstillNanos >= stuckAfterNanos ? stuckReasons : degradedReasons).add(none);
     }
   }
 
   /** A few failures of a store degrade nothing, but may explain the other reasons. */
   private static void addCallFailureReasons(
-      HealthSnapshot.Calls calls, long now, List<String> degraded) {
+      HealthSnapshot.Calls calls, long nowNanos, List<String> degradedReasons) {
     Obstacle postponed = calls.postponement();
     if (postponed != null) {
-      degraded.add(
+      degradedReasons.add(
           "its handler has been postponing messages for "
-              + formatDuration(now - postponed.sinceNanos())
+              + formatDuration(nowNanos - postponed.sinceNanos())
               + " by "
               + postponed.reason()
               + ". They are kept, and no attempt is spent; the log has the reason");
     }
     if (calls.failedStore() != null
         && (calls.consecutiveFailures() >= CONSECUTIVE_FAILURE_THRESHOLD
-            || (calls.consecutiveFailures() > 0 && !degraded.isEmpty()))) {
-      degraded.add(
+            || (calls.consecutiveFailures() > 0 && !degradedReasons.isEmpty()))) {
+      degradedReasons.add(
           "%s fails by %s. Messages wait for it, and no attempt is spent; the log has the reason"
               .formatted(calls.failedStore(), calls.lastFailureClass()));
     } else if (calls.consecutiveFailures() >= CONSECUTIVE_FAILURE_THRESHOLD) {
-      degraded.add(
+      degradedReasons.add(
           String.format(
               Locale.ROOT,
               "the last %,d calls of the handler all failed, at last by %s",
@@ -287,7 +312,8 @@ final class HealthRules {
 
   private static long lastProgressNanos(HealthSnapshot snapshot) {
     long any =
-        Math.max(snapshot.pollLoop().lastSettledNanos(), snapshot.heldMessages().sinceNanos());
+        Math.max(
+            snapshot.pollLoop().lastSettledNanos(), snapshot.heldMessages().nonEmptySinceNanos());
     return Math.max(any, snapshot.gate().admittingSinceNanos());
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param gate whether calls may start
  * @param externalReasons what is wrong with the broker's connections and the stores, a sentence
  *     each
- * @param flow what keeps messages from arriving
+ * @param deliveryObstacles what keeps messages from arriving
  * @param recentLaneLosses how often lanes were lost within the last 10 min
  */
 public record HealthSnapshot(
@@ -27,7 +27,7 @@ public record HealthSnapshot(
     Calls recentCalls,
     Gate.State gate,
     List<String> externalReasons,
-    Flow flow,
+    Flow deliveryObstacles,
     int recentLaneLosses) {
 
   /**
@@ -44,7 +44,10 @@ public record HealthSnapshot(
     static final Flow UNOBSTRUCTED = new Flow(List.of(), null, Map.of());
   }
 
-  /** The lane for which a new one waits, and since when. */
+  /**
+   * The parent lane that must be finished before a lane added by a topic's growth may start, and
+   * since when the new lane has been waiting.
+   */
   record Fenced(int parentLane, long sinceNanos) {}
 
   /**
@@ -114,7 +117,7 @@ public record HealthSnapshot(
    * What is in memory.
    *
    * @param messages how many messages
-   * @param sinceNanos since when there are any
+   * @param nonEmptySinceNanos since when there are any
    * @param longestRunning the message whose handler has been running for longest
    * @param longestFailing the message that has been failing, or was deferred, for longest
    * @param unconfirmedDeadLetters how many messages wait for the confirm of their dead letter
@@ -124,7 +127,7 @@ public record HealthSnapshot(
    */
   record Held(
       int messages,
-      long sinceNanos,
+      long nonEmptySinceNanos,
       @Nullable Place longestRunning,
       @Nullable Place longestFailing,
       int unconfirmedDeadLetters,
@@ -136,12 +139,13 @@ public record HealthSnapshot(
   /**
    * A message that blocks others.
    *
-   * @param message its id and place
+   * @param messageDescription its id and place
    * @param sinceNanos since when its handler runs, or fails
    * @param failedCalls how many calls of its handler failed
    * @param laterMessageCount how many later messages of its lane have arrived since
    */
-  record Place(String message, long sinceNanos, int failedCalls, long laterMessageCount) {}
+  record Place(
+      String messageDescription, long sinceNanos, int failedCalls, long laterMessageCount) {}
 
   /**
    * The latest calls of the handler.

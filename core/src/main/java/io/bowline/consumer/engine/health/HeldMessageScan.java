@@ -22,7 +22,7 @@ public final class HeldMessageScan {
   /** The most running calls of revoked lanes that are still watched. */
   private static final int MAX_RUNNING_OF_REMOVED_LANES = 1_000;
 
-  private final List<InFlightMessage> runningOfRemovedLanes = new ArrayList<>();
+  private final List<InFlightMessage> runningMessagesOfRemovedLanes = new ArrayList<>();
   private @Nullable InFlightMessage longestRunning;
   private @Nullable InFlightMessage longestFailing;
   private int unconfirmedDeadLetters;
@@ -30,28 +30,31 @@ public final class HeldMessageScan {
   private Map<InFlightMessage, Long> failingSinceByMessage = new HashMap<>();
 
   /** The running calls that the previous scan saw; empty between scans. */
-  private Map<InFlightMessage, Running> earlierCalls = Map.of();
+  private Map<InFlightMessage, Running> callsAtPreviousScan = Map.of();
 
-  private Map<InFlightMessage, Long> earlierFailures = Map.of();
+  private Map<InFlightMessage, Long> failingSinceAtPreviousScan = Map.of();
 
   private record Running(int callTransitions, long sinceNanos) {}
 
   /** Adds messages whose handlers were running when their lanes were removed. */
   void watchRunningOfRemovedLanes(List<InFlightMessage> messages) {
     messages.stream()
-        .limit(Math.max(0, MAX_RUNNING_OF_REMOVED_LANES - runningOfRemovedLanes.size()))
-        .forEach(runningOfRemovedLanes::add);
+        .limit(Math.max(0, MAX_RUNNING_OF_REMOVED_LANES - runningMessagesOfRemovedLanes.size()))
+        .forEach(runningMessagesOfRemovedLanes::add);
   }
 
   /**
    * Scans all messages, and returns a summary for the health check.
    *
-   * @param ofOtherSources the messages that are being handled and do not come from the broker
+   * @param retryStoreMessages the messages that are being handled and do not come from the broker
    */
   Held scanMessages(
-      HeldMessages held, List<InFlightMessage> ofOtherSources, long heldSince, long now) {
-    earlierCalls = runningCalls;
-    earlierFailures = failingSinceByMessage;
+      HeldMessages held,
+      List<InFlightMessage> retryStoreMessages,
+      long nonEmptySinceNanos,
+      long nowNanos) {
+    callsAtPreviousScan = runningCalls;
+    failingSinceAtPreviousScan = failingSinceByMessage;
     runningCalls = new HashMap<>();
     failingSinceByMessage = new HashMap<>();
     longestRunning = null;
@@ -63,58 +66,60 @@ public final class HeldMessageScan {
       for (InFlightMessage inFlight = lane.oldest();
           inFlight != null;
           inFlight = inFlight.nextInLane) {
-        inspectMessage(inFlight, now);
-        unconfirmedDeadLetters += inFlight.attempts.awaitsDeadLetter() ? 1 : 0;
+        trackIfRunningOrFailing(inFlight, nowNanos);
+        unconfirmedDeadLetters += inFlight.attempts.awaitsDeadLetterResend() ? 1 : 0;
         unsaved += inFlight.isDone() ? 1 : 0;
-        unstored += inFlight.awaitsStore ? 1 : 0;
+        unstored += inFlight.awaitsRetryStore ? 1 : 0;
       }
     }
-    for (InFlightMessage inFlight : ofOtherSources) {
-      inspectMessage(inFlight, now);
-      unconfirmedDeadLetters += inFlight.attempts.awaitsDeadLetter() ? 1 : 0;
+    for (InFlightMessage inFlight : retryStoreMessages) {
+      trackIfRunningOrFailing(inFlight, nowNanos);
+      unconfirmedDeadLetters += inFlight.attempts.awaitsDeadLetterResend() ? 1 : 0;
     }
-    runningOfRemovedLanes.removeIf(inFlight -> !inFlight.isRunning());
-    runningOfRemovedLanes.forEach(inFlight -> inspectMessage(inFlight, now));
-    earlierCalls = Map.of();
-    earlierFailures = Map.of();
+    runningMessagesOfRemovedLanes.removeIf(inFlight -> !inFlight.isRunning());
+    runningMessagesOfRemovedLanes.forEach(inFlight -> trackIfRunningOrFailing(inFlight, nowNanos));
+    callsAtPreviousScan = Map.of();
+    failingSinceAtPreviousScan = Map.of();
     return new Held(
         held.messageCount(),
-        heldSince,
+        nonEmptySinceNanos,
         longestRunning == null
             ? null
-            : describeBlockingMessage(longestRunning, runningSince(longestRunning, now)),
+            : describeBlockingMessage(longestRunning, runningSinceNanos(longestRunning, nowNanos)),
         longestFailing == null
             ? null
-            : describeBlockingMessage(longestFailing, failingSince(longestFailing, now)),
+            : describeBlockingMessage(longestFailing, failingSinceNanos(longestFailing, nowNanos)),
         unconfirmedDeadLetters,
         unsaved,
         unstored);
   }
 
-  private void inspectMessage(InFlightMessage inFlight, long now) {
+  private void trackIfRunningOrFailing(InFlightMessage inFlight, long nowNanos) {
     if (inFlight.isRunning()) {
-      int steps = inFlight.callTransitions();
-      Running seen = earlierCalls.get(inFlight);
+      int steps = inFlight.callStartAndEndCount();
+      Running seen = callsAtPreviousScan.get(inFlight);
       runningCalls.put(
-          inFlight, seen != null && seen.callTransitions == steps ? seen : new Running(steps, now));
+          inFlight,
+          seen != null && seen.callTransitions == steps ? seen : new Running(steps, nowNanos));
       if (longestRunning == null
-          || runningSince(inFlight, now) < runningSince(longestRunning, now)) {
+          || runningSinceNanos(inFlight, nowNanos) < runningSinceNanos(longestRunning, nowNanos)) {
         longestRunning = inFlight;
       }
     }
     if (inFlight.isFailing()) {
-      failingSinceByMessage.put(inFlight, earlierFailures.getOrDefault(inFlight, now));
+      failingSinceByMessage.put(
+          inFlight, failingSinceAtPreviousScan.getOrDefault(inFlight, nowNanos));
       if (longestFailing == null
-          || failingSince(inFlight, now) < failingSince(longestFailing, now)) {
+          || failingSinceNanos(inFlight, nowNanos) < failingSinceNanos(longestFailing, nowNanos)) {
         longestFailing = inFlight;
       }
     }
   }
 
   /** When the running call of the message was first seen; now if the last scan saw none. */
-  long runningSince(InFlightMessage inFlight, long now) {
+  long runningSinceNanos(InFlightMessage inFlight, long nowNanos) {
     Running seen = runningCalls.get(inFlight);
-    return seen == null ? now : seen.sinceNanos;
+    return seen == null ? nowNanos : seen.sinceNanos;
   }
 
   boolean sawFailing(InFlightMessage inFlight) {
@@ -122,11 +127,11 @@ public final class HeldMessageScan {
   }
 
   /** When the message was first seen to fail; now if the last scan did not see that. */
-  long failingSince(InFlightMessage inFlight, long now) {
-    return failingSinceByMessage.getOrDefault(inFlight, now);
+  long failingSinceNanos(InFlightMessage inFlight, long nowNanos) {
+    return failingSinceByMessage.getOrDefault(inFlight, nowNanos);
   }
 
-  private static Place describeBlockingMessage(InFlightMessage inFlight, long since) {
+  private static Place describeBlockingMessage(InFlightMessage inFlight, long sinceNanos) {
     String message =
         String.format(
             Locale.ROOT,
@@ -137,8 +142,8 @@ public final class HeldMessageScan {
             inFlight.message.origin().position());
     return new Place(
         message,
-        since,
-        inFlight.attempts.failedCalls() + inFlight.attempts.deferrals(),
+        sinceNanos,
+        inFlight.attempts.failedCalls() + inFlight.attempts.consecutiveDeferrals(),
         inFlight.lane.arrivalsAfter(inFlight));
   }
 }

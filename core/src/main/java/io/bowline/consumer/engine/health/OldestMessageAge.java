@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OldestMessageAge {
   private static final long NOTHING_HELD = Long.MAX_VALUE;
-  private static final long NOT_KNOWN = Long.MIN_VALUE;
+  private static final long UNKNOWN_CREATION_TIME = Long.MIN_VALUE;
 
   private final Clock clock;
 
@@ -39,7 +39,7 @@ public final class OldestMessageAge {
         oldest = Math.min(oldest, time.getAsLong());
       }
     }
-    oldestCreatedAtMillis = known || held.messageCount() == 0 ? oldest : NOT_KNOWN;
+    oldestCreatedAtMillis = known || held.messageCount() == 0 ? oldest : UNKNOWN_CREATION_TIME;
   }
 
   /** When a message was created, in milliseconds since 1970; empty if its id has no time. */
@@ -60,6 +60,8 @@ public final class OldestMessageAge {
     if (time == NOTHING_HELD) {
       return 0;
     }
-    return time == NOT_KNOWN ? Double.NaN : Math.max(0, clock.millis() - time) / 1_000.0;
+    return time == UNKNOWN_CREATION_TIME
+        ? Double.NaN
+        : Math.max(0, clock.millis() - time) / 1_000.0;
   }
 }

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Says of lanes that wait for a key: the lane, the key, the cause, and what to do. Pure. */
+/**
+ * Writes the health reasons for lanes that one key holds up. Each names the lane, the key, the
+ * cause and the remedy. Pure.
+ */
 final class WaitingLaneText {
   /** The most lanes with a reason of their own. */
   private static final int MAX_LISTED_LANES = 5;
@@ -18,16 +21,18 @@ final class WaitingLaneText {
   private WaitingLaneText() {}
 
   /** Adds the reasons for these lanes. */
-  static void describe(List<WaitingLane> lanes, long now, List<String> reasons) {
-    lanes.stream().limit(MAX_LISTED_LANES).forEach(lane -> reasons.add(describeLane(lane, now)));
+  static void addHealthReasons(List<WaitingLane> lanes, long nowNanos, List<String> reasons) {
+    lanes.stream()
+        .limit(MAX_LISTED_LANES)
+        .forEach(lane -> reasons.add(describeLane(lane, nowNanos)));
     if (lanes.size() > MAX_LISTED_LANES) {
       reasons.add((lanes.size() - MAX_LISTED_LANES) + " more lanes wait for a key");
     }
   }
 
-  private static String describeLane(WaitingLane lane, long now) {
+  private static String describeLane(WaitingLane lane, long nowNanos) {
     String id = UserText.truncateAndEscape(lane.firstMessageId(), MAX_SHOWN_CHARS);
-    String span = HealthSnapshot.formatDuration(now - lane.sinceNanos());
+    String span = HealthSnapshot.formatDuration(nowNanos - lane.sinceNanos());
     String cause =
         switch (lane.cause()) {
           case FAILING ->

@@ -43,27 +43,32 @@ final class WaitingLanes {
   /**
    * Since when one key has filled a lane.
    *
-   * @param failure the class of the last failure that was seen of the key
+   * @param lastFailureClass the class of the last failure that was seen of the key
    * @param failedAtNanos when that was
    * @param arrivalsAtStart how many messages of the lane had arrived when the key began to fill it
    */
   private record Crowded(
-      long sinceNanos, @Nullable Class<?> failure, long failedAtNanos, long arrivalsAtStart) {}
+      long sinceNanos,
+      @Nullable Class<?> lastFailureClass,
+      long failedAtNanos,
+      long arrivalsAtStart) {}
 
   /** The messages of one key, or one message without a key. */
   private static final class Run {
-    final InFlightMessage front;
-    int messages;
+    final InFlightMessage firstMessage;
+    int messageCount;
 
     /** How many messages of the key are done, and wait for the gap store instead of a handler. */
     int finishedCount;
 
-    Run(InFlightMessage front) {
-      this.front = front;
+    Run(InFlightMessage firstMessage) {
+      this.firstMessage = firstMessage;
     }
 
     boolean fillsMostOfLane(LaneMessages lane) {
-      return messages > 1 && 2 * messages > lane.messageCount && 2 * finishedCount <= messages;
+      return messageCount > 1
+          && 2 * messageCount > lane.messageCount
+          && 2 * finishedCount <= messageCount;
     }
   }
 
@@ -75,21 +80,25 @@ final class WaitingLanes {
   /**
    * The lanes that wait, in order.
    *
-   * @param limits the transport's limit that a lane has reached
+   * @param reachedLimitOfLane the transport's limit that a lane has reached
    * @param prefetches whether the broker sends only as much ahead as the handlers finish, so that a
    *     lane waits before it reaches a limit
    */
   List<WaitingLane> findWaitingLanes(
-      HeldMessages held, IntFunction<Optional<String>> limits, boolean prefetches, long now) {
+      HeldMessages held,
+      IntFunction<Optional<String>> reachedLimitOfLane,
+      boolean prefetches,
+      long nowNanos) {
     Map<LaneMessages, Crowded> before = lanesFilledByOneKey;
     lanesFilledByOneKey = new HashMap<>();
     boolean idle =
         held.allLanes().stream().mapToInt(LaneMessages::runningCount).sum() < concurrency;
     List<WaitingLane> waiting = new ArrayList<>();
     for (LaneMessages lane : held.allLanes()) {
-      boolean full = lane.wasFull;
-      lane.wasFull = false;
-      String limit = lane.messageCount == 0 ? null : limits.apply(lane.lane).orElse(null);
+      boolean full = lane.wasFullSinceHealthCheck;
+      lane.wasFullSinceHealthCheck = false;
+      String limit =
+          lane.messageCount == 0 ? null : reachedLimitOfLane.apply(lane.lane).orElse(null);
       boolean limited = full || limit != null;
       boolean paced = prefetches && idle && lane.messageCount >= MIN_MESSAGES_UNDER_PREFETCH;
       if (lane.messageCount == 0 || !(limited || paced)) {
@@ -99,26 +108,28 @@ final class WaitingLanes {
       Run longest = runs.get(0);
       Crowded crowd = null;
       if (idle && (full || paced) && longest.fillsMostOfLane(lane)) {
-        crowd = nextCrowdedState(before.get(lane), longest.front, now);
+        crowd = updateFilledByOneKey(before.get(lane), longest.firstMessage, nowNanos);
         lanesFilledByOneKey.put(lane, crowd);
       }
-      Run blocked = runs.stream().filter(run -> isBlocked(run, idle, now)).findFirst().orElse(null);
+      Run blocked =
+          runs.stream().filter(run -> isBlocked(run, idle, nowNanos)).findFirst().orElse(null);
       if (limited
           && blocked != null
-          && (lane.waitingKeys() == 0 || 2 * blocked.messages > lane.messageCount)) {
-        waiting.add(toBlockedLane(blocked, full ? null : limit, now));
+          && (lane.waitingKeyCount() == 0 || 2 * blocked.messageCount > lane.messageCount)) {
+        waiting.add(toBlockedLane(blocked, full ? null : limit, nowNanos));
       } else if (crowd != null
-          && now - crowd.sinceNanos >= SLOW_THRESHOLD_NANOS
+          && nowNanos - crowd.sinceNanos >= SLOW_THRESHOLD_NANOS
           && (limited || lane.arrivalCount() > crowd.arrivalsAtStart)) {
         boolean fails =
-            crowd.failure != null && now - crowd.failedAtNanos < FAILING_THRESHOLD_NANOS;
+            crowd.lastFailureClass != null
+                && nowNanos - crowd.failedAtNanos < FAILING_THRESHOLD_NANOS;
         WaitingLane.Cause cause = fails ? WaitingLane.Cause.ALL_FAILING : WaitingLane.Cause.BUSY;
         waiting.add(
             toWaitingLane(
                 longest,
                 full ? null : limit == null ? PREFETCH_LIMIT_TEXT : limit,
                 cause,
-                crowd.failure,
+                crowd.lastFailureClass,
                 crowd.sinceNanos));
       }
     }
@@ -126,15 +137,15 @@ final class WaitingLanes {
     return waiting;
   }
 
-  private static Crowded nextCrowdedState(
-      @Nullable Crowded before, InFlightMessage front, long now) {
-    Class<?> failure = front.attempts.lastFailure();
+  private static Crowded updateFilledByOneKey(
+      @Nullable Crowded before, InFlightMessage front, long nowNanos) {
+    Class<?> failure = front.attempts.lastFailureClass();
     if (before == null) {
-      return new Crowded(now, failure, now, front.lane.arrivalCount());
+      return new Crowded(nowNanos, failure, nowNanos, front.lane.arrivalCount());
     }
     return failure == null
         ? before
-        : new Crowded(before.sinceNanos, failure, now, before.arrivalsAtStart);
+        : new Crowded(before.sinceNanos, failure, nowNanos, before.arrivalsAtStart);
   }
 
   /**
@@ -148,52 +159,62 @@ final class WaitingLanes {
       String key = inFlight.delivery.orderKey();
       InFlightMessage front = inFlight;
       Run run = runs.computeIfAbsent(key == null ? inFlight : key, any -> new Run(front));
-      run.messages++;
+      run.messageCount++;
       run.finishedCount += inFlight.isDone() ? 1 : 0;
     }
     List<Run> sorted = new ArrayList<>(runs.values());
-    sorted.sort(Comparator.comparingInt((Run run) -> run.messages).reversed());
+    sorted.sort(Comparator.comparingInt((Run run) -> run.messageCount).reversed());
     return sorted;
   }
 
-  private boolean isBlocked(Run run, boolean idle, long now) {
-    InFlightMessage front = run.front;
+  private boolean isBlocked(Run keyMessages, boolean hasIdleHandlers, long nowNanos) {
+    InFlightMessage front = keyMessages.firstMessage;
     return scan.sawFailing(front)
-        ? now - scan.failingSince(front, now) >= FAILING_THRESHOLD_NANOS
-        : idle && front.isRunning() && now - scan.runningSince(front, now) >= SLOW_THRESHOLD_NANOS;
+        ? nowNanos - scan.failingSinceNanos(front, nowNanos) >= FAILING_THRESHOLD_NANOS
+        : hasIdleHandlers
+            && front.isRunning()
+            && nowNanos - scan.runningSinceNanos(front, nowNanos) >= SLOW_THRESHOLD_NANOS;
   }
 
-  private WaitingLane toBlockedLane(Run run, @Nullable String limit, long now) {
-    InFlightMessage front = run.front;
+  private WaitingLane toBlockedLane(Run keyMessages, @Nullable String reachedLimit, long nowNanos) {
+    InFlightMessage front = keyMessages.firstMessage;
     if (!scan.sawFailing(front)) {
       return toWaitingLane(
-          run, limit, WaitingLane.Cause.LONG_CALL, null, scan.runningSince(front, now));
+          keyMessages,
+          reachedLimit,
+          WaitingLane.Cause.LONG_CALL,
+          null,
+          scan.runningSinceNanos(front, nowNanos));
     }
     WaitingLane.Cause cause =
-        front.attempts.awaitsDeadLetter()
+        front.attempts.awaitsDeadLetterResend()
             ? WaitingLane.Cause.DEAD_LETTER
             : front.attempts.failedCalls() == 0
                 ? WaitingLane.Cause.POSTPONED
                 : WaitingLane.Cause.FAILING;
     return toWaitingLane(
-        run, limit, cause, front.attempts.lastFailure(), scan.failingSince(front, now));
+        keyMessages,
+        reachedLimit,
+        cause,
+        front.attempts.lastFailureClass(),
+        scan.failingSinceNanos(front, nowNanos));
   }
 
   private static WaitingLane toWaitingLane(
-      Run run,
-      @Nullable String limit,
+      Run keyMessages,
+      @Nullable String reachedLimit,
       WaitingLane.Cause cause,
-      @Nullable Class<?> failure,
-      long since) {
-    InFlightMessage front = run.front;
+      @Nullable Class<?> failureClass,
+      long sinceNanos) {
+    InFlightMessage front = keyMessages.firstMessage;
     return new WaitingLane(
         front.lane.lane,
-        limit,
+        reachedLimit,
         front.delivery.orderKey(),
-        run.messages,
+        keyMessages.messageCount,
         front.message.id(),
-        front.awaitsStore ? WaitingLane.Cause.STORE : cause,
-        failure == null ? "" : failure.getName(),
-        since);
+        front.awaitsRetryStore ? WaitingLane.Cause.STORE : cause,
+        failureClass == null ? "" : failureClass.getName(),
+        sinceNanos);
   }
 }

@@ -8,11 +8,15 @@ public interface ArrivalListener {
   /**
    * The messages of a poll are about to be scheduled.
    *
-   * @param shared whether other members receive messages of their lanes too
+   * @param lanesAreShared whether other members receive messages of their lanes too
    * @param topicLaneCount how many lanes the topic has
    */
-  void onMessagesArrived(List<InFlightMessage> messages, boolean shared, int topicLaneCount);
+  void onMessagesArrived(
+      List<InFlightMessage> messages, boolean lanesAreShared, int topicLaneCount);
 
-  /** The later messages of this lane may have keys that were in its parent before. */
+  /**
+   * A lane added by a topic's growth has passed its fence, so its later messages may have keys that
+   * belonged to its parent lane before.
+   */
   void onFencePassed(LaneMessages lane, int topicLaneCount);
 }

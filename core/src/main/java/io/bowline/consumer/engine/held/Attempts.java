@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Attempts {
   /** Earlier deliveries that never reached the handler, and so are no attempts. */
-  private int unseenDeliveries;
+  private int deliveriesWithoutCall;
 
   private int failedCalls;
 
@@ -20,49 +20,52 @@ public final class Attempts {
   /** How many attempts the attempt store has counted, in all processes; 0 without a store. */
   private int storedAttempts;
 
-  private int deferrals;
+  private int consecutiveDeferrals;
   private int batchSizeLimit;
-  private int failedDeadLetters;
+  private int failedDeadLetterSends;
   private boolean blocksKey;
-  private @Nullable Class<?> lastFailure;
+  private @Nullable Class<?> lastFailureClass;
   private @Nullable Throwable failureInBatch;
 
   /** Sets how many earlier deliveries of the message never reached the handler. */
-  public void setUnseenDeliveries(int deliveries) {
-    unseenDeliveries = deliveries;
+  public void setDeliveriesWithoutCall(int deliveries) {
+    deliveriesWithoutCall = deliveries;
   }
 
   /** Continues with the counts that a retry store has kept. */
   public void restore(int failedCalls, int deferrals) {
     this.failedCalls = failedCalls;
-    this.deferrals = deferrals;
+    this.consecutiveDeferrals = deferrals;
   }
 
   /**
    * A call that began with this message has failed.
    *
-   * @param counts false if that was not the message's fault, as in an outage
+   * @param countsAsAttempt false if that was not the message's fault, as in an outage
    */
-  public void recordFailure(Throwable failure, boolean counts) {
-    lastFailure = failure.getClass();
-    recordSharedFailure(counts);
+  public void recordFailure(Throwable failure, boolean countsAsAttempt) {
+    lastFailureClass = failure.getClass();
+    recordFailedCall(countsAsAttempt);
   }
 
-  /** A call has failed that began with another message of its key. */
-  public void recordSharedFailure(boolean counts) {
+  /**
+   * Records that a call with this message has failed, without remembering the exception. Later
+   * messages of its key then wait.
+   */
+  public void recordFailedCall(boolean countsAsAttempt) {
     blocksKey = true;
-    failedCalls += counts ? 1 : 0;
+    failedCalls += countsAsAttempt ? 1 : 0;
   }
 
   /** A store or the handler has deferred the message, which uses no attempt. */
   public void recordDeferral(Throwable reason) {
     recordFailure(reason, false);
-    deferrals++;
+    consecutiveDeferrals++;
   }
 
   /** What the message was deferred for has happened, so the next back-off is the shortest again. */
-  public void endDeferrals() {
-    deferrals = 0;
+  public void resetDeferralCount() {
+    consecutiveDeferrals = 0;
   }
 
   /**
@@ -83,7 +86,7 @@ public final class Attempts {
   }
 
   /** From now on the message is handled alone, with all its attempts. */
-  public void continueAlone() {
+  public void excludeFromBatches() {
     batchSizeLimit = 1;
     uncountedBatchFailures = failedCalls;
     storedAttempts = 0;
@@ -96,7 +99,7 @@ public final class Attempts {
    * @param failure the result of its next call, which then runs no handler; null to call it again
    */
   void recordFailureInBatch(@Nullable Throwable failure) {
-    continueAlone();
+    excludeFromBatches();
     failureInBatch = failure;
   }
 
@@ -122,16 +125,16 @@ public final class Attempts {
    * happened.
    */
   public int countFailedDeadLetter() {
-    return ++failedDeadLetters;
+    return ++failedDeadLetterSends;
   }
 
   /** Whether the dead letter of the message has to be sent again. */
-  public boolean awaitsDeadLetter() {
-    return failedDeadLetters > 0;
+  public boolean awaitsDeadLetterResend() {
+    return failedDeadLetterSends > 0;
   }
 
-  public int unseenDeliveries() {
-    return unseenDeliveries;
+  public int deliveriesWithoutCall() {
+    return deliveriesWithoutCall;
   }
 
   /** Calls of the handler that failed, alone or with other messages. */
@@ -140,8 +143,8 @@ public final class Attempts {
   }
 
   /** How often the message was deferred in a row, by a store or by its handler. */
-  public int deferrals() {
-    return deferrals;
+  public int consecutiveDeferrals() {
+    return consecutiveDeferrals;
   }
 
   /**
@@ -159,13 +162,13 @@ public final class Attempts {
   }
 
   /** The class of what the last failed call threw; null if none has failed. */
-  public @Nullable Class<?> lastFailure() {
-    return lastFailure;
+  public @Nullable Class<?> lastFailureClass() {
+    return lastFailureClass;
   }
 
   /** Whether the message has neither failed nor been deferred, as far as this consumer knows. */
-  public boolean isFresh() {
-    return lastFailure == null && failedCalls == 0 && deferrals == 0;
+  public boolean hasNoFailureOrDeferral() {
+    return lastFailureClass == null && failedCalls == 0 && consecutiveDeferrals == 0;
   }
 
   /** The failed calls that count for the limit. */
@@ -192,6 +195,6 @@ public final class Attempts {
   }
 
   private int deliveriesThatReachedHandler(int deliveries) {
-    return Math.max(1, deliveries - unseenDeliveries);
+    return Math.max(1, deliveries - deliveriesWithoutCall);
   }
 }

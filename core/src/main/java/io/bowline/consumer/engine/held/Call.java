@@ -29,13 +29,13 @@ public final class Call {
   public boolean sharesTransaction;
 
   /** How many messages of a shared transaction were duplicates or unwanted. */
-  public int skippedMessages;
+  public int skippedMessageCount;
 
   /** How many failures the circuit breaker had seen when the call was admitted. */
   public long failureCountAtAdmission;
 
   /** Whether the call holds a permit of a concurrency limit that several consumers share. */
-  public boolean hasPermit;
+  public boolean hasSharedConcurrencyPermit;
 
   /** The wait before the next call, if this one's failure does not count against its message. */
   public Duration delayAfterUncountedFailure = Duration.ZERO;
@@ -50,18 +50,18 @@ public final class Call {
   }
 
   /** Adds messages of a queue. If it runs out of memory, nothing was added. */
-  public void add(KeyQueue from, List<InFlightMessage> more) {
+  public void add(KeyQueue sourceQueue, List<InFlightMessage> addedMessages) {
     if (size() == 1) {
       messages = new ArrayList<>(messages);
       joinedQueues = new ArrayList<>();
     }
-    if (from != queue) {
-      joinedQueues.add(from);
+    if (sourceQueue != queue) {
+      joinedQueues.add(sourceQueue);
     }
     try {
-      messages.addAll(more);
+      messages.addAll(addedMessages);
     } catch (OutOfMemoryError scarce) {
-      if (from != queue) {
+      if (sourceQueue != queue) {
         joinedQueues.remove(joinedQueues.size() - 1);
       }
       throw scarce;
@@ -87,10 +87,10 @@ public final class Call {
    * Whether this call has some of the messages of a larger call that failed, in search of the bad
    * one.
    */
-  public boolean narrowsDownFailure() {
+  public boolean isSplitOfFailedBatch() {
     return size() > 1
         && firstMessage.attempts.batchSizeLimit() > 0
-        && firstMessage.attempts.isFresh();
+        && firstMessage.attempts.hasNoFailureOrDeferral();
   }
 
   /** Records in each message that the call starts or ends. */
@@ -102,7 +102,7 @@ public final class Call {
 
   /** The messages as the handler gets them. */
   public List<Received> messagesForHandler() {
-    return messages.stream().map(InFlightMessage::atNextAttempt).toList();
+    return messages.stream().map(InFlightMessage::messageForNextAttempt).toList();
   }
 
   /** Finishes all messages. A revocation of their lane waits until the last one is reported. */
@@ -117,14 +117,15 @@ public final class Call {
   /**
    * Finishes the messages before the one that failed, which continues alone.
    *
-   * @param counts whether the failure counts as an attempt of that message
+   * @param countsAsAttempt whether the failure counts as an attempt of that message
    * @return false if the call has no such message
    */
-  public boolean finishBefore(FailedInBatch named, boolean counts) {
+  public boolean finishMessagesBeforeFailedOne(
+      FailedInBatch batchFailure, boolean countsAsAttempt) {
     for (int i = 0; i < size(); i++) {
       InFlightMessage one = messages.get(i);
-      if (named.isFailedMessage(one.message.id(), one.message.origin().position())) {
-        one.attempts.recordFailureInBatch(counts ? named.failure() : null);
+      if (batchFailure.isFailedMessage(one.message.id(), one.message.origin().position())) {
+        one.attempts.recordFailureInBatch(countsAsAttempt ? batchFailure.failure() : null);
         finishAsHandled(messages.subList(0, i));
         return true;
       }
@@ -133,7 +134,7 @@ public final class Call {
   }
 
   private void finishAsHandled(List<InFlightMessage> handled) {
-    firstMessage.lane.prolongWork();
+    firstMessage.lane.beginWorkEvenIfClosed();
     try {
       handled.forEach(message -> message.finish(Ending.HANDLED));
     } finally {

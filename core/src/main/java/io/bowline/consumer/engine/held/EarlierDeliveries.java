@@ -18,7 +18,7 @@ public final class EarlierDeliveries {
   static final int MAX_ENTRIES = 10_000;
 
   private final Set<String> handledIdentities = Collections.newSetFromMap(new Recent<>());
-  private final Map<String, Integer> unseenDeliveriesByNativeId = new Recent<>();
+  private final Map<String, Integer> deliveriesWithoutCallByNativeId = new Recent<>();
 
   /** Avoids all lookups until a lane is lost. */
   private volatile boolean empty = true;
@@ -39,9 +39,9 @@ public final class EarlierDeliveries {
   }
 
   /** Remembers that the lane of a message was lost before its handler was called. */
-  synchronized void rememberUnseen(InFlightMessage inFlight) {
-    unseenDeliveriesByNativeId.put(
-        inFlight.delivery.nativeId(), inFlight.attempts.unseenDeliveries() + 1);
+  synchronized void rememberDeliveryWithoutCall(InFlightMessage inFlight) {
+    deliveriesWithoutCallByNativeId.put(
+        inFlight.delivery.nativeId(), inFlight.attempts.deliveriesWithoutCall() + 1);
     empty = false;
   }
 
@@ -67,12 +67,12 @@ public final class EarlierDeliveries {
   }
 
   /** How many deliveries of this message never reached the handler; removes the entry. */
-  public int takeUnseenDeliveryCount(Delivery delivery) {
+  public int takeDeliveriesWithoutCall(Delivery delivery) {
     if (empty || delivery.attempt() < 2) {
       return 0;
     }
     synchronized (this) {
-      Integer deliveries = unseenDeliveriesByNativeId.remove(delivery.nativeId());
+      Integer deliveries = deliveriesWithoutCallByNativeId.remove(delivery.nativeId());
       return deliveries == null ? 0 : deliveries;
     }
   }

@@ -52,15 +52,16 @@ public final class FinishedMessages {
   /**
    * Waits until this many can be taken, at most this long, and takes what there is.
    *
-   * @param enough at least 1
+   * @param minCount at least 1
    */
-  public @Nullable InFlightMessage awaitAndTakeAll(Machine machine, int enough, Duration longest) {
+  public @Nullable InFlightMessage awaitAndTakeAll(
+      Machine machine, int minCount, Duration timeout) {
     wakeSignal.clear();
-    awaitedCount = enough;
+    awaitedCount = minCount;
     try {
       InFlightMessage last = lastFinished.get();
-      if (last == null || last.finishedListLength < enough) {
-        machine.poll(wakeSignal, longest);
+      if (last == null || last.finishedListLength < minCount) {
+        machine.poll(wakeSignal, timeout);
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

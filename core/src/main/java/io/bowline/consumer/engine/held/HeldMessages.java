@@ -21,11 +21,11 @@ public final class HeldMessages {
   private final int overheadBytesPerMessage;
   private final Function<Integer, LaneMessages> laneFactory;
   private final Map<Integer, LaneMessages> lanes = new HashMap<>();
-  private final List<InFlightMessage> runningOfRemovedLanes = new ArrayList<>();
+  private final List<InFlightMessage> runningMessagesOfRemovedLanes = new ArrayList<>();
   private int messageCount;
-  private int awaitingSaveCount;
+  private int awaitingGapStoreCount;
   private long bytes;
-  private int largestRecentBytes = INITIAL_SIZE_ESTIMATE_BYTES;
+  private int largestRecentMessageBytes = INITIAL_SIZE_ESTIMATE_BYTES;
 
   public HeldMessages() {
     this(new EarlierDeliveries(), "", false, 0);
@@ -56,15 +56,15 @@ public final class HeldMessages {
   }
 
   /** Removes lanes: their messages no longer count, and no more of them are started. */
-  public List<LaneMessages> removeLanes(Collection<Integer> gone) {
+  public List<LaneMessages> removeLanes(Collection<Integer> laneNumbers) {
     List<LaneMessages> removed = new ArrayList<>();
-    for (Integer lane : List.copyOf(gone)) {
+    for (Integer lane : List.copyOf(laneNumbers)) {
       LaneMessages ended = lanes.remove(lane);
       if (ended != null) {
         ended.close();
         unlinkMessages(ended);
         messageCount -= ended.messageCount;
-        awaitingSaveCount -= ended.awaitingSaveCount;
+        awaitingGapStoreCount -= ended.awaitingGapStoreCount;
         bytes -= ended.bytes;
         removed.add(ended);
       }
@@ -76,19 +76,20 @@ public final class HeldMessages {
   private void unlinkMessages(LaneMessages lane) {
     for (InFlightMessage inFlight = lane.oldest(); inFlight != null; inFlight = lane.oldest()) {
       lane.remove(inFlight);
-      if (inFlight.callTransitions() == 0 && !inFlight.isControlRecord()) {
-        earlierDeliveries.rememberUnseen(inFlight);
+      if (inFlight.callStartAndEndCount() == 0 && !inFlight.isControlRecord()) {
+        earlierDeliveries.rememberDeliveryWithoutCall(inFlight);
       }
-      if (inFlight.isRunning() && runningOfRemovedLanes.size() < MAX_RUNNING_OF_REMOVED_LANES) {
-        runningOfRemovedLanes.add(inFlight);
+      if (inFlight.isRunning()
+          && runningMessagesOfRemovedLanes.size() < MAX_RUNNING_OF_REMOVED_LANES) {
+        runningMessagesOfRemovedLanes.add(inFlight);
       }
     }
   }
 
   /** Messages whose handlers were running when their lanes were removed, since the last call. */
   public List<InFlightMessage> takeRunningOfRemovedLanes() {
-    List<InFlightMessage> taken = List.copyOf(runningOfRemovedLanes);
-    runningOfRemovedLanes.clear();
+    List<InFlightMessage> taken = List.copyOf(runningMessagesOfRemovedLanes);
+    runningMessagesOfRemovedLanes.clear();
     return taken;
   }
 
@@ -123,8 +124,9 @@ public final class HeldMessages {
   public void addArrived(InFlightMessage inFlight) {
     int size = Math.max(0, inFlight.delivery.size()) + overheadBytesPerMessage;
     inFlight.sizeBytes = size;
-    largestRecentBytes = decayingMaximum(largestRecentBytes, size);
-    inFlight.lane.largestRecentBytes = decayingMaximum(inFlight.lane.largestRecentBytes, size);
+    largestRecentMessageBytes = decayingMaximum(largestRecentMessageBytes, size);
+    inFlight.lane.largestRecentMessageBytes =
+        decayingMaximum(inFlight.lane.largestRecentMessageBytes, size);
     inFlight.lane.add(inFlight);
     inFlight.lane.messageCount++;
     inFlight.lane.bytes += size;
@@ -136,29 +138,29 @@ public final class HeldMessages {
    * Updates the size of the largest recent message. It decays, so that a large message is forgotten
    * within some hundred smaller ones.
    */
-  private static int decayingMaximum(int before, int size) {
-    return Math.max(Math.max(1, size), before - before / 64);
+  private static int decayingMaximum(int previousMaxBytes, int size) {
+    return Math.max(Math.max(1, size), previousMaxBytes - previousMaxBytes / 64);
   }
 
   /** A message is finished, and stays until the gap store has saved that. */
-  public void markAwaitingSave(InFlightMessage inFlight) {
+  public void countAsAwaitingGapStore(InFlightMessage inFlight) {
     if (lanes.get(inFlight.lane.lane) == inFlight.lane) {
-      inFlight.lane.awaitingSaveCount++;
-      awaitingSaveCount++;
+      inFlight.lane.awaitingGapStoreCount++;
+      awaitingGapStoreCount++;
     }
   }
 
   /** The lanes with finished messages that wait for the gap store. */
-  public List<Integer> unsavedLanes() {
+  public List<Integer> lanesAwaitingGapStore() {
     return allLanes().stream()
-        .filter(lane -> lane.awaitingSaveCount > 0)
+        .filter(lane -> lane.awaitingGapStoreCount > 0)
         .map(lane -> lane.lane)
         .toList();
   }
 
   /** The messages that are still work for handlers. */
   public int unfinishedCount() {
-    return messageCount - awaitingSaveCount;
+    return messageCount - awaitingGapStoreCount;
   }
 
   public void removeSettled(InFlightMessage inFlight) {
@@ -168,9 +170,9 @@ public final class HeldMessages {
       inFlight.lane.messageCount--;
       inFlight.lane.bytes -= size;
       messageCount--;
-      if (inFlight.lane.awaitingSaveCount > 0) {
-        inFlight.lane.awaitingSaveCount--;
-        awaitingSaveCount--;
+      if (inFlight.lane.awaitingGapStoreCount > 0) {
+        inFlight.lane.awaitingGapStoreCount--;
+        awaitingGapStoreCount--;
       }
       bytes -= size;
     }
@@ -185,7 +187,7 @@ public final class HeldMessages {
   }
 
   /** The size of the largest recent message of any lane; a guess at first. */
-  int largestRecentBytes() {
-    return largestRecentBytes;
+  int largestRecentMessageBytes() {
+    return largestRecentMessageBytes;
   }
 }

@@ -14,7 +14,7 @@ public final class InFlightMessage {
   public final Delivery delivery;
   public final LaneMessages lane;
   public final Received message;
-  public final Source source;
+  public final Source deliverySource;
   public final Attempts attempts = new Attempts();
 
   /** Where a message comes from, and so who settles it: a subscription, or a lease of a store. */
@@ -53,7 +53,7 @@ public final class InFlightMessage {
   }
 
   /** Whether the message's queue waits for an answer of the retry store. */
-  public boolean awaitsStore;
+  public boolean awaitsRetryStore;
 
   /** Whether the subscription has accepted the acknowledgement; confined to the polling thread. */
   public boolean acknowledged;
@@ -62,7 +62,7 @@ public final class InFlightMessage {
   public long arrivalNanos;
 
   /** Counts starts and ends of handler calls: odd while one runs. */
-  private volatile int callTransitions;
+  private volatile int callStartAndEndCount;
 
   /**
    * The link in the list of finished messages: to the message finished before this one, or, once
@@ -82,34 +82,37 @@ public final class InFlightMessage {
   int sizeBytes;
   long arrivalNumber;
 
-  public InFlightMessage(Delivery delivery, LaneMessages lane, Received message, Source source) {
+  public InFlightMessage(
+      Delivery delivery, LaneMessages lane, Received message, Source deliverySource) {
     this.delivery = delivery;
     this.lane = lane;
     this.message = message;
-    this.source = source;
+    this.deliverySource = deliverySource;
   }
 
   /** Records that a call of the handler starts or ends for this message. */
   public void toggleRunning() {
-    int next = callTransitions + 1; // only one thread at a time works on a message
-    callTransitions = next;
+    int next = callStartAndEndCount + 1; // only one thread at a time works on a message
+    callStartAndEndCount = next;
   }
 
-  public int callTransitions() {
-    return callTransitions;
+  public int callStartAndEndCount() {
+    return callStartAndEndCount;
   }
 
   /**
    * Whether the message has failed or was deferred, and is not done, so that its key waits for it.
    */
   public boolean isFailing() {
-    return (attempts.failedCalls() > 0 || attempts.deferrals() > 0 || attempts.awaitsDeadLetter())
+    return (attempts.failedCalls() > 0
+            || attempts.consecutiveDeferrals() > 0
+            || attempts.awaitsDeadLetterResend())
         && !isDone();
   }
 
   /** Whether the handler is running for this message. */
   public boolean isRunning() {
-    return callTransitions % 2 != 0;
+    return callStartAndEndCount % 2 != 0;
   }
 
   /** Starts work on the message; false if its lane is no longer assigned. */
@@ -139,11 +142,11 @@ public final class InFlightMessage {
   }
 
   /** Reports to the message's source that nothing more is to be done with it. */
-  public void finish(Ending how) {
+  public void finish(Ending outcome) {
     if (ending == null) {
-      ending = how;
+      ending = outcome;
       try {
-        source.onFinished(this);
+        deliverySource.onFinished(this);
       } catch (Throwable unreported) {
         ending = null; // so that the message is worked on again
         throw unreported;
@@ -165,12 +168,12 @@ public final class InFlightMessage {
    * The message for the next call of the handler, with the attempts that the broker and this
    * consumer have counted.
    */
-  public Received atNextAttempt() {
+  public Received messageForNextAttempt() {
     return message.atAttempt(attempts.nextAttemptNumber(delivery.attempt()));
   }
 
   /** The message at the attempt that failed last. */
-  public Received atLastAttempt() {
+  public Received messageAtLastAttempt() {
     return message.atAttempt(attempts.lastAttemptNumber(delivery.attempt()));
   }
 
@@ -223,6 +226,6 @@ public final class InFlightMessage {
    * message needs no order.
    */
   @Nullable String queueKey() {
-    return lane.sharedQueueKey != null ? lane.sharedQueueKey : delivery.orderKey();
+    return lane.laneWideQueueKey != null ? lane.laneWideQueueKey : delivery.orderKey();
   }
 }

@@ -30,25 +30,25 @@ public final class KeyQueue {
    * The number of the first pause since all messages were deferred, whose timer retries them; 0 if
    * there was none.
    */
-  private int retryPauseNumber;
+  private int deferredRetryPauseNumber;
 
   /** Whether the timer for the deferred messages expired while new arrivals were processed. */
-  private boolean retryDue;
+  private boolean isDeferredRetryDue;
 
   /** How many messages the queue had when its owning thread last took one; only for that thread. */
-  public int length;
+  public int lengthAtLastTake;
 
   /** Whether the last call for this key failed; written by its owner, as is the next field. */
   private boolean lastCallFailed;
 
   /** Whether the queue's present run counts against the share of handlers for failing keys. */
-  public boolean takenAsFailing;
+  public boolean usesFailingKeySlot;
 
   /**
    * The queue's place in the wait queue of the gate, which it keeps until it is admitted; 0 if it
    * has none.
    */
-  public long placeAtGate;
+  public long gateWaitPosition;
 
   /**
    * Whether many later messages of the lane were acknowledged before this queue's first one, when
@@ -60,7 +60,7 @@ public final class KeyQueue {
    * The lane in which this queue runs before the others to catch up; null if it does not. Only for
    * its owning thread.
    */
-  private @Nullable LaneMessages catchUpLane;
+  private @Nullable LaneMessages prioritizedInLane;
 
   /**
    * The lane of the queue's newest message, with which the queue is scheduled. Any thread may read
@@ -87,20 +87,20 @@ public final class KeyQueue {
     return lastCallFailed;
   }
 
-  /** Counts this queue among the keys that go first in this lane, until {@link #endCatchingUp}. */
-  void beginCatchingUp(LaneMessages in) {
-    catchUpLane = in;
-    in.catchingUpKeyCount.incrementAndGet();
+  /** Counts this queue among the keys that go first in this lane, until {@link #endPriority}. */
+  void beginPriority(LaneMessages priorityLane) {
+    prioritizedInLane = priorityLane;
+    priorityLane.prioritizedKeyCount.incrementAndGet();
   }
 
-  boolean isCatchingUp() {
-    return catchUpLane != null;
+  boolean isPrioritized() {
+    return prioritizedInLane != null;
   }
 
-  void endCatchingUp() {
-    if (catchUpLane != null) {
-      catchUpLane.catchingUpKeyCount.decrementAndGet();
-      catchUpLane = null;
+  void endPriority() {
+    if (prioritizedInLane != null) {
+      prioritizedInLane.prioritizedKeyCount.decrementAndGet();
+      prioritizedInLane = null;
     }
   }
 
@@ -156,7 +156,7 @@ public final class KeyQueue {
     if (!allMessagesDeferred) {
       return false;
     }
-    if (retryDue) {
+    if (isDeferredRetryDue) {
       clearDeferrals();
       return true;
     }
@@ -173,10 +173,10 @@ public final class KeyQueue {
   }
 
   /** Returns the number of the pause that begins. */
-  int pause() {
+  int beginNumberedPause() {
     pauseCount++;
-    if (allMessagesDeferred && retryPauseNumber == 0) {
-      retryPauseNumber = pauseCount;
+    if (allMessagesDeferred && deferredRetryPauseNumber == 0) {
+      deferredRetryPauseNumber = pauseCount;
     }
     return pauseCount;
   }
@@ -186,14 +186,14 @@ public final class KeyQueue {
    *
    * @return whether the queue must run now
    */
-  boolean resume(int pause) {
-    boolean retries = pause == retryPauseNumber;
-    if (paused && (pause == pauseCount || (retries && allMessagesDeferred))) {
+  boolean resume(int pauseNumber) {
+    boolean retries = pauseNumber == deferredRetryPauseNumber;
+    if (paused && (pauseNumber == pauseCount || (retries && allMessagesDeferred))) {
       paused = false;
       clearDeferrals();
       return true;
     }
-    retryDue |= retries;
+    isDeferredRetryDue |= retries;
     return false;
   }
 
@@ -202,8 +202,8 @@ public final class KeyQueue {
     if (hasDeferredMessages) {
       hasDeferredMessages = false;
       allMessagesDeferred = false;
-      retryPauseNumber = 0;
-      retryDue = false;
+      deferredRetryPauseNumber = 0;
+      isDeferredRetryDue = false;
       messages.forEach(inFlight -> inFlight.outOfTurn = false);
     }
   }

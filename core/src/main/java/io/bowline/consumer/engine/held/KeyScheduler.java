@@ -97,10 +97,10 @@ public final class KeyScheduler {
   /**
    * A queue of these messages that no later one joins.
    *
-   * @param turns the lane in whose turns it runs
+   * @param schedulingLane the lane in whose turns it runs
    */
-  public KeyQueue createDetachedQueue(List<InFlightMessage> messages, LaneMessages turns) {
-    KeyQueue queue = new KeyQueue(null, turns);
+  public KeyQueue createDetachedQueue(List<InFlightMessage> messages, LaneMessages schedulingLane) {
+    KeyQueue queue = new KeyQueue(null, schedulingLane);
     queue.messages.addAll(messages);
     return queue;
   }
@@ -109,15 +109,15 @@ public final class KeyScheduler {
    * The first messages of a queue that came by the lane of its front; they stay in it. The front is
    * included whatever the limits.
    */
-  public List<InFlightMessage> peekFirstMessages(KeyQueue queue, int most, long bytes) {
+  public List<InFlightMessage> peekFirstMessages(KeyQueue queue, int maxMessages, long maxBytes) {
     lock.lock();
     try {
       List<InFlightMessage> first = new ArrayList<>();
-      long left = bytes;
+      long left = maxBytes;
       for (InFlightMessage inFlight : queue.messages) {
         left -= inFlight.sizeBytes;
         if (!first.isEmpty()
-            && (first.size() >= most || left < 0 || inFlight.lane != first.get(0).lane)) {
+            && (first.size() >= maxMessages || left < 0 || inFlight.lane != first.get(0).lane)) {
           break;
         }
         first.add(inFlight);
@@ -136,22 +136,22 @@ public final class KeyScheduler {
     lock.lock();
     try {
       queue.paused = true;
-      queue.endCatchingUp();
+      queue.endPriority();
       if (queue.isPausedOnRevokedMessage() || queue.tryContinueWithoutPause()) {
         queue.paused = false;
         return OptionalInt.empty();
       }
-      return OptionalInt.of(queue.pause());
+      return OptionalInt.of(queue.beginNumberedPause());
     } finally {
       lock.unlock();
     }
   }
 
   /** Ends this pause; false if the queue has run for another reason meanwhile. */
-  public boolean resume(KeyQueue queue, int pause) {
+  public boolean resume(KeyQueue queue, int pauseNumber) {
     lock.lock();
     try {
-      return queue.resume(pause);
+      return queue.resume(pauseNumber);
     } finally {
       lock.unlock();
     }
@@ -176,7 +176,7 @@ public final class KeyScheduler {
   public @Nullable InFlightMessage front(KeyQueue queue) {
     lock.lock();
     try {
-      return frontOf(queue);
+      return peekFrontAndUpdateQueue(queue);
     } finally {
       lock.unlock();
     }
@@ -193,18 +193,18 @@ public final class KeyScheduler {
         queue.messages.remove();
       } while (!queue.messages.isEmpty() && queue.messages.element().isDone());
       queue.clearDeferrals();
-      return frontOf(queue);
+      return peekFrontAndUpdateQueue(queue);
     } finally {
       lock.unlock();
     }
   }
 
-  private @Nullable InFlightMessage frontOf(KeyQueue queue) {
+  private @Nullable InFlightMessage peekFrontAndUpdateQueue(KeyQueue queue) {
     InFlightMessage front = queue.messages.peek();
-    queue.length = queue.messages.size();
+    queue.lengthAtLastTake = queue.messages.size();
     queue.frontWasOvertaken = front != null && front.lane.hasOvertaken(front);
     if (front == null) {
-      queue.endCatchingUp();
+      queue.endPriority();
     }
     if (front == null && queue.key != null) {
       queuesByKey.remove(queue.key);

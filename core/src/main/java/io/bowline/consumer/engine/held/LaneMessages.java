@@ -24,7 +24,7 @@ public final class LaneMessages {
    * The key of the one queue that all messages of the lane share; null unless the lane is ordered
    * as a whole.
    */
-  final @Nullable String sharedQueueKey;
+  final @Nullable String laneWideQueueKey;
 
   /**
    * How many messages have arrived and are not acknowledged. Like {@code bytes}, it is confined to
@@ -35,7 +35,7 @@ public final class LaneMessages {
   long bytes;
 
   /** How many held messages are finished, and wait for the gap store. */
-  int awaitingSaveCount;
+  int awaitingGapStoreCount;
 
   private @Nullable InFlightMessage oldest;
   private @Nullable InFlightMessage newest;
@@ -48,25 +48,28 @@ public final class LaneMessages {
   public final Deque<KeyQueue> readyQueues = new ArrayDeque<>();
 
   /** The waiting queues of keys whose last call failed; guarded like {@link #readyQueues}. */
-  public final Deque<KeyQueue> readyAfterFailure = new ArrayDeque<>(1);
+  public final Deque<KeyQueue> readyFailingQueues = new ArrayDeque<>(1);
 
   /** How many queues are {@link #readyQueues}. */
   public final AtomicInteger readyQueueCount = new AtomicInteger();
 
-  /** How many keys of the lane {@linkplain KeyQueue#beginCatchingUp catch up}. */
-  final AtomicInteger catchingUpKeyCount = new AtomicInteger();
+  /**
+   * How many keys of the lane are {@linkplain KeyQueue#beginPriority scheduled ahead of the others}
+   * because they have fallen behind.
+   */
+  final AtomicInteger prioritizedKeyCount = new AtomicInteger();
 
   /**
-   * How often keys that catch up have gone first since another key ran; guarded like {@link
+   * How often prioritized keys have gone first since another key ran; guarded like {@link
    * #readyQueues}.
    */
-  int consecutiveCatchUps;
+  int consecutivePrioritizedRuns;
 
   /** How many queues wait at the gate, without those of failing keys. */
-  public final AtomicInteger gatedKeys = new AtomicInteger();
+  public final AtomicInteger keyCountAtGate = new AtomicInteger();
 
   /** The size of the lane's largest recent message; 0 before the first one. */
-  int largestRecentBytes;
+  int largestRecentMessageBytes;
 
   /**
    * How many more messages the lane may take; set by {@link LaneRooms}, as are the next two fields.
@@ -76,7 +79,7 @@ public final class LaneMessages {
   /**
    * Whether the lane's share of the memory was used up at some time since the last check of health.
    */
-  public boolean wasFull;
+  public boolean wasFullSinceHealthCheck;
 
   /** Whether the lane had no room at some time since this flag was last reset. */
   boolean wasPaused;
@@ -101,14 +104,15 @@ public final class LaneMessages {
   /**
    * Creates a lane without messages.
    *
-   * @param ordered whether its messages are handled one after another, whatever their keys
+   * @param orderPerLane whether its messages are handled one after another, whatever their keys
    */
-  public LaneMessages(int lane, String group, boolean ordered) {
-    this(lane, group, ordered, null);
+  public LaneMessages(int lane, String group, boolean orderPerLane) {
+    this(lane, group, orderPerLane, null);
   }
 
-  private LaneMessages(int lane, String group, boolean ordered, @Nullable LaneMessages wholeLane) {
-    this.sharedQueueKey = ordered ? "lane " + lane : null;
+  private LaneMessages(
+      int lane, String group, boolean orderPerLane, @Nullable LaneMessages wholeLane) {
+    this.laneWideQueueKey = orderPerLane ? "lane " + lane : null;
     this.lane = lane;
     this.group = group;
     this.wholeLane = wholeLane;
@@ -184,7 +188,7 @@ public final class LaneMessages {
   }
 
   /** Prolongs work that has begun until one more {@link #endWork}, also if the lane is closed. */
-  void prolongWork() {
+  void beginWorkEvenIfClosed() {
     addToRunningCount(1);
   }
 
@@ -227,8 +231,8 @@ public final class LaneMessages {
    * How many of its keys wait for a handler or at the gate. Failing keys are no work that others
    * should wait behind, and are not counted.
    */
-  public int waitingKeys() {
-    return readyQueueCount.get() + gatedKeys.get();
+  public int waitingKeyCount() {
+    return readyQueueCount.get() + keyCountAtGate.get();
   }
 
   /** How many messages have arrived. */

@@ -24,7 +24,7 @@ public final class LaneRooms implements IntUnaryOperator {
   private final int maxMessages;
 
   private final int concurrency;
-  private final int readAhead;
+  private final int readAheadMessages;
   private final MemoryShares messageShares;
 
   /** All lanes as one, for a transport that cannot pause a lane alone. */
@@ -39,28 +39,32 @@ public final class LaneRooms implements IntUnaryOperator {
   private long effectiveMaxBytes;
 
   private MemoryShares byteShares;
-  private int busyLanes;
+  private int busyLaneCount;
   private int runningCalls;
-  private int totalRoom;
+  private int totalFreeMessageSlots;
   private int lanesWithRoom;
-  private int messagesUntilRoom;
+  private int messagesToFinishBeforeResume;
   private boolean pausedLaneRanEmpty;
-  private boolean readsAheadForProbe;
+  private boolean readsAheadForCircuitProbe;
 
   /**
    * Creates the flow control of one subscription.
    *
-   * @param batch the most messages of one call of the handler
+   * @param maxBatchSize the most messages of one call of the handler
    */
   public LaneRooms(
-      HeldMessages heldMessages, int maxMessages, long maxBytes, int concurrency, int batch) {
+      HeldMessages heldMessages,
+      int maxMessages,
+      long maxBytes,
+      int concurrency,
+      int maxBatchSize) {
     this.heldMessages = heldMessages;
     this.maxMessages = maxMessages;
     this.maxBytes = maxBytes;
     this.effectiveMaxBytes = maxBytes;
     this.concurrency = concurrency;
-    this.readAhead =
-        (int) Math.min(maxMessages, Math.max(READ_AHEAD_MESSAGES, 2L * concurrency * batch));
+    this.readAheadMessages =
+        (int) Math.min(maxMessages, Math.max(READ_AHEAD_MESSAGES, 2L * concurrency * maxBatchSize));
     this.messageShares = new MemoryShares(maxMessages);
     this.byteShares = new MemoryShares(maxBytes);
   }
@@ -69,86 +73,86 @@ public final class LaneRooms implements IntUnaryOperator {
    * Changes the limit of bytes, from the next update on. What stalled lanes hold beyond a lower
    * limit cannot be taken back, and must not cost the other lanes their reserves.
    */
-  public void limitBytes(long most) {
+  public void limitBytes(long newMaxBytes) {
     effectiveMaxBytes =
-        Math.max(most, Math.min(effectiveMaxBytes, heldMessages.bytes() + most / 2));
-    if (most != maxBytes) {
-      maxBytes = most;
-      byteShares = new MemoryShares(most);
+        Math.max(newMaxBytes, Math.min(effectiveMaxBytes, heldMessages.bytes() + newMaxBytes / 2));
+    if (newMaxBytes != maxBytes) {
+      maxBytes = newMaxBytes;
+      byteShares = new MemoryShares(newMaxBytes);
     }
   }
 
   /** Sets whether lanes read as far as they may, because an open circuit needs a good message. */
-  public void setReadAheadForProbe(boolean on) {
-    readsAheadForProbe = on;
+  public void setReadAheadForProbe(boolean enabled) {
+    readsAheadForCircuitProbe = enabled;
   }
 
   /**
    * Decides for the next poll, and returns how many messages it may return in all.
    *
-   * @param lanes the lanes of the topic; 0 if they cannot be paused alone
+   * @param topicLaneCount the lanes of the topic; 0 if they cannot be paused alone
    */
-  public int recomputeRooms(int lanes) {
+  public int recomputePollCapacity(int topicLaneCount) {
     lanesWithRoom = 0;
-    messagesUntilRoom = 0;
+    messagesToFinishBeforeResume = 0;
     pausedLaneRanEmpty = false;
-    if (lanes > 0) {
-      recomputePerLane(Math.max(lanes, heldMessages.allLanes().size()));
+    if (topicLaneCount > 0) {
+      recomputePerLane(Math.max(topicLaneCount, heldMessages.allLanes().size()));
     } else {
       recomputeForCombinedLanes();
     }
-    return Math.min(totalRoom, MAX_POLL_MESSAGES);
+    return Math.min(totalFreeMessageSlots, MAX_POLL_MESSAGES);
   }
 
-  private void recomputePerLane(int lanes) {
-    messageShares.reset(lanes);
-    byteShares.reset(lanes);
-    busyLanes = 0;
+  private void recomputePerLane(int laneCount) {
+    messageShares.reset(laneCount);
+    byteShares.reset(laneCount);
+    busyLaneCount = 0;
     runningCalls = 0;
     long most = 0;
     for (LaneMessages lane : heldMessages.allLanes()) {
       messageShares.addLaneUsage(lane.messageCount);
       byteShares.addLaneUsage(lane.bytes);
       runningCalls += lane.runningCount();
-      busyLanes += lane.runningCount() + lane.waitingKeys() > 0 ? 1 : 0;
+      busyLaneCount += lane.runningCount() + lane.waitingKeyCount() > 0 ? 1 : 0;
       most = Math.max(most, lane.bytes);
     }
     // A lane that has overshot by a poll of very large messages does not stop the others.
-    totalRoom =
+    totalFreeMessageSlots =
         remainingCapacity(
-            heldMessages.bytes() - (lanes == 1 ? 0 : Math.max(0, most - maxBytes / 2)));
+            heldMessages.bytes() - (laneCount == 1 ? 0 : Math.max(0, most - maxBytes / 2)));
     for (LaneMessages lane : heldMessages.allLanes()) {
-      computeLaneRoom(lane, lane.runningCount(), lane.waitingKeys());
+      updateLaneCapacity(lane, lane.runningCount(), lane.waitingKeyCount());
       lanesWithRoom += lane.roomForMessages > 0 ? 1 : 0;
     }
-    computeLaneRoom(laneWithoutArrivals, 0, 0);
-    if (lanesWithRoom == 0 && heldMessages.allLanes().size() == lanes) {
-      totalRoom = 0;
+    updateLaneCapacity(laneWithoutArrivals, 0, 0);
+    if (lanesWithRoom == 0 && heldMessages.allLanes().size() == laneCount) {
+      totalFreeMessageSlots = 0;
     }
   }
 
   private void recomputeForCombinedLanes() {
     messageShares.reset(1);
     byteShares.reset(1);
-    busyLanes = 1;
+    busyLaneCount = 1;
     runningCalls = 0;
     int waiting = 0;
     for (LaneMessages lane : heldMessages.allLanes()) {
       runningCalls += lane.runningCount();
-      waiting += lane.waitingKeys();
+      waiting += lane.waitingKeyCount();
     }
-    allLanesCombined.wasFull = false;
+    allLanesCombined.wasFullSinceHealthCheck = false;
     allLanesCombined.messageCount = heldMessages.messageCount();
     allLanesCombined.bytes = heldMessages.bytes();
-    totalRoom = remainingCapacity(heldMessages.bytes());
-    computeLaneRoom(allLanesCombined, runningCalls, waiting);
-    totalRoom = allLanesCombined.roomForMessages;
-    laneWithoutArrivals.roomForMessages = totalRoom;
-    lanesWithRoom = totalRoom > 0 ? heldMessages.allLanes().size() : 0;
+    totalFreeMessageSlots = remainingCapacity(heldMessages.bytes());
+    updateLaneCapacity(allLanesCombined, runningCalls, waiting);
+    totalFreeMessageSlots = allLanesCombined.roomForMessages;
+    laneWithoutArrivals.roomForMessages = totalFreeMessageSlots;
+    lanesWithRoom = totalFreeMessageSlots > 0 ? heldMessages.allLanes().size() : 0;
     for (LaneMessages lane : heldMessages.allLanes()) {
-      lane.roomForMessages = totalRoom;
-      lane.wasFull |= allLanesCombined.wasFull;
-      lane.wasPaused |= totalRoom == 0;
+      lane.roomForMessages = totalFreeMessageSlots;
+      lane.wasFullSinceHealthCheck |= allLanesCombined.wasFullSinceHealthCheck;
+      lane.wasPaused |= totalFreeMessageSlots == 0;
     }
   }
 
@@ -161,23 +165,29 @@ public final class LaneRooms implements IntUnaryOperator {
     if (heldMessages.messageCount() > 0 && usedBytes >= effectiveMaxBytes) {
       return 0;
     }
-    long byBytes = Math.max(1, (effectiveMaxBytes - usedBytes) / heldMessages.largestRecentBytes());
+    long byBytes =
+        Math.max(1, (effectiveMaxBytes - usedBytes) / heldMessages.largestRecentMessageBytes());
     return (int) Math.max(0, Math.min(maxMessages - heldMessages.messageCount(), byBytes));
   }
 
-  private void computeLaneRoom(LaneMessages lane, int calls, int waiting) {
-    int unfinished = lane.messageCount - lane.awaitingSaveCount;
-    boolean working = calls + waiting > 0;
-    int sharers = busyLanes + (working ? 0 : 1);
+  private void updateLaneCapacity(LaneMessages lane, int runningCallCount, int waitingKeyCount) {
+    int unfinished = lane.messageCount - lane.awaitingGapStoreCount;
+    boolean working = runningCallCount + waitingKeyCount > 0;
+    int sharers = busyLaneCount + (working ? 0 : 1);
     int ahead =
-        Math.min(readAhead, Math.max(MIN_READ_AHEAD_PER_LANE, readAhead / Math.max(1, sharers)));
+        Math.min(
+            readAheadMessages,
+            Math.max(MIN_READ_AHEAD_PER_LANE, readAheadMessages / Math.max(1, sharers)));
     boolean hungry =
-        (lane.sharedQueueKey == null || !working)
-            && (readsAheadForProbe
-                || (2L * waiting * sharers < concurrency
-                    && (runningCalls < concurrency || (long) calls * sharers < concurrency)));
+        (lane.laneWideQueueKey == null || !working)
+            && (readsAheadForCircuitProbe
+                || (2L * waitingKeyCount * sharers < concurrency
+                    && (runningCalls < concurrency
+                        || (long) runningCallCount * sharers < concurrency)));
     long size =
-        lane.largestRecentBytes > 0 ? lane.largestRecentBytes : heldMessages.largestRecentBytes();
+        lane.largestRecentMessageBytes > 0
+            ? lane.largestRecentMessageBytes
+            : heldMessages.largestRecentMessageBytes();
     long atOnce =
         Math.min(
             messageShares.availableInOnePoll(lane.messageCount),
@@ -186,56 +196,61 @@ public final class LaneRooms implements IntUnaryOperator {
         atOnce == 0
             ? 0
             : Math.min(
-                messageShares.availableInTotal(lane.messageCount),
-                byteShares.availableInTotal(lane.bytes) / size);
+                messageShares.totalAvailableToLane(lane.messageCount),
+                byteShares.totalAvailableToLane(lane.bytes) / size);
     // A lane resumes only when it has room for a good part of what it may hold, so that a full
     // lane gets batches.
     long worth = Math.max(1, Math.min(ahead, lane.messageCount + free) / (hungry ? 16 : 4));
     // One lane may take what the others leave of the read-ahead: brokers deliver lanes in batches.
     long wanted =
-        Math.max(hungry ? ahead : ahead - unfinished, readAhead - heldMessages.unfinishedCount());
+        Math.max(
+            hungry ? ahead : ahead - unfinished,
+            readAheadMessages - heldMessages.unfinishedCount());
     long room = 0;
-    if (totalRoom > 0 && Math.min(free, wanted) >= worth) {
+    if (totalFreeMessageSlots > 0 && Math.min(free, wanted) >= worth) {
       room = Math.min(wanted, atOnce);
-    } else if (totalRoom > 0 && needsOneMore(lane, calls + waiting)) {
+    } else if (totalFreeMessageSlots > 0
+        && mayExceedShareByOne(lane, runningCallCount + waitingKeyCount)) {
       room = 1;
     }
     pausedLaneRanEmpty |= lane.roomForMessages == 0 && room > 0 && unfinished == 0;
-    lane.roomForMessages = (int) Math.min(room, totalRoom);
-    lane.wasFull |= room == 0 && (totalRoom == 0 || free < worth);
+    lane.roomForMessages = (int) Math.min(room, totalFreeMessageSlots);
+    lane.wasFullSinceHealthCheck |= room == 0 && (totalFreeMessageSlots == 0 || free < worth);
     if (room == 0) {
       lane.wasPaused = true;
-      messagesUntilRoom += working ? (int) Math.max(1, worth - Math.min(free, wanted)) : 0;
+      messagesToFinishBeforeResume +=
+          working ? (int) Math.max(1, worth - Math.min(free, wanted)) : 0;
     }
   }
 
   /**
    * Where a share is too small for the handlers, a lane may exceed it by messages that run at once.
    */
-  private boolean needsOneMore(LaneMessages lane, int keys) {
-    return lane.messageCount == 0 || (lane.messageCount <= keys && lane.messageCount < concurrency);
+  private boolean mayExceedShareByOne(LaneMessages lane, int activeKeyCount) {
+    return lane.messageCount == 0
+        || (lane.messageCount <= activeKeyCount && lane.messageCount < concurrency);
   }
 
   /** How many more messages this lane may take. */
   @Override
   public int applyAsInt(int lane) {
     LaneMessages known = heldMessages.findLane(lane);
-    return known == null || known.largestRecentBytes == 0
+    return known == null || known.largestRecentMessageBytes == 0
         ? laneWithoutArrivals.roomForMessages
         : known.roomForMessages;
   }
 
   /** Whether no lane has room, of those that have delivered and of this many assigned ones. */
-  public boolean areAllPaused(int assigned) {
-    return totalRoom == 0
+  public boolean areAllPaused(int assignedLaneCount) {
+    return totalFreeMessageSlots == 0
         || (lanesWithRoom == 0
             && heldMessages.messageCount() > 0
-            && heldMessages.allLanes().size() >= assigned);
+            && heldMessages.allLanes().size() >= assignedLaneCount);
   }
 
   /** Whether a lane is paused while its handlers work, so that it will soon have room. */
   public boolean hasBusyPausedLane() {
-    return messagesUntilRoom > 0;
+    return messagesToFinishBeforeResume > 0;
   }
 
   /** Whether the handlers of a paused lane have finished everything before it was resumed. */
@@ -244,12 +259,12 @@ public final class LaneRooms implements IntUnaryOperator {
   }
 
   /** About how many messages must be finished before paused lanes have room; at least 1. */
-  public int messagesUntilRoom() {
-    return Math.max(1, Math.min(messagesUntilRoom, readAhead / 4));
+  public int messagesToFinishBeforeResume() {
+    return Math.max(1, Math.min(messagesToFinishBeforeResume, readAheadMessages / 4));
   }
 
   /** Whether a lane has had room all the time since this was last asked about it. */
-  public boolean takeStayedUnpaused(int lane) {
+  public boolean getAndResetStayedUnpaused(int lane) {
     LaneMessages known = heldMessages.findLane(lane);
     if (known == null) {
       return true;

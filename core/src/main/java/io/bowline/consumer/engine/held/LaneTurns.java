@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LaneTurns {
   /** The lanes with waiting queues, the next one first. */
-  private final Deque<LaneMessages> lanes = new ArrayDeque<>();
+  private final Deque<LaneMessages> lanesInRoundRobinOrder = new ArrayDeque<>();
 
   private final Function<LaneMessages, Deque<KeyQueue>> waitingQueuesOfLane;
   private final int concurrency;
@@ -29,13 +29,13 @@ final class LaneTurns {
   }
 
   boolean isEmpty() {
-    return lanes.isEmpty();
+    return lanesInRoundRobinOrder.isEmpty();
   }
 
   void add(KeyQueue queue, LaneMessages lane) {
     Deque<KeyQueue> queues = waitingQueuesOfLane.apply(lane);
     if (queues.isEmpty()) {
-      lanes.add(lane);
+      lanesInRoundRobinOrder.add(lane);
     }
     queues.add(queue);
     lane.readyQueueCount.setRelease(lane.readyQueues.size());
@@ -46,7 +46,7 @@ final class LaneTurns {
     Deque<KeyQueue> queues = waitingQueuesOfLane.apply(lane);
     KeyQueue queue = queues.poll();
     if (queue != null && queues.isEmpty()) {
-      lanes.remove(lane);
+      lanesInRoundRobinOrder.remove(lane);
     }
     lane.readyQueueCount.setRelease(lane.readyQueues.size());
     return queue;
@@ -56,25 +56,25 @@ final class LaneTurns {
   void addFirst(KeyQueue queue, LaneMessages lane) {
     Deque<KeyQueue> queues = waitingQueuesOfLane.apply(lane);
     if (queues.isEmpty()) {
-      lanes.add(lane);
+      lanesInRoundRobinOrder.add(lane);
     }
     queues.addFirst(queue);
     lane.readyQueueCount.setRelease(lane.readyQueues.size());
   }
 
   KeyQueue removeNextQueue() {
-    int count = lanes.size();
+    int count = lanesInRoundRobinOrder.size();
     for (int i = 1;
-        i < count && (long) lanes.element().runningCount() * count >= concurrency;
+        i < count && (long) lanesInRoundRobinOrder.element().runningCount() * count >= concurrency;
         i++) {
-      lanes.add(lanes.remove());
+      lanesInRoundRobinOrder.add(lanesInRoundRobinOrder.remove());
     }
-    LaneMessages lane = lanes.remove();
+    LaneMessages lane = lanesInRoundRobinOrder.remove();
     Deque<KeyQueue> queues = waitingQueuesOfLane.apply(lane);
     KeyQueue queue = queues.remove();
     lane.readyQueueCount.setRelease(lane.readyQueues.size());
     if (!queues.isEmpty()) {
-      lanes.add(lane);
+      lanesInRoundRobinOrder.add(lane);
     }
     return queue;
   }

@@ -27,26 +27,27 @@ final class MemoryShares {
   }
 
   /** Counts what a lane holds. */
-  void addLaneUsage(long held) {
-    remainingPool -= Math.max(0, held - reservePerLane);
-    nonEmptyLaneCount += held > 0 ? 1 : 0;
+  void addLaneUsage(long laneUsage) {
+    remainingPool -= Math.max(0, laneUsage - reservePerLane);
+    nonEmptyLaneCount += laneUsage > 0 ? 1 : 0;
   }
 
   /** How much more a lane that holds this much may have in the end, if no other takes any. */
-  long availableInTotal(long held) {
-    return Math.max(0, reservePerLane - held) + borrowableFromPool(held);
+  long totalAvailableToLane(long laneUsage) {
+    return Math.max(0, reservePerLane - laneUsage) + borrowableFromPool(laneUsage);
   }
 
   /**
    * How much more a lane that holds this much may take in one poll, in which all lanes may take
    * their part at once.
    */
-  long availableInOnePoll(long held) {
-    return Math.max(0, reservePerLane - held)
-        + borrowableFromPool(held) / Math.max(1, held > 0 ? nonEmptyLaneCount : laneCount);
+  long availableInOnePoll(long laneUsage) {
+    return Math.max(0, reservePerLane - laneUsage)
+        + borrowableFromPool(laneUsage)
+            / Math.max(1, laneUsage > 0 ? nonEmptyLaneCount : laneCount);
   }
 
-  private long borrowableFromPool(long held) {
-    return Math.max(0, remainingPool - Math.max(0, held - reservePerLane)) / 2;
+  private long borrowableFromPool(long laneUsage) {
+    return Math.max(0, remainingPool - Math.max(0, laneUsage - reservePerLane)) / 2;
   }
 }

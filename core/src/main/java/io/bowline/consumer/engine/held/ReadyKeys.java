@@ -23,7 +23,7 @@ public final class ReadyKeys {
   private Runnable wakeAction = () -> {};
   private int freeCallSlots;
   private int runningFailingKeys;
-  private boolean failingIsNext;
+  private boolean takesFailingQueueNext;
   private boolean wakeUpPending;
   private volatile boolean anyQueueWaiting;
 
@@ -35,7 +35,7 @@ public final class ReadyKeys {
    */
   public ReadyKeys(int concurrency, boolean enforcesConcurrency) {
     this.healthyQueues = new LaneTurns(lane -> lane.readyQueues, concurrency);
-    this.failingQueues = new LaneTurns(lane -> lane.readyAfterFailure, concurrency);
+    this.failingQueues = new LaneTurns(lane -> lane.readyFailingQueues, concurrency);
     this.maxRunningFailingKeys = Math.max(1, (int) (concurrency * 3L / 4));
     this.enforcesConcurrency = enforcesConcurrency;
     this.freeCallSlots = concurrency;
@@ -47,8 +47,8 @@ public final class ReadyKeys {
   }
 
   /**
-   * Adds queues, each behind the others of its lane unless it {@linkplain #mayGoFirst may go
-   * first}.
+   * Adds queues, each behind the others of its lane unless it {@linkplain #canPrioritizeAnotherKey
+   * may go first}.
    */
   public void add(List<KeyQueue> queues) {
     lock.lock();
@@ -61,10 +61,10 @@ public final class ReadyKeys {
 
   private void enqueueInLane(KeyQueue queue) {
     LaneMessages lane = queue.lane;
-    queue.endCatchingUp();
-    if (queue.frontWasOvertaken && !queue.isFailing() && mayGoFirst(lane)) {
-      queue.beginCatchingUp(lane);
-      lane.consecutiveCatchUps++;
+    queue.endPriority();
+    if (queue.frontWasOvertaken && !queue.isFailing() && canPrioritizeAnotherKey(lane)) {
+      queue.beginPriority(lane);
+      lane.consecutivePrioritizedRuns++;
       healthyQueues.addFirst(queue, lane);
     } else {
       (queue.isFailing() ? failingQueues : healthyQueues).add(queue, lane);
@@ -81,32 +81,33 @@ public final class ReadyKeys {
    * running calls, and only while its other keys get turns too, which they do not if those calls
    * hang.
    */
-  private static boolean mayGoFirst(LaneMessages lane) {
+  private static boolean canPrioritizeAnotherKey(LaneMessages lane) {
     int otherCalls = lane.runningCount();
-    return 2 * lane.catchingUpKeyCount.get() < otherCalls && lane.consecutiveCatchUps <= otherCalls;
+    return 2 * lane.prioritizedKeyCount.get() < otherCalls
+        && lane.consecutivePrioritizedRuns <= otherCalls;
   }
 
   /**
    * The next queue, which then belongs to the caller; null if none may run. Each must be followed
    * by {@link #onQueueRunEnded}.
    *
-   * @param woken whether this is the first call of a thread that was woken
+   * @param wasJustWoken whether this is the first call of a thread that was woken
    */
-  public @Nullable KeyQueue take(boolean woken) {
+  public @Nullable KeyQueue take(boolean wasJustWoken) {
     lock.lock();
     try {
-      wakeUpPending &= !woken;
+      wakeUpPending &= !wasJustWoken;
       if (!canRunAnyQueue()) {
         return null;
       }
-      boolean retries = canRunFailingQueue() && (failingIsNext || healthyQueues.isEmpty());
+      boolean retries = canRunFailingQueue() && (takesFailingQueueNext || healthyQueues.isEmpty());
       KeyQueue queue = (retries ? failingQueues : healthyQueues).removeNextQueue();
-      failingIsNext = !retries;
+      takesFailingQueueNext = !retries;
       runningFailingKeys += retries ? 1 : 0;
-      queue.takenAsFailing = retries;
+      queue.usesFailingKeySlot = retries;
       LaneMessages lane = queue.lane;
-      if (lane.consecutiveCatchUps > 0 && !retries && !queue.isCatchingUp()) {
-        lane.consecutiveCatchUps = 0;
+      if (lane.consecutivePrioritizedRuns > 0 && !retries && !queue.isPrioritized()) {
+        lane.consecutivePrioritizedRuns = 0;
       }
       if (healthyQueues.isEmpty() && failingQueues.isEmpty()) {
         anyQueueWaiting = false;
@@ -121,12 +122,12 @@ public final class ReadyKeys {
   /**
    * The next queue of this lane, to share a turn that the caller has taken; null if there is none.
    *
-   * @param asFailing the {@link KeyQueue#takenAsFailing} of that turn
+   * @param usesFailingKeySlot the {@link KeyQueue#usesFailingKeySlot} of that turn
    */
-  public @Nullable KeyQueue takeForSameCall(LaneMessages lane, boolean asFailing) {
+  public @Nullable KeyQueue takeForSameCall(LaneMessages lane, boolean usesFailingKeySlot) {
     lock.lock();
     try {
-      KeyQueue queue = (asFailing ? failingQueues : healthyQueues).poll(lane);
+      KeyQueue queue = (usesFailingKeySlot ? failingQueues : healthyQueues).poll(lane);
       if (healthyQueues.isEmpty() && failingQueues.isEmpty()) {
         anyQueueWaiting = false;
       }
@@ -151,14 +152,14 @@ public final class ReadyKeys {
    * The turn of a queue has ended; the caller then calls {@link #take} or {@link
    * #handOverToOtherThread}.
    *
-   * @param asFailing its {@link KeyQueue#takenAsFailing} when it was taken
+   * @param usedFailingKeySlot its {@link KeyQueue#usesFailingKeySlot} when it was taken
    */
-  public void onQueueRunEnded(boolean asFailing) {
-    if (enforcesConcurrency || asFailing) {
+  public void onQueueRunEnded(boolean usedFailingKeySlot) {
+    if (enforcesConcurrency || usedFailingKeySlot) {
       lock.lock();
       try {
         freeCallSlots += enforcesConcurrency ? 1 : 0;
-        runningFailingKeys -= asFailing ? 1 : 0;
+        runningFailingKeys -= usedFailingKeySlot ? 1 : 0;
       } finally {
         lock.unlock();
       }

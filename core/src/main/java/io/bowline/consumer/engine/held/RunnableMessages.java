@@ -33,15 +33,16 @@ public final class RunnableMessages {
     return countInLane(lane, inFlight -> false, Integer.MAX_VALUE);
   }
 
-  private static int countInLane(LaneMessages lane, Predicate<InFlightMessage> hangs, int enough) {
+  private static int countInLane(
+      LaneMessages lane, Predicate<InFlightMessage> isHanging, int countLimit) {
     Set<String> blockedKeys = new HashSet<>();
 
     int runnable = 0;
     for (InFlightMessage inFlight = lane.oldest();
-        inFlight != null && runnable < enough;
+        inFlight != null && runnable < countLimit;
         inFlight = inFlight.nextInLane) {
       String key = inFlight.queueKey();
-      if (inFlight.attempts.blocksKey() || inFlight.awaitsStore || hangs.test(inFlight)) {
+      if (inFlight.attempts.blocksKey() || inFlight.awaitsRetryStore || isHanging.test(inFlight)) {
         if (key != null) {
           blockedKeys.add(key);
         }

@@ -42,8 +42,8 @@ final class InheritedKeys {
    * Records that the lane has passed a fence, so its keys must be loaded again. For the polling
    * thread.
    */
-  void recordFence(int lanesNow) {
-    topicLaneCount = lanesNow;
+  void recordFence(int newLaneCount) {
+    topicLaneCount = newLaneCount;
     passedFenceCount.incrementAndGet();
   }
 
@@ -52,48 +52,49 @@ final class InheritedKeys {
   }
 
   /** Loads the keys of several lanes with one request. */
-  static void load(List<InheritedKeys> all, StrayKeys strays) {
+  static void load(List<InheritedKeys> keysOfLanes, StrayKeys strays) {
     // The counts are read first, because a fence that is passed during the request needs
     // another request.
-    int[] asked = all.stream().mapToInt(one -> one.passedFenceCount.get()).toArray();
+    int[] asked = keysOfLanes.stream().mapToInt(one -> one.passedFenceCount.get()).toArray();
     Map<Integer, Set<String>> stored = Map.of();
     int loadedFor = -1;
     for (int i = 0; i < asked.length; i++) {
-      InheritedKeys one = all.get(i);
+      InheritedKeys one = keysOfLanes.get(i);
       int count = one.topicLaneCount > one.lane ? one.topicLaneCount : 0;
       if (count != loadedFor) {
         stored = strays.load(count);
         loadedFor = count;
       }
-      one.keepOwnKeys(stored, count, asked[i]);
+      one.selectKeysOfThisLane(stored, count, asked[i]);
     }
   }
 
-  private void keepOwnKeys(Map<Integer, Set<String>> strays, int count, int asked) {
+  private void selectKeysOfThisLane(
+      Map<Integer, Set<String>> strayKeysByLane, int laneCount, int fenceCountAtRequest) {
     Map<Integer, Set<String>> loaded = new TreeMap<>(Comparator.reverseOrder());
-    strays.forEach(
+    strayKeysByLane.forEach(
         (other, stored) -> {
           // Another client's partitioner may have moved any key of a parent here.
-          boolean any = count == 0 || descendsFrom(other, count);
+          boolean any = laneCount == 0 || descendsFrom(other, laneCount);
           Set<String> moved = ConcurrentHashMap.newKeySet();
           stored.stream()
-              .filter(key -> any || KeyBytes.mayBeBinary(key) || Lanes.of(key, count) == lane)
+              .filter(key -> any || KeyBytes.mayBeBinary(key) || Lanes.of(key, laneCount) == lane)
               .forEach(moved::add);
           if (other != lane && !moved.isEmpty()) {
             loaded.put(other, moved);
           }
         });
     keysByStoredLane = loaded.isEmpty() ? Map.of() : loaded;
-    fenceCountAtLastLoad = asked;
+    fenceCountAtLastLoad = fenceCountAtRequest;
   }
 
-  private boolean descendsFrom(int parent, int count) {
+  private boolean descendsFrom(int parentLane, int laneCount) {
     return IntStream.rangeClosed(1, lane)
-        .anyMatch(earlier -> count % earlier == 0 && lane % earlier == parent);
+        .anyMatch(earlier -> laneCount % earlier == 0 && lane % earlier == parentLane);
   }
 
   /** The lane that may have a queue of this key; negative if there is none. */
-  int laneOf(@Nullable String key) {
+  int storedLaneOf(@Nullable String key) {
     Map<Integer, Set<String>> now = keysByStoredLane;
     if (key != null && !now.isEmpty()) {
       for (Map.Entry<Integer, Set<String>> parent : now.entrySet()) {
@@ -106,8 +107,8 @@ final class InheritedKeys {
   }
 
   /** Forgets a key whose queue in that parent lane no longer exists. */
-  void remove(int parent, String key) {
-    Set<String> ofParent = keysByStoredLane.get(parent);
+  void remove(int parentLane, String key) {
+    Set<String> ofParent = keysByStoredLane.get(parentLane);
     if (ofParent != null) {
       ofParent.remove(key);
     }

@@ -20,7 +20,7 @@ final class KnownKeys {
   /** Whether other members receive the lane in between, and may store keys of it. */
   final boolean isSharedLane;
 
-  final Set<String> keys = ConcurrentHashMap.newKeySet();
+  final Set<String> storedKeys = ConcurrentHashMap.newKeySet();
 
   final InheritedKeys inheritedKeys;
 
@@ -30,7 +30,7 @@ final class KnownKeys {
   /** The keys were loaded after the arrival of the message with this number. */
   private volatile long loadedUpToArrival;
 
-  boolean claimed;
+  boolean isLaneClaimed;
 
   /** The lane is not claimed before this time, after a failure or a refusal. */
   long nextClaimNanos;
@@ -38,18 +38,18 @@ final class KnownKeys {
   /**
    * The lane is claimed before {@link #nextClaimNanos} once more messages than these have arrived.
    */
-  long claimAfterArrival = Long.MAX_VALUE;
+  long reclaimAfterArrivalNumber = Long.MAX_VALUE;
 
-  long version;
+  long loadedKeysVersion;
   private long claimNumber;
 
   /**
    * Starts with no key known.
    *
-   * @param lanes how many lanes the topic has; 0 if unknown
+   * @param topicLaneCount how many lanes the topic has; 0 if unknown
    */
-  KnownKeys(LaneMessages lane, boolean isSharedLane, int lanes) {
-    this.inheritedKeys = new InheritedKeys(lane.lane, lanes);
+  KnownKeys(LaneMessages lane, boolean isSharedLane, int topicLaneCount) {
+    this.inheritedKeys = new InheritedKeys(lane.lane, topicLaneCount);
     this.lane = lane;
     this.isSharedLane = isSharedLane;
   }
@@ -59,29 +59,29 @@ final class KnownKeys {
     return inFlight.arrivalNumber() <= loadedUpToArrival && !inheritedKeys.isOutdated();
   }
 
-  /** Whether this key may have a queue. */
-  boolean mayHaveQueue(@Nullable String key) {
-    return keys.contains(key) || inheritedKeys.laneOf(key) >= 0;
+  /** Whether the retry store may hold messages of this key. */
+  boolean mayHaveStoredMessages(@Nullable String key) {
+    return storedKeys.contains(key) || inheritedKeys.storedLaneOf(key) >= 0;
   }
 
   /** The lane under which messages of this key are appended. */
-  int laneOf(@Nullable String key) {
-    int parent = inheritedKeys.laneOf(key);
-    return parent < 0 || keys.contains(key) ? lane.lane : parent;
+  int storedLaneOf(@Nullable String key) {
+    int parent = inheritedKeys.storedLaneOf(key);
+    return parent < 0 || storedKeys.contains(key) ? lane.lane : parent;
   }
 
   /** Forgets a key that was found to have no queue in that lane. */
-  void remove(int ofLane, String key) {
-    if (ofLane == lane.lane) {
-      keys.remove(key);
+  void remove(int storedLane, String key) {
+    if (storedLane == lane.lane) {
+      storedKeys.remove(key);
     } else {
-      inheritedKeys.remove(ofLane, key);
+      inheritedKeys.remove(storedLane, key);
     }
   }
 
   /** Whether a claim has failed or was refused, and none has succeeded since. */
-  boolean cannotClaim() {
-    return !claimed && nextClaimNanos > 0;
+  boolean hasClaimFailed() {
+    return !isLaneClaimed && nextClaimNanos > 0;
   }
 
   boolean isOutdated() {
@@ -91,35 +91,36 @@ final class KnownKeys {
   /**
    * Takes the result of a claim.
    *
-   * @param asked the value of {@link #newestArrivalNumber} before the store was asked
+   * @param arrivalNumberAtRequest the value of {@link #newestArrivalNumber} before the store was
+   *     asked
    */
-  void recordClaim(LaneKeys all, long asked) {
-    claimed = true;
-    claimNumber = all.claim();
-    replace(all);
-    markLoaded(asked);
+  void recordClaim(LaneKeys laneKeys, long arrivalNumberAtRequest) {
+    isLaneClaimed = true;
+    claimNumber = laneKeys.claim();
+    replace(laneKeys);
+    markLoaded(arrivalNumberAtRequest);
   }
 
-  void replace(LaneKeys all) {
-    add(all);
-    keys.retainAll(all.keys());
+  void replace(LaneKeys laneKeys) {
+    add(laneKeys);
+    storedKeys.retainAll(laneKeys.keys());
   }
 
-  void add(LaneKeys entered) {
-    keys.addAll(entered.keys());
-    version = entered.version();
+  void add(LaneKeys newKeys) {
+    storedKeys.addAll(newKeys.keys());
+    loadedKeysVersion = newKeys.version();
   }
 
-  void markLoaded(long asked) {
-    loadedUpToArrival = isSharedLane ? asked : Long.MAX_VALUE;
+  void markLoaded(long arrivalNumberAtRequest) {
+    loadedUpToArrival = isSharedLane ? arrivalNumberAtRequest : Long.MAX_VALUE;
   }
 
   /**
    * The claim that the store checks at an append. Empty for a shared lane, which has no owner, and
    * for a parent lane.
    */
-  OptionalLong fencingClaimFor(int ofLane) {
-    return isSharedLane || ofLane != lane.lane
+  OptionalLong fencingClaimFor(int storedLane) {
+    return isSharedLane || storedLane != lane.lane
         ? OptionalLong.empty()
         : OptionalLong.of(claimNumber);
   }

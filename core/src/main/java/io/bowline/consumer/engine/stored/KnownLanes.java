@@ -32,7 +32,7 @@ final class KnownLanes {
   private final StrayKeys strayKeys;
   private final StoreState state;
   private final SteadyClock clock;
-  private final Map<LaneMessages, KnownKeys> keysByLane = new ConcurrentHashMap<>();
+  private final Map<LaneMessages, KnownKeys> storedKeysByLane = new ConcurrentHashMap<>();
   private long prunedAtNanos;
 
   KnownLanes(RetryQueues store, StoreState state, SteadyClock clock) {
@@ -43,14 +43,16 @@ final class KnownLanes {
   }
 
   /** Notes the messages of a poll, on the polling thread; whether keys must be loaded for them. */
-  boolean recordArrivals(List<InFlightMessage> messages, boolean shared, int ofTopic) {
+  boolean recordArrivals(
+      List<InFlightMessage> messages, boolean lanesAreShared, int topicLaneCount) {
     boolean outdated = false;
     LaneMessages last = null;
     for (InFlightMessage inFlight : messages) {
       if (inFlight.lane != last) {
         last = inFlight.lane;
         KnownKeys known =
-            keysByLane.computeIfAbsent(last, lane -> new KnownKeys(lane, shared, ofTopic));
+            storedKeysByLane.computeIfAbsent(
+                last, lane -> new KnownKeys(lane, lanesAreShared, topicLaneCount));
         known.newestArrivalNumber = last.arrivalCount();
         outdated |= known.isOutdated() || known.inheritedKeys.isOutdated();
       }
@@ -59,40 +61,42 @@ final class KnownLanes {
   }
 
   /** The known keys of a lane; null if it was revoked. For any thread. */
-  @Nullable KnownKeys keysOf(LaneMessages lane) {
-    return keysByLane.get(lane);
+  @Nullable KnownKeys storedKeysOf(LaneMessages lane) {
+    return storedKeysByLane.get(lane);
   }
 
   /**
    * Another member has claimed the lane. That one may be the stale one, so the lane is claimed
    * again if the broker still delivers it, or if it stays assigned.
    */
-  void recordRefusal(KnownKeys known) {
-    known.claimed = false;
-    known.nextClaimNanos = clock.nanos() + REFUSED_CLAIM_DELAY_NANOS;
-    known.claimAfterArrival = known.newestArrivalNumber;
+  void recordClaimLost(KnownKeys laneKeys) {
+    laneKeys.isLaneClaimed = false;
+    laneKeys.nextClaimNanos = clock.nanos() + REFUSED_CLAIM_DELAY_NANOS;
+    laneKeys.reclaimAfterArrivalNumber = laneKeys.newestArrivalNumber;
   }
 
   /** The known keys of all assigned lanes. For any thread. */
   List<KnownKeys> keysOfAllLanes() {
-    return List.copyOf(keysByLane.values());
+    return List.copyOf(storedKeysByLane.values());
   }
 
   void forgetRevoked() {
-    keysByLane.keySet().removeIf(lane -> !lane.isOpen());
+    storedKeysByLane.keySet().removeIf(lane -> !lane.isOpen());
   }
 
   /** Claims new lanes, and loads the keys that may have been stored since the last load. */
-  void loadMissingKeys() {
+  void claimLanesAndLoadKeys() {
     List<KnownKeys> all =
-        keysByLane.values().stream()
+        storedKeysByLane.values().stream()
             .sorted((one, other) -> Integer.compare(one.lane.lane, other.lane.lane))
             .toList();
     for (KnownKeys known : all) {
       boolean due =
           clock.nanos() >= known.nextClaimNanos
-              || known.newestArrivalNumber > known.claimAfterArrival;
-      if (!known.claimed && due && known.lane.tryBeginWork()) { // a revocation waits for the claim
+              || known.newestArrivalNumber > known.reclaimAfterArrivalNumber;
+      if (!known.isLaneClaimed
+          && due
+          && known.lane.tryBeginWork()) { // a revocation waits for the claim
         try {
           claimLane(known);
         } finally {
@@ -101,7 +105,7 @@ final class KnownLanes {
       }
     }
     List<KnownKeys> claimed =
-        all.stream().filter(known -> known.claimed && known.lane.isOpen()).toList();
+        all.stream().filter(known -> known.isLaneClaimed && known.lane.isOpen()).toList();
     reloadKeys(claimed.stream().filter(KnownKeys::isOutdated).toList(), false);
     List<InheritedKeys> outdated =
         claimed.stream()
@@ -114,46 +118,50 @@ final class KnownLanes {
     }
     if (clock.nanos() - prunedAtNanos >= PRUNE_INTERVAL_NANOS) {
       prunedAtNanos = clock.nanos();
-      strayKeys.forget();
-      reloadKeys(claimed.stream().filter(known -> !known.keys.isEmpty()).toList(), true);
+      strayKeys.clearCache();
+      reloadKeys(claimed.stream().filter(known -> !known.storedKeys.isEmpty()).toList(), true);
     }
   }
 
-  /** When {@link #loadMissingKeys} is due again for a lane that it has left incomplete. */
+  /** When {@link #claimLanesAndLoadKeys} is due again for a lane that it has left incomplete. */
   long nextLoadNanos() {
     boolean incomplete =
-        keysByLane.values().stream()
+        storedKeysByLane.values().stream()
             .anyMatch(
-                known -> !known.claimed || known.isOutdated() || known.inheritedKeys.isOutdated());
+                known ->
+                    !known.isLaneClaimed || known.isOutdated() || known.inheritedKeys.isOutdated());
     return incomplete ? clock.nanos() + RETRY_DELAY_NANOS : Long.MAX_VALUE;
   }
 
-  private void claimLane(KnownKeys known) {
-    long asked = known.newestArrivalNumber;
-    known.nextClaimNanos = clock.nanos() + RETRY_DELAY_NANOS;
-    known.claimAfterArrival = Long.MAX_VALUE;
+  private void claimLane(KnownKeys laneKeys) {
+    long asked = laneKeys.newestArrivalNumber;
+    laneKeys.nextClaimNanos = clock.nanos() + RETRY_DELAY_NANOS;
+    laneKeys.reclaimAfterArrivalNumber = Long.MAX_VALUE;
     state.tryCall(
         "claim a lane in the retry store",
-        () -> known.recordClaim(store.claim(known.lane.lane), asked));
+        () -> laneKeys.recordClaim(store.claim(laneKeys.lane.lane), asked));
   }
 
-  private void reloadKeys(List<KnownKeys> wanted, boolean whole) {
-    if (wanted.isEmpty()) {
+  private void reloadKeys(List<KnownKeys> lanesToReload, boolean isFullReload) {
+    if (lanesToReload.isEmpty()) {
       return;
     }
-    long[] asked = wanted.stream().mapToLong(known -> known.newestArrivalNumber).toArray();
+    long[] asked = lanesToReload.stream().mapToLong(known -> known.newestArrivalNumber).toArray();
     Map<Integer, Long> versions = new HashMap<>();
-    for (KnownKeys known : wanted) {
-      versions.merge(known.lane.lane, whole ? RetryQueues.NO_VERSION : known.version, Math::min);
+    for (KnownKeys known : lanesToReload) {
+      versions.merge(
+          known.lane.lane,
+          isFullReload ? RetryQueues.NO_VERSION : known.loadedKeysVersion,
+          Math::min);
     }
     state.tryCall(
         "load the keys of the retry store",
         () -> {
           Map<Integer, LaneKeys> newer = store.entered(versions);
           for (int i = 0; i < asked.length; i++) {
-            KnownKeys known = wanted.get(i);
+            KnownKeys known = lanesToReload.get(i);
             LaneKeys loaded = newer.get(known.lane.lane);
-            if (loaded != null && whole) {
+            if (loaded != null && isFullReload) {
               known.replace(loaded);
             } else if (loaded != null) {
               known.add(loaded);

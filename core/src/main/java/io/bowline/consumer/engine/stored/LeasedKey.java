@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
 final class LeasedKey implements InFlightMessage.Source {
   private static final Wait NO_WAIT = new Wait(Optional.of(Duration.ZERO), "");
 
-  final String id;
+  final String storedQueueId;
   final String lastFailureReason;
   final LaneMessages lane;
-  final long bytes;
+  final long leasedBytes;
   final long leasedAtNanos;
 
   /** The most messages that were asked for. */
@@ -66,24 +66,24 @@ final class LeasedKey implements InFlightMessage.Source {
   /**
    * Creates a lease without messages.
    *
-   * @param turns the lane with which its messages are scheduled
+   * @param schedulingLane the lane with which its messages are scheduled
    * @param onEnded called when the lease can be released
    */
   LeasedKey(
       Leased leased,
       long leaseToken,
-      long now,
+      long nowNanos,
       int maxMessages,
-      LaneMessages turns,
+      LaneMessages schedulingLane,
       Runnable onEnded) {
-    this.id = leased.id();
+    this.storedQueueId = leased.id();
     this.lastFailureReason = leased.reason();
     this.leaseToken = leaseToken;
-    this.leasedAtNanos = now;
+    this.leasedAtNanos = nowNanos;
     this.maxMessages = maxMessages;
     this.onEnded = onEnded;
-    this.lane = turns.createClosablePart();
-    this.bytes = leased.messages().stream().mapToLong(StoredMessage::size).sum();
+    this.lane = schedulingLane.createClosablePart();
+    this.leasedBytes = leased.messages().stream().mapToLong(StoredMessage::size).sum();
   }
 
   /**
@@ -103,7 +103,7 @@ final class LeasedKey implements InFlightMessage.Source {
         row.skipped() ? original : row.editedBody().map(original::withBody).orElse(original);
     InFlightMessage inFlight = new InFlightMessage(delivery, lane, message, this);
     if (row.skipped()) {
-      inFlight.attempts.continueAlone();
+      inFlight.attempts.excludeFromBatches();
     }
     inFlight.attempts.restore(content.attempts(), content.deferrals());
     inFlight.arrivalNanos = System.nanoTime();
@@ -114,7 +114,7 @@ final class LeasedKey implements InFlightMessage.Source {
     return List.copyOf(rowsByMessage.keySet());
   }
 
-  boolean isSkipped(InFlightMessage inFlight) {
+  boolean isSkippedByOperator(InFlightMessage inFlight) {
     StoredMessage row = rowsByMessage.get(inFlight);
     return row != null && row.skipped();
   }
@@ -122,7 +122,7 @@ final class LeasedKey implements InFlightMessage.Source {
   /** Whether the dead letter of its current message has failed, and is still not confirmed. */
   boolean awaitsDeadLetter() {
     InFlightMessage message = currentMessage;
-    return message != null && message.attempts.awaitsDeadLetter() && !message.isDone();
+    return message != null && message.attempts.awaitsDeadLetterResend() && !message.isDone();
   }
 
   @Override
@@ -133,7 +133,7 @@ final class LeasedKey implements InFlightMessage.Source {
   @Override
   public synchronized void onFinished(InFlightMessage inFlight) {
     unsavedFinishedMessages.add(inFlight);
-    if (inFlight.ending() == Ending.DEAD_LETTERED && !isSkipped(inFlight)) {
+    if (inFlight.ending() == Ending.DEAD_LETTERED && !isSkippedByOperator(inFlight)) {
       deadLetteredId = inFlight.message.id(); // its duplicates get no attempts of their own
     }
     if (++finishedCount == rowsByMessage.size() || deadLetteredId != null) {
@@ -144,10 +144,10 @@ final class LeasedKey implements InFlightMessage.Source {
   /**
    * Ends the lease, on the thread that has the key's queue.
    *
-   * @param next null to continue at once
+   * @param nextWait null to continue at once
    */
-  synchronized void endLease(@Nullable Wait next) {
-    waitAfterRelease = next;
+  synchronized void endLease(@Nullable Wait nextWait) {
+    waitAfterRelease = nextWait;
     hasEnded = true;
     lane.close();
     onEnded.run();
@@ -157,19 +157,19 @@ final class LeasedKey implements InFlightMessage.Source {
    * Ends the lease after a failure. If the message has passed others that were out of turn, it
    * becomes the first one, which the next lease and an operator see.
    */
-  synchronized void endAfterFailure(InFlightMessage message, Wait next) {
+  synchronized void endAfterFailure(InFlightMessage message, Wait nextWait) {
     if (rowsByMessage.keySet().stream()
         .takeWhile(one -> one != message)
         .anyMatch(one -> !one.isDone())) {
       rowToMoveFirst = OptionalLong.of(rowOf(message));
     }
-    endLease(next);
+    endLease(nextWait);
   }
 
   /** Ends the lease, since all its messages wait for a later one. */
-  synchronized void endOutOfTurn(Wait next) {
+  synchronized void endOutOfTurn(Wait nextWait) {
     outOfTurn = lastFailureReason.isEmpty();
-    endLease(outOfTurn ? next : NO_WAIT); // with a reason, only the first message was leased
+    endLease(outOfTurn ? nextWait : NO_WAIT); // with a reason, only the first message was leased
   }
 
   /** The key, if all leased messages were out of turn; only the first call returns it. */
@@ -183,9 +183,9 @@ final class LeasedKey implements InFlightMessage.Source {
    * Cancels the wait if the key has more stored messages than were leased, and returns whether it
    * has.
    */
-  synchronized boolean continueIfIncomplete(long stored) {
+  synchronized boolean cancelWaitIfMoreStored(long storedMessageCount) {
     boolean incomplete =
-        stored > rowsByMessage.size() - finishedCount + unsavedFinishedMessages.size();
+        storedMessageCount > rowsByMessage.size() - finishedCount + unsavedFinishedMessages.size();
     if (incomplete) {
       waitAfterRelease = NO_WAIT;
     }
@@ -202,7 +202,7 @@ final class LeasedKey implements InFlightMessage.Source {
     boolean releases = isOver();
     List<Long> done = unsavedFinishedMessages.stream().map(this::rowOf).toList();
     if (!releases) {
-      return new Progress(id, leaseToken, done, List.of(), null, null);
+      return new Progress(storedQueueId, leaseToken, done, List.of(), null, null);
     }
     List<Tried> tried = new ArrayList<>();
     rowsByMessage.forEach(
@@ -210,14 +210,14 @@ final class LeasedKey implements InFlightMessage.Source {
           int attempts = inFlight.attempts.usedAttempts();
           boolean changed =
               attempts != row.content().attempts()
-                  || inFlight.attempts.deferrals() != row.content().deferrals();
+                  || inFlight.attempts.consecutiveDeferrals() != row.content().deferrals();
           if (changed && !inFlight.isDone()) {
-            tried.add(new Tried(row.row(), attempts, inFlight.attempts.deferrals()));
+            tried.add(new Tried(row.row(), attempts, inFlight.attempts.consecutiveDeferrals()));
           }
         });
     Wait atOnce = new Wait(Optional.of(Duration.ZERO), finishedCount > 0 ? "" : lastFailureReason);
     return new Progress(
-        id,
+        storedQueueId,
         leaseToken,
         done,
         tried,

@@ -55,36 +55,38 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
     thread.start(
         new StoreThread.Work(
             this::runIteration,
-            () -> releaseUnneededQueues(true),
+            () -> returnQueuesNeedingNoWrite(true),
             runner::isIdle,
             () -> runner.runningCallCount() > 0));
   }
 
   private long runIteration() {
-    long count = parts.state().countIfDue();
-    lanes.loadMissingKeys();
-    releaseUnneededQueues(false);
+    long count = parts.state().refreshSummaryIfDue();
+    lanes.claimLanesAndLoadKeys();
+    returnQueuesNeedingNoWrite(false);
     long write = writer.writeDueLanes();
-    return Math.min(Math.min(count, lanes.nextLoadNanos()), Math.min(write, runner.saveAndLease()));
+    return Math.min(
+        Math.min(count, lanes.nextLoadNanos()), Math.min(write, runner.saveProgressAndLeaseKeys()));
   }
 
-  private void releaseUnneededQueues(boolean storeUnreachable) {
+  private void returnQueuesNeedingNoWrite(boolean storeUnreachable) {
     lanes.forgetRevoked();
-    writer.returnUnstored(storeUnreachable);
+    writer.returnQueuesNeedingNoWrite(storeUnreachable);
   }
 
   @Override
-  public void onMessagesArrived(List<InFlightMessage> messages, boolean shared, int ofTopic) {
-    if (lanes.recordArrivals(messages, shared, ofTopic)) {
+  public void onMessagesArrived(
+      List<InFlightMessage> messages, boolean lanesAreShared, int topicLaneCount) {
+    if (lanes.recordArrivals(messages, lanesAreShared, topicLaneCount)) {
       thread.wake();
     }
   }
 
   @Override
-  public void onFencePassed(LaneMessages lane, int ofTopic) {
-    KnownKeys known = lanes.keysOf(lane);
+  public void onFencePassed(LaneMessages lane, int topicLaneCount) {
+    KnownKeys known = lanes.storedKeysOf(lane);
     if (known != null) {
-      known.inheritedKeys.recordFence(ofTopic);
+      known.inheritedKeys.recordFence(topicLaneCount);
       thread.wake();
     }
   }
@@ -92,22 +94,23 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   /** Whether the message must follow stored ones, or that is not known yet. */
   @Override
   public boolean shouldDivert(InFlightMessage message) {
-    if (message.source instanceof LeasedKey lease) {
-      runner.prepareCall(lease, message);
+    if (message.deliverySource instanceof LeasedKey lease) {
+      runner.trackMessageOrStopLease(lease, message);
       return false;
     }
     String key = message.delivery.orderKey();
-    KnownKeys known = key == null || !message.lane.isOpen() ? null : lanes.keysOf(message.lane);
-    return known != null && (!known.isCompleteFor(message) || known.mayHaveQueue(key));
+    KnownKeys known =
+        key == null || !message.lane.isOpen() ? null : lanes.storedKeysOf(message.lane);
+    return known != null && (!known.isCompleteFor(message) || known.mayHaveStoredMessages(key));
   }
 
   @Override
   public void divert(KeyQueue queue, InFlightMessage front) {
-    KnownKeys known = lanes.keysOf(front.lane);
+    KnownKeys known = lanes.storedKeysOf(front.lane);
     if (known == null) {
       steps.schedule(queue); // the message's lane was revoked
     } else {
-      writer.enqueueFollower(queue, front, known);
+      writer.enqueueBehindStoredMessages(queue, front, known);
       thread.wake();
     }
   }
@@ -122,7 +125,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
     if (failure instanceof Deferral) {
       return false;
     }
-    if (front.source instanceof LeasedKey) {
+    if (front.deliverySource instanceof LeasedKey) {
       return true;
     }
     // In memory it is retried as soon as the awaited message arrives. But after a growth that one
@@ -136,7 +139,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   public boolean wouldPark(InFlightMessage front) {
     return parts.settings().maxParkedKeys() > 0
         && front.delivery.key() != null
-        && (front.source instanceof LeasedKey || parts.settings().acceptsNewKeys());
+        && (front.deliverySource instanceof LeasedKey || parts.settings().acceptsNewKeys());
   }
 
   /**
@@ -147,15 +150,17 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   public void retryAfter(KeyQueue queue, InFlightMessage front, Duration delay, Throwable failure) {
     Duration bounded = Duration.ofNanos(SteadyClock.nanos(delay));
     String reason = failure instanceof OutOfTurn ? "" : FailureText.of(failure);
-    waitInStore(queue, front, new Wait(Optional.of(bounded), reason), delay);
+    handOverToStore(queue, front, new Wait(Optional.of(bounded), reason), delay);
   }
 
   @Override
-  public void park(KeyQueue queue, InFlightMessage front, Duration otherwise, Throwable failure) {
-    if (front.source instanceof LeasedKey && parts.state().roomForParked() <= 0) {
-      retryAfter(queue, front, otherwise, failure);
+  public void park(
+      KeyQueue queue, InFlightMessage front, Duration retryDelayIfFull, Throwable failure) {
+    if (front.deliverySource instanceof LeasedKey && parts.state().roomForParkedKeys() <= 0) {
+      retryAfter(queue, front, retryDelayIfFull, failure);
     } else {
-      waitInStore(queue, front, new Wait(Optional.empty(), FailureText.of(failure)), otherwise);
+      handOverToStore(
+          queue, front, new Wait(Optional.empty(), FailureText.of(failure)), retryDelayIfFull);
     }
     SafeLogging.run(
         () ->
@@ -166,8 +171,9 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
                 failure));
   }
 
-  private void waitInStore(KeyQueue queue, InFlightMessage front, Wait wait, Duration otherwise) {
-    if (front.source instanceof LeasedKey lease) {
+  private void handOverToStore(
+      KeyQueue queue, InFlightMessage front, Wait wait, Duration retryDelayIfFull) {
+    if (front.deliverySource instanceof LeasedKey lease) {
       if (wait.reason().isEmpty()) {
         lease.endOutOfTurn(wait);
       } else {
@@ -177,18 +183,18 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
       return;
     }
     front.endWork();
-    KnownKeys known = lanes.keysOf(front.lane);
+    KnownKeys known = lanes.storedKeysOf(front.lane);
     if (known == null) {
       steps.schedule(queue); // the message's lane was revoked
     } else {
-      writer.enqueueNewKey(queue, front, known, wait, otherwise);
+      writer.enqueueNewKey(queue, front, known, wait, retryDelayIfFull);
       thread.wake();
     }
   }
 
   /** The stored messages that are being handled. */
-  public List<InFlightMessage> currentMessages() {
-    return runner.currentMessages();
+  public List<InFlightMessage> messagesBeingHandled() {
+    return runner.messagesBeingHandled();
   }
 
   /** The store, as something that this member can be cut off from. */
@@ -220,7 +226,7 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   }
 
   /** Starts no more stored messages. */
-  public void stopRunning() {
+  public void stopStartingRetries() {
     runner.close();
     thread.wake();
   }
@@ -230,9 +236,9 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
    *
    * @return how many are still running
    */
-  public int close(Duration longest) {
-    stopRunning();
-    thread.close(longest.compareTo(MIN_CLOSE_TIMEOUT) < 0 ? MIN_CLOSE_TIMEOUT : longest);
+  public int close(Duration timeout) {
+    stopStartingRetries();
+    thread.close(timeout.compareTo(MIN_CLOSE_TIMEOUT) < 0 ? MIN_CLOSE_TIMEOUT : timeout);
     return runner.runningCallCount();
   }
 }

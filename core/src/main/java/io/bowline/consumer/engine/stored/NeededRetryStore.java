@@ -25,19 +25,19 @@ record NeededRetryStore(StoreState state, KnownLanes lanes) implements NeededSto
   }
 
   @Override
-  public boolean canExplain(Standstill standstill) {
+  public boolean couldOutageExplain(Standstill standstill) {
     return !standstill.handlerRunning()
         && lanes.keysOfAllLanes().stream()
             .anyMatch(
                 known ->
-                    isLaneWaitingForStore(known, standstill.fullLanes().test(known.lane.lane)));
+                    isLaneWaitingForStore(known, standstill.isLaneFull().test(known.lane.lane)));
   }
 
-  private static boolean isLaneWaitingForStore(KnownKeys known, boolean full) {
-    for (InFlightMessage message = known.lane.oldest();
+  private static boolean isLaneWaitingForStore(KnownKeys laneKeys, boolean isLaneFull) {
+    for (InFlightMessage message = laneKeys.lane.oldest();
         message != null;
         message = message.nextInLane) {
-      if (message.awaitsStore && (full || !known.isCompleteFor(message))) {
+      if (message.awaitsRetryStore && (isLaneFull || !laneKeys.isCompleteFor(message))) {
         return true;
       }
     }

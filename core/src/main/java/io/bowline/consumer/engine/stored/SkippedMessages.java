@@ -11,12 +11,12 @@ import io.bowline.consumer.engine.held.KeyQueue;
 record SkippedMessages(DeadLettering deadLetters) implements Diversion {
   @Override
   public boolean shouldDivert(InFlightMessage message) {
-    return message.source instanceof LeasedKey lease && lease.isSkipped(message);
+    return message.deliverySource instanceof LeasedKey lease && lease.isSkippedByOperator(message);
   }
 
   @Override
   public void divert(KeyQueue queue, InFlightMessage front) {
-    String reason = ((LeasedKey) front.source).lastFailureReason;
+    String reason = ((LeasedKey) front.deliverySource).lastFailureReason;
     String last = reason.isEmpty() ? "" : ". Its last failure: " + reason;
     deadLetters.deadLetterWithoutCall(
         queue, front, new Unprocessable("It was skipped in the retry store" + last));

@@ -45,7 +45,7 @@ public final class StoreAssembly {
       SubscriptionSpec spec,
       StoreSettings settings,
       Retry retry,
-      boolean deadLetters,
+      boolean hasDeadLetterTopic,
       SteadyClock clock) {
     this.broker = broker;
     this.spec = spec;
@@ -53,14 +53,14 @@ public final class StoreAssembly {
     this.clock = clock;
     this.consumerName = "Consumer " + spec.group() + " of " + spec.topic();
     if (settings.acceptsNewKeys() && settings.maxParkedKeys() == 0) {
-      requireLongRetries(retry, deadLetters);
+      requireBackoffLongEnoughToStore(retry, hasDeadLetterTopic);
     }
     this.state =
         new StoreState(
             consumerName, settings, settings.store().keys(spec.topic(), spec.group()), clock);
   }
 
-  private void requireLongRetries(Retry retry, boolean deadLetters) {
+  private void requireBackoffLongEnoughToStore(Retry retry, boolean hasDeadLetterTopic) {
     String advice =
         "Give retryStore a shorter time, give retry more attempts or a longer back-off, or add"
             + " parkKey()";
@@ -70,7 +70,7 @@ public final class StoreAssembly {
               .formatted(consumerName, Durations.format(retry.longest()), advice));
     }
     Duration last = retry.longestWait(retry.limit()).minus(retry.longestWait(retry.limit() - 1));
-    if (deadLetters && !settings.isLongEnoughToStore(last)) {
+    if (hasDeadLetterTopic && !settings.isLongEnoughToStore(last)) {
       log.warn(
           "{} uses its retry store only for postponed messages: a failing one is dead-lettered"
               + " after {} attempts, whose longest back-off is {}. {}",
@@ -82,21 +82,21 @@ public final class StoreAssembly {
   }
 
   /** How much a consumer with these settings leases at the same time. */
-  public static RetryQueues.Limits leaseLimits(int concurrency, int batch, long maxBytes) {
+  public static RetryQueues.Limits leaseLimits(int concurrency, int maxBatchSize, long maxBytes) {
     return new RetryQueues.Limits(
         (int) Math.min(MAX_LEASED_KEYS, (long) LEASED_KEYS_PER_HANDLER * concurrency),
-        Math.max(LEASED_MESSAGES_PER_KEY, batch),
+        Math.max(LEASED_MESSAGES_PER_KEY, maxBatchSize),
         Math.max(1, maxBytes / 4));
   }
 
   /** Why the retry store makes the consumer DEGRADED: see {@link StoreState#healthReasons}. */
-  public List<String> healthReasons(Duration standstill) {
-    return state.healthReasons(standstill);
+  public List<String> healthReasons(Duration failingThreshold) {
+    return state.healthReasons(failingThreshold);
   }
 
-  /** The store's part of the consumer, not started yet. */
+  /** Creates the part of the consumer that uses the retry store, without starting it. */
   public LongRetries createLongRetries(
-      Supplier<RetryQueues.Limits> allowance,
+      Supplier<RetryQueues.Limits> leaseLimits,
       QueueSteps steps,
       Gate gate,
       ConsumerMeters meters,
@@ -108,7 +108,7 @@ public final class StoreAssembly {
             settings,
             settings.store().queues(spec.topic(), spec.group()),
             state,
-            allowance,
+            leaseLimits,
             broker.transport(),
             gate,
             broker.machine(),
@@ -116,34 +116,35 @@ public final class StoreAssembly {
             meters::countSettledMessage,
             failure -> monitor.onOtherThreadDied("the thread of its retry store", failure));
     LongRetries retries = new LongRetries(parts, steps);
-    monitor.watchNonBrokerMessages(retries::currentMessages, () -> state.summary().keys() > 0);
+    monitor.watchRetryStoreMessages(
+        retries::messagesBeingHandled, () -> state.summary().keys() > 0);
     return retries;
   }
 
   private void registerMeters(ConsumerMeters meters) {
     meters.registerEndingCounter(
         Ending.STORED, "bowline.retrystore.stored", "Messages acknowledged after they were stored");
-    meters.registerGroupGauge(
+    meters.registerGroupWideGauge(
         "bowline.retrystore.messages",
         "messages",
         "Messages in the retry store",
         () -> state.summary().messages());
-    meters.registerGroupGauge(
+    meters.registerGroupWideGauge(
         "bowline.retrystore.keys",
         "keys",
         "Keys in the retry store, parked or not",
         () -> state.summary().keys());
-    meters.registerGroupGauge(
+    meters.registerGroupWideGauge(
         "bowline.retrystore.parked.keys",
         "keys",
         "Keys that are parked in the retry store",
         () -> state.summary().parked());
-    meters.registerGroupGauge(
+    meters.registerGroupWideGauge(
         "bowline.retrystore.age",
         "seconds",
         "Age of the oldest message in the retry store",
         () -> state.summary().oldest().toMillis() / 1e3);
-    meters.registerGroupGauge(
+    meters.registerGroupWideGauge(
         "bowline.retrystore.overdue",
         "seconds",
         "How long the most overdue key has been due",

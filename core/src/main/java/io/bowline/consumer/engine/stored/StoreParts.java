@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * What the classes of this package work with.
+ * The collaborators that all classes of a consumer's retry store engine share.
  *
  * @param transport encodes header values of its client
  * @param leaseLimits how much is leased at the same time; it follows the consumer's memory

@@ -60,7 +60,7 @@ final class StoreRunner {
   private static final long LEASING_PAUSE_NANOS = 3 * POLL_INTERVAL_NANOS;
 
   /** The most messages of a key that are leased in search of one that others wait for. */
-  private static final int MAX_SEARCHED_MESSAGES = 32_000;
+  private static final int MAX_LEASED_MESSAGES_PER_KEY = 32_000;
 
   private final StoreParts parts;
   private final QueueSteps steps;
@@ -68,17 +68,17 @@ final class StoreRunner {
   private final LaneMessages schedulingLane;
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
-  /** The current leases, oldest first. Other threads read {@link #publishedLeases}. */
+  /** The current leases, oldest first. Other threads read {@link #leasesForOtherThreads}. */
   private final List<LeasedKey> leases = new ArrayList<>();
 
-  private final Set<LeasedKey> publishedLeases = ConcurrentHashMap.newKeySet();
+  private final Set<LeasedKey> leasesForOtherThreads = ConcurrentHashMap.newKeySet();
   private volatile boolean closing;
   private volatile boolean suspended;
   private long nextLeaseNanos;
   private long nextRenewalNanos;
   private long leasingPausedUntilNanos;
   private boolean lastSaveFailed;
-  private boolean releaseInDoubt;
+  private boolean isLeaseReleaseInDoubt;
 
   /** How many messages of a key are leased; more than usual while a search needs that. */
   private int leasedMessagesPerKey;
@@ -95,7 +95,7 @@ final class StoreRunner {
    * Notes the message that starts next, or closes the lease's lane if the lease must stop. For a
    * handler thread.
    */
-  void prepareCall(LeasedKey lease, InFlightMessage inFlight) {
+  void trackMessageOrStopLease(LeasedKey lease, InFlightMessage inFlight) {
     InFlightMessage before = lease.currentMessage;
     if (before == null || !before.isWorkInProgress()) { // else it joins a running batch
       lease.currentMessage = inFlight;
@@ -118,8 +118,8 @@ final class StoreRunner {
   }
 
   /** The messages that are being handled, for any thread. */
-  List<InFlightMessage> currentMessages() {
-    return publishedLeases.stream()
+  List<InFlightMessage> messagesBeingHandled() {
+    return leasesForOtherThreads.stream()
         .map(lease -> lease.currentMessage)
         .filter(Objects::nonNull)
         .filter(inFlight -> !inFlight.isDone())
@@ -137,8 +137,8 @@ final class StoreRunner {
   }
 
   /** Stops or resumes the handling of stored messages. For any thread. */
-  void setSuspended(boolean now) {
-    suspended = now;
+  void setSuspended(boolean isSuspended) {
+    suspended = isSuspended;
   }
 
   boolean isIdle() {
@@ -149,14 +149,17 @@ final class StoreRunner {
     return parts.clock().nanos();
   }
 
-  /** Saves progress and leases keys; returns when there is more to do. */
-  long saveAndLease() {
+  /**
+   * Saves progress and leases due keys. Returns the time, in nanoseconds, at which it must be
+   * called again.
+   */
+  long saveProgressAndLeaseKeys() {
     if (leases.isEmpty() && parts.state().summary().keys() == 0) {
       leasedMessagesPerKey = parts.leaseLimits().get().messagesOfQueue();
     }
     leases.stream().filter(this::mustStop).forEach(lease -> lease.lane.close());
     saveDueProgress();
-    Limits room = leasableLimits();
+    Limits room = remainingLeaseCapacity();
     if (room != null && nowNanos() >= nextLeaseNanos) {
       leaseDueKeys(room);
     }
@@ -164,7 +167,7 @@ final class StoreRunner {
     if (leases.stream().anyMatch(lease -> !lease.lane.isOpen())) {
       next = Math.min(next, nowNanos() + STOP_CHECK_INTERVAL_NANOS);
     }
-    return leasableLimits() == null ? next : Math.min(next, nextLeaseNanos);
+    return remainingLeaseCapacity() == null ? next : Math.min(next, nextLeaseNanos);
   }
 
   private void saveDueProgress() {
@@ -176,10 +179,10 @@ final class StoreRunner {
       return;
     }
     List<LeasedKey> due = leases.stream().filter(lease -> renews || lease.isOver()).toList();
-    due.forEach(this::widenSearchIfOutOfTurn);
-    releaseInDoubt = !lastSaveFailed && !due.isEmpty();
+    due.forEach(this::leaseMoreIfOutOfTurn);
+    isLeaseReleaseInDoubt = !lastSaveFailed && !due.isEmpty();
     lastSaveFailed = !due.isEmpty() && !saveProgress(due, asked);
-    releaseInDoubt &=
+    isLeaseReleaseInDoubt &=
         lastSaveFailed; // for one interval only: a locked key must not stop all others
     if (lastSaveFailed && due.size() > 1) {
       due.forEach(
@@ -188,29 +191,30 @@ final class StoreRunner {
   }
 
   /** If all leased messages of a key wait for a later one, the next lease takes twice as many. */
-  private void widenSearchIfOutOfTurn(LeasedKey lease) {
+  private void leaseMoreIfOutOfTurn(LeasedKey lease) {
     String key = lease.takeKeyOutOfTurn().orElse(null);
-    if (key == null || lease.maxMessages >= MAX_SEARCHED_MESSAGES) {
+    if (key == null || lease.maxMessages >= MAX_LEASED_MESSAGES_PER_KEY) {
       return;
     }
     Runnable count =
         () -> {
           long stored = parts.state().keys().find(key).map(StoredKey::messages).orElse(0L);
-          if (lease.continueIfIncomplete(stored)) {
+          if (lease.cancelWaitIfMoreStored(stored)) {
             leasedMessagesPerKey =
                 Math.max(
-                    leasedMessagesPerKey, Math.min(MAX_SEARCHED_MESSAGES, 2 * lease.maxMessages));
+                    leasedMessagesPerKey,
+                    Math.min(MAX_LEASED_MESSAGES_PER_KEY, 2 * lease.maxMessages));
           }
         };
     parts.state().tryCall("count the messages of a key in the retry store", count);
   }
 
-  private boolean saveProgress(List<LeasedKey> due, long asked) {
-    List<Progress> progress = due.stream().map(LeasedKey::progressToSave).toList();
+  private boolean saveProgress(List<LeasedKey> dueLeases, long requestNanos) {
+    List<Progress> progress = dueLeases.stream().map(LeasedKey::progressToSave).toList();
     Map<String, Long> toFront = new HashMap<>();
-    for (int i = 0; i < due.size(); i++) {
-      LeasedKey lease = due.get(i);
-      lease.rowToMoveFirst(progress.get(i)).ifPresent(row -> toFront.put(lease.id, row));
+    for (int i = 0; i < dueLeases.size(); i++) {
+      LeasedKey lease = dueLeases.get(i);
+      lease.rowToMoveFirst(progress.get(i)).ifPresent(row -> toFront.put(lease.storedQueueId, row));
     }
     return parts
         .state()
@@ -218,22 +222,22 @@ final class StoreRunner {
             "save progress in the retry store",
             () -> {
               Set<String> lost = parts.queues().update(LEASE_DURATION, progress, toFront);
-              for (int i = 0; i < due.size(); i++) {
-                applySavedProgress(due.get(i), progress.get(i), lost, asked);
+              for (int i = 0; i < dueLeases.size(); i++) {
+                applySavedProgress(dueLeases.get(i), progress.get(i), lost, requestNanos);
               }
             });
   }
 
   private void applySavedProgress(
-      LeasedKey lease, Progress progress, Set<String> lost, long asked) {
+      LeasedKey lease, Progress progress, Set<String> lostLeaseIds, long requestNanos) {
     List<InFlightMessage> removed = lease.removeSaved(progress);
-    if (!lost.contains(lease.id)) {
+    if (!lostLeaseIds.contains(lease.storedQueueId)) {
       removed.forEach(parts.onMessageRemoved());
     }
     Wait release = progress.release();
     if (release != null) {
       leases.remove(lease);
-      publishedLeases.remove(lease);
+      leasesForOtherThreads.remove(lease);
       // One pause of leasing must not directly follow another, or many failing dead letters
       // would stop all other keys.
       if (lease.awaitsDeadLetter() && nowNanos() - leasingPausedUntilNanos >= POLL_INTERVAL_NANOS) {
@@ -244,10 +248,10 @@ final class StoreRunner {
           .ifPresent(
               delay ->
                   nextLeaseNanos = Math.min(nextLeaseNanos, nowNanos() + SteadyClock.nanos(delay)));
-    } else if (lost.contains(lease.id)) {
+    } else if (lostLeaseIds.contains(lease.storedQueueId)) {
       lease.lane.close();
     } else {
-      lease.validUntilNanos = asked + LeaseMargin.usableNanos(LEASE_DURATION);
+      lease.validUntilNanos = requestNanos + LeaseMargin.usableNanos(LEASE_DURATION);
     }
   }
 
@@ -255,17 +259,17 @@ final class StoreRunner {
    * How much more may be leased; null if nothing. That is so while a release is in doubt, whose key
    * could be leased again before it has ended here.
    */
-  private @Nullable Limits leasableLimits() {
-    if (isHalted() || releaseInDoubt || nowNanos() < leasingPausedUntilNanos) {
+  private @Nullable Limits remainingLeaseCapacity() {
+    if (isHalted() || isLeaseReleaseInDoubt || nowNanos() < leasingPausedUntilNanos) {
       return null;
     }
     Limits all = parts.leaseLimits().get();
     int keys = all.queues() - leases.size();
-    long bytes = all.bytes() - leases.stream().mapToLong(lease -> lease.bytes).sum();
+    long bytes = all.bytes() - leases.stream().mapToLong(lease -> lease.leasedBytes).sum();
     return keys > 0 && bytes > 0 ? new Limits(keys, leasedMessagesPerKey, bytes) : null;
   }
 
-  private void leaseDueKeys(Limits room) {
+  private void leaseDueKeys(Limits capacity) {
     long asked = nowNanos();
     long token = parts.machine().random().nextLong();
     nextLeaseNanos = asked + POLL_INTERVAL_NANOS;
@@ -274,31 +278,33 @@ final class StoreRunner {
         .tryCall(
             "lease keys in the retry store",
             () -> {
-              List<Leased> due = parts.queues().lease(token, LEASE_DURATION, room);
+              List<Leased> due = parts.queues().lease(token, LEASE_DURATION, capacity);
               due.forEach(leased -> startLeasedKey(leased, token, asked));
-              if (leasableLimits() == null) {
+              if (remainingLeaseCapacity() == null) {
                 nextLeaseNanos = asked; // more may be due, as soon as there is room
               }
             });
   }
 
-  private void startLeasedKey(Leased leased, long token, long asked) {
+  private void startLeasedKey(Leased leased, long token, long requestNanos) {
     LeasedKey lease =
-        new LeasedKey(leased, token, asked, leasedMessagesPerKey, schedulingLane, wakeStoreThread);
-    lease.validUntilNanos = asked + LeaseMargin.usableNanos(LEASE_DURATION);
+        new LeasedKey(
+            leased, token, requestNanos, leasedMessagesPerKey, schedulingLane, wakeStoreThread);
+    lease.validUntilNanos = requestNanos + LeaseMargin.usableNanos(LEASE_DURATION);
     // An earlier lease of the key was lost, and its last call is still running.
-    boolean runs = leases.stream().anyMatch(earlier -> earlier.id.equals(leased.id()));
+    boolean runs = leases.stream().anyMatch(earlier -> earlier.storedQueueId.equals(leased.id()));
     if (runs) {
       return; // the key is due again when this lease expires
     }
     leases.add(lease);
-    publishedLeases.add(lease);
+    leasesForOtherThreads.add(lease);
     try {
       for (StoredMessage row : leased.messages()) {
         lease.add(row, parts);
       }
     } catch (RuntimeException unreadable) {
-      // Else the next lease begins with the unreadable one.
+      // If earlier messages were readable they are handled, and the next lease begins with the
+      // unreadable one.
       if (lease.messages().isEmpty()) {
         postponeUnreadable(lease, leased.messages().get(0), unreadable);
         return;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxKeys the most stored keys of the group
  * @param maxMessages the most stored messages of the group
  * @param maxParkedKeys the most parked keys of the group; 0 if keys are never parked
- * @param reportOlderThan the age from which a stored message is reported
+ * @param degradedAfterMessageAge the age from which a stored message is reported
  */
 public record StoreSettings(
     RetryStore store,
@@ -20,7 +20,7 @@ public record StoreSettings(
     int maxKeys,
     int maxMessages,
     int maxParkedKeys,
-    Duration reportOlderThan) {
+    Duration degradedAfterMessageAge) {
 
   /** Whether keys enter the store; if not, it is only drained. */
   public boolean acceptsNewKeys() {

@@ -32,10 +32,10 @@ public final class StoreState {
   private static final long SLOW_CALL_NANOS = 5 * NANOS_PER_SECOND;
 
   /** A call that failed although the store can be reached is reported for so long. */
-  private static final long REFUSAL_REPORTED_FOR_NANOS = 30 * NANOS_PER_SECOND;
+  private static final long FAILED_CALL_REPORTED_FOR_NANOS = 30 * NANOS_PER_SECOND;
 
   private static final Duration OVERDUE_THRESHOLD = Duration.ofMinutes(1);
-  private static final long NO_CALL = Long.MAX_VALUE;
+  private static final long NO_PENDING_CALL = Long.MAX_VALUE;
 
   private final String consumerName;
   private final StoreSettings settings;
@@ -46,12 +46,12 @@ public final class StoreState {
   /** The last count, with what this member has added since. */
   private volatile Summary summary;
 
-  private volatile long unansweredSinceNanos = NO_CALL;
+  private volatile long unansweredSinceNanos = NO_PENDING_CALL;
   private volatile @Nullable Failure outage;
-  private volatile @Nullable Failure lastRefusal;
-  private long nextCountNanos;
+  private volatile @Nullable Failure lastFailedCall;
+  private long nextSummaryRefreshNanos;
 
-  private record Failure(String type, long atNanos) {}
+  private record Failure(String description, long atNanos) {}
 
   /**
    * Counts what is stored.
@@ -84,15 +84,19 @@ public final class StoreState {
    * @return false if it failed
    * @throws RuntimeException if the store cannot be reached at all
    */
-  boolean tryCall(String what, Runnable call) {
+  boolean tryCall(String actionDescription, Runnable call) {
     try {
-      runTimed(call);
+      runTrackingUnansweredTime(call);
       return true;
     } catch (RuntimeException | Error failure) { // the store may be user code
-      countStored();
-      lastRefusal = new Failure(what + " by " + failure.getClass().getName(), clock.nanos());
+      refreshSummary();
+      lastFailedCall =
+          new Failure(actionDescription + " by " + failure.getClass().getName(), clock.nanos());
       warnOncePerMinute(
-          what, "{} failed to {}, and tries again. Logged at most once a minute", what, failure);
+          actionDescription,
+          "{} failed to {}, and tries again. Logged at most once a minute",
+          actionDescription,
+          failure);
       return false;
     }
   }
@@ -101,23 +105,23 @@ public final class StoreState {
    * Calls the store, and measures how long it has not answered. A failed call does not reset that
    * time.
    */
-  private void runTimed(Runnable call) {
+  private void runTrackingUnansweredTime(Runnable call) {
     unansweredSinceNanos = Math.min(unansweredSinceNanos, clock.nanos());
     call.run();
-    unansweredSinceNanos = NO_CALL;
+    unansweredSinceNanos = NO_PENDING_CALL;
   }
 
   /** Counts again if that is due, or the store was away; returns when it is due next. */
-  long countIfDue() {
-    if (outage != null || clock.nanos() >= nextCountNanos) {
-      countStored();
+  long refreshSummaryIfDue() {
+    if (outage != null || clock.nanos() >= nextSummaryRefreshNanos) {
+      refreshSummary();
     }
-    return nextCountNanos;
+    return nextSummaryRefreshNanos;
   }
 
-  private void countStored() {
-    runTimed(() -> summary = keys.summary());
-    nextCountNanos =
+  private void refreshSummary() {
+    runTrackingUnansweredTime(() -> summary = keys.summary());
+    nextSummaryRefreshNanos =
         clock.nanos()
             + (summary.keys() <= MAX_KEYS_FOR_FREQUENT_COUNT
                 ? NANOS_PER_SECOND
@@ -151,13 +155,13 @@ public final class StoreState {
   }
 
   /** Counts what this member has stored, until the next count includes it. */
-  void addToCounts(int newKeys, int parked, int messages) {
+  void addToCounts(int newKeys, int newParkedKeys, int newMessages) {
     Summary was = summary;
     summary =
         new Summary(
             was.keys() + newKeys,
-            was.parked() + parked,
-            was.messages() + messages,
+            was.parked() + newParkedKeys,
+            was.messages() + newMessages,
             was.oldest(),
             was.overdue());
   }
@@ -170,16 +174,16 @@ public final class StoreState {
     return settings.maxKeys() - summary.keys();
   }
 
-  long roomForParked() {
+  long roomForParkedKeys() {
     return settings.maxParkedKeys() - summary.parked();
   }
 
   /**
    * What makes the consumer DEGRADED, a sentence each.
    *
-   * @param standstill how long a message may fail before that is reported
+   * @param failingThreshold how long a message may fail before that is reported
    */
-  public List<String> healthReasons(Duration standstill) {
+  public List<String> healthReasons(Duration failingThreshold) {
     List<String> reasons = new ArrayList<>();
     addFailureReasons(reasons);
     Summary now = summary;
@@ -192,7 +196,7 @@ public final class StoreState {
     }
     if (now.parked() > 0) {
       String limit =
-          settings.maxParkedKeys() > 0 && roomForParked() <= 0
+          settings.maxParkedKeys() > 0 && roomForParkedKeys() <= 0
               ? ", which is the limit of parkKey, so further ones keep being retried"
               : "";
       reasons.add(
@@ -201,23 +205,23 @@ public final class StoreState {
               now.parked(), now.parked() == 1 ? "key is" : "keys are", limit));
     }
     long waiting = now.keys() - now.parked();
-    if (waiting > 0 && now.oldest().compareTo(standstill) >= 0) {
+    if (waiting > 0 && now.oldest().compareTo(failingThreshold) >= 0) {
       reasons.add(
           format(
               "%,d %s for another attempt in the retry store, whose oldest message was stored %s"
                   + " ago. For the reasons, see bowline retries",
-              waiting, waiting == 1 ? "key waits" : "keys wait", inWholeSeconds(now.oldest())));
+              waiting, waiting == 1 ? "key waits" : "keys wait", formatWholeSeconds(now.oldest())));
     }
     if (now.overdue().compareTo(OVERDUE_THRESHOLD) >= 0) {
       reasons.add(
           "a key in the retry store has been due for "
-              + inWholeSeconds(now.overdue())
+              + formatWholeSeconds(now.overdue())
               + ": the members are paused, or need more concurrency");
     }
-    if (now.oldest().compareTo(settings.reportOlderThan()) > 0) {
+    if (now.oldest().compareTo(settings.degradedAfterMessageAge()) > 0) {
       reasons.add(
           "a message has been in the retry store for "
-              + inWholeSeconds(now.oldest())
+              + formatWholeSeconds(now.oldest())
               + ", longer than replayedFor: if it is a duplicate, it may take effect twice");
     }
     return reasons;
@@ -227,23 +231,24 @@ public final class StoreState {
     long now = clock.nanos();
     long since = unansweredSinceNanos;
     Failure away = outage;
-    Failure refused = lastRefusal;
+    Failure refused = lastFailedCall;
     String effect = ": messages that need it stay at the broker. The WARNs in the log say why";
     if (away != null) {
-      String span = inWholeSeconds(Duration.ofNanos(now - away.atNanos));
-      reasons.add("the retry store has been unreachable for " + span + " by " + away.type + effect);
-    } else if (since != NO_CALL && now - since >= SLOW_CALL_NANOS) {
+      String span = formatWholeSeconds(Duration.ofNanos(now - away.atNanos));
+      reasons.add(
+          "the retry store has been unreachable for " + span + " by " + away.description + effect);
+    } else if (since != NO_PENDING_CALL && now - since >= SLOW_CALL_NANOS) {
       reasons.add(
           "the retry store has not answered for "
-              + inWholeSeconds(Duration.ofNanos(now - since))
+              + formatWholeSeconds(Duration.ofNanos(now - since))
               + ": messages that need it stay at the broker. Check its database, its connection"
               + " pool, and locks");
-    } else if (refused != null && now - refused.atNanos < REFUSAL_REPORTED_FOR_NANOS) {
-      reasons.add("the consumer failed to " + refused.type + effect);
+    } else if (refused != null && now - refused.atNanos < FAILED_CALL_REPORTED_FOR_NANOS) {
+      reasons.add("the consumer failed to " + refused.description + effect);
     }
   }
 
-  private static String inWholeSeconds(Duration span) {
+  private static String formatWholeSeconds(Duration span) {
     return Durations.format(span.truncatedTo(ChronoUnit.SECONDS));
   }
 

@@ -61,7 +61,8 @@ final class StoreThread {
         () -> {
           try {
             runUntilClosed(work);
-          } catch (RuntimeException | Error failure) { // while another failure was handled
+          } catch (RuntimeException | Error failure) {
+            // The loop catches failures, so this one was thrown while it handled another.
             parts.onThreadDied().accept(failure);
             log.error("The thread of the retry store of group {} stopped", parts.group(), failure);
           } finally {
@@ -103,11 +104,13 @@ final class StoreThread {
   /**
    * Waits after a failure. That precedes every step that may fail again, so the thread never spins.
    */
-  private void waitAfterFailure(int failures) {
+  private void waitAfterFailure(int consecutiveFailures) {
     try {
       parts
           .machine()
-          .await(stopRequested, OUTAGE_BACKOFF.delayAfter(failures, parts.machine().random()));
+          .await(
+              stopRequested,
+              OUTAGE_BACKOFF.delayAfter(consecutiveFailures, parts.machine().random()));
     } catch (InterruptedException ignored) {
       // Only close() ends this thread.
     }
@@ -116,20 +119,20 @@ final class StoreThread {
   /**
    * Closing does not wait for a store that is away: unsaved progress is repeated by another member.
    */
-  private boolean shouldStop(Work work, int failures) {
+  private boolean shouldStop(Work work, int consecutiveFailures) {
     return stopRequested.getCount() == 0
         || (closing
             && (work.isEverythingSaved.getAsBoolean()
-                || (failures > 1 && !work.hasRunningCalls.getAsBoolean())));
+                || (consecutiveFailures > 1 && !work.hasRunningCalls.getAsBoolean())));
   }
 
   /** Waits at most this long until nothing is left to save, and ends the thread. */
-  void close(Duration longest) {
+  void close(Duration timeout) {
     closing = true;
     wake();
     try {
       if (started) {
-        parts.machine().await(threadEnded, longest);
+        parts.machine().await(threadEnded, timeout);
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoreWriter {
   private static final int MAX_KEYS_PER_WRITE = 200;
-  private static final int MAX_MESSAGES_OF_KEY = 500;
+  private static final int MAX_KEY_MESSAGES_PER_WRITE = 500;
   private static final int MAX_MESSAGES_PER_WRITE = 2_000;
   private static final long MAX_BYTES_PER_WRITE = 4 << 20;
 
@@ -60,13 +60,13 @@ final class StoreWriter {
     final @Nullable Wait waitOfNewKey;
 
     /** When the handler is called again if the key cannot enter. */
-    final long retryAtNanos;
+    final long inMemoryRetryAtNanos;
 
     /** Whether a write has failed, and so may have been made. */
     boolean writeInDoubt;
 
     int postponementCount;
-    long notBeforeNanos;
+    long nextWriteNanos;
     boolean completed;
 
     Request(
@@ -74,12 +74,12 @@ final class StoreWriter {
         InFlightMessage front,
         KnownKeys knownKeys,
         @Nullable Wait waitOfNewKey,
-        long retryAtNanos) {
+        long inMemoryRetryAtNanos) {
       this.queue = queue;
       this.front = front;
       this.knownKeys = knownKeys;
       this.waitOfNewKey = waitOfNewKey;
-      this.retryAtNanos = retryAtNanos;
+      this.inMemoryRetryAtNanos = inMemoryRetryAtNanos;
     }
 
     @Nullable String key() {
@@ -103,21 +103,26 @@ final class StoreWriter {
   }
 
   /** Takes a queue whose key is stored, or may be; for any thread. */
-  void enqueueFollower(KeyQueue queue, InFlightMessage front, KnownKeys known) {
-    front.awaitsStore = true;
-    incomingRequests.add(new Request(queue, front, known, null, 0));
+  void enqueueBehindStoredMessages(KeyQueue queue, InFlightMessage front, KnownKeys laneKeys) {
+    front.awaitsRetryStore = true;
+    incomingRequests.add(new Request(queue, front, laneKeys, null, 0));
   }
 
   /**
    * Takes a queue whose key is to enter the store; for any thread.
    *
-   * @param otherwise how long the front waits in memory if the key cannot enter
+   * @param retryDelayIfFull how long the front waits in memory if the key cannot enter
    */
   void enqueueNewKey(
-      KeyQueue queue, InFlightMessage front, KnownKeys known, Wait wait, Duration otherwise) {
-    front.awaitsStore = true;
+      KeyQueue queue,
+      InFlightMessage front,
+      KnownKeys laneKeys,
+      Wait wait,
+      Duration retryDelayIfFull) {
+    front.awaitsRetryStore = true;
     incomingRequests.add(
-        new Request(queue, front, known, wait, nowNanos() + SteadyClock.nanos(otherwise)));
+        new Request(
+            queue, front, laneKeys, wait, nowNanos() + SteadyClock.nanos(retryDelayIfFull)));
   }
 
   private long nowNanos() {
@@ -127,9 +132,10 @@ final class StoreWriter {
   /**
    * Returns the queues that need no write to the handlers.
    *
-   * @param away whether the store cannot be reached: keys then spend their delays in memory
+   * @param isStoreUnreachable whether the store cannot be reached: keys then spend their delays in
+   *     memory
    */
-  void returnUnstored(boolean away) {
+  void returnQueuesNeedingNoWrite(boolean isStoreUnreachable) {
     for (Request request = incomingRequests.poll();
         request != null;
         request = incomingRequests.poll()) {
@@ -142,10 +148,10 @@ final class StoreWriter {
       boolean free =
           request.waitOfNewKey == null
               ? request.knownKeys.isCompleteFor(request.front)
-                  && !request.knownKeys.mayHaveQueue(request.key())
-              : (away || request.knownKeys.cannotClaim())
+                  && !request.knownKeys.mayHaveStoredMessages(request.key())
+              : (isStoreUnreachable || request.knownKeys.hasClaimFailed())
                   && !request.writeInDoubt
-                  && nowNanos() >= request.retryAtNanos;
+                  && nowNanos() >= request.inMemoryRetryAtNanos;
       if (free || !request.front.lane.isOpen()) {
         returnToHandlers(request);
       }
@@ -155,46 +161,49 @@ final class StoreWriter {
 
   private void returnToHandlers(Request request) {
     request.completed = true;
-    request.front.awaitsStore = false;
+    request.front.awaitsRetryStore = false;
     steps.schedule(request.queue);
   }
 
-  /** Makes at most one write for each lane; returns when the next one is due. */
+  /**
+   * Makes at most one write to the retry store for each lane. Returns the time, in nanoseconds, at
+   * which the next write is due.
+   */
   long writeDueLanes() {
     Map<KnownKeys, List<Request>> due = new LinkedHashMap<>();
     for (Request request : requests) {
-      if (isReady(request) && nowNanos() >= request.notBeforeNanos) {
+      if (isLaneClaimedAndLoaded(request) && nowNanos() >= request.nextWriteNanos) {
         due.computeIfAbsent(request.knownKeys, any -> new ArrayList<>()).add(request);
       }
     }
     due.forEach(this::writeLane);
     requests.removeIf(request -> request.completed);
     return requests.stream()
-        .filter(StoreWriter::isReady)
-        .mapToLong(request -> request.notBeforeNanos)
+        .filter(StoreWriter::isLaneClaimedAndLoaded)
+        .mapToLong(request -> request.nextWriteNanos)
         .min()
         .orElse(Long.MAX_VALUE);
   }
 
-  private static boolean isReady(Request request) {
-    return request.knownKeys.claimed && request.knownKeys.isCompleteFor(request.front);
+  private static boolean isLaneClaimedAndLoaded(Request request) {
+    return request.knownKeys.isLaneClaimed && request.knownKeys.isCompleteFor(request.front);
   }
 
   /** Writes the due requests of a lane. A revocation waits for this as for a handler. */
-  private void writeLane(KnownKeys known, List<Request> due) {
-    if (known.lane.tryBeginWork()) {
+  private void writeLane(KnownKeys laneKeys, List<Request> dueRequests) {
+    if (laneKeys.lane.tryBeginWork()) {
       try {
         Request suspect =
-            due.stream().filter(request -> request.writeInDoubt).findFirst().orElse(null);
+            dueRequests.stream().filter(request -> request.writeInDoubt).findFirst().orElse(null);
         if (suspect != null) {
-          writeAlone(known, suspect);
+          retryWriteOfFirstMessage(laneKeys, suspect);
         }
         appendToStore(
-            known,
+            laneKeys,
             selectWhatFits(
-                due.stream().filter(one -> !one.completed && !one.writeInDoubt).toList()));
+                dueRequests.stream().filter(one -> !one.completed && !one.writeInDoubt).toList()));
       } finally {
-        known.lane.endWork();
+        laneKeys.lane.endWork();
       }
     }
   }
@@ -203,14 +212,14 @@ final class StoreWriter {
    * Selects the messages that fit into one transaction and into the store; a key that finds no room
    * waits in memory.
    */
-  private List<Part> selectWhatFits(List<Request> due) {
+  private List<Part> selectWhatFits(List<Request> dueRequests) {
     List<Part> taken = new ArrayList<>();
     long keys = state.roomForKeys();
-    long parked = state.roomForParked();
+    long parked = state.roomForParkedKeys();
     long room = state.roomForMessages();
     int count = 0;
     long bytes = 0;
-    for (Request request : due) {
+    for (Request request : dueRequests) {
       if (taken.size() == MAX_KEYS_PER_WRITE
           || count >= MAX_MESSAGES_PER_WRITE
           || bytes >= MAX_BYTES_PER_WRITE) {
@@ -219,10 +228,10 @@ final class StoreWriter {
       Wait entry = request.waitOfNewKey;
       boolean parks = entry != null && entry.delay().isEmpty();
       if (entry != null && (room <= 0 || keys <= 0 || (parks && parked <= 0))) {
-        waitInMemory(request);
+        scheduleRetryInMemory(request);
         continue;
       }
-      int most = (int) Math.min(room, request.key() == null ? 1 : MAX_MESSAGES_OF_KEY);
+      int most = (int) Math.min(room, request.key() == null ? 1 : MAX_KEY_MESSAGES_PER_WRITE);
       List<InFlightMessage> messages =
           most <= 0
               ? List.of()
@@ -239,10 +248,10 @@ final class StoreWriter {
     return taken;
   }
 
-  private void waitInMemory(Request request) {
+  private void scheduleRetryInMemory(Request request) {
     request.completed = true;
-    request.front.awaitsStore = false;
-    Duration rest = Duration.ofNanos(Math.max(0, request.retryAtNanos - nowNanos()));
+    request.front.awaitsRetryStore = false;
+    Duration rest = Duration.ofNanos(Math.max(0, request.inMemoryRetryAtNanos - nowNanos()));
     steps.pause(request.queue, request.front, rest);
   }
 
@@ -250,11 +259,12 @@ final class StoreWriter {
    * Repeats a failed write with the first message alone, so that one which the store never accepts
    * harms no other. That one is handled from memory as soon as its key has nothing stored.
    */
-  private void writeAlone(KnownKeys known, Request request) {
+  private void retryWriteOfFirstMessage(KnownKeys laneKeys, Request request) {
     List<InFlightMessage> front =
         steps.scheduler().peekFirstMessages(request.queue, 1, MAX_BYTES_PER_WRITE);
-    if (state.roomForMessages() <= 0 || !appendToStore(known, List.of(new Part(request, front)))) {
-      appendToStore(known, List.of(new Part(request, List.of())));
+    if (state.roomForMessages() <= 0
+        || !appendToStore(laneKeys, List.of(new Part(request, front)))) {
+      appendToStore(laneKeys, List.of(new Part(request, List.of())));
     }
   }
 
@@ -262,20 +272,22 @@ final class StoreWriter {
    * Appends messages, and returns false if a write failed. Keys from before a growth need a write
    * for each of their lanes.
    */
-  private boolean appendToStore(KnownKeys known, List<Part> taken) {
-    if (taken.isEmpty() || !known.claimed) {
+  private boolean appendToStore(KnownKeys laneKeys, List<Part> writeParts) {
+    if (writeParts.isEmpty() || !laneKeys.isLaneClaimed) {
       return true;
     }
-    for (Part part : taken) {
+    for (Part part : writeParts) {
       String key = part.request.key();
       if (key != null && part.waitOfNewKey() != null) {
-        known.keys.add(key); // before the write, whose outcome may stay unknown
+        laneKeys.storedKeys.add(key); // before the write, whose outcome may stay unknown
       }
     }
     Map<Integer, List<Part>> byLane = new TreeMap<>();
-    for (Part part : taken) {
+    for (Part part : writeParts) {
       int lane =
-          part.request.waitOfNewKey == null ? known.laneOf(part.request.key()) : known.lane.lane;
+          part.request.waitOfNewKey == null
+              ? laneKeys.storedLaneOf(part.request.key())
+              : laneKeys.lane.lane;
       byLane.computeIfAbsent(lane, any -> new ArrayList<>()).add(part);
     }
     boolean written = true;
@@ -283,31 +295,31 @@ final class StoreWriter {
       written &=
           state.tryCall(
               "write to the retry store",
-              () -> appendOrPostpone(known, ofLane.getKey(), ofLane.getValue()));
+              () -> appendOrPostpone(laneKeys, ofLane.getKey(), ofLane.getValue()));
     }
     return written;
   }
 
-  private void appendOrPostpone(KnownKeys known, int lane, List<Part> taken) {
+  private void appendOrPostpone(KnownKeys laneKeys, int lane, List<Part> writeParts) {
     Optional<Set<String>> missing;
     try {
       List<Append> appends =
-          taken.stream()
+          writeParts.stream()
               .filter(part -> part.request.key() != null || !part.messages.isEmpty())
               .map(this::toAppend)
               .toList();
-      missing = store.append(lane, known.fencingClaimFor(lane), appends);
+      missing = store.append(lane, laneKeys.fencingClaimFor(lane), appends);
     } catch (RuntimeException | Error failure) {
-      for (Part part : taken) {
+      for (Part part : writeParts) {
         part.request.writeInDoubt |= !part.messages.isEmpty();
         postponeWrite(part.request);
       }
       throw failure;
     }
     if (missing.isEmpty()) {
-      lanes.recordRefusal(known);
+      lanes.recordClaimLost(laneKeys);
     } else {
-      taken.forEach(part -> applyAppendResult(part, lane, missing.get()));
+      writeParts.forEach(part -> applyAppendResult(part, lane, missing.get()));
     }
   }
 
@@ -322,29 +334,29 @@ final class StoreWriter {
         Envelope.of(inFlight.delivery, Capabilities.headerCodec(parts.transport())::encode),
         inFlight.message.body(),
         inFlight.attempts.usedAttempts(),
-        inFlight.attempts.deferrals());
+        inFlight.attempts.consecutiveDeferrals());
   }
 
   private void postponeWrite(Request request) {
     request.postponementCount++;
-    request.notBeforeNanos =
+    request.nextWriteNanos =
         nowNanos()
             + WRITE_BACKOFF
                 .delayAfter(request.postponementCount, parts.machine().random())
                 .toNanos();
   }
 
-  private void applyAppendResult(Part part, int lane, Set<String> missing) {
+  private void applyAppendResult(Part part, int lane, Set<String> keysNotInStore) {
     Request request = part.request;
     String key = request.key();
-    if (key == null ? part.messages.isEmpty() : missing.contains(key)) {
+    if (key == null ? part.messages.isEmpty() : keysNotInStore.contains(key)) {
       if (key != null) {
         request.knownKeys.remove(lane, key);
       }
       if (request.waitOfNewKey == null) {
         returnToHandlers(request);
       } else {
-        waitInMemory(request);
+        scheduleRetryInMemory(request);
       }
     } else if (part.messages.isEmpty()) {
       postponeWrite(request);

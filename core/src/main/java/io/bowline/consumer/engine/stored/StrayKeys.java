@@ -28,24 +28,26 @@ final class StrayKeys {
   /**
    * Asks the store what has changed.
    *
-   * @param count the lanes of the topic; 0 if unknown, so that any key may be astray
+   * @param laneCount the lanes of the topic; 0 if unknown, so that any key may be astray
    * @return by the lanes that have their queues
    */
-  Map<Integer, Set<String>> load(int count) {
-    if (count != topicLaneCount) {
-      forget();
-      topicLaneCount = count;
+  Map<Integer, Set<String>> load(int laneCount) {
+    if (laneCount != topicLaneCount) {
+      clearCache();
+      topicLaneCount = laneCount;
     }
-    for (int lane = versionsByLane.size(); lane < Math.max(count, TopicSpec.MAX_LANES); lane++) {
+    for (int lane = versionsByLane.size();
+        lane < Math.max(laneCount, TopicSpec.MAX_LANES);
+        lane++) {
       versionsByLane.put(lane, RetryQueues.NO_VERSION);
     }
     store.entered(Map.copyOf(versionsByLane)).forEach(this::addStrayKeys);
     return keysByStoredLane;
   }
 
-  private void addStrayKeys(int lane, RetryQueues.LaneKeys entered) {
-    versionsByLane.put(lane, entered.version());
-    for (String key : entered.keys()) {
+  private void addStrayKeys(int lane, RetryQueues.LaneKeys newKeys) {
+    versionsByLane.put(lane, newKeys.version());
+    for (String key : newKeys.keys()) {
       if (topicLaneCount == 0
           || KeyBytes.mayBeBinary(key)
           || Lanes.of(key, topicLaneCount) != lane) {
@@ -54,7 +56,7 @@ final class StrayKeys {
     }
   }
 
-  void forget() {
+  void clearCache() {
     versionsByLane.clear();
     keysByStoredLane.clear();
   }

@@ -9,24 +9,25 @@ import java.time.Duration;
  */
 public final class BatchPace {
   /** How many transactions may run without a pause after a quiet time. */
-  private static final int MAX_BURST = 8;
+  private static final int MAX_BURST_TRANSACTIONS = 8;
 
   private final long intervalNanos;
-  private long dueAtNanos;
+  private long nextTransactionNanos;
 
-  public BatchPace(Duration interval, long now) {
+  public BatchPace(Duration interval, long nowNanos) {
     this.intervalNanos = interval.toNanos();
-    this.dueAtNanos = now - MAX_BURST * this.intervalNanos;
+    this.nextTransactionNanos = nowNanos - MAX_BURST_TRANSACTIONS * this.intervalNanos;
   }
 
   /** When the next transaction may begin. */
-  public long dueAtNanos() {
-    return dueAtNanos;
+  public long nextTransactionNanos() {
+    return nextTransactionNanos;
   }
 
   /** Records a transaction, which delays the next one by the interval. */
-  public void recordTransaction(long now) {
-    long earliest = now - MAX_BURST * intervalNanos;
-    dueAtNanos = (dueAtNanos - earliest > 0 ? dueAtNanos : earliest) + intervalNanos;
+  public void recordTransaction(long nowNanos) {
+    long earliest = nowNanos - MAX_BURST_TRANSACTIONS * intervalNanos;
+    nextTransactionNanos =
+        (nextTransactionNanos - earliest > 0 ? nextTransactionNanos : earliest) + intervalNanos;
   }
 }

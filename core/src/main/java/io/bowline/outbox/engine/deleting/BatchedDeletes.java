@@ -20,31 +20,31 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchedDeletes {
   /** The interval of deletions under steady traffic, and after a failure: 250 ms. */
-  private static final Duration INTERVAL = Duration.ofMillis(250);
+  private static final Duration DELETION_INTERVAL = Duration.ofMillis(250);
 
-  private final ConfirmedNumbers confirmedNumbers;
+  private final ConfirmedNumbers laneNumberRecorder;
   private final Executor threads;
   private final LongSupplier nanoClock;
   private final LongConsumer durationListener;
   private final BatchPace pace;
-  private List<Part> waitingParts = new ArrayList<>();
+  private List<Part> pendingLaneDeletions = new ArrayList<>();
   private volatile long retryAtNanos;
-  private boolean urgent;
+  private boolean skipsNextInterval;
   private boolean deletionRunning;
 
   /**
    * @param durationListener receives the nanoseconds that each deletion took
    */
   public BatchedDeletes(
-      ConfirmedNumbers confirmedNumbers,
+      ConfirmedNumbers laneNumberRecorder,
       Executor threads,
       LongSupplier nanoClock,
       LongConsumer durationListener) {
-    this.confirmedNumbers = confirmedNumbers;
+    this.laneNumberRecorder = laneNumberRecorder;
     this.threads = threads;
     this.nanoClock = nanoClock;
     this.durationListener = durationListener;
-    this.pace = new BatchPace(INTERVAL, nanoClock.getAsLong());
+    this.pace = new BatchPace(DELETION_INTERVAL, nanoClock.getAsLong());
     this.retryAtNanos = nanoClock.getAsLong();
   }
 
@@ -61,33 +61,34 @@ public final class BatchedDeletes {
     /**
      * Called when the deleting transaction has ended.
      *
-     * @param held whether this relay still has the lane; if not, nothing was deleted
+     * @param stillHoldsLease whether this relay still has the lane; if not, nothing was deleted
      * @param failure of the store, after which it is unknown whether the messages were deleted;
      *     null for none
      */
-    void onDeletionEnded(boolean held, @Nullable Throwable failure);
+    void onDeletionEnded(boolean stillHoldsLease, @Nullable Throwable failure);
   }
 
-  public synchronized void add(Part part) {
-    waitingParts.add(part);
+  public synchronized void add(Part confirmedRowsOfLane) {
+    pendingLaneDeletions.add(confirmedRowsOfLane);
     startIfDue();
   }
 
   /** Deletes the waiting rows without the usual interval, for a lane that is blocked by them. */
   public synchronized void deleteWithoutDelay() {
-    urgent = !waitingParts.isEmpty();
+    skipsNextInterval = !pendingLaneDeletions.isEmpty();
     startIfDue();
   }
 
   /** Whether rows await deletion; if so, the reader calls {@link #startIfDue} at intervals. */
-  public synchronized boolean hasWaiting() {
-    return !waitingParts.isEmpty();
+  public synchronized boolean hasRowsToDelete() {
+    return !pendingLaneDeletions.isEmpty();
   }
 
   public synchronized void startIfDue() {
     long now = nanoClock.getAsLong();
-    boolean due = now - retryAtNanos >= 0 && (urgent || now - pace.dueAtNanos() >= 0);
-    if (!deletionRunning && hasWaiting() && due) {
+    boolean due =
+        now - retryAtNanos >= 0 && (skipsNextInterval || now - pace.nextTransactionNanos() >= 0);
+    if (!deletionRunning && hasRowsToDelete() && due) {
       deletionRunning = true;
       threads.execute(this::runDeletion);
     }
@@ -95,19 +96,19 @@ public final class BatchedDeletes {
 
   private void runDeletion() {
     try {
-      deleteAndNotify(takeWaiting());
+      deleteAndNotify(takePendingDeletions());
     } finally {
       endDeletion();
     }
   }
 
-  private synchronized List<Part> takeWaiting() {
-    if (!urgent) {
+  private synchronized List<Part> takePendingDeletions() {
+    if (!skipsNextInterval) {
       pace.recordTransaction(nanoClock.getAsLong());
     }
-    urgent = false;
-    List<Part> taken = waitingParts;
-    waitingParts = new ArrayList<>();
+    skipsNextInterval = false;
+    List<Part> taken = pendingLaneDeletions;
+    pendingLaneDeletions = new ArrayList<>();
     return taken;
   }
 
@@ -124,10 +125,10 @@ public final class BatchedDeletes {
         all.computeIfAbsent(part.lease, first -> new HashMap<>()).putAll(part.messageIdsByRow);
       }
       long begun = nanoClock.getAsLong();
-      lost = confirmedNumbers.recordAndDeleteRows(all);
+      lost = laneNumberRecorder.recordNumbersAndDeleteRows(all);
       durationListener.accept(nanoClock.getAsLong() - begun);
     } catch (RuntimeException | Error failure) {
-      retryAtNanos = nanoClock.getAsLong() + INTERVAL.toNanos();
+      retryAtNanos = nanoClock.getAsLong() + DELETION_INTERVAL.toNanos();
       parts.forEach(part -> part.listener.onDeletionEnded(true, failure));
       return;
     }

@@ -29,16 +29,17 @@ public final class ConfirmedNumbers {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** The most lane numbers queued for recording: more than a relay has rows in memory. */
-  private static final int MAX_WAITING = 500_000;
+  private static final int MAX_UNRECORDED_NUMBERS = 500_000;
 
   /** How long no lane numbers are recorded after their table was found missing: 1 min. */
   private static final long MISSING_TABLE_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final RelayStore store;
   private final LongSupplier nanoClock;
-  private final BlockingQueue<Confirmed> unrecordedNumbers = new LinkedBlockingQueue<>(MAX_WAITING);
-  private final OncePerMinute warnings = new OncePerMinute();
-  private volatile long pausedUntilNanos;
+  private final BlockingQueue<Confirmed> unrecordedNumbers =
+      new LinkedBlockingQueue<>(MAX_UNRECORDED_NUMBERS);
+  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private volatile long recordingPausedUntilNanos;
   private volatile boolean tableWasMissing;
 
   private record Confirmed(SentChain chain, long number, String messageId) {}
@@ -46,17 +47,17 @@ public final class ConfirmedNumbers {
   public ConfirmedNumbers(RelayStore store, LongSupplier nanoClock) {
     this.store = store;
     this.nanoClock = nanoClock;
-    this.pausedUntilNanos = nanoClock.getAsLong();
+    this.recordingPausedUntilNanos = nanoClock.getAsLong();
   }
 
-  public void add(SentChain chain, long number, String messageId) {
-    if (nanoClock.getAsLong() - pausedUntilNanos >= 0) {
+  public void queueForRecording(SentChain chain, long number, String messageId) {
+    if (nanoClock.getAsLong() - recordingPausedUntilNanos >= 0) {
       unrecordedNumbers.offer(new Confirmed(chain, number, messageId));
     }
   }
 
   /** Records the waiting numbers, and then deletes the rows. Returns the lost leases. */
-  Set<LaneLease> recordAndDeleteRows(Map<LaneLease, Map<Long, String>> rows) {
+  Set<LaneLease> recordNumbersAndDeleteRows(Map<LaneLease, Map<Long, String>> rows) {
     List<Confirmed> taken = new ArrayList<>();
     unrecordedNumbers.drainTo(taken);
     Optional<RuntimeException> failure =
@@ -73,13 +74,13 @@ public final class ConfirmedNumbers {
     }
   }
 
-  private Optional<RuntimeException> tryRecordNumbers(List<Confirmed> all) {
+  private Optional<RuntimeException> tryRecordNumbers(List<Confirmed> numbers) {
     Map<SentChain, Map<Long, String>> chains = new HashMap<>();
-    for (Confirmed one : all) {
+    for (Confirmed one : numbers) {
       chains.computeIfAbsent(one.chain, any -> new HashMap<>()).put(one.number, one.messageId);
     }
     try {
-      store.recordNumbers(chains);
+      store.recordLaneNumbers(chains);
       return Optional.empty();
     } catch (RuntimeException failure) {
       return Optional.of(failure);
@@ -88,12 +89,12 @@ public final class ConfirmedNumbers {
 
   private void onRecordingFailed(RuntimeException failure) {
     if (failure instanceof UnreadableTable table) {
-      pausedUntilNanos = nanoClock.getAsLong() + MISSING_TABLE_PAUSE_NANOS;
+      recordingPausedUntilNanos = nanoClock.getAsLong() + MISSING_TABLE_PAUSE_NANOS;
       if (!tableWasMissing) {
         tableWasMissing = true;
         warnOfUnrecordedNumbers(table.summary());
       }
-    } else if (warnings.allows("numbers")) {
+    } else if (warningLimiter.allows("numbers")) {
       warnOfUnrecordedNumbers(failure + ". Logged at most once a minute");
     }
   }

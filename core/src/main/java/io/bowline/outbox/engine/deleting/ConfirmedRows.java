@@ -16,9 +16,9 @@ public final class ConfirmedRows {
   /** The confirmed rows whose deletion has not begun. */
   private Map<Long, String> awaitingDeletion = new HashMap<>();
 
-  public void add(long id, String messageId) {
-    messageIdsByRow.put(id, messageId);
-    awaitingDeletion.put(id, messageId);
+  public void add(long rowId, String messageId) {
+    messageIdsByRow.put(rowId, messageId);
+    awaitingDeletion.put(rowId, messageId);
   }
 
   public int count() {
@@ -26,16 +26,16 @@ public final class ConfirmedRows {
   }
 
   /** The message id of a confirmed row; null for any other row. */
-  public @Nullable String messageIdAt(long id) {
-    return messageIdsByRow.get(id);
+  public @Nullable String messageIdAt(long rowId) {
+    return messageIdsByRow.get(rowId);
   }
 
   /** The ids of all messages by row, in a map that the caller may change. */
-  public Map<Long, String> messageIds() {
+  public Map<Long, String> copyMessageIdsByRow() {
     return new HashMap<>(messageIdsByRow);
   }
 
-  public boolean hasWaiting() {
+  public boolean hasRowsAwaitingDeletion() {
     return !awaitingDeletion.isEmpty();
   }
 

@@ -6,7 +6,7 @@ import java.util.concurrent.Executor;
 /**
  * Where the work of a lane runs.
  *
- * @param tasks runs the lane's own tasks
- * @param batches passes its rows to the producer, as far as that has room for them
+ * @param laneTaskExecutor runs the lane's own tasks
+ * @param batchSendExecutor passes its rows to the producer, as far as that has room for them
  */
-public record LaneThreads(Executor tasks, Executor batches) {}
+public record LaneThreads(Executor laneTaskExecutor, Executor batchSendExecutor) {}

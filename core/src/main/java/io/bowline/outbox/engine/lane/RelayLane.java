@@ -39,19 +39,19 @@ public final class RelayLane implements ReadingLane, SendingLane {
 
   private final int lane;
   private final RelayStore store;
-  private final LeaseTerm term;
+  private final LeaseTerm leaseValidity;
   private final RelayMemory memory;
   private final Destinations destinations;
   private final RowAttempts attempts;
   private final BatchedDeletes deletes;
   private final OutboxMeters meters;
   private final RelayLog log;
-  private final LaneThreads steadyThreads;
+  private final LaneThreads steadyTrafficThreads;
   private final LaneThreads backlogThreads;
-  private final LongSupplier nanos;
+  private final LongSupplier nanoClock;
   private final Runnable wakeReader;
-  private final Queue<Consumer<LaneQueue>> events = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger pendingSignals = new AtomicInteger();
+  private final Queue<Consumer<LaneQueue>> pendingQueueUpdates = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger pendingTaskRequests = new AtomicInteger();
   private final AtomicLong confirmCount = new AtomicLong();
   private final CompletableFuture<Boolean> releasedForClose = new CompletableFuture<>();
 
@@ -67,26 +67,26 @@ public final class RelayLane implements ReadingLane, SendingLane {
   private long stallsCheckedAtNanos;
 
   /** The bytes of this lane that {@link RelayMemory} counts. */
-  private long heldBytes;
+  private long bytesInMemory;
 
   private volatile @Nullable LaneLease lease;
-  private volatile boolean releasing;
+  private volatile boolean releasingLease;
   private volatile boolean relayClosing;
-  private volatile boolean busy;
+  private volatile boolean hasUnfinishedRows;
   private volatile boolean hasOverdueKeys;
   private volatile List<Stall> stalls = List.of();
 
   /**
    * All lanes of a relay share these collaborators, which are thread-safe.
    *
-   * @param steadyThreads serve the lane while its reads return few rows
+   * @param steadyTrafficThreads serve the lane while its reads return few rows
    * @param backlogThreads serve it while it is behind, when work in parallel pays
    * @param wakeReader notifies the reader of a request that should not wait for its next poll
    */
   public RelayLane(
       int lane,
       RelayStore store,
-      LeaseTerm term,
+      LeaseTerm leaseValidity,
       ReadPace pace,
       RelayMemory memory,
       Destinations destinations,
@@ -94,24 +94,24 @@ public final class RelayLane implements ReadingLane, SendingLane {
       BatchedDeletes deletes,
       OutboxMeters meters,
       RelayLog log,
-      LaneThreads steadyThreads,
+      LaneThreads steadyTrafficThreads,
       LaneThreads backlogThreads,
-      LongSupplier nanos,
+      LongSupplier nanoClock,
       Runnable wakeReader) {
     this.lane = lane;
     this.store = store;
-    this.term = term;
+    this.leaseValidity = leaseValidity;
     this.memory = memory;
     this.destinations = destinations;
     this.attempts = attempts;
     this.deletes = deletes;
     this.meters = meters;
     this.log = log;
-    this.steadyThreads = steadyThreads;
+    this.steadyTrafficThreads = steadyTrafficThreads;
     this.backlogThreads = backlogThreads;
-    this.nanos = nanos;
+    this.nanoClock = nanoClock;
     this.wakeReader = wakeReader;
-    this.stallsCheckedAtNanos = nanos.getAsLong();
+    this.stallsCheckedAtNanos = nanoClock.getAsLong();
     this.queue = new LaneQueue(destinations::of);
     this.reads = new LaneReads(queue, destinations, pace, store.canSeek(), stallsCheckedAtNanos);
   }
@@ -121,7 +121,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
   }
 
   public boolean isLeasedAndNotReleasing() {
-    return lease != null && !releasing;
+    return lease != null && !releasingLease;
   }
 
   /** Whether the lane can be released soon: a release waits for all messages in flight. */
@@ -141,21 +141,21 @@ public final class RelayLane implements ReadingLane, SendingLane {
 
   /** Assigns queued keys to their destinations, after a topic was looked up. */
   public void assignDestinations() {
-    postEvent(LaneQueue::assignDestinations);
+    postQueueUpdate(LaneQueue::assignDestinations);
   }
 
   /** Whether a release of the lane has begun, and the lane was not leased again since. */
   public boolean isReleasing() {
-    return releasing;
+    return releasingLease;
   }
 
   /** Starts reading under a new lease; after {@link #releaseForClose()}, releases it at once. */
   public void grantLease(LaneLease newLease) {
     synchronized (this) {
-      releasing = relayClosing;
+      releasingLease = relayClosing;
       lease = newLease;
     }
-    readAgain();
+    requestBacklogRead();
   }
 
   /** Drops a lost lease, so that the lane stops reading and sending. */
@@ -164,9 +164,12 @@ public final class RelayLane implements ReadingLane, SendingLane {
     scheduleTask();
   }
 
-  /** Waits for messages in flight, deletes confirmed ones and releases the lane. */
-  public void release() {
-    releasing = true;
+  /**
+   * Begins to give up the lease, and returns at once. The lane first awaits its messages in flight
+   * and deletes the confirmed rows.
+   */
+  public void beginLeaseRelease() {
+    releasingLease = true;
     scheduleTask();
   }
 
@@ -177,25 +180,25 @@ public final class RelayLane implements ReadingLane, SendingLane {
   }
 
   @Override
-  public void deliver(Request request, Request.Answer answer) {
+  public void deliverReadResult(Request request, Request.Answer answer) {
     reads.markAnswered();
-    postEvent(same -> reads.acceptAnswer(request, answer, lease, nanos.getAsLong()));
+    postQueueUpdate(same -> reads.acceptAnswer(request, answer, lease, nanoClock.getAsLong()));
   }
 
   /** Marks the lane as behind, so that it asks the store for unread rows. */
-  void readAgain() {
-    postEvent(same -> reads.markBehind());
+  void requestBacklogRead() {
+    postQueueUpdate(same -> reads.markBehind());
   }
 
   /** Retries failed messages now. */
   public void retryNow() {
-    events.add(LaneQueue::retryNow);
-    readAgain();
+    pendingQueueUpdates.add(LaneQueue::retryNow);
+    requestBacklogRead();
   }
 
   @Override
-  public boolean isBusy() {
-    return busy;
+  public boolean hasUnfinishedRows() {
+    return hasUnfinishedRows;
   }
 
   @Override
@@ -205,14 +208,14 @@ public final class RelayLane implements ReadingLane, SendingLane {
 
   @Override
   public void scheduleTaskIfWaiting() {
-    if (busy || (lease != null && !reads.hasOpenRequest())) {
+    if (hasUnfinishedRows || (lease != null && !reads.hasOpenRequest())) {
       scheduleTask();
     }
   }
 
   @Override
   public boolean canSend(LaneLease readLease) {
-    return term.isValid() && readLease.equals(lease) && !releasing;
+    return leaseValidity.isValid() && readLease.equals(lease) && !releasingLease;
   }
 
   @Override
@@ -223,86 +226,89 @@ public final class RelayLane implements ReadingLane, SendingLane {
   /** Releases the lane, and any later lease at once. The future completes after the release. */
   public synchronized CompletableFuture<Boolean> releaseForClose() {
     relayClosing = true;
-    release();
+    beginLeaseRelease();
     return releasedForClose;
   }
 
   public void scheduleTask() {
-    if (pendingSignals.getAndIncrement() == 0) {
-      threads().tasks().execute(this::runTask);
+    if (pendingTaskRequests.getAndIncrement() == 0) {
+      threadsForCurrentLoad().laneTaskExecutor().execute(this::runTask);
     }
   }
 
-  private LaneThreads threads() {
-    return reads.isBehind() ? backlogThreads : steadyThreads;
+  private LaneThreads threadsForCurrentLoad() {
+    return reads.isBehind() ? backlogThreads : steadyTrafficThreads;
   }
 
   private void runTask() {
-    int seen = pendingSignals.get();
+    int seen = pendingTaskRequests.get();
     try {
       processEventsAndRows();
     } catch (RuntimeException | Error failure) {
       log.logLaneFailure(lane, failure);
     }
-    busy = queue.size() > 0 || queue.confirmedRows().hasWaiting();
-    hasOverdueKeys = queue.hasOverdue();
-    stalls = busy ? stalls : List.of();
-    busy |= reads.isSkipping();
-    memory.add(queue.unconfirmedBytes() - heldBytes);
-    heldBytes = queue.unconfirmedBytes();
-    if (!pendingSignals.compareAndSet(seen, 0)) {
-      pendingSignals.set(1);
-      threads().tasks().execute(this::runTask);
+    hasUnfinishedRows =
+        queue.unconfirmedCount() > 0 || queue.confirmedRows().hasRowsAwaitingDeletion();
+    hasOverdueKeys = queue.hasOverdueConfirms();
+    stalls = hasUnfinishedRows ? stalls : List.of();
+    hasUnfinishedRows |= reads.isSkippingStalledRows();
+    memory.add(queue.unconfirmedBytes() - bytesInMemory);
+    bytesInMemory = queue.unconfirmedBytes();
+    if (!pendingTaskRequests.compareAndSet(seen, 0)) {
+      pendingTaskRequests.set(1);
+      threadsForCurrentLoad().laneTaskExecutor().execute(this::runTask);
     }
   }
 
   private void processEventsAndRows() {
-    for (var event = events.poll(); event != null; event = events.poll()) {
+    for (var event = pendingQueueUpdates.poll();
+        event != null;
+        event = pendingQueueUpdates.poll()) {
       event.accept(queue);
-      if (queue.getAndResetDropped()) {
+      if (queue.getAndResetHasDroppedRows()) {
         reads.clear(); // also resets the read position, which may be past the dropped rows
       }
     }
     LaneLease mine = lease;
-    if (mine == null || !term.isValid()) {
-      forgetRows();
-      releaseIfIdle(null);
+    if (mine == null || !leaseValidity.isValid()) {
+      dropUnsentRowsFromMemory();
+      finishReleaseIfIdle(null);
       return;
     }
     if (!mine.equals(
         leaseOfQueuedRows)) { // another relay may have had the lane since the last task
-      forgetRows();
+      dropUnsentRowsFromMemory();
       leaseOfQueuedRows = mine;
     }
     checkStalls();
-    if (releasing && !(queue.hasOverdue() && cancelRelease())) {
+    if (releasingLease && !(queue.hasOverdueConfirms() && cancelRelease())) {
       reads.withdrawRequest();
-      parkAndDelete(mine);
-      releaseIfIdle(mine);
+      parkRefusedAndDeleteConfirmed(mine);
+      finishReleaseIfIdle(mine);
       return;
     }
-    sendReadyRuns(mine);
-    parkAndDelete(mine);
-    if (mine.equals(lease) && reads.requestRows(mine, memory.isFull(), nanos.getAsLong())) {
+    sendReadyRows(mine);
+    parkRefusedAndDeleteConfirmed(mine);
+    if (mine.equals(lease) && reads.requestRows(mine, memory.isFull(), nanoClock.getAsLong())) {
       wakeReader.run();
     }
   }
 
   /** Cancels the lane's release, which would block all keys until a stalled destination is back. */
   private synchronized boolean cancelRelease() {
-    releasing = relayClosing;
-    return !releasing;
+    releasingLease = relayClosing;
+    return !releasingLease;
   }
 
-  private void forgetRows() {
+  private void dropUnsentRowsFromMemory() {
     reads.clear();
-    queue.dropWaiting();
+    queue.dropUnsentRows();
     stalls = List.of();
   }
 
   /** Finds stalled destinations and keys, and lets reads skip their rows. */
   private void checkStalls() {
-    long now = nanos.getAsLong();
+    long now = nanoClock.getAsLong();
     if (now - stallsCheckedAtNanos < STALL_CHECK_INTERVAL_NANOS) {
       return;
     }
@@ -311,17 +317,17 @@ public final class RelayLane implements ReadingLane, SendingLane {
     stalls = List.copyOf(found.groups().values());
     for (Stall stall : stalls) {
       if (stall.messageId() == null) {
-        stall.destination().handOvers().returnUnwanted();
+        stall.destination().sendQueue().returnCancelledSends();
       }
     }
     reads.skipStalledGroups(found, memory.isFull(), now);
   }
 
-  private void releaseIfIdle(@Nullable LaneLease heldLease) {
-    if (releasing && queue.confirmedRows().isDeleting()) {
+  private void finishReleaseIfIdle(@Nullable LaneLease heldLease) {
+    if (releasingLease && queue.confirmedRows().isDeleting()) {
       deletes.deleteWithoutDelay();
-    } else if (releasing && queue.keysInFlight() == 0) {
-      forgetRows();
+    } else if (releasingLease && queue.keysInFlight() == 0) {
+      dropUnsentRowsFromMemory();
       try {
         if (heldLease != null) {
           lease = null;
@@ -336,40 +342,45 @@ public final class RelayLane implements ReadingLane, SendingLane {
     }
   }
 
-  private void sendReadyRuns(LaneLease heldLease) {
-    long now = nanos.getAsLong();
-    for (Destination unknown : queue.unknownDestinations()) {
-      destinations.lookUp(unknown, now, failure -> log.logNotSent(lane, unknown, failure));
+  private void sendReadyRows(LaneLease heldLease) {
+    long now = nanoClock.getAsLong();
+    for (Destination unknown : queue.destinationsAwaitingLookup()) {
+      destinations.startLaneCountLookup(
+          unknown, now, failure -> log.logNotSent(lane, unknown, failure));
     }
-    while (term.isValid() && heldLease.equals(lease)) {
-      List<OutboxRow> run = queue.takeRun(now);
+    while (leaseValidity.isValid() && heldLease.equals(lease)) {
+      List<OutboxRow> run = queue.takeRowsOfNextKey(now);
       if (run.isEmpty()) {
         return;
       }
-      attempts.handOverRun(
-          this, heldLease, run, queue.destinationOfRow(run.get(0).id()), threads().batches());
+      attempts.queueRowsForSending(
+          this,
+          heldLease,
+          run,
+          queue.destinationOfRow(run.get(0).id()),
+          threadsForCurrentLoad().batchSendExecutor());
     }
   }
 
   @Override
-  public void postEvent(Consumer<LaneQueue> event) {
-    events.add(event);
+  public void postQueueUpdate(Consumer<LaneQueue> event) {
+    pendingQueueUpdates.add(event);
     scheduleTask();
   }
 
   @Override
-  public void recordConfirm(long id, long now) {
-    postEvent(
+  public void recordConfirm(long rowId, long nowNanos) {
+    postQueueUpdate(
         same -> {
-          reads.recordProgress(now);
-          queue.recordConfirm(id);
+          reads.recordConfirmTime(nowNanos);
+          queue.recordConfirm(rowId);
           confirmCount.lazySet(confirmCount.get() + 1);
           meters.countSent();
         });
   }
 
   /** Parks refused messages, and submits confirmed rows for deletion. */
-  private void parkAndDelete(LaneLease heldLease) {
+  private void parkRefusedAndDeleteConfirmed(LaneLease heldLease) {
     for (Refused one : queue.refusedRows()) {
       reads.withdrawRequest(); // an earlier read could return later rows of the parked key
       if (!store.park(heldLease, one.row(), one.reason())) {
@@ -381,24 +392,27 @@ public final class RelayLane implements ReadingLane, SendingLane {
       log.logParked(lane, one);
     }
     ConfirmedRows confirmed = queue.confirmedRows();
-    if (confirmed.hasWaiting()) {
+    if (confirmed.hasRowsAwaitingDeletion()) {
       Map<Long, String> rows = confirmed.beginDeletion();
       BatchedDeletes.Listener listener =
-          (held, failure) -> endDeletion(heldLease, rows, held, failure);
+          (held, failure) -> onDeletionEnded(heldLease, rows, held, failure);
       deletes.add(new BatchedDeletes.Part(heldLease, rows, listener));
     }
-    if (confirmed.isDeleting() && reads.needsDeletion()) {
+    if (confirmed.isDeleting() && reads.needsImmediateDeletion()) {
       deletes.deleteWithoutDelay();
     }
   }
 
-  private void endDeletion(
-      LaneLease heldLease, Map<Long, String> rows, boolean held, @Nullable Throwable failure) {
-    events.add(
+  private void onDeletionEnded(
+      LaneLease heldLease,
+      Map<Long, String> rows,
+      boolean stillHoldsLease,
+      @Nullable Throwable failure) {
+    pendingQueueUpdates.add(
         same -> {
-          queue.confirmedRows().endDeletion(rows, held && failure == null);
+          queue.confirmedRows().endDeletion(rows, stillHoldsLease && failure == null);
           reads.markRequestOutdated();
-          if (!held) {
+          if (!stillHoldsLease) {
             loseToOtherRelay(heldLease);
           }
         });
@@ -415,8 +429,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
   private void loseToOtherRelay(LaneLease heldLease) {
     if (heldLease.equals(lease)) {
       lease = null;
-      forgetRows();
-      log.logTakeover(List.of(lane));
+      dropUnsentRowsFromMemory();
+      log.logLanesLostToOtherRelay(List.of(lane));
     }
   }
 }

@@ -27,7 +27,7 @@ public final class RelayLog {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** How long {@link OutboxRelay#health} reports a failure of the store: 1 min. */
-  private static final long FAILURE_REPORT_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long FAILURE_SHOWN_IN_HEALTH_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** How many key numbers of parked messages are remembered: 10,000. */
   private static final int MAX_PARKED_NUMBERS = 10_000;
@@ -37,28 +37,28 @@ public final class RelayLog {
 
   private final String outbox;
   private final LongSupplier nanoClock;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
   private volatile @Nullable Trouble lastFailure;
 
   /** The key numbers of parked messages, which are reused after a correction or a drop. */
-  private final Set<NumberOfKey> parkedNumbers =
+  private final Set<NumberOfKey> keyNumbersOfParkedRows =
       Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_PARKED_NUMBERS)));
 
   /**
    * The key numbers of failed messages, whose reuse by a retry is no sign of a restored database.
    */
-  private final Set<NumberOfMessage> failedNumbers =
+  private final Set<NumberOfMessage> keyNumbersOfFailedSends =
       Collections.synchronizedSet(Collections.newSetFromMap(new BoundedMap<>(MAX_FAILED_NUMBERS)));
 
   /** A key number with its message id's hash: after a restore, another message has the number. */
-  private record NumberOfMessage(int hash, long number) {
+  private record NumberOfMessage(int messageIdHash, long number) {
     static NumberOfMessage of(OutboxRow row) {
       return new NumberOfMessage(Rows.messageId(row).hashCode(), row.number());
     }
   }
 
   /** A key number with a hash of its key, which may be long. A collision only omits a warning. */
-  private record NumberOfKey(int hash, long number) {
+  private record NumberOfKey(int topicAndKeyHash, long number) {
     static NumberOfKey of(OutboxRow row) {
       return new NumberOfKey(
           Objects.hash(row.message().topic(), row.message().key()), row.number());
@@ -75,15 +75,15 @@ public final class RelayLog {
 
   /** Records that an unconfirmed row has used its key number, so that a retry logs no warning. */
   void expectNumberReuse(OutboxRow row) {
-    failedNumbers.add(NumberOfMessage.of(row));
+    keyNumbersOfFailedSends.add(NumberOfMessage.of(row));
   }
 
   /** Warns that a key number was used before, unless a retry or a parked message explains it. */
-  void logNumberUsed(OutboxRow row) {
+  void warnOfUnexpectedNumberReuse(OutboxRow row) {
     boolean expected =
-        parkedNumbers.remove(NumberOfKey.of(row))
-            || failedNumbers.contains(NumberOfMessage.of(row));
-    if (!expected && warnings.allows("number")) {
+        keyNumbersOfParkedRows.remove(NumberOfKey.of(row))
+            || keyNumbersOfFailedSends.contains(NumberOfMessage.of(row));
+    if (!expected && warningLimiter.allows("number")) {
       log.warn(
           "Message {} to topic {} in outbox {} has number {} of its key, but this relay has sent"
               + " that or a higher one: the database went back, as after a restore or a failover."
@@ -98,7 +98,7 @@ public final class RelayLog {
 
   /** Logs a failed send, which will be retried. */
   void logNotSent(int lane, Destination destination, Throwable failure) {
-    if (warnings.allows("send " + destination.topic())) {
+    if (warningLimiter.allows("send " + destination.topic())) {
       log.warn(
           "A message to {} of outbox {}, lane {}, could not be sent; it stays in the outbox and is"
               + " retried, while later messages of its key wait. Logged at most once a minute",
@@ -110,8 +110,8 @@ public final class RelayLog {
   }
 
   void logParked(int lane, Refused refused) {
-    parkedNumbers.add(NumberOfKey.of(refused.row()));
-    if (warnings.allows("parked")) {
+    keyNumbersOfParkedRows.add(NumberOfKey.of(refused.row()));
+    if (warningLimiter.allows("parked")) {
       log.warn(
           "Message {} to topic {} in outbox {}, lane {}, was refused by the broker, and is parked"
               + " with all later ones of its key: fix the cause, then unpark it. Logged at most"
@@ -124,7 +124,7 @@ public final class RelayLog {
     }
   }
 
-  public void logTakeover(List<Integer> lanes) {
+  public void logLanesLostToOtherRelay(List<Integer> lanes) {
     log.warn(
         "Each of the lanes {} of outbox {} was taken over by another relay, or is locked; messages"
             + " that two relays sent have the same ids",
@@ -135,7 +135,7 @@ public final class RelayLog {
   /** Logs a failure of the store or of the task of a lane. */
   void logLaneFailure(int lane, Throwable failure) {
     recordFailure(failure);
-    if (warnings.allows("lane")) {
+    if (warningLimiter.allows("lane")) {
       log.warn(
           "Lane {} of outbox {} could not be processed; it is retried, and nothing is lost."
               + " Logged at most once a minute",
@@ -147,7 +147,7 @@ public final class RelayLog {
 
   public void logReadFailure(Throwable failure) {
     recordFailure(failure);
-    if (warnings.allows("read")) {
+    if (warningLimiter.allows("read")) {
       log.warn(
           "Outbox {} cannot be read; it is retried, and nothing is lost. Check the database. Logged"
               + " at most once a minute",
@@ -162,9 +162,9 @@ public final class RelayLog {
   }
 
   /** The class name of the last failure of a read or a lane; empty after a minute. */
-  public Optional<String> recentFailure() {
+  public Optional<String> recentFailureClassName() {
     Trouble last = lastFailure;
-    return last == null || nanoClock.getAsLong() - last.atNanos > FAILURE_REPORT_NANOS
+    return last == null || nanoClock.getAsLong() - last.atNanos > FAILURE_SHOWN_IN_HEALTH_NANOS
         ? Optional.empty()
         : Optional.of(last.failureClass);
   }

@@ -21,8 +21,8 @@ public final class RelayMemory {
   }
 
   /** Adds a change in the bytes that a lane holds; negative if the lane has freed some. */
-  void add(long bytes) {
-    heldBytes.addAndGet(bytes);
+  void add(long deltaBytes) {
+    heldBytes.addAndGet(deltaBytes);
   }
 
   public boolean isFull() {

@@ -25,39 +25,41 @@ import org.jspecify.annotations.Nullable;
 public final class RowAttempts {
   private final RowSender sender;
   private final Destinations destinations;
-  private final BrokerContact contact;
+  private final BrokerContact brokerReachability;
   private final RelayLog log;
-  private final LongSupplier nanos;
+  private final LongSupplier nanoClock;
 
   public RowAttempts(
       RowSender sender,
       Destinations destinations,
-      BrokerContact contact,
+      BrokerContact brokerReachability,
       RelayLog log,
-      LongSupplier nanos) {
+      LongSupplier nanoClock) {
     this.sender = sender;
     this.destinations = destinations;
-    this.contact = contact;
+    this.brokerReachability = brokerReachability;
     this.log = log;
-    this.nanos = nanos;
+    this.nanoClock = nanoClock;
   }
 
-  /** Queues an attempt for each row of a run at its destination. */
-  void handOverRun(
+  /** Queues a send attempt at the destination for each of these consecutive rows of one key. */
+  void queueRowsForSending(
       SendingLane lane,
       LaneLease lease,
-      List<OutboxRow> run,
+      List<OutboxRow> rowsOfOneKey,
       Destination destination,
-      Executor firstBatch) {
-    List<RunPlace> places = run.size() > 1 ? RunPlace.ofRun(run.size()) : null;
+      Executor firstBatchExecutor) {
+    List<RunPlace> places = rowsOfOneKey.size() > 1 ? RunPlace.ofRun(rowsOfOneKey.size()) : null;
     if (places != null) {
-      destination.beforeFirstRun(sender::prepareRuns);
+      destination.prepareOnceForPipelining(sender::queuePipeliningPreparation);
     }
-    for (int i = 0; i < run.size(); i++) {
+    for (int i = 0; i < rowsOfOneKey.size(); i++) {
       RunPlace place = places == null ? null : places.get(i);
       destination
-          .handOvers()
-          .add(new RowAttempt(lane, lease, run.get(i), place, destination), firstBatch);
+          .sendQueue()
+          .add(
+              new RowAttempt(lane, lease, rowsOfOneKey.get(i), place, destination),
+              firstBatchExecutor);
     }
   }
 
@@ -66,7 +68,7 @@ public final class RowAttempts {
     private final SendingLane lane;
     private final LaneLease lease;
     private final OutboxRow row;
-    private final @Nullable RunPlace place;
+    private final @Nullable RunPlace positionInPipeline;
     private final OrderKey key;
     private final Destination destination;
 
@@ -74,12 +76,12 @@ public final class RowAttempts {
         SendingLane lane,
         LaneLease lease,
         OutboxRow row,
-        @Nullable RunPlace place,
+        @Nullable RunPlace positionInPipeline,
         Destination destination) {
       this.lane = lane;
       this.lease = lease;
       this.row = row;
-      this.place = place;
+      this.positionInPipeline = positionInPipeline;
       this.key = OrderKey.of(row);
       this.destination = destination;
     }
@@ -90,39 +92,41 @@ public final class RowAttempts {
     }
 
     @Override
-    public @Nullable RunPlace placeInRun() {
-      return place;
+    public @Nullable RunPlace positionInPipeline() {
+      return positionInPipeline;
     }
 
     @Override
-    public boolean isWanted() {
+    public boolean shouldStillSend() {
       boolean wanted = lane.canSend(lease) && destination.canStillSend(key) && !isCancelled();
       if (!wanted) {
-        cancelRestOfRun(); // before giveBack, since another thread may dequeue the run's next row
+        // Cancel before the row is returned unsent, since another thread may dequeue the key's
+        // next row.
+        cancelLaterPipelinedRows();
       }
       return wanted;
     }
 
     private boolean isCancelled() {
-      return place != null && place.isCancelled();
+      return positionInPipeline != null && positionInPipeline.isCancelled();
     }
 
-    private void cancelRestOfRun() {
-      if (place != null) {
-        place.cancelRestOfRun();
+    private void cancelLaterPipelinedRows() {
+      if (positionInPipeline != null) {
+        positionInPipeline.cancelLaterSendsOfRun();
       }
     }
 
     @Override
     public void returnUnsent() {
-      long now = nanos.getAsLong();
+      long now = nanoClock.getAsLong();
       destination.releaseInFlight(key, now);
-      lane.postEvent(queue -> queue.recordFailure(row.id(), now));
+      lane.postQueueUpdate(queue -> queue.recordFailure(row.id(), now));
     }
 
     @Override
     public void send() {
-      watchResult(sender.send(row, place));
+      watchResult(sender.send(row, positionInPipeline));
     }
 
     @Override
@@ -133,50 +137,51 @@ public final class RowAttempts {
               .whenComplete(
                   (receipt, failure) -> {
                     handleResult(sending, failure);
-                    if (receipt != null && !destination.isKnownLane(receipt.lane())) {
-                      destinations.recountLanes(destination.topic());
+                    if (receipt != null && !destination.hadLaneAtLookup(receipt.lane())) {
+                      destinations.recountLanesInBackground(destination.topic());
                     }
                   });
     }
 
     private void handleResult(Sending sending, @Nullable Throwable failure) {
-      long now = nanos.getAsLong();
+      long now = nanoClock.getAsLong();
       if (failure == null) {
-        if (sender.sendsRuns()) {
-          destination.recordStored(Rows.sizeWithHeaders(row));
+        if (sender.canPipelineWithinKey()) {
+          destination.recordConfirmedSize(Rows.sizeWithHeaders(row));
         }
         destination.recordConfirm(now);
-        contact.recordConfirm(destination.topic(), now);
+        brokerReachability.recordConfirm(destination.topic(), now);
         sender.recordLaneNumber(row, sending);
         lane.recordConfirm(row.id(), now);
       } else {
-        cancelRestOfRun();
+        cancelLaterPipelinedRows();
         handleFailure(sending, failure, now);
       }
     }
 
-    private void handleFailure(Sending sending, Throwable failure, long now) {
+    private void handleFailure(Sending sending, Throwable failure, long nowNanos) {
       if (isCausedByMessage(failure)) {
-        destination.recordRefusal();
+        destination.resetLargestConfirmedSize();
       }
-      if (sending.numberChecked() && !sending.isNumberUsed(failure)) {
+      if (sending.keyNumberChecked() && !sending.isKeyNumberReuse(failure)) {
         log.expectNumberReuse(row);
       }
-      if (isCancelled() || (place != null && isCausedByMessage(failure))) {
+      if (isCancelled() || (positionInPipeline != null && isCausedByMessage(failure))) {
         returnUnsent(); // a key is parked only if its first row is refused outside a run
-      } else if (!lane.isRelayClosing() && sending.isNumberUsed(failure)) {
+      } else if (!lane.isRelayClosing() && sending.isKeyNumberReuse(failure)) {
         // A failed attempt or a restore reused the number. An unchanged retry would block the key.
-        destination.releaseInFlight(key, now);
-        log.logNumberUsed(row);
-        lane.postEvent(queue -> queue.recordNumberUsed(row.id(), now));
+        destination.releaseInFlight(key, nowNanos);
+        log.warnOfUnexpectedNumberReuse(row);
+        lane.postQueueUpdate(queue -> queue.retryWithReusedKeyNumber(row.id(), nowNanos));
       } else if (isCausedByMessage(failure)) {
-        destination.releaseInFlight(key, now);
-        lane.postEvent(queue -> queue.recordRefusal(row.id(), sender.parkingReason(row, failure)));
+        destination.releaseInFlight(key, nowNanos);
+        lane.postQueueUpdate(
+            queue -> queue.recordRefusal(row.id(), sender.parkingReason(row, failure)));
       } else {
         String cause = Stall.causeOf(failure);
-        destination.recordFailure(key, cause, now);
+        destination.recordFailure(key, cause, nowNanos);
         log.logNotSent(lease.lane(), destination, failure);
-        lane.postEvent(queue -> queue.recordFailure(row.id(), cause, now));
+        lane.postQueueUpdate(queue -> queue.recordFailure(row.id(), cause, nowNanos));
       }
     }
   }

@@ -8,14 +8,14 @@ import java.util.function.Consumer;
 /** A lane as the attempts to send its rows see it. Thread-safe. */
 interface SendingLane {
   /** Whether rows that were read under this lease may be passed to the producer. */
-  boolean canSend(LaneLease reader);
+  boolean canSend(LaneLease readLease);
 
   /** Whether the lane is being released because the relay closes. */
   boolean isRelayClosing();
 
   /** Queues an event for the lane's next task, and schedules that task. */
-  void postEvent(Consumer<LaneQueue> event);
+  void postQueueUpdate(Consumer<LaneQueue> event);
 
   /** Reports that the broker has confirmed the row with this id. */
-  void recordConfirm(long id, long now);
+  void recordConfirm(long rowId, long nowNanos);
 }

@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Decides which lanes of the outbox this relay has: registers the relay in the store, renews its
  * leases, and takes or releases lanes until each relay has its share. Reads no rows. One thread
- * calls {@link #run}; any thread may call the other methods.
+ * calls {@link #renewUntilStopped}; any thread may call the other methods.
  */
 public final class RelayLeases {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
@@ -42,7 +42,7 @@ public final class RelayLeases {
   private static final int RENEWALS_PER_LEASE = 10;
 
   /** The relay of an idle outbox runs only every third renewal. */
-  private static final int IDLE_RENEWAL_FACTOR = 3;
+  private static final int IDLE_RENEWAL_INTERVAL_FACTOR = 3;
 
   /**
    * The relay looks for locks only after it got too few lanes this many times in a row, since
@@ -51,24 +51,24 @@ public final class RelayLeases {
   private static final int SHORTFALLS_BEFORE_LOCK_CHECK = 3;
 
   /** A registration just long enough to read the lanes' owners; other relays do not count it. */
-  private static final Duration PROBE_LEASE = Duration.ofMillis(1);
+  private static final Duration PEER_CHECK_LEASE = Duration.ofMillis(1);
 
   /** Renewal counts as hung if no iteration has ended for the lease duration plus 10 s. */
-  private static final long HUNG_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long HUNG_RENEWAL_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final String relayId;
   private final RelayStore store;
-  private final Duration lease;
+  private final Duration leaseDuration;
   private final Machine machine;
   private final SteadyClock clock;
   private final RelayProducer producer;
-  private final RelayHold hold;
-  private final LeaseTerm term;
-  private final ReadPace pace;
+  private final RelayHold brokerChangeHold;
+  private final LeaseTerm leaseValidity;
+  private final ReadPace readPace;
   private final BrokerContact brokerContact;
   private final RelayLog relayLog;
   private final List<RelayLane> lanes;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
   private final BlockingQueue<Boolean> wakeUps = new ArrayBlockingQueue<>(1);
 
   /** Whether the relay has deregistered, since it is cut off from its broker or is on hold. */
@@ -80,19 +80,19 @@ public final class RelayLeases {
   private long nextPeerCheckNanos;
 
   /** The result of the last renewal; null if it failed, ended early or found free lanes. */
-  private @Nullable Standing lastStableStanding;
+  private @Nullable Standing lastStableLaneDistribution;
 
-  private int shortfallsInRow;
+  private int consecutiveLaneShortfalls;
   private volatile Optional<String> lockedLanesProblem = Optional.empty();
   private volatile boolean starting = true;
 
   private volatile boolean lastRenewalSucceeded = true;
 
-  /** When the last iteration of {@link #run} ended. */
+  /** When the last iteration of {@link #renewUntilStopped} ended. */
   private volatile long iterationEndedNanos;
 
   /** When the last renewal that has ended began. */
-  private volatile long renewalBegunNanos;
+  private volatile long lastFinishedRenewalStartNanos;
 
   private volatile boolean closing;
   private volatile boolean stopped;
@@ -103,47 +103,47 @@ public final class RelayLeases {
   public RelayLeases(
       String relayId,
       RelayStore store,
-      Duration lease,
+      Duration leaseDuration,
       Machine machine,
       SteadyClock clock,
       RelayProducer producer,
-      RelayHold hold,
-      LeaseTerm term,
-      ReadPace pace,
+      RelayHold brokerChangeHold,
+      LeaseTerm leaseValidity,
+      ReadPace readPace,
       BrokerContact brokerContact,
       RelayLog relayLog,
       List<RelayLane> lanes) {
     this.relayId = relayId;
     this.store = store;
-    this.lease = lease;
+    this.leaseDuration = leaseDuration;
     this.machine = machine;
     this.clock = clock;
     this.producer = producer;
-    this.hold = hold;
+    this.brokerChangeHold = brokerChangeHold;
     this.brokerContact = brokerContact;
     this.relayLog = relayLog;
-    this.pace = pace;
-    this.term = term;
+    this.readPace = readPace;
+    this.leaseValidity = leaseValidity;
     this.lanes = lanes;
     this.iterationEndedNanos = clock.nanos();
     this.nextPeerCheckNanos = iterationEndedNanos;
-    this.renewalBegunNanos = iterationEndedNanos - 1;
+    this.lastFinishedRenewalStartNanos = iterationEndedNanos - 1;
   }
 
   /** Renews the leases at intervals, until {@link #stop}. */
-  public void run() {
+  public void renewUntilStopped() {
     int skipped = 0;
     boolean asked = true;
     while (!stopped) {
-      if (asked || ++skipped == IDLE_RENEWAL_FACTOR || !canSkipRenewal()) {
+      if (asked || ++skipped == IDLE_RENEWAL_INTERVAL_FACTOR || !canSkipRenewal()) {
         skipped = 0;
         long begun = clock.nanos();
         renewAndRebalance();
-        renewalBegunNanos = begun;
+        lastFinishedRenewalStartNanos = begun;
       }
       iterationEndedNanos = clock.nanos();
       try {
-        asked = machine.poll(wakeUps, lease.dividedBy(RENEWALS_PER_LEASE)) != null;
+        asked = machine.poll(wakeUps, leaseDuration.dividedBy(RENEWALS_PER_LEASE)) != null;
       } catch (InterruptedException ended) {
         Thread.currentThread().interrupt();
         return;
@@ -153,13 +153,15 @@ public final class RelayLeases {
 
   /** Whether an idle relay may skip a renewal. Reads the leases, so as not to delay a takeover. */
   private boolean canSkipRenewal() {
-    Standing known = lastStableStanding;
-    boolean idle = pace.isIdle(clock.nanos()) && lanes.stream().noneMatch(RelayLane::isBusy);
-    if (!idle || known == null || countLanes() != known.mine().size()) {
+    Standing known = lastStableLaneDistribution;
+    boolean idle =
+        readPace.isIdle(clock.nanos()) && lanes.stream().noneMatch(RelayLane::hasUnfinishedRows);
+    if (!idle || known == null || countLeasedLanes() != known.mine().size()) {
       return false;
     }
     try {
-      return countLanes() == lanes.size() || store.isUnchanged(relayId, known);
+      return countLeasedLanes() == lanes.size()
+          || store.isLaneDistributionUnchanged(relayId, known);
     } catch (RuntimeException | Error failure) {
       log.debug("The leases of outbox {} could not be read", store.name(), failure);
       return false;
@@ -168,10 +170,10 @@ public final class RelayLeases {
 
   /**
    * Withdraws pending sends while the leases have expired and other relays may take the lanes. Not
-   * for the thread of {@link #run}, which may be waiting for the store at that time.
+   * for the thread of {@link #renewUntilStopped}, which may be waiting for the store at that time.
    */
   public void withdrawSendsIfExpired() {
-    if (relayCount > 1 && !term.isValid()) {
+    if (relayCount > 1 && !leaseValidity.isValid()) {
       producer.withdrawSends();
     }
   }
@@ -182,10 +184,10 @@ public final class RelayLeases {
   }
 
   /** Starts a renewal at once, and returns a test of whether it has ended. */
-  public BooleanSupplier watchNewRenewal() {
+  public BooleanSupplier triggerAndWatchRenewal() {
     long asked = clock.nanos();
     renewNow();
-    return () -> renewalBegunNanos - asked >= 0;
+    return () -> lastFinishedRenewalStartNanos - asked >= 0;
   }
 
   /** Whether this relay knows of no other one. */
@@ -195,14 +197,14 @@ public final class RelayLeases {
 
   /** Asks the store whether no other relay is registered. Only for a relay that has closed. */
   public boolean checkIfPeersHaveLeft() {
-    Standing standing = store.renewLeases(relayId, PROBE_LEASE);
+    Standing standing = store.renewLeases(relayId, PEER_CHECK_LEASE);
     store.deregister(relayId);
     return standing.relays() <= 1;
   }
 
   /** Whether the relay is registered, and its leases have not expired. */
   public boolean canSend() {
-    return !deregistered && term.isValid();
+    return !deregistered && leaseValidity.isValid();
   }
 
   /** Stops the relay from taking lanes; the leases that it holds are still renewed. */
@@ -210,7 +212,7 @@ public final class RelayLeases {
     closing = true;
   }
 
-  /** Ends {@link #run} after any renewal that is under way. */
+  /** Ends {@link #renewUntilStopped} after any renewal that is under way. */
   public void stop() {
     stopped = true;
     renewNow();
@@ -222,9 +224,10 @@ public final class RelayLeases {
   }
 
   /** False if the last renewal has failed, or the store has not answered the current one. */
-  public boolean isRenewed() {
+  public boolean isRenewalHealthy() {
     return lastRenewalSucceeded
-        && clock.nanos() - iterationEndedNanos < lease.toNanos() + HUNG_MARGIN_NANOS;
+        && clock.nanos() - iterationEndedNanos
+            < leaseDuration.toNanos() + HUNG_RENEWAL_MARGIN_NANOS;
   }
 
   /** The problem for the relay's health if locks keep it from taking its share of the lanes. */
@@ -233,25 +236,25 @@ public final class RelayLeases {
   }
 
   private void renewAndRebalance() {
-    lastStableStanding = null;
+    lastStableLaneDistribution = null;
     try {
       boolean cutOff =
           brokerContact.checkIfLanesMustBeLeft(
               relayCount > 1 ? findNewestStall() : null, clock.nanos());
       // Checked before the relay registers, since other relays would release lanes for it.
       if ((cutOff && deregistered && !checkIfLastRelay())
-          || ((deregistered || starting) && hold.mustWait(starting))) {
+          || ((deregistered || starting) && brokerChangeHold.mustWait(starting))) {
         deregistered = true;
         starting = false;
         lastRenewalSucceeded = true;
         return;
       }
       long begun = clock.nanos();
-      Standing standing = store.renewLeases(relayId, lease);
+      Standing standing = store.renewLeases(relayId, leaseDuration);
       // A topic's move proceeds once no relay is registered, so a relay that registers again must
       // check for a move.
-      boolean waits = hold.mustWait(deregistered || !term.isValid());
-      if (waits && (deregistered || !term.isValid() || standing.mine().isEmpty())) {
+      boolean waits = brokerChangeHold.mustWait(deregistered || !leaseValidity.isValid());
+      if (waits && (deregistered || !leaseValidity.isValid() || standing.mine().isEmpty())) {
         deregisterRelay();
         return;
       }
@@ -260,31 +263,34 @@ public final class RelayLeases {
         return;
       }
       deregistered = false;
-      // Before extending the term, or lost leases would briefly count as valid.
+      // Lost leases are dropped before the validity is extended, or they would briefly count as
+      // valid.
       dropLostLeases(standing);
-      term.extendTo(begun + LeaseMargin.usableNanos(lease));
+      leaseValidity.extendTo(begun + LeaseMargin.usableNanos(leaseDuration));
       lastRenewalSucceeded = true;
       starting = false;
       relayCount = standing.relays();
-      pace.setRelayCount(relayCount);
+      readPace.setRelayCount(relayCount);
       adoptLeases(standing);
       if (waits) {
-        lanes.stream().filter(RelayLane::isLeasedAndNotReleasing).forEach(RelayLane::release);
+        lanes.stream()
+            .filter(RelayLane::isLeasedAndNotReleasing)
+            .forEach(RelayLane::beginLeaseRelease);
       } else if (!closing) {
         rebalanceLanes(standing);
-        lastStableStanding = standing.free() == 0 ? standing : null;
+        lastStableLaneDistribution = standing.free() == 0 ? standing : null;
       }
     } catch (RuntimeException | Error failure) {
       lastRenewalSucceeded = false;
       starting = false;
-      if (warnings.allows("renewal")) {
+      if (warningLimiter.allows("renewal")) {
         log.warn(
             "The leases of relay {} of outbox {} could not be renewed, which is retried in {};"
                 + " after they expire, it sends nothing. Check the database. Logged at most once a"
                 + " minute",
             relayId,
             store.name(),
-            lease.dividedBy(RENEWALS_PER_LEASE),
+            leaseDuration.dividedBy(RENEWALS_PER_LEASE),
             failure);
       }
     }
@@ -324,9 +330,10 @@ public final class RelayLeases {
     if (clock.nanos() - nextPeerCheckNanos < 0) {
       return false;
     }
-    nextPeerCheckNanos = clock.nanos() + IDLE_RENEWAL_FACTOR * lease.toNanos() / RENEWALS_PER_LEASE;
+    nextPeerCheckNanos =
+        clock.nanos() + IDLE_RENEWAL_INTERVAL_FACTOR * leaseDuration.toNanos() / RENEWALS_PER_LEASE;
     brokerContact.endBackoffIfCauseIsGone(() -> store.countPending(1).oldest(), clock.nanos());
-    Standing standing = store.renewLeases(relayId, PROBE_LEASE);
+    Standing standing = store.renewLeases(relayId, PEER_CHECK_LEASE);
     return standing.relays() <= 1 && standing.free() > 0;
   }
 
@@ -349,7 +356,7 @@ public final class RelayLeases {
       }
     }
     if (!lost.isEmpty()) {
-      relayLog.logTakeover(lost);
+      relayLog.logLanesLostToOtherRelay(lost);
     }
   }
 
@@ -370,32 +377,32 @@ public final class RelayLeases {
   }
 
   private void rebalanceLanes(Standing standing) {
-    int mine = countLanes();
+    int mine = countLeasedLanes();
     FairShare share = FairShare.of(lanes.size(), mine, standing);
     List<LaneLease> taken =
         share.lanesToTake() > 0
-            ? store.acquireLanes(relayId, share.lanesToTake(), lease)
+            ? store.acquireLanes(relayId, share.lanesToTake(), leaseDuration)
             : List.of();
     if (!taken.isEmpty()) {
       grantLeases(taken);
       log.info(
           "Relay {} took {} of outbox {}", relayId, Plural.of(taken.size(), "lane"), store.name());
     }
-    shortfallsInRow =
+    consecutiveLaneShortfalls =
         taken.size() < share.lanesToTake()
-            ? Math.min(shortfallsInRow + 1, SHORTFALLS_BEFORE_LOCK_CHECK)
+            ? Math.min(consecutiveLaneShortfalls + 1, SHORTFALLS_BEFORE_LOCK_CHECK)
             : 0;
     lockedLanesProblem =
-        shortfallsInRow == SHORTFALLS_BEFORE_LOCK_CHECK
+        consecutiveLaneShortfalls == SHORTFALLS_BEFORE_LOCK_CHECK
             ? store.describeLockedLanes()
             : Optional.empty();
-    if (lockedLanesProblem.isPresent() && warnings.allows("locked")) {
+    if (lockedLanesProblem.isPresent() && warningLimiter.allows("locked")) {
       log.warn("{}. Logged at most once a minute", lockedLanesProblem.get());
     }
     lanes.stream()
         .filter(RelayLane::canRelease)
         .limit(share.lanesToRelease())
-        .forEach(RelayLane::release);
+        .forEach(RelayLane::beginLeaseRelease);
   }
 
   private void grantLeases(List<LaneLease> leases) {
@@ -404,7 +411,7 @@ public final class RelayLeases {
   }
 
   /** How many lanes the relay has leased and is not releasing. */
-  public int countLanes() {
+  public int countLeasedLanes() {
     return (int) lanes.stream().filter(RelayLane::isLeasedAndNotReleasing).count();
   }
 }

@@ -31,9 +31,9 @@ final class LaneBypass {
    * For each skipped row that has to be read again, no further group is skipped for 1 ms: a slow
    * broker would otherwise cause one scan of the lane after the other.
    */
-  private static final long COOLDOWN_PER_ROW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long SKIP_COOLDOWN_PER_REREAD_ROW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
-  private static final long MAX_COOLDOWN_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long MAX_SKIP_COOLDOWN_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final Kept NO_ROWS_KEPT = new Kept(0, 0);
 
   private final LaneQueue queue;
@@ -44,40 +44,43 @@ final class LaneBypass {
   /** The number of skipped rows that this lane last reported to {@link ReadPace}. */
   private long reportedSkipCount;
 
-  private long sumCheckedAtNanos;
-  private long cooldownUntilNanos;
+  private long idSumCheckedAtNanos;
+  private long noNewSkipsUntilNanos;
 
-  /** How many marks the read position rewinds after a wrong sum of ids; grows until one matches. */
-  private int marksToRewind = 1;
+  /**
+   * By how many rewind points the read position goes back after a wrong sum of row ids. The number
+   * grows until a sum matches.
+   */
+  private int nextRewindSteps = 1;
 
   /** Whether the last read skipped all its rows, so that the next one is likely to need no sum. */
-  private boolean scanning;
+  private boolean lastReadSkippedAll;
 
-  private Kept keptRows = NO_ROWS_KEPT;
+  private Kept stalledRowsInMemory = NO_ROWS_KEPT;
 
   LaneBypass(LaneQueue queue, Destinations destinations, ReadPace pace, long now) {
     this.queue = queue;
     this.destinations = destinations;
     this.pace = pace;
-    this.sumCheckedAtNanos = now;
-    this.cooldownUntilNanos = now;
+    this.idSumCheckedAtNanos = now;
+    this.noNewSkipsUntilNanos = now;
   }
 
-  boolean isActive() {
-    return !skippedRows.groups().isEmpty();
+  boolean isSkippingStalledRows() {
+    return !skippedRows.skippedRowGroups().isEmpty();
   }
 
   long readPosition() {
-    return skippedRows.position();
+    return skippedRows.lastSkippedRowId();
   }
 
-  boolean isScanning() {
-    return scanning;
+  boolean didLastReadSkipAll() {
+    return lastReadSkippedAll;
   }
 
   /** The rows of skipped groups that are in memory. */
-  Kept keptRows() {
-    return isActive() ? keptRows : NO_ROWS_KEPT;
+  Kept stalledRowsInMemory() {
+    return isSkippingStalledRows() ? stalledRowsInMemory : NO_ROWS_KEPT;
   }
 
   /**
@@ -86,49 +89,54 @@ final class LaneBypass {
    * @param memoryFull whether the relay has no memory left
    * @return whether an open request is no longer valid
    */
-  boolean updateSkippedGroups(Stalls stalls, boolean memoryFull, long now) {
-    int groups = skippedRows.groups().size();
-    int rows = queue.size();
+  boolean updateSkippedGroups(Stalls stalls, boolean memoryFull, long nowNanos) {
+    int groups = skippedRows.skippedRowGroups().size();
+    int rows = queue.unconfirmedCount();
     boolean inTheWay =
-        isActive() || memoryFull || LaneQueue.canDelayOthers(stalls.rows(), stalls.bytes());
-    if (inTheWay && now - cooldownUntilNanos >= 0) {
+        isSkippingStalledRows()
+            || memoryFull
+            || LaneQueue.canDelayOthers(stalls.rows(), stalls.bytes());
+    if (inTheWay && nowNanos - noNewSkipsUntilNanos >= 0) {
       stalls.groups().keySet().forEach(skippedRows::startSkipping);
     }
-    if (!isActive()) {
+    if (!isSkippingStalledRows()) {
       return false;
     }
-    keptRows = queue.evictGroups(skippedRows.groups(), skippedRows::recordEviction);
-    boolean changed = skippedRows.groups().size() != groups || queue.size() != rows;
+    stalledRowsInMemory =
+        queue.evictGroups(skippedRows.skippedRowGroups(), skippedRows::recordEviction);
+    boolean changed =
+        skippedRows.skippedRowGroups().size() != groups || queue.unconfirmedCount() != rows;
     long before = skippedRows.count();
-    for (RowGroup group : List.copyOf(skippedRows.groups())) {
+    for (RowGroup group : List.copyOf(skippedRows.skippedRowGroups())) {
       if (!stalls.groups().containsKey(group)) {
-        skippedRows.resume(group);
+        skippedRows.stopSkippingAndRewind(group);
         changed = true;
       }
     }
     if (skippedRows.count() < before) {
-      cooldownUntilNanos =
-          now
+      noNewSkipsUntilNanos =
+          nowNanos
               + Math.min(
-                  MAX_COOLDOWN_NANOS, (before - skippedRows.count()) * COOLDOWN_PER_ROW_NANOS);
+                  MAX_SKIP_COOLDOWN_NANOS,
+                  (before - skippedRows.count()) * SKIP_COOLDOWN_PER_REREAD_ROW_NANOS);
     }
-    scanning &= !changed;
-    reportSkippedRows();
+    lastReadSkippedAll &= !changed;
+    reportSkipCountToPace();
     return changed;
   }
 
-  Sum neededSum(long now) {
-    if (skippedRows.position() == 0 || scanning) {
+  Sum neededIdSumCheck(long nowNanos) {
+    if (skippedRows.lastSkippedRowId() == 0 || lastReadSkippedAll) {
       return Sum.NEVER;
     }
-    return pace.isSumDue(sumCheckedAtNanos, now) ? Sum.ALWAYS : Sum.WITH_ROWS;
+    return pace.isIdSumCheckDue(idSumCheckedAtNanos, nowNanos) ? Sum.ALWAYS : Sum.WITH_ROWS;
   }
 
   /** When a request may be served: at {@code notBefore}, or later if it needs a sum of ids. */
-  long dueAt(long notBefore, Sum sum) {
+  long earliestReadNanos(long notBefore, Sum sum) {
     return sum == Sum.NEVER
         ? notBefore
-        : ReadPace.laterOf(notBefore, pace.sumAllowedAt(sumCheckedAtNanos));
+        : ReadPace.laterOf(notBefore, pace.earliestIdSumCheckNanos(idSumCheckedAtNanos));
   }
 
   /**
@@ -136,9 +144,9 @@ final class LaneBypass {
    * returns the row only if it holds another message, as after a restore, which the sum of ids
    * alone would not reveal.
    */
-  LaneSeek buildSeek(LaneRead read, Set<SequenceKey> except, Sum sum) {
-    skippedRows.adjustKnownRows(read.known());
-    return new LaneSeek(read, skippedRows.position(), except, sum);
+  LaneSeek buildSeek(LaneRead read, Set<SequenceKey> excludedKeys, Sum sum) {
+    skippedRows.adjustRowsExcludedFromRead(read.known());
+    return new LaneSeek(read, skippedRows.lastSkippedRowId(), excludedKeys, sum);
   }
 
   /**
@@ -146,66 +154,68 @@ final class LaneBypass {
    *
    * @return whether the lane has to be read again, since its position moved or needs a sum
    */
-  boolean addToQueue(Request request, Answer answer, long now) {
+  boolean enqueueUnskippedRows(Request request, Answer answer, long nowNanos) {
     List<OutboxRow> rows = answer.rows();
-    long position = skippedRows.position();
+    long position = skippedRows.lastSkippedRowId();
     Long sum = answer.sumOfIds();
     if ((sum != null && sum != skippedRows.sumOfIds())
         || (position > 0 && !rows.isEmpty() && rows.get(0).id() == position)) {
-      skippedRows.rewind(marksToRewind);
-      marksToRewind = Math.min(4 * marksToRewind, SkippedRows.MAX_MARKS);
-      scanning = false;
-      reportSkippedRows();
+      skippedRows.rewind(nextRewindSteps);
+      nextRewindSteps = Math.min(4 * nextRewindSteps, SkippedRows.MAX_REWIND_POINTS);
+      lastReadSkippedAll = false;
+      reportSkipCountToPace();
       return true;
     }
     if (sum != null || position == 0) {
-      marksToRewind = 1;
-      sumCheckedAtNanos = now;
+      nextRewindSteps = 1;
+      idSumCheckedAtNanos = nowNanos;
     }
-    List<OutboxRow> fresh = isActive() ? new ArrayList<>() : rows;
-    for (OutboxRow row : isActive() ? rows : List.<OutboxRow>of()) {
-      boolean reused = queue.containsAnotherUnderIdOf(row);
+    List<OutboxRow> fresh = isSkippingStalledRows() ? new ArrayList<>() : rows;
+    for (OutboxRow row : isSkippingStalledRows() ? rows : List.<OutboxRow>of()) {
+      boolean reused = queue.isRowIdReused(row);
       if (reused) {
         skippedRows.startSkipping(
             OrderKey.of(row)); // the key is skipped until the next update resumes it
       }
       RowGroup group = skippedGroupOf(row);
       if (group == null && sum == null && position > 0) {
-        scanning = false;
-        reportSkippedRows();
+        lastReadSkippedAll = false;
+        reportSkipCountToPace();
         return true;
       } else if (group == null) {
         fresh.add(row);
-      } else if (!request.isSearch()) {
+      } else if (!request.excludesBusyKeys()) {
         skippedRows.skip(group, row.id(), Rows.messageId(row), reused);
       }
     }
     queue.add(fresh);
-    reportSkippedRows();
-    scanning = skippedRows.position() != position && answer.mayHaveMore() && fresh.isEmpty();
-    return scanning;
+    reportSkipCountToPace();
+    lastReadSkippedAll =
+        skippedRows.lastSkippedRowId() != position && answer.mayHaveMore() && fresh.isEmpty();
+    return lastReadSkippedAll;
   }
 
   private @Nullable RowGroup skippedGroupOf(OutboxRow row) {
     for (RowGroup group :
-        List.of(destinations.beforeLookup(row), destinations.of(row), OrderKey.of(row))) {
-      if (skippedRows.groups().contains(group)) {
+        List.of(
+            destinations.placeholderBeforeLookup(row), destinations.of(row), OrderKey.of(row))) {
+      if (skippedRows.skippedRowGroups().contains(group)) {
         return group;
       }
     }
     return null;
   }
 
-  private void reportSkippedRows() {
+  private void reportSkipCountToPace() {
     if (skippedRows.count() != reportedSkipCount) {
-      pace.addSkipped(skippedRows.count() - reportedSkipCount);
+      pace.adjustSkippedRowCount(skippedRows.count() - reportedSkipCount);
       reportedSkipCount = skippedRows.count();
     }
   }
 
   void clear() {
     skippedRows.clear();
-    scanning = false;
-    reportSkippedRows();
+    lastReadSkippedAll = false;
+    reportSkipCountToPace();
   }
 }

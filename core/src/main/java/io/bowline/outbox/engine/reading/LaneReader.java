@@ -28,20 +28,21 @@ import java.util.function.LongSupplier;
  */
 public final class LaneReader {
   /** One read serves the backlogs of about this many lanes, which bounds its rows and bytes. */
-  private static final int BACKLOGS_PER_READ = 4;
+  private static final int BACKLOGGED_LANES_PER_READ = 4;
 
-  private static final int ROWS_PER_READ = BACKLOGS_PER_READ * LaneReads.MAX_READ_ROWS;
+  private static final int ROWS_PER_READ = BACKLOGGED_LANES_PER_READ * LaneReads.MAX_READ_ROWS;
 
   /** The smallest share of a read's rows for a lane with a backlog, unless memory is full. */
   private static final int MIN_ROWS_PER_BACKLOG = 250;
 
-  private static final long BYTES_PER_READ = BACKLOGS_PER_READ * LaneReads.READ_BYTES;
+  private static final long BYTES_PER_READ =
+      BACKLOGGED_LANES_PER_READ * LaneReads.TARGET_BYTES_PER_READ;
 
   private final RelayStore store;
   private final List<? extends ReadingLane> lanes;
   private final ReadPace pace;
   private final BooleanSupplier memoryIsFull;
-  private final Executor deliveries;
+  private final Executor answerDeliveryExecutor;
   private final LongSupplier nanoClock;
 
   /** When each lane was last read, or when its pause after a failure ends. */
@@ -56,7 +57,7 @@ public final class LaneReader {
    * did not fit into a shared read is read alone too: a message that exceeds the byte limit is
    * returned only as the first row of a read.
    */
-  private final int[] maxLanesPerRead;
+  private final int[] maxLanesPerReadByLane;
 
   /** Whether the last read has left out a lane whose request was due. */
   private boolean dueLaneLeftOut;
@@ -67,34 +68,34 @@ public final class LaneReader {
   private int returnedRowCount;
 
   /**
-   * @param deliveries runs the passing of one read to its lanes, on the calling thread
+   * @param answerDeliveryExecutor runs the passing of one read to its lanes, on the calling thread
    */
   public LaneReader(
       RelayStore store,
       List<? extends ReadingLane> lanes,
       ReadPace pace,
       BooleanSupplier memoryIsFull,
-      Executor deliveries,
+      Executor answerDeliveryExecutor,
       LongSupplier nanoClock) {
     this.store = store;
     this.lanes = lanes;
     this.pace = pace;
     this.memoryIsFull = memoryIsFull;
-    this.deliveries = deliveries;
+    this.answerDeliveryExecutor = answerDeliveryExecutor;
     this.nanoClock = nanoClock;
     this.readAtNanosByLane = new long[lanes.size()];
-    this.maxLanesPerRead = new int[lanes.size()];
-    Arrays.fill(maxLanesPerRead, lanes.size());
+    this.maxLanesPerReadByLane = new int[lanes.size()];
+    Arrays.fill(maxLanesPerReadByLane, lanes.size());
     Arrays.fill(readAtNanosByLane, nanoClock.getAsLong());
   }
 
   /** When the next read is due, for the requests that are open now. */
   long nextReadNanos() {
-    long due = pace.pollDueAt();
+    long due = pace.pollDueAtNanos();
     for (int lane = 0; lane < lanes.size(); lane++) {
       Request request = lanes.get(lane).pendingRequest();
       if (request != null && (request.laneIsBehind() || dueLaneLeftOut)) {
-        long ofLane = pace.backlogDueAt(request, readAtNanosByLane[lane]);
+        long ofLane = pace.backlogReadDueAtNanos(request, readAtNanosByLane[lane]);
         due = ofLane - due < 0 ? ofLane : due;
       }
     }
@@ -102,28 +103,29 @@ public final class LaneReader {
   }
 
   /** Reads once, and passes the rows to their lanes. */
-  public Outcome read(Consumer<Throwable> failures) {
+  public Outcome readAndDeliverRows(Consumer<Throwable> onFailure) {
     long begun = nanoClock.getAsLong();
-    pace.beginRead(begun);
+    pace.recordReadStart(begun);
     Outcome outcome = Outcome.FAILED;
     try {
       List<Request> requests = selectDueRequests(begun);
       outcome = requests.isEmpty() ? Outcome.NOT_ASKED : serveRequests(requests, begun);
     } catch (RuntimeException | Error failure) {
-      failures.accept(failure);
+      onFailure.accept(failure);
     }
-    pace.endRead(outcome, returnedRowCount, begun, nanoClock.getAsLong());
+    pace.recordReadEnd(outcome, returnedRowCount, begun, nanoClock.getAsLong());
     return outcome;
   }
 
-  private Outcome serveRequests(List<Request> requests, long begun) {
+  private Outcome serveRequests(List<Request> requests, long startNanos) {
     List<LaneSeek> seeks = requests.stream().map(request -> limitRows(request.seek())).toList();
-    List<Request> searches = requests.stream().filter(Request::isSearch).toList();
+    List<Request> searches = requests.stream().filter(Request::excludesBusyKeys).toList();
     LanePages pages;
     try {
       pages = store.readLanes(seeks, BYTES_PER_READ);
     } catch (RuntimeException | Error failure) {
-      seeks.forEach(seek -> maxLanesPerRead[seek.lease().lane()] = Math.max(1, seeks.size() / 2));
+      seeks.forEach(
+          seek -> maxLanesPerReadByLane[seek.lease().lane()] = Math.max(1, seeks.size() / 2));
       if (seeks.size() == 1) {
         readAtNanosByLane[seeks.get(0).lease().lane()] =
             nanoClock.getAsLong() + ReadPace.MAX_POLL_PAUSE_NANOS;
@@ -131,11 +133,18 @@ public final class LaneReader {
       for (Request search : searches) { // an open search would block the lane's ordinary reads
         deliverToLane(
             search,
-            new Answer(List.of(), false, null, pace.endSearch(begun, nanoClock.getAsLong())));
+            new Answer(
+                List.of(),
+                false,
+                null,
+                pace.scheduleNextOtherKeysSearch(startNanos, nanoClock.getAsLong())));
       }
       throw failure;
     }
-    long searchAt = searches.isEmpty() ? begun : pace.endSearch(begun, nanoClock.getAsLong());
+    long searchAt =
+        searches.isEmpty()
+            ? startNanos
+            : pace.scheduleNextOtherKeysSearch(startNanos, nanoClock.getAsLong());
     Map<LaneLease, List<OutboxRow>> found = pages.rows();
     boolean cut = found.values().stream().mapToLong(Rows::bodyBytes).sum() >= BYTES_PER_READ / 2;
     returnedRowCount = found.values().stream().mapToInt(List::size).sum();
@@ -146,7 +155,7 @@ public final class LaneReader {
       LaneLease lease = seeks.get(i).lease();
       List<OutboxRow> rows = found.get(lease);
       Long sum = pages.sums().get(lease);
-      maxLanesPerRead[lease.lane()] =
+      maxLanesPerReadByLane[lease.lane()] =
           rows != null && rows.isEmpty() && returnedRowCount > 0 ? 1 : lanes.size();
       if (rows != null) {
         boolean behind = cut || rows.isEmpty() || rows.size() >= seeks.get(i).read().most();
@@ -156,15 +165,15 @@ public final class LaneReader {
         answers.add(() -> deliverToLane(request, new Answer(List.of(), false, sum, searchAt)));
       }
     }
-    deliveries.execute(() -> answers.forEach(Runnable::run));
+    answerDeliveryExecutor.execute(() -> answers.forEach(Runnable::run));
     return more ? Outcome.MORE : found.isEmpty() ? Outcome.EMPTY : Outcome.FOUND;
   }
 
   private void deliverToLane(Request request, Answer answer) {
-    lanes.get(request.seek().lease().lane()).deliver(request, answer);
+    lanes.get(request.seek().lease().lane()).deliverReadResult(request, answer);
   }
 
-  private List<Request> selectDueRequests(long now) {
+  private List<Request> selectDueRequests(long nowNanos) {
     long backlogs = lanes.stream().filter(ReadingLane::isBehind).count();
     rowLimitPerLane =
         memoryIsFull.getAsBoolean()
@@ -179,22 +188,25 @@ public final class LaneReader {
     for (int i = 0; i < lanes.size(); i++) {
       int lane = (start + i) % lanes.size();
       Request request = lanes.get(lane).pendingRequest();
-      if (request == null || now - ReadPace.laneDueAt(request, readAtNanosByLane[lane]) < 0) {
+      if (request == null
+          || nowNanos - ReadPace.laneReadDueAtNanos(request, readAtNanosByLane[lane]) < 0) {
         continue;
       }
-      if (selected.size() >= Math.min(widest, maxLanesPerRead[lane])
+      if (selected.size() >= Math.min(widest, maxLanesPerReadByLane[lane])
           || (request.laneIsBehind() && (rows >= ROWS_PER_READ || bytes >= BYTES_PER_READ))) {
         nextStartLane = dueLaneLeftOut ? nextStartLane : lane;
         dueLaneLeftOut = true;
         continue;
       }
-      readAtNanosByLane[lane] = now;
-      widest = Math.min(widest, maxLanesPerRead[lane]);
+      readAtNanosByLane[lane] = nowNanos;
+      widest = Math.min(widest, maxLanesPerReadByLane[lane]);
       if (request.laneIsBehind()) {
         selected.addLast(request);
         int most = limitRows(request.seek()).read().most();
         rows +=
-            request.isSearch() ? LaneReads.MAX_READ_ROWS : most; // a search may scan its whole lane
+            request.excludesBusyKeys()
+                ? LaneReads.MAX_READ_ROWS
+                : most; // a search may scan its whole lane
         bytes += most * request.expectedBodyBytes();
       } else {
         selected.addFirst(request);
@@ -207,7 +219,7 @@ public final class LaneReader {
   private LaneSeek limitRows(LaneSeek seek) {
     LaneRead read = seek.read();
     int most =
-        maxLanesPerRead[read.lease().lane()] < lanes.size()
+        maxLanesPerReadByLane[read.lease().lane()] < lanes.size()
             ? Math.min(rowLimitPerLane, LaneReads.MIN_READ_ROWS)
             : rowLimitPerLane;
     LaneRead fewer =

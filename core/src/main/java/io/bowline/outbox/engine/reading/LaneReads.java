@@ -35,66 +35,66 @@ public final class LaneReads {
   static final int MIN_READ_ROWS = 4;
 
   /** The bytes of bodies that one read should return for a lane: 1 MiB. */
-  static final long READ_BYTES = 1L << 20;
+  static final long TARGET_BYTES_PER_READ = 1L << 20;
 
   /** The most rows of one read for a lane that is not behind. */
-  private static final int MAX_POLL_ROWS = 64;
+  private static final int MAX_READ_ROWS_WHEN_CAUGHT_UP = 64;
 
   /** With at most this many unconfirmed rows in memory, a lane has room for more. */
-  private static final int MIN_LOW_WATER_ROWS = 128;
+  private static final int MIN_REFILL_THRESHOLD_ROWS = 128;
 
   /** The most rows in memory at which a lane that gets no confirms still reads more. */
   private static final int MAX_ROWS_IN_MEMORY = 4 * MAX_READ_ROWS;
 
   /** With more bytes of bodies in memory than this, nothing more is read. */
-  private static final long MAX_BYTES_IN_MEMORY = 16 * READ_BYTES;
+  private static final long MAX_BYTES_IN_MEMORY = 16 * TARGET_BYTES_PER_READ;
 
   /** After this time without a confirm, a lane reads up to {@link #MAX_ROWS_IN_MEMORY} rows. */
   private static final long STUCK_AFTER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final LaneQueue queue;
-  private final LaneBypass bypass;
-  private final boolean seekable;
+  private final LaneBypass stalledRowBypass;
+  private final boolean storeCanSeek;
 
   private volatile @Nullable Request openRequest;
 
   /** Whether an answer waits for the next task of the lane. */
-  private volatile boolean answerPending;
+  private volatile boolean hasUnprocessedAnswer;
 
-  private volatile boolean behind;
+  private volatile boolean mayHaveBacklog;
   private long requestVersion;
   private boolean requestOutdated;
   private long nextReadNanos;
-  private long nextSearchNanos;
+  private long nextOtherKeysSearchNanos;
   private long lastProgressNanos;
 
   /** The next read is requested at this many queued rows, so that the queue does not run empty. */
-  private int lowWaterRows = MIN_LOW_WATER_ROWS;
+  private int refillThresholdRows = MIN_REFILL_THRESHOLD_ROWS;
 
   /** The average size of the messages that were read last; 0 if there were none yet. */
   private long averageBodyBytes;
 
   /**
-   * @param seekable whether the store can begin a read at a position, and leave out keys
+   * @param storeCanSeek whether the store can begin a read at a position, and leave out keys
    */
   public LaneReads(
-      LaneQueue queue, Destinations destinations, ReadPace pace, boolean seekable, long now) {
+      LaneQueue queue, Destinations destinations, ReadPace pace, boolean storeCanSeek, long now) {
     this.queue = queue;
-    this.bypass = new LaneBypass(queue, destinations, pace, now);
-    this.seekable = seekable;
+    this.stalledRowBypass = new LaneBypass(queue, destinations, pace, now);
+    this.storeCanSeek = storeCanSeek;
     this.nextReadNanos = now;
     this.lastProgressNanos = now;
-    this.nextSearchNanos = now + ReadPace.NO_PROGRESS_PAUSE_NANOS;
+    this.nextOtherKeysSearchNanos = now + ReadPace.NO_PROGRESS_PAUSE_NANOS;
   }
 
   /** The request to serve; null if there is none. */
   public @Nullable Request nextRequest() {
-    return answerPending ? null : openRequest;
+    return hasUnprocessedAnswer ? null : openRequest;
   }
 
   /** Stops serving the open request, whose answer waits for the lane's next task. */
   public void markAnswered() {
-    answerPending = true;
+    hasUnprocessedAnswer = true;
   }
 
   public boolean hasOpenRequest() {
@@ -103,11 +103,11 @@ public final class LaneReads {
 
   /** Whether the store may have more rows for the lane than a poll returns. */
   public boolean isBehind() {
-    return behind;
+    return mayHaveBacklog;
   }
 
-  public boolean isSkipping() {
-    return bypass.isActive();
+  public boolean isSkippingStalledRows() {
+    return stalledRowBypass.isSkippingStalledRows();
   }
 
   /** Marks the open request for replacement, as when it lists rows that were deleted since. */
@@ -118,7 +118,7 @@ public final class LaneReads {
   /** Records that the store may have rows that the lane has not read. */
   public void markBehind() {
     requestOutdated = true;
-    behind = true;
+    mayHaveBacklog = true;
   }
 
   public void withdrawRequest() {
@@ -130,17 +130,17 @@ public final class LaneReads {
   public void clear() {
     withdrawRequest();
     markBehind();
-    bypass.clear();
+    stalledRowBypass.clear();
   }
 
   /** Records the time of a confirm. */
-  public void recordProgress(long now) {
-    lastProgressNanos = now;
+  public void recordConfirmTime(long nowNanos) {
+    lastProgressNanos = nowNanos;
   }
 
   /** Skips the rows of stalled destinations and keys, and rereads the rows of recovered ones. */
-  public void skipStalledGroups(LaneQueue.Stalls stalls, boolean memoryFull, long now) {
-    if (seekable && bypass.updateSkippedGroups(stalls, memoryFull, now)) {
+  public void skipStalledGroups(LaneQueue.Stalls stalls, boolean memoryFull, long nowNanos) {
+    if (storeCanSeek && stalledRowBypass.updateSkippedGroups(stalls, memoryFull, nowNanos)) {
       withdrawRequest();
       markBehind();
     }
@@ -152,74 +152,87 @@ public final class LaneReads {
    * @param memoryFull whether the relay has no memory left; then only an empty lane has room
    * @return whether the reader should be woken for the request
    */
-  public boolean requestRows(LaneLease lease, boolean memoryFull, long now) {
+  public boolean requestRows(LaneLease lease, boolean memoryFull, long nowNanos) {
     Request current = openRequest;
-    LaneSeek.Sum sum = bypass.neededSum(now);
+    LaneSeek.Sum sum = stalledRowBypass.neededIdSumCheck(nowNanos);
     if (current != null
-        && (current.isSearch() || (!requestOutdated && sum == current.seek().sum()))) {
+        && (current.excludesBusyKeys() || (!requestOutdated && sum == current.seek().sum()))) {
       return false;
     }
-    Set<SequenceKey> busy = current == null && !memoryFull ? beginSearch(now) : Set.of();
-    if (busy.isEmpty() && !hasRoom(memoryFull, now)) {
+    Set<SequenceKey> busy =
+        current == null && !memoryFull ? beginSearchPastBusyKeys(nowNanos) : Set.of();
+    if (busy.isEmpty() && !hasRoomForMoreRows(memoryFull, nowNanos)) {
       withdrawRequest();
-      behind = true; // nothing is known about rows that are appended meanwhile
+      mayHaveBacklog = true; // nothing is known about rows that are appended meanwhile
       return false;
     }
     int most =
         Math.min(
-            rowsThatFit(),
-            busy.isEmpty() ? (behind ? MAX_READ_ROWS : MAX_POLL_ROWS) : MIN_LOW_WATER_ROWS);
+            rowLimitForAverageSize(),
+            busy.isEmpty()
+                ? (mayHaveBacklog ? MAX_READ_ROWS : MAX_READ_ROWS_WHEN_CAUGHT_UP)
+                : MIN_REFILL_THRESHOLD_ROWS);
     LaneSeek seek =
-        bypass.buildSeek(
-            new LaneRead(lease, queue.messageIds(), queue.unconfirmedBytes(), most), busy, sum);
+        stalledRowBypass.buildSeek(
+            new LaneRead(lease, queue.messageIdsByRow(), queue.unconfirmedBytes(), most),
+            busy,
+            sum);
     requestOutdated = false;
     openRequest =
         new Request(
-            seek, behind, averageBodyBytes, bypass.dueAt(nextReadNanos, sum), requestVersion);
-    return behind;
+            seek,
+            mayHaveBacklog,
+            averageBodyBytes,
+            stalledRowBypass.earliestReadNanos(nextReadNanos, sum),
+            requestVersion);
+    return mayHaveBacklog;
   }
 
-  private boolean hasRoom(boolean memoryFull, long now) {
-    if (canFillReads(queue.confirmedRows().count(), 2)) {
+  private boolean hasRoomForMoreRows(boolean memoryFull, long nowNanos) {
+    if (amountsToFullReads(queue.confirmedRows().count(), 2)) {
       return false; // no more is read, so that each deletion stays short
     }
-    int rows = queue.size() - bypass.keptRows().rows();
-    long bytes = queue.unconfirmedBytes() - bypass.keptRows().bytes();
-    int most = now - lastProgressNanos > STUCK_AFTER_NANOS ? MAX_ROWS_IN_MEMORY : lowWaterRows;
+    int rows = queue.unconfirmedCount() - stalledRowBypass.stalledRowsInMemory().rows();
+    long bytes = queue.unconfirmedBytes() - stalledRowBypass.stalledRowsInMemory().bytes();
+    int most =
+        nowNanos - lastProgressNanos > STUCK_AFTER_NANOS ? MAX_ROWS_IN_MEMORY : refillThresholdRows;
     return rows <= 0 || (!memoryFull && rows <= most && bytes < MAX_BYTES_IN_MEMORY);
   }
 
   /** Whether the confirmed rows should be deleted at once, since they would delay reading. */
-  public boolean needsDeletion() {
-    return behind || canFillReads(queue.confirmedRows().count(), 1);
+  public boolean needsImmediateDeletion() {
+    return mayHaveBacklog || amountsToFullReads(queue.confirmedRows().count(), 1);
   }
 
-  private boolean canFillReads(int rows, int reads) {
-    return rows >= reads * MAX_READ_ROWS || rows * averageBodyBytes >= reads * READ_BYTES;
+  private boolean amountsToFullReads(int rowCount, int readCount) {
+    return rowCount >= readCount * MAX_READ_ROWS
+        || rowCount * averageBodyBytes >= readCount * TARGET_BYTES_PER_READ;
   }
 
   /** The row limit of a read. Tight, since MariaDB and MySQL load a message to compute its size. */
-  private int rowsThatFit() {
+  private int rowLimitForAverageSize() {
     return averageBodyBytes == 0
         ? MIN_READ_ROWS
-        : (int) Math.max(MIN_READ_ROWS, Math.min(MAX_READ_ROWS, READ_BYTES / averageBodyBytes));
+        : (int)
+            Math.max(
+                MIN_READ_ROWS, Math.min(MAX_READ_ROWS, TARGET_BYTES_PER_READ / averageBodyBytes));
   }
 
   /** Returns the busy keys to leave out of a search for other keys' rows; empty if none is due. */
-  private Set<SequenceKey> beginSearch(long now) {
-    if (!seekable
-        || !behind
-        || bypass.isScanning()
-        || now - nextSearchNanos < 0
-        || !LaneQueue.canDelayOthers(queue.size(), queue.unconfirmedBytes())) {
+  private Set<SequenceKey> beginSearchPastBusyKeys(long nowNanos) {
+    if (!storeCanSeek
+        || !mayHaveBacklog
+        || stalledRowBypass.didLastReadSkipAll()
+        || nowNanos - nextOtherKeysSearchNanos < 0
+        || !LaneQueue.canDelayOthers(queue.unconfirmedCount(), queue.unconfirmedBytes())) {
       return Set.of();
     }
-    nextSearchNanos = now + ReadPace.NO_PROGRESS_PAUSE_NANOS;
-    LaneQueue.Busy busy = queue.findBusyKeys();
+    nextOtherKeysSearchNanos = nowNanos + ReadPace.NO_PROGRESS_PAUSE_NANOS;
+    LaneQueue.Busy busy = queue.findKeysWithManyRows();
     boolean fits =
-        queue.size() <= 2 * MAX_ROWS_IN_MEMORY
+        queue.unconfirmedCount() <= 2 * MAX_ROWS_IN_MEMORY
             && queue.unconfirmedBytes() < 2 * MAX_BYTES_IN_MEMORY;
-    return fits && busy.otherRows() <= MIN_LOW_WATER_ROWS ? busy.keys() : Set.of();
+    return fits && busy.otherRows() <= MIN_REFILL_THRESHOLD_ROWS ? busy.keys() : Set.of();
   }
 
   /**
@@ -227,36 +240,38 @@ public final class LaneReads {
    *
    * @param lease the present lease of the lane
    */
-  public void acceptAnswer(Request request, Answer answer, @Nullable LaneLease lease, long now) {
+  public void acceptAnswer(
+      Request request, Answer answer, @Nullable LaneLease lease, long nowNanos) {
     boolean valid = request.version() == requestVersion && request.seek().lease().equals(lease);
     withdrawRequest();
-    answerPending = false;
+    hasUnprocessedAnswer = false;
     if (!valid) {
-      behind = true;
+      mayHaveBacklog = true;
       return;
     }
     List<OutboxRow> rows = answer.rows();
-    int before = queue.size();
-    boolean unfinished = bypass.addToQueue(request, answer, now);
-    boolean added = queue.size() > before;
-    if (request.isSearch()) {
-      nextSearchNanos =
+    int before = queue.unconfirmedCount();
+    boolean unfinished = stalledRowBypass.enqueueUnskippedRows(request, answer, nowNanos);
+    boolean added = queue.unconfirmedCount() > before;
+    if (request.excludesBusyKeys()) {
+      nextOtherKeysSearchNanos =
           added
               ? answer.nextSearchNanos()
-              : ReadPace.laterOf(nextSearchNanos, answer.nextSearchNanos());
+              : ReadPace.laterOf(nextOtherKeysSearchNanos, answer.nextSearchNanos());
       return;
     }
-    behind = answer.mayHaveMore() || unfinished;
-    lowWaterRows = Math.max(MIN_LOW_WATER_ROWS, rows.size() / 2);
-    lastProgressNanos = added ? now : lastProgressNanos;
-    boolean useful = added || unfinished || bypass.readPosition() != request.seek().from();
-    nextReadNanos = now + (useful || rows.isEmpty() ? 0 : ReadPace.NO_PROGRESS_PAUSE_NANOS);
+    mayHaveBacklog = answer.mayHaveMore() || unfinished;
+    refillThresholdRows = Math.max(MIN_REFILL_THRESHOLD_ROWS, rows.size() / 2);
+    lastProgressNanos = added ? nowNanos : lastProgressNanos;
+    boolean useful =
+        added || unfinished || stalledRowBypass.readPosition() != request.seek().from();
+    nextReadNanos = nowNanos + (useful || rows.isEmpty() ? 0 : ReadPace.NO_PROGRESS_PAUSE_NANOS);
     if (!rows.isEmpty()) {
       averageBodyBytes = Math.max(1, Rows.bodyBytes(rows) / rows.size());
     } else if (answer
         .mayHaveMore()) { // the lane's first message may have exceeded the remaining bytes
-      averageBodyBytes = Math.max(averageBodyBytes, READ_BYTES / MIN_READ_ROWS);
-      nextReadNanos = now + ReadPace.MIN_POLL_PAUSE_NANOS;
+      averageBodyBytes = Math.max(averageBodyBytes, TARGET_BYTES_PER_READ / MIN_READ_ROWS);
+      nextReadNanos = nowNanos + ReadPace.MIN_POLL_PAUSE_NANOS;
     }
   }
 }

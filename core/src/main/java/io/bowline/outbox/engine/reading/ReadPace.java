@@ -24,16 +24,16 @@ public final class ReadPace {
   static final long MAX_POLL_PAUSE_NANOS = 1_000 * NANOS_PER_MILLI;
 
   /** The longest poll pause with several instances, as the others cannot wake this relay: 80 ms. */
-  private static final long MAX_SHARED_PAUSE_NANOS = 80 * NANOS_PER_MILLI;
+  private static final long MAX_PAUSE_WITH_PEERS_NANOS = 80 * NANOS_PER_MILLI;
 
   /** The longest pause in an idle, shared outbox: 125 ms per other relay, and at least 250 ms. */
   private static final long IDLE_PAUSE_PER_RELAY_NANOS = 125 * NANOS_PER_MILLI;
 
   private static final long IDLE_AFTER_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final Duration STEADY_INTERVAL = Duration.ofMillis(25);
+  private static final Duration STEADY_TRAFFIC_READ_INTERVAL = Duration.ofMillis(25);
 
   /** An expensive read is followed by a cooldown of 6 times its cost, and of at most 5 s. */
-  private static final int COOLDOWN_FACTOR = 6;
+  private static final int COOLDOWN_TO_READ_COST_RATIO = 6;
 
   private static final long MAX_COOLDOWN_NANOS = 5_000 * NANOS_PER_MILLI;
 
@@ -41,23 +41,23 @@ public final class ReadPace {
    * The read time per returned row that is not counted as cost: 0.5 ms. Otherwise a cooldown would
    * make the next read larger and slower.
    */
-  private static final long UNCOUNTED_NANOS_PER_ROW = NANOS_PER_MILLI / 2;
+  private static final long READ_TIME_ALLOWANCE_PER_ROW_NANOS = NANOS_PER_MILLI / 2;
 
   /**
    * The pause between two polls of a lane for each known row, whose id the store must look at.
    * Without it, one stalled lane would make every read expensive, and all lanes would wait for the
-   * rests.
+   * resulting cooldowns.
    */
-  private static final long PAUSE_PER_KNOWN_ROW_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+  private static final long PAUSE_PER_ROW_IN_MEMORY_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
   /** The pause between sums of ids for each skipped row: 2 µs, or at most 500,000 ids a second. */
-  private static final long PAUSE_PER_SKIPPED_ROW_NANOS = TimeUnit.MICROSECONDS.toNanos(2);
+  private static final long ID_SUM_PAUSE_PER_SKIPPED_ROW_NANOS = TimeUnit.MICROSECONDS.toNanos(2);
 
   /** A lane without new rows waits 10 times the pause between sums of ids before the next sum. */
-  private static final int IDLE_SUM_PAUSE_FACTOR = 10;
+  private static final int IDLE_ID_SUM_PAUSE_FACTOR = 10;
 
   /** Searches that leave out busy keys take at most a tenth of the reader's time. */
-  private static final int SEARCH_INTERVAL_FACTOR = 10;
+  private static final int SEARCH_INTERVAL_TO_DURATION_RATIO = 10;
 
   /** The result of a read, which decides when the next one is due. */
   public enum Outcome {
@@ -79,28 +79,29 @@ public final class ReadPace {
   /**
    * The durations of the last reads. The shortest counts, so that an outlier causes no cooldown.
    */
-  private final long[] recentReadNanos = new long[3];
+  private final long[] recentReadDurationsNanos = new long[3];
 
   /** The durations of the last deletions. The longest counts, since waits for a pool vary. */
-  private final long[] recentDeletionNanos = new long[3];
+  private final long[] recentDeletionDurationsNanos = new long[3];
 
   private long pollPauseNanos = MIN_POLL_PAUSE_NANOS;
   private long nextPollNanos;
   private long earliestReadNanos;
   private long failurePauseEndNanos;
   private long cooldownUntilNanos;
-  private long nextSearchNanos;
+  private long nextOtherKeysSearchNanos;
   private long quietSinceNanos;
-  private long skippedRows;
+  private long skippedRowCount;
   private boolean appendedSinceRead;
   private int relayCount = 1;
 
   public ReadPace(Duration minPause, long now) {
     this.minPauseNanos = minPause.toNanos();
-    this.steadyTrafficPace = new BatchPace(STEADY_INTERVAL, now);
+    this.steadyTrafficPace = new BatchPace(STEADY_TRAFFIC_READ_INTERVAL, now);
     nextPollNanos =
         earliestReadNanos =
-            failurePauseEndNanos = cooldownUntilNanos = nextSearchNanos = quietSinceNanos = now;
+            failurePauseEndNanos =
+                cooldownUntilNanos = nextOtherKeysSearchNanos = quietSinceNanos = now;
   }
 
   /** Records an append of this process, and returns whether it is the first since the last read. */
@@ -118,96 +119,108 @@ public final class ReadPace {
    * Records the duration of a deletion as the baseline for the cost of reads: a deletion needs a
    * connection and round trips too, but old snapshots do not slow it.
    */
-  public synchronized void recordDeletion(long nanos) {
-    addSample(recentDeletionNanos, nanos);
+  public synchronized void recordDeletion(long durationNanos) {
+    addSample(recentDeletionDurationsNanos, durationNanos);
   }
 
-  private static void addSample(long[] latest, long value) {
-    System.arraycopy(latest, 0, latest, 1, latest.length - 1);
-    latest[0] = value;
+  private static void addSample(long[] samples, long value) {
+    System.arraycopy(samples, 0, samples, 1, samples.length - 1);
+    samples[0] = value;
   }
 
   /** Adds to the number of rows that all lanes skip; negative if they skip fewer. */
-  synchronized void addSkipped(long rows) {
-    skippedRows += rows;
+  synchronized void adjustSkippedRowCount(long delta) {
+    skippedRowCount += delta;
   }
 
   /** Whether no message has arrived for a minute. */
-  public synchronized boolean isIdle(long now) {
-    return now - quietSinceNanos >= IDLE_AFTER_NANOS;
+  public synchronized boolean isIdle(long nowNanos) {
+    return nowNanos - quietSinceNanos >= IDLE_AFTER_NANOS;
   }
 
   /** When the next read is due, unless a lane is behind. */
-  synchronized long pollDueAt() {
+  synchronized long pollDueAtNanos() {
     return laterOf(
         appendedSinceRead ? earliestReadNanos : laterOf(earliestReadNanos, nextPollNanos),
-        laterOf(steadyTrafficPace.dueAtNanos(), cooldownUntilNanos));
+        laterOf(steadyTrafficPace.nextTransactionNanos(), cooldownUntilNanos));
   }
 
   /** When the next read may begin for a lane that is behind. */
-  synchronized long backlogDueAt(Request request, long readAt) {
-    return laterOf(laterOf(earliestReadNanos, failurePauseEndNanos), laneDueAt(request, readAt));
+  synchronized long backlogReadDueAtNanos(Request request, long lastReadNanos) {
+    return laterOf(
+        laterOf(earliestReadNanos, failurePauseEndNanos),
+        laneReadDueAtNanos(request, lastReadNanos));
   }
 
   /** The earliest time of a lane's next read, given the time of its last one. */
-  static long laneDueAt(Request request, long readAt) {
+  static long laneReadDueAtNanos(Request request, long lastReadNanos) {
     long known = request.laneIsBehind() ? 0 : request.seek().read().known().size();
-    return laterOf(request.notBeforeNanos(), readAt + known * PAUSE_PER_KNOWN_ROW_NANOS);
+    return laterOf(request.notBeforeNanos(), lastReadNanos + known * PAUSE_PER_ROW_IN_MEMORY_NANOS);
   }
 
   /** Resets the pause after an append, since an append may be announced before its commit. */
-  synchronized void beginRead(long now) {
+  synchronized void recordReadStart(long nowNanos) {
     if (appendedSinceRead) {
       appendedSinceRead = false;
       pollPauseNanos = MIN_POLL_PAUSE_NANOS / 2;
-      quietSinceNanos = now;
+      quietSinceNanos = nowNanos;
     }
   }
 
-  synchronized void endRead(Outcome outcome, int rows, long begun, long now) {
-    quietSinceNanos = outcome.hasRows() ? now : quietSinceNanos;
+  synchronized void recordReadEnd(Outcome outcome, int rows, long startNanos, long nowNanos) {
+    quietSinceNanos = outcome.hasRows() ? nowNanos : quietSinceNanos;
     pollPauseNanos =
-        outcome.hasRows() ? MIN_POLL_PAUSE_NANOS : Math.min(2 * pollPauseNanos, longestPause(now));
-    nextPollNanos = now + pollPauseNanos;
-    earliestReadNanos = begun + minPauseNanos;
-    failurePauseEndNanos = outcome == Outcome.FAILED ? nextPollNanos : now;
+        outcome.hasRows()
+            ? MIN_POLL_PAUSE_NANOS
+            : Math.min(2 * pollPauseNanos, maxPollPauseNanos(nowNanos));
+    nextPollNanos = nowNanos + pollPauseNanos;
+    earliestReadNanos = startNanos + minPauseNanos;
+    failurePauseEndNanos = outcome == Outcome.FAILED ? nextPollNanos : nowNanos;
     if (outcome != Outcome.NOT_ASKED && outcome != Outcome.MORE) {
-      steadyTrafficPace.recordTransaction(begun);
+      steadyTrafficPace.recordTransaction(startNanos);
     }
     if (outcome == Outcome.FOUND || outcome == Outcome.EMPTY) {
-      addSample(recentReadNanos, now - begun - rows * UNCOUNTED_NANOS_PER_ROW);
+      addSample(
+          recentReadDurationsNanos,
+          nowNanos - startNanos - rows * READ_TIME_ALLOWANCE_PER_ROW_NANOS);
       long cost =
-          Arrays.stream(recentReadNanos).min().orElse(0)
-              - Arrays.stream(recentDeletionNanos).max().orElse(0);
-      cooldownUntilNanos = now + Math.min(MAX_COOLDOWN_NANOS, COOLDOWN_FACTOR * cost);
+          Arrays.stream(recentReadDurationsNanos).min().orElse(0)
+              - Arrays.stream(recentDeletionDurationsNanos).max().orElse(0);
+      cooldownUntilNanos =
+          nowNanos + Math.min(MAX_COOLDOWN_NANOS, COOLDOWN_TO_READ_COST_RATIO * cost);
     }
   }
 
-  private long longestPause(long now) {
+  private long maxPollPauseNanos(long nowNanos) {
     long shared =
-        isIdle(now)
+        isIdle(nowNanos)
             ? Math.max(2, relayCount - 1) * IDLE_PAUSE_PER_RELAY_NANOS
-            : MAX_SHARED_PAUSE_NANOS;
+            : MAX_PAUSE_WITH_PEERS_NANOS;
     return relayCount > 1 ? Math.min(shared, MAX_POLL_PAUSE_NANOS) : MAX_POLL_PAUSE_NANOS;
   }
 
-  /** Counts a read with searches, and returns when their lanes may search again. */
-  synchronized long endSearch(long begun, long now) {
-    nextSearchNanos = laterOf(nextSearchNanos, begun) + SEARCH_INTERVAL_FACTOR * (now - begun);
-    return nextSearchNanos;
+  /**
+   * Records the duration of a read that left out busy keys to find the rows of other keys, and
+   * returns when the next such read may begin.
+   */
+  synchronized long scheduleNextOtherKeysSearch(long startNanos, long nowNanos) {
+    nextOtherKeysSearchNanos =
+        laterOf(nextOtherKeysSearchNanos, startNanos)
+            + SEARCH_INTERVAL_TO_DURATION_RATIO * (nowNanos - startNanos);
+    return nextOtherKeysSearchNanos;
   }
 
   /** When a lane that skips rows may next ask for their sum of ids, which new rows require. */
-  synchronized long sumAllowedAt(long checkedAt) {
-    return checkedAt + skippedRows * PAUSE_PER_SKIPPED_ROW_NANOS;
+  synchronized long earliestIdSumCheckNanos(long lastCheckNanos) {
+    return lastCheckNanos + skippedRowCount * ID_SUM_PAUSE_PER_SKIPPED_ROW_NANOS;
   }
 
   /** Whether the sum of a lane's skipped ids is due for a check even without new rows. */
-  synchronized boolean isSumDue(long checkedAt, long now) {
-    return now - checkedAt
+  synchronized boolean isIdSumCheckDue(long lastCheckNanos, long nowNanos) {
+    return nowNanos - lastCheckNanos
         >= Math.max(
             MAX_POLL_PAUSE_NANOS,
-            IDLE_SUM_PAUSE_FACTOR * skippedRows * PAUSE_PER_SKIPPED_ROW_NANOS);
+            IDLE_ID_SUM_PAUSE_FACTOR * skippedRowCount * ID_SUM_PAUSE_PER_SKIPPED_ROW_NANOS);
   }
 
   static long laterOf(long one, long other) {

@@ -8,13 +8,13 @@ public interface ReadingLane {
   /** The lane's request for the next read; null if there is none. */
   @Nullable Request pendingRequest();
 
-  void deliver(Request request, Request.Answer answer);
+  void deliverReadResult(Request request, Request.Answer answer);
 
   /** Whether the store may have a backlog for the lane. */
   boolean isBehind();
 
   /** Whether rows wait for a back-off, an answer or a deletion. */
-  boolean isBusy();
+  boolean hasUnfinishedRows();
 
   /** Runs a task if the lane waits for time to pass, for memory, or for its lease's renewal. */
   void scheduleTaskIfWaiting();

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 
 /**
  * The loop of the reader thread, which reads when a read is due, and wakes waiting lanes and
- * deletions. One thread calls {@link #run}; any thread may call the other methods.
+ * deletions. One thread calls {@link #readUntilStopped}; any thread may call the other methods.
  */
 public final class RelayReader {
   /** How often lanes and deletions are woken while rows wait for a back-off or result: 100 ms. */
@@ -46,13 +46,13 @@ public final class RelayReader {
     wakeUps.offer(true);
   }
 
-  /** Ends {@link #run} after any read that is under way. */
+  /** Ends {@link #readUntilStopped} after any read that is under way. */
   public void stop() {
     stopped = true;
     wake();
   }
 
-  public void run(Consumer<Throwable> failures) {
+  public void readUntilStopped(Consumer<Throwable> onFailure) {
     long promptAt = clock.nanos();
     Outcome last = Outcome.NOT_ASKED;
     try {
@@ -64,9 +64,11 @@ public final class RelayReader {
           lanes.forEach(ReadingLane::scheduleTaskIfWaiting);
           deletes.startIfDue();
         }
-        last = due ? reader.read(failures) : last;
+        last = due ? reader.readAndDeliverRows(onFailure) : last;
         boolean busy =
-            last.hasRows() || deletes.hasWaiting() || lanes.stream().anyMatch(ReadingLane::isBusy);
+            last.hasRows()
+                || deletes.hasRowsToDelete()
+                || lanes.stream().anyMatch(ReadingLane::hasUnfinishedRows);
         long pause = Math.min(reader.nextReadNanos() - now, busy ? promptAt - now : Long.MAX_VALUE);
         var unused =
             machine.poll(wakeUps, Duration.ofNanos(Math.max(0, now + pause - clock.nanos())));

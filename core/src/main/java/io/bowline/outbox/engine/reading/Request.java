@@ -32,7 +32,7 @@ public record Request(
       List<OutboxRow> rows, boolean mayHaveMore, @Nullable Long sumOfIds, long nextSearchNanos) {}
 
   /** Whether the request leaves out busy keys, to find the rows of other keys. */
-  public boolean isSearch() {
+  public boolean excludesBusyKeys() {
     return !seek.except().isEmpty();
   }
 }

@@ -16,40 +16,42 @@ import java.util.TreeSet;
  * The position is the id of the last skipped row. Pure.
  */
 final class SkippedRows {
-  /** The number of skipped rows between two marks, which are the positions to rewind to. */
-  private static final int ROWS_PER_MARK = 256;
+  /** The number of skipped rows between two positions to which a lane's read can be rewound. */
+  private static final int ROWS_PER_REWIND_POINT = 256;
 
-  /** The most marks that are kept; a rewind past the oldest reads the lane from its start. */
-  static final int MAX_MARKS = 4_096;
+  /**
+   * The most rewind points that are kept; a rewind past the oldest reads the lane from its start.
+   */
+  static final int MAX_REWIND_POINTS = 4_096;
 
   private static final Mark LANE_START = new Mark(0, "", 0, 0);
 
   /** For each group the lowest id that was skipped. */
   private final Map<RowGroup, Long> firstSkippedIdByGroup = new HashMap<>();
 
-  private final Deque<Mark> marks = new ArrayDeque<>();
+  private final Deque<Mark> rewindPoints = new ArrayDeque<>();
 
   /** Skipped row ids under which the lane still held other messages, as after a restore. */
-  private final TreeSet<Long> reusedIds = new TreeSet<>();
+  private final TreeSet<Long> reusedRowIds = new TreeSet<>();
 
   private Mark lastSkipped = LANE_START;
 
   /** A skipped row, with the number and the sum of the ids of the rows skipped up to it. */
-  private record Mark(long position, String messageId, long count, long sumOfIds) {}
+  private record Mark(long rowId, String messageId, long skippedCount, long sumOfIds) {}
 
   /** The groups whose rows are skipped; a view. */
-  Set<RowGroup> groups() {
+  Set<RowGroup> skippedRowGroups() {
     return firstSkippedIdByGroup.keySet();
   }
 
   /** The id of the last skipped row; 0 if no row is skipped. */
-  long position() {
-    return lastSkipped.position;
+  long lastSkippedRowId() {
+    return lastSkipped.rowId;
   }
 
   /** How many rows were skipped. */
   long count() {
-    return lastSkipped.count;
+    return lastSkipped.skippedCount;
   }
 
   /** Skips the rows of this group from now on. */
@@ -58,13 +60,13 @@ final class SkippedRows {
   }
 
   /** Records that a row of this group was evicted from memory, and rewinds to before the row. */
-  void recordEviction(RowGroup group, long id) {
-    firstSkippedIdByGroup.merge(group, id, Math::min);
-    rewindBefore(id);
+  void recordEviction(RowGroup group, long rowId) {
+    firstSkippedIdByGroup.merge(group, rowId, Math::min);
+    rewindBefore(rowId);
   }
 
   /** Stops skipping a group, and rewinds to before its first skipped row. */
-  void resume(RowGroup group) {
+  void stopSkippingAndRewind(RowGroup group) {
     Long first = firstSkippedIdByGroup.remove(group);
     if (firstSkippedIdByGroup.isEmpty()) {
       clear();
@@ -74,16 +76,17 @@ final class SkippedRows {
   }
 
   /** Skips a row that was just read, and advances the read position to it. */
-  void skip(RowGroup group, long id, String messageId, boolean idIsReused) {
-    firstSkippedIdByGroup.merge(group, id, Math::min);
-    lastSkipped = new Mark(id, messageId, lastSkipped.count + 1, lastSkipped.sumOfIds + id);
+  void skip(RowGroup group, long rowId, String messageId, boolean idIsReused) {
+    firstSkippedIdByGroup.merge(group, rowId, Math::min);
+    lastSkipped =
+        new Mark(rowId, messageId, lastSkipped.skippedCount + 1, lastSkipped.sumOfIds + rowId);
     if (idIsReused) {
-      reusedIds.add(id);
+      reusedRowIds.add(rowId);
     }
-    if (lastSkipped.count % ROWS_PER_MARK == 0) {
-      marks.addLast(lastSkipped);
-      if (marks.size() > MAX_MARKS) {
-        marks.removeFirst();
+    if (lastSkipped.skippedCount % ROWS_PER_REWIND_POINT == 0) {
+      rewindPoints.addLast(lastSkipped);
+      if (rewindPoints.size() > MAX_REWIND_POINTS) {
+        rewindPoints.removeFirst();
       }
     }
   }
@@ -94,29 +97,29 @@ final class SkippedRows {
   }
 
   /** Adds the last skipped row to the known rows of a read, and removes the reused ids. */
-  void adjustKnownRows(Map<Long, String> known) {
-    reusedIds.forEach(known::remove);
-    if (lastSkipped.position > 0) {
-      known.put(lastSkipped.position, lastSkipped.messageId);
+  void adjustRowsExcludedFromRead(Map<Long, String> messageIdsByRow) {
+    reusedRowIds.forEach(messageIdsByRow::remove);
+    if (lastSkipped.rowId > 0) {
+      messageIdsByRow.put(lastSkipped.rowId, lastSkipped.messageId);
     }
   }
 
-  /** Rewinds the read position by this many marks. */
-  void rewind(int steps) {
-    for (int i = 0; i < steps && lastSkipped.position > 0; i++) {
-      rewindBefore(lastSkipped.position);
+  /** Moves the read position back by this many rewind points. */
+  void rewind(int rewindPointCount) {
+    for (int i = 0; i < rewindPointCount && lastSkipped.rowId > 0; i++) {
+      rewindBefore(lastSkipped.rowId);
     }
   }
 
-  private void rewindBefore(long id) {
-    if (lastSkipped.position < id) {
+  private void rewindBefore(long rowId) {
+    if (lastSkipped.rowId < rowId) {
       return;
     }
-    while (!marks.isEmpty() && marks.getLast().position >= id) {
-      marks.removeLast();
+    while (!rewindPoints.isEmpty() && rewindPoints.getLast().rowId >= rowId) {
+      rewindPoints.removeLast();
     }
-    lastSkipped = marks.isEmpty() ? LANE_START : marks.getLast();
-    reusedIds.tailSet(lastSkipped.position, false).clear();
+    lastSkipped = rewindPoints.isEmpty() ? LANE_START : rewindPoints.getLast();
+    reusedRowIds.tailSet(lastSkipped.rowId, false).clear();
   }
 
   void clear() {

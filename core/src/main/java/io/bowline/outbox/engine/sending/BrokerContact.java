@@ -31,7 +31,7 @@ public final class BrokerContact {
    */
   private static final int MAX_BACKOFF_DOUBLINGS = 4;
 
-  private static final String CUT_OFF_MESSAGE =
+  private static final String BROKER_UNREACHABLE_MESSAGE =
       "This relay cannot reach its broker, and leaves its lanes to any other relay until it can."
           + " Check the network and the login of this instance: ";
   private static final String NOTHING_STORED_MESSAGE =
@@ -46,21 +46,21 @@ public final class BrokerContact {
   private @Nullable String stalledTopic;
 
   /** A topic with a confirm. Every second ping uses it, since the stalled topic may fail alone. */
-  private volatile @Nullable String confirmedTopic;
+  private volatile @Nullable String recentlyConfirmedTopic;
 
   /** Whether a message was confirmed since the last check, and when the first one was. */
   private volatile boolean confirmedSinceCheck;
 
-  private volatile long firstConfirmNanos;
+  private volatile long firstConfirmSinceCheckNanos;
   private boolean pingsConfirmedTopicNext;
-  private long unansweredSinceNanos;
+  private long pingsUnansweredSinceNanos;
   private long stalledSinceNanos;
   private long backoffUntilNanos;
   private int backoffDoublings;
   private long backoffSinceNanos;
 
   /** The rows that caused the relay's back-off were appended before this time. */
-  private long stalledRowsCutoffNanos;
+  private long stalledRowsAppendedBeforeNanos;
 
   /**
    * Whether the stalled rows still waited one lease after this relay had left them to other relays.
@@ -77,13 +77,13 @@ public final class BrokerContact {
     this.broker = broker;
     this.pingExecutor = pingExecutor;
     this.baseTimeoutNanos = Math.max(MIN_BASE_TIMEOUT_NANOS, lease.toNanos());
-    firstConfirmNanos = backoffUntilNanos = now;
+    firstConfirmSinceCheckNanos = backoffUntilNanos = now;
   }
 
-  public void recordConfirm(String topic, long now) {
+  public void recordConfirm(String topic, long nowNanos) {
     if (!confirmedSinceCheck) { // a volatile write for each confirm would be slow
-      confirmedTopic = topic;
-      firstConfirmNanos = now;
+      recentlyConfirmedTopic = topic;
+      firstConfirmSinceCheckNanos = nowNanos;
       confirmedSinceCheck = true;
     }
   }
@@ -91,50 +91,53 @@ public final class BrokerContact {
   /**
    * Starts a ping if one is due, and returns whether the relay should leave its lanes.
    *
-   * @param newest the stall that began last; null if there is none, or no other relay to help
+   * @param newestStall the stall that began last; null if there is none, or no other relay to help
    */
-  public boolean checkIfLanesMustBeLeft(@Nullable Stall newest, long now) {
+  public boolean checkIfLanesMustBeLeft(@Nullable Stall newestStall, long nowNanos) {
     if (retryRequested) {
       retryRequested = false;
-      endBackoff(now);
+      endBackoff(nowNanos);
     }
     if (confirmedSinceCheck) {
       confirmedSinceCheck = false;
       stalledTopic = null;
-      endBackoff(now);
+      endBackoff(nowNanos);
     }
     if (pingAnswered || stalledTopic == null) {
       pingAnswered = false;
       pingsConfirmedTopicNext = true;
-      unansweredSinceNanos = now;
+      pingsUnansweredSinceNanos = nowNanos;
     }
-    boolean lost = now - unansweredSinceNanos >= 2 * baseTimeoutNanos / 3;
-    stalledSinceNanos = lost || stalledTopic == null ? now : stalledSinceNanos;
+    boolean lost = nowNanos - pingsUnansweredSinceNanos >= 2 * baseTimeoutNanos / 3;
+    stalledSinceNanos = lost || stalledTopic == null ? nowNanos : stalledSinceNanos;
     if (lost) {
-      backoffUntilNanos = now;
-      reasonToLeaveLanes = CUT_OFF_MESSAGE + pingFailureCause;
-    } else if (newest == null
-        || firstConfirmNanos - newest.sinceNanos() > Destination.STALLED_AFTER_NANOS) {
+      backoffUntilNanos = nowNanos;
+      reasonToLeaveLanes = BROKER_UNREACHABLE_MESSAGE + pingFailureCause;
+    } else if (newestStall == null
+        || firstConfirmSinceCheckNanos - newestStall.sinceNanos()
+            > Destination.STALLED_AFTER_NANOS) {
       stalledTopic = null; // a confirm during a stall shows that only its topic or key fails
-    } else if (now - stalledSinceNanos < 2 * baseTimeoutNanos) {
-      stalledTopic = newest.destination().topic();
+    } else if (nowNanos - stalledSinceNanos < 2 * baseTimeoutNanos) {
+      stalledTopic = newestStall.destination().topic();
     } else {
       backoffDoublings = Math.min(backoffDoublings + 1, MAX_BACKOFF_DOUBLINGS);
-      backoffUntilNanos = now + (baseTimeoutNanos << backoffDoublings);
-      backoffSinceNanos = now;
-      stalledRowsCutoffNanos =
+      backoffUntilNanos = nowNanos + (baseTimeoutNanos << backoffDoublings);
+      backoffSinceNanos = nowNanos;
+      stalledRowsAppendedBeforeNanos =
           otherRelaysFailToo
-              ? stalledRowsCutoffNanos
+              ? stalledRowsAppendedBeforeNanos
               : stalledSinceNanos + Destination.STALLED_AFTER_NANOS;
-      reasonToLeaveLanes = NOTHING_STORED_MESSAGE + newest.describe(now);
+      reasonToLeaveLanes = NOTHING_STORED_MESSAGE + newestStall.describe(nowNanos);
       stalledTopic = null;
     }
-    reasonToLeaveLanes = lost || now - backoffUntilNanos < 0 ? reasonToLeaveLanes : null;
+    reasonToLeaveLanes = lost || nowNanos - backoffUntilNanos < 0 ? reasonToLeaveLanes : null;
     String topic = stalledTopic;
     if (topic != null && !pinging) {
       pinging = true;
       String asked =
-          pingsConfirmedTopicNext ? Objects.requireNonNullElse(confirmedTopic, topic) : topic;
+          pingsConfirmedTopicNext
+              ? Objects.requireNonNullElse(recentlyConfirmedTopic, topic)
+              : topic;
       pingsConfirmedTopicNext = !pingsConfirmedTopicNext;
       pingExecutor.execute(() -> pingBroker(asked));
     }
@@ -144,16 +147,17 @@ public final class BrokerContact {
   /**
    * Ends the relay's back-off if its cause was not in this relay, and is gone.
    *
-   * @param oldest asks the store for the age of its oldest row; called only during a back-off
+   * @param oldestRowAge asks the store for the age of its oldest row; called only during a back-off
    */
-  public void endBackoffIfCauseIsGone(Supplier<Duration> oldest, long now) {
-    if (now - backoffUntilNanos >= 0) {
+  public void endBackoffIfCauseIsGone(Supplier<Duration> oldestRowAge, long nowNanos) {
+    if (nowNanos - backoffUntilNanos >= 0) {
       return;
     }
-    if (oldest.get().compareTo(Duration.ofNanos(now - stalledRowsCutoffNanos)) >= 0) {
-      otherRelaysFailToo |= now - backoffSinceNanos >= baseTimeoutNanos;
+    if (oldestRowAge.get().compareTo(Duration.ofNanos(nowNanos - stalledRowsAppendedBeforeNanos))
+        >= 0) {
+      otherRelaysFailToo |= nowNanos - backoffSinceNanos >= baseTimeoutNanos;
     } else if (otherRelaysFailToo) {
-      endBackoff(now);
+      endBackoff(nowNanos);
     }
   }
 
@@ -162,9 +166,9 @@ public final class BrokerContact {
     retryRequested = true;
   }
 
-  private void endBackoff(long now) {
+  private void endBackoff(long nowNanos) {
     backoffDoublings = 0;
-    backoffUntilNanos = now;
+    backoffUntilNanos = nowNanos;
     otherRelaysFailToo = false;
   }
 

@@ -26,7 +26,7 @@ public final class Destination implements RowGroup {
   static final int UNKNOWN_LANE = -2;
 
   /** From this many unanswered messages on, the destination is blamed instead of their keys. */
-  private static final int SATURATED_IN_FLIGHT = 64;
+  private static final int MIN_UNANSWERED_TO_PAUSE = 64;
 
   private final String topic;
   private final int lane;
@@ -36,22 +36,28 @@ public final class Destination implements RowGroup {
 
   private final Retry retry;
   private final RandomGenerator random;
-  private final HandOvers handOvers;
+  private final HandOvers sendQueue;
 
-  private int inFlight;
+  private int messagesInFlight;
 
   /** The time of the last confirm, or of the first send after a time with none in flight. */
   private long lastProgressNanos;
 
   private boolean lastResultWasConfirm;
 
-  /** The largest message size stored since the last refusal; -1 if none, which prevents runs. */
-  private long largestStoredBytes = -1;
+  /**
+   * The size of the largest message confirmed since the last refusal; -1 if there is none, in which
+   * case each key sends one message at a time.
+   */
+  private long largestConfirmedMessageBytes = -1;
 
-  /** Guards the preparation for runs. A separate lock, since its holder may wait for the broker. */
-  private final Object preparationLock = new Object();
+  /**
+   * Guards the preparation for pipelined sends. It is a separate lock, since its holder may wait
+   * for the broker.
+   */
+  private final Object pipeliningPreparationLock = new Object();
 
-  private boolean preparedForRuns;
+  private boolean preparedForPipelining;
 
   private boolean paused;
   private long pausedSinceNanos;
@@ -68,14 +74,14 @@ public final class Destination implements RowGroup {
       int topicLaneCount,
       Retry retry,
       RandomGenerator random,
-      HandOvers handOvers) {
+      HandOvers sendQueue) {
     this.topic = topic;
     this.lane = lane;
     this.topicLaneCount = topicLaneCount;
     this.retry = retry;
     this.random = random;
     this.probeBackoff = new Backoff(retry, random);
-    this.handOvers = handOvers;
+    this.sendQueue = sendQueue;
   }
 
   public String topic() {
@@ -86,60 +92,64 @@ public final class Destination implements RowGroup {
     return lane;
   }
 
-  boolean isLookedUp() {
+  boolean isLaneCountKnown() {
     return lane != UNKNOWN_LANE;
   }
 
   /** Whether the topic had this lane at its lookup; false means that the topic has grown. */
-  public boolean isKnownLane(int storedIn) {
-    return topicLaneCount == 0 || storedIn < topicLaneCount;
+  public boolean hadLaneAtLookup(int confirmedLane) {
+    return topicLaneCount == 0 || confirmedLane < topicLaneCount;
   }
 
-  public HandOvers handOvers() {
-    return handOvers;
+  public HandOvers sendQueue() {
+    return sendQueue;
   }
 
   /** Whether a message of this key may be sent now; if so, it counts as in flight. */
-  synchronized boolean tryAdmit(OrderKey key, long now) {
+  synchronized boolean tryAdmitSend(OrderKey key, long nowNanos) {
     if (paused) {
-      if (!probeBackoff.isOver(now) || handOvers.isBusy()) {
+      if (!probeBackoff.isWaitOver(nowNanos) || sendQueue.hasUnsentMessages()) {
         return false;
       }
       probeKey = key;
       // If this probe gets no answer, the next one is due after the longest back-off.
-      probeBackoff.endWaitAt(now + SteadyClock.nanos(retry.longest()));
+      probeBackoff.endWaitAt(nowNanos + SteadyClock.nanos(retry.longest()));
     }
-    if (inFlight++ == 0) {
-      lastProgressNanos = now;
+    if (messagesInFlight++ == 0) {
+      lastProgressNanos = nowNanos;
     }
     return true;
   }
 
-  /** Records the size of a stored message; called only if the producer sends runs. */
-  public synchronized void recordStored(long size) {
-    largestStoredBytes = Math.max(largestStoredBytes, size);
+  /**
+   * Records the size of a confirmed message; called only if the producer can have several messages
+   * of a key in flight.
+   */
+  public synchronized void recordConfirmedSize(long messageBytes) {
+    largestConfirmedMessageBytes = Math.max(largestConfirmedMessageBytes, messageBytes);
   }
 
   /** Forgets the largest stored size after a refusal, since the broker's limit may have changed. */
-  public synchronized void recordRefusal() {
-    largestStoredBytes = -1;
+  public synchronized void resetLargestConfirmedSize() {
+    largestConfirmedMessageBytes = -1;
   }
 
   /**
    * Whether a message may follow one of this size in a run; if so, it counts as in flight. Nothing
    * follows a message that is likely to be refused, since stopping a run delays other runs.
    */
-  synchronized boolean tryAdmitToRun(long previousBytes) {
-    boolean admitted = lastResultWasConfirm && !paused && previousBytes <= largestStoredBytes;
-    inFlight += admitted ? 1 : 0;
+  synchronized boolean tryAdmitPipelinedSend(long previousMessageBytes) {
+    boolean admitted =
+        lastResultWasConfirm && !paused && previousMessageBytes <= largestConfirmedMessageBytes;
+    messagesInFlight += admitted ? 1 : 0;
     return admitted;
   }
 
   /** Runs the action once for this destination; concurrent callers wait until it has ended. */
-  public void beforeFirstRun(Consumer<Destination> action) {
-    synchronized (preparationLock) {
-      if (!preparedForRuns) {
-        preparedForRuns = true;
+  public void prepareOnceForPipelining(Consumer<Destination> action) {
+    synchronized (pipeliningPreparationLock) {
+      if (!preparedForPipelining) {
+        preparedForPipelining = true;
         action.accept(this);
       }
     }
@@ -150,9 +160,9 @@ public final class Destination implements RowGroup {
     return !paused || key.equals(probeKey);
   }
 
-  public synchronized void recordConfirm(long now) {
-    inFlight--;
-    lastProgressNanos = now;
+  public synchronized void recordConfirm(long nowNanos) {
+    messagesInFlight--;
+    lastProgressNanos = nowNanos;
     lastResultWasConfirm = true;
     paused = false;
     probeBackoff.reset();
@@ -162,30 +172,30 @@ public final class Destination implements RowGroup {
   }
 
   /** Records a failed send. A failed probe, or two failed keys in a row, pause the destination. */
-  public synchronized void recordFailure(OrderKey key, String why, long now) {
-    inFlight--;
+  public synchronized void recordFailure(OrderKey key, String cause, long nowNanos) {
+    messagesInFlight--;
     lastResultWasConfirm = false;
-    lastFailureCause = why;
+    lastFailureCause = cause;
     if (paused ? key.equals(probeKey) : lastFailedKey != null && !lastFailedKey.equals(key)) {
-      pauseWithBackoff(now);
+      pauseWithBackoff(nowNanos);
     }
     lastFailedKey = key;
   }
 
   /** Stops counting a message as in flight, if its result says nothing about the destination. */
-  public synchronized void releaseInFlight(OrderKey key, long now) {
-    inFlight--;
+  public synchronized void releaseInFlight(OrderKey key, long nowNanos) {
+    messagesInFlight--;
     if (key.equals(probeKey)) {
       probeKey = null;
-      probeBackoff.endWaitAt(now);
+      probeBackoff.endWaitAt(nowNanos);
     }
   }
 
-  private void pauseWithBackoff(long now) {
-    pausedSinceNanos = paused ? pausedSinceNanos : now - nanosWithoutConfirm(now);
+  private void pauseWithBackoff(long nowNanos) {
+    pausedSinceNanos = paused ? pausedSinceNanos : nowNanos - nanosWithoutConfirm(nowNanos);
     paused = true;
     probeKey = null;
-    probeBackoff.recordFailure(now);
+    probeBackoff.recordFailure(nowNanos);
   }
 
   /** The back-off in nanoseconds after this many failures. */
@@ -194,19 +204,19 @@ public final class Destination implements RowGroup {
   }
 
   /** Whether the destination is paused. Pauses it first if many messages wait without a confirm. */
-  synchronized boolean pauseIfStalled(long now) {
+  synchronized boolean pauseIfStalled(long nowNanos) {
     if (!paused
-        && nanosWithoutConfirm(now) > STALLED_AFTER_NANOS
-        && (inFlight >= SATURATED_IN_FLIGHT || handOvers.isBusy())) {
-      pauseWithBackoff(now);
-      probeBackoff.endWaitAt(now); // probes at once, since no send has failed
+        && nanosWithoutConfirm(nowNanos) > STALLED_AFTER_NANOS
+        && (messagesInFlight >= MIN_UNANSWERED_TO_PAUSE || sendQueue.hasUnsentMessages())) {
+      pauseWithBackoff(nowNanos);
+      probeBackoff.endWaitAt(nowNanos); // probes at once, since no send has failed
     }
     return paused;
   }
 
   /** How long messages have been in flight without any confirm; 0 if none are in flight. */
-  synchronized long nanosWithoutConfirm(long now) {
-    return inFlight == 0 ? 0 : now - lastProgressNanos;
+  synchronized long nanosWithoutConfirm(long nowNanos) {
+    return messagesInFlight == 0 ? 0 : nowNanos - lastProgressNanos;
   }
 
   /** Since when and why the destination is paused. */
@@ -215,8 +225,8 @@ public final class Destination implements RowGroup {
   }
 
   /** Ends the back-off, so that the next probe may be sent now. */
-  synchronized void retryNow(long now) {
-    probeBackoff.endWaitAt(now);
+  synchronized void retryNow(long nowNanos) {
+    probeBackoff.endWaitAt(nowNanos);
   }
 
   @Override

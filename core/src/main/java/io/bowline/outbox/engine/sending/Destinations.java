@@ -29,67 +29,68 @@ public final class Destinations {
   private final ToIntFunction<String> laneCountLookup;
   private final Retry retry;
   private final RandomGenerator random;
-  private final Executor threads;
-  private final HandOvers.Batches batches;
+  private final Executor blockingCallExecutor;
+  private final HandOvers.Batches batchSender;
   private final Runnable onTopicLookedUp;
   private final LongSupplier nanoClock;
 
   /**
    * @param laneCountLookup asks the broker for the number of lanes of a topic, and may block
-   * @param threads for calls that may block
+   * @param blockingCallExecutor for calls that may block
    * @param onTopicLookedUp is called after a topic was looked up
    */
   public Destinations(
       ToIntFunction<String> laneCountLookup,
       Retry retry,
       RandomGenerator random,
-      Executor threads,
-      HandOvers.Batches batches,
+      Executor blockingCallExecutor,
+      HandOvers.Batches batchSender,
       Runnable onTopicLookedUp,
       LongSupplier nanoClock) {
     this.laneCountLookup = laneCountLookup;
     this.retry = retry;
     this.random = random;
-    this.threads = threads;
-    this.batches = batches;
+    this.blockingCallExecutor = blockingCallExecutor;
+    this.batchSender = batchSender;
     this.onTopicLookedUp = onTopicLookedUp;
     this.nanoClock = nanoClock;
   }
 
   private final class Topic {
-    final Destination unknownLane;
-    final Destination anyLane;
-    volatile Destination @Nullable [] lanes;
-    final AtomicBoolean recounting = new AtomicBoolean();
+    final Destination destinationBeforeLookup;
+    final Destination keylessDestination;
+    volatile Destination @Nullable [] destinationsByLane;
+    final AtomicBoolean recountingLanes = new AtomicBoolean();
 
     Topic(String name) {
-      unknownLane = newDestination(name, Destination.UNKNOWN_LANE, 0);
-      anyLane = newDestination(name, Destination.ANY_LANE, 0);
+      destinationBeforeLookup = newDestination(name, Destination.UNKNOWN_LANE, 0);
+      keylessDestination = newDestination(name, Destination.ANY_LANE, 0);
     }
   }
 
-  private Destination newDestination(String topic, int lane, int lanes) {
-    return new Destination(topic, lane, lanes, retry, random, new HandOvers(threads, batches));
+  private Destination newDestination(String topic, int lane, int laneCount) {
+    return new Destination(
+        topic, lane, laneCount, retry, random, new HandOvers(blockingCallExecutor, batchSender));
   }
 
   /** Asks the broker for the number of lanes of a topic. May block. */
-  private void countLanes(Topic topic) {
-    String name = topic.unknownLane.topic();
-    Destination[] before = topic.lanes;
+  private void fetchLaneCount(Topic topic) {
+    String name = topic.destinationBeforeLookup.topic();
+    Destination[] before = topic.destinationsByLane;
     Destination[] lanes = new Destination[Math.max(1, laneCountLookup.applyAsInt(name))];
     if (before == null || lanes.length > before.length) {
       Arrays.setAll(lanes, lane -> newDestination(name, lane, lanes.length));
-      topic.lanes = lanes;
+      topic.destinationsByLane = lanes;
     }
   }
 
   /** Looks up a grown topic in the background. After a failure, a later confirm retries. */
-  public void recountLanes(String name) {
-    Topic topic = getOrCreateTopic(name);
-    if (topic.recounting.compareAndSet(false, true)) {
+  public void recountLanesInBackground(String topicName) {
+    Topic topic = getOrCreateTopic(topicName);
+    if (topic.recountingLanes.compareAndSet(false, true)) {
       var unused =
-          CompletableFuture.runAsync(() -> countLanes(topic), threads)
-              .whenComplete((done, failure) -> topic.recounting.set(false));
+          CompletableFuture.runAsync(() -> fetchLaneCount(topic), blockingCallExecutor)
+              .whenComplete((done, failure) -> topic.recountingLanes.set(false));
     }
   }
 
@@ -98,16 +99,16 @@ public final class Destinations {
     return known == null ? topics.computeIfAbsent(name, Topic::new) : known;
   }
 
-  /** The destination of a row; {@link #beforeLookup} until its topic is looked up. */
+  /** The destination of a row; {@link #placeholderBeforeLookup} until its topic is looked up. */
   public Destination of(OutboxRow row) {
     Topic topic = getOrCreateTopic(row.message().topic());
-    Destination[] lanes = topic.lanes;
+    Destination[] lanes = topic.destinationsByLane;
     if (lanes == null) {
-      return topic.unknownLane;
+      return topic.destinationBeforeLookup;
     }
     Optional<String> key = row.message().key();
     if (key.isEmpty()) {
-      return lanes.length == 1 ? lanes[0] : topic.anyLane;
+      return lanes.length == 1 ? lanes[0] : topic.keylessDestination;
     }
     byte[] binary = row.message().raw().flatMap(RawMessage::key).orElse(null);
     return lanes[
@@ -115,36 +116,40 @@ public final class Destinations {
   }
 
   /** The destination that all rows of a topic have until the topic is looked up. */
-  public Destination beforeLookup(OutboxRow row) {
-    return getOrCreateTopic(row.message().topic()).unknownLane;
+  public Destination placeholderBeforeLookup(OutboxRow row) {
+    return getOrCreateTopic(row.message().topic()).destinationBeforeLookup;
   }
 
   /**
    * Starts the lookup of a topic, unless one is running or its back-off is not over.
    *
-   * @param failed receives the failure of this lookup
+   * @param onFailure receives the failure of this lookup
    */
-  public void lookUp(Destination unknown, long now, Consumer<Throwable> failed) {
+  public void startLaneCountLookup(
+      Destination placeholder, long nowNanos, Consumer<Throwable> onFailure) {
     // Each attempt counts as a key of its own, so that repeated failures pause the destination.
-    OrderKey attempt = new OrderKey(unknown.topic(), null, lookupCounter.incrementAndGet());
-    Topic topic = getOrCreateTopic(unknown.topic());
+    OrderKey attempt = new OrderKey(placeholder.topic(), null, lookupCounter.incrementAndGet());
+    Topic topic = getOrCreateTopic(placeholder.topic());
     synchronized (topic) {
-      if (topic.lanes != null || unknown.handOvers().isBusy() || !unknown.tryAdmit(attempt, now)) {
+      if (topic.destinationsByLane != null
+          || placeholder.sendQueue().hasUnsentMessages()
+          || !placeholder.tryAdmitSend(attempt, nowNanos)) {
         return;
       }
-      unknown.handOvers().add(() -> lookUpNow(topic, attempt, failed));
+      placeholder.sendQueue().add(() -> runLaneCountLookup(topic, attempt, onFailure));
     }
   }
 
-  private void lookUpNow(Topic topic, OrderKey attempt, Consumer<Throwable> failed) {
+  private void runLaneCountLookup(Topic topic, OrderKey attempt, Consumer<Throwable> onFailure) {
     try {
-      countLanes(topic);
+      fetchLaneCount(topic);
     } catch (RuntimeException | Error failure) {
-      topic.unknownLane.recordFailure(attempt, Stall.causeOf(failure), nanoClock.getAsLong());
-      failed.accept(failure);
+      topic.destinationBeforeLookup.recordFailure(
+          attempt, Stall.causeOf(failure), nanoClock.getAsLong());
+      onFailure.accept(failure);
       return;
     }
-    topic.unknownLane.recordConfirm(nanoClock.getAsLong());
+    topic.destinationBeforeLookup.recordConfirm(nanoClock.getAsLong());
     onTopicLookedUp.run();
   }
 
@@ -152,9 +157,9 @@ public final class Destinations {
   public void retryNow() {
     long now = nanoClock.getAsLong();
     for (Topic topic : topics.values()) {
-      topic.unknownLane.retryNow(now);
-      topic.anyLane.retryNow(now);
-      Destination[] lanes = topic.lanes;
+      topic.destinationBeforeLookup.retryNow(now);
+      topic.keylessDestination.retryNow(now);
+      Destination[] lanes = topic.destinationsByLane;
       for (int lane = 0; lanes != null && lane < lanes.length; lane++) {
         lanes[lane].retryNow(now);
       }

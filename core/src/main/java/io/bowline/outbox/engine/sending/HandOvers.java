@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 public final class HandOvers {
   private static final int MAX_BATCH_SIZE = 256;
 
-  private final Executor threads;
-  private final Batches batches;
-  private final Deque<HandOver> waiting = new ConcurrentLinkedDeque<>();
-  private volatile boolean running;
+  private final Executor blockingSendExecutor;
+  private final Batches batchSender;
+  private final Deque<HandOver> queuedSends = new ConcurrentLinkedDeque<>();
+  private volatile boolean senderRunning;
 
   /** A queued task of a destination, which is either sent or returned unsent, exactly once. */
   interface HandOver {
-    default boolean isWanted() {
+    default boolean shouldStillSend() {
       return true;
     }
 
@@ -39,8 +39,11 @@ public final class HandOvers {
   public interface OfRow extends HandOver {
     OutboxRow row();
 
-    /** The row's place in its run; null if it is the only message of its key in flight. */
-    @Nullable RunPlace placeInRun();
+    /**
+     * The row's position among the messages of its key that are in flight together; null if it is
+     * the only one.
+     */
+    @Nullable RunPlace positionInPipeline();
 
     /** Handles the result of a row that was sent in a batch, instead of by {@link #send}. */
     void watchResult(Sending sending);
@@ -49,54 +52,54 @@ public final class HandOvers {
   /** The batch path of the producer. */
   public interface Batches {
     /** Sends as many of the first rows as the producer accepts without waiting. Never throws. */
-    List<Sending> sendNow(List<OfRow> rows);
+    List<Sending> sendWithoutBlocking(List<OfRow> rows);
   }
 
-  HandOvers(Executor threads, Batches batches) {
-    this.threads = threads;
-    this.batches = batches;
+  HandOvers(Executor blockingSendExecutor, Batches batchSender) {
+    this.blockingSendExecutor = blockingSendExecutor;
+    this.batchSender = batchSender;
   }
 
   public void add(HandOver handOver) {
-    waiting.add(handOver);
+    queuedSends.add(handOver);
     if (markRunningIfIdle()) {
-      threads.execute(this::sendUntilEmpty);
+      blockingSendExecutor.execute(this::sendUntilEmpty);
     }
   }
 
   /** Adds a row. If the destination is idle, its next batch is sent by this executor. */
-  public void add(OfRow row, Executor firstBatch) {
-    waiting.add(row);
+  public void add(OfRow row, Executor firstBatchExecutor) {
+    queuedSends.add(row);
     if (markRunningIfIdle()) {
-      boolean mayBlock = firstBatch == threads;
-      firstBatch.execute(mayBlock ? this::sendUntilEmpty : this::sendFirstBatch);
+      boolean mayBlock = firstBatchExecutor == blockingSendExecutor;
+      firstBatchExecutor.execute(mayBlock ? this::sendUntilEmpty : this::sendFirstBatch);
     }
   }
 
   private void sendFirstBatch() {
     sendBatch();
-    if (keepRunningIfWaiting()) {
-      threads.execute(this::sendUntilEmpty);
+    if (keepRunningUnlessEmpty()) {
+      blockingSendExecutor.execute(this::sendUntilEmpty);
     }
   }
 
   /** Marks the queue as being served, and returns whether a thread has to be started for it. */
   private synchronized boolean markRunningIfIdle() {
-    boolean idle = !running;
-    running = true;
+    boolean idle = !senderRunning;
+    senderRunning = true;
     return idle;
   }
 
   /** Returns whether tasks still wait, so that the sending thread has to continue. */
-  private synchronized boolean keepRunningIfWaiting() {
-    running = !waiting.isEmpty();
-    return running;
+  private synchronized boolean keepRunningUnlessEmpty() {
+    senderRunning = !queuedSends.isEmpty();
+    return senderRunning;
   }
 
   private void sendUntilEmpty() {
-    while (keepRunningIfWaiting()) {
+    while (keepRunningUnlessEmpty()) {
       for (int left = sendBatch(); left > 0; left--) {
-        HandOver one = nextWanted();
+        HandOver one = pollNextSendable();
         if (one != null) {
           one.send();
         }
@@ -107,15 +110,15 @@ public final class HandOvers {
   /** Sends a batch, and returns how many tasks were left over and requeued, still withdrawable. */
   private int sendBatch() {
     List<HandOver> batch = new ArrayList<>();
-    for (HandOver one = nextWanted(); one != null; ) {
+    for (HandOver one = pollNextSendable(); one != null; ) {
       batch.add(one);
-      one = batch.size() < MAX_BATCH_SIZE ? nextWanted() : null;
+      one = batch.size() < MAX_BATCH_SIZE ? pollNextSendable() : null;
     }
     List<OfRow> rows =
         batch.stream().takeWhile(OfRow.class::isInstance).map(OfRow.class::cast).toList();
-    List<Sending> taken = rows.isEmpty() ? List.of() : batches.sendNow(rows);
+    List<Sending> taken = rows.isEmpty() ? List.of() : batchSender.sendWithoutBlocking(rows);
     for (int i = batch.size() - 1; i >= taken.size(); i--) {
-      waiting.addFirst(batch.get(i));
+      queuedSends.addFirst(batch.get(i));
     }
     for (int i = 0; i < taken.size(); i++) {
       rows.get(i).watchResult(taken.get(i));
@@ -123,24 +126,24 @@ public final class HandOvers {
     return batch.size() - taken.size();
   }
 
-  private @Nullable HandOver nextWanted() {
-    HandOver one = waiting.poll();
-    while (one != null && !one.isWanted()) {
+  private @Nullable HandOver pollNextSendable() {
+    HandOver one = queuedSends.poll();
+    while (one != null && !one.shouldStillSend()) {
       one.returnUnsent();
-      one = waiting.poll();
+      one = queuedSends.poll();
     }
     return one;
   }
 
   /** Whether a message has not reached the producer yet. */
-  boolean isBusy() {
-    return running;
+  boolean hasUnsentMessages() {
+    return senderRunning;
   }
 
   /** Gives back the waiting messages that are no longer wanted, without waiting for the thread. */
-  public void returnUnwanted() {
-    for (HandOver one : List.copyOf(waiting)) {
-      if (!one.isWanted() && waiting.remove(one)) {
+  public void returnCancelledSends() {
+    for (HandOver one : List.copyOf(queuedSends)) {
+      if (!one.shouldStillSend() && queuedSends.remove(one)) {
         one.returnUnsent();
       }
     }

@@ -8,35 +8,44 @@ import org.jspecify.annotations.Nullable;
 /** The unconfirmed rows of one key that a {@link LaneQueue} holds, and the state of their sends. */
 final class KeyRows {
   final OrderKey key;
-  final TreeMap<Long, OutboxRow> waiting = new TreeMap<>();
+  final TreeMap<Long, OutboxRow> unsentById = new TreeMap<>();
 
-  /** The unconfirmed rows of the run in flight. Failed ones stay until all have their results. */
-  final TreeMap<Long, OutboxRow> runInFlight = new TreeMap<>();
+  /**
+   * The key's unconfirmed rows that were sent together. Failed ones stay here until all have their
+   * results.
+   */
+  final TreeMap<Long, OutboxRow> inFlightById = new TreeMap<>();
 
-  /** The bytes of the bodies of the waiting rows and the run. */
+  /** The bytes of the bodies of the key's unsent rows and of those in flight. */
   long bodyBytes;
 
   int unansweredCount;
 
-  /** The most rows of the next run: 1 after a failure, doubled with each confirmed run. */
-  int maxRunLength = LaneQueue.MAX_RUN_LENGTH;
+  /**
+   * How many rows of the key may be sent together next: 1 after a failure, doubled each time that
+   * all are confirmed.
+   */
+  int maxPipelinedRows = LaneQueue.MAX_PIPELINED_ROWS_PER_KEY;
 
   /** Whether a row was refused, so that the key is about to be parked. */
   boolean awaitingParking;
 
-  /** Whether the run began under an earlier lease, so that another relay may have sent its rows. */
+  /**
+   * Whether the rows in flight were sent under an earlier lease, so that another relay may have
+   * sent them too.
+   */
   boolean sentUnderEarlierLease;
 
-  long notBeforeNanos;
+  long nextSendAllowedNanos;
   Destination destination;
 
   /** Whether the key's first unconfirmed message was sent, and the time of its first attempt. */
   boolean firstRowAttempted;
 
   long firstAttemptNanos;
-  boolean overdue;
+  boolean confirmOverdue;
   boolean stalled;
-  int failures;
+  int consecutiveFailures;
   @Nullable String lastFailureCause;
 
   KeyRows(OrderKey key, Destination destination) {
@@ -45,10 +54,10 @@ final class KeyRows {
   }
 
   OutboxRow firstUnconfirmed() {
-    return (runInFlight.isEmpty() ? waiting : runInFlight).firstEntry().getValue();
+    return (inFlightById.isEmpty() ? unsentById : inFlightById).firstEntry().getValue();
   }
 
   int count() {
-    return waiting.size() + runInFlight.size();
+    return unsentById.size() + inFlightById.size();
   }
 }

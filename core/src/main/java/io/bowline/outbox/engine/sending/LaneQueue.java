@@ -29,16 +29,22 @@ public final class LaneQueue {
   /** The most keys of a lane in flight, apart from overdue ones: 256. */
   static final int MAX_KEYS_IN_FLIGHT = 256;
 
-  /** The most messages of a run: 500. */
-  static final int MAX_RUN_LENGTH = 500;
+  /** The most messages of one key that are in flight together, which is called a run: 500. */
+  static final int MAX_PIPELINED_ROWS_PER_KEY = 500;
 
-  /** A key with fewer rows sends them one at a time, since runs may need another connection. */
-  private static final int MIN_ROWS_FOR_RUN = 3;
+  /**
+   * A key with fewer rows sends them one at a time, since pipelining them may need another
+   * connection.
+   */
+  private static final int MIN_ROWS_TO_PIPELINE = 3;
 
-  /** A run ends once its bodies have 256 KiB. */
-  private static final long RUN_BYTES = 256 << 10;
+  /** No further row of a key is pipelined once the bodies of those in flight have 256 KiB. */
+  private static final long MAX_PIPELINED_BYTES_PER_KEY = 256 << 10;
 
-  /** From this many rows on, or {@link #RUN_BYTES}, a group of rows can delay other rows. */
+  /**
+   * From this many rows on, or {@link #MAX_PIPELINED_BYTES_PER_KEY}, a group of rows can delay
+   * other rows.
+   */
   private static final int MIN_ROWS_TO_DELAY_OTHERS = 16;
 
   /** The most keys of a stalled destination whose first message stays in memory as a probe. */
@@ -55,11 +61,14 @@ public final class LaneQueue {
   private final ConfirmedRows confirmedRows = new ConfirmedRows();
   private final List<Refused> refusedRows = new ArrayList<>();
 
-  /** The number of keys with a run in flight. */
+  /** The number of keys that have messages in flight. */
   private int keysInFlight;
 
-  /** The number of keys whose run has long been unanswered; the producer's window limits it. */
-  private int overdueKeys;
+  /**
+   * The number of keys whose messages in flight have long been unanswered; the producer's window
+   * limits it.
+   */
+  private int overdueKeyCount;
 
   private long unconfirmedBytes;
   private boolean hasDroppedRows;
@@ -110,14 +119,14 @@ public final class LaneQueue {
       unconfirmedById.put(row.id(), new Place(row, ofKey));
       unconfirmedBytes += Rows.bodyBytes(row);
       ofKey.bodyBytes += Rows.bodyBytes(row);
-      ofKey.waiting.put(row.id(), row);
-      if (ofKey.runInFlight.isEmpty() && ofKey.waiting.size() == 1) {
-        markReady(ofKey);
+      ofKey.unsentById.put(row.id(), row);
+      if (ofKey.inFlightById.isEmpty() && ofKey.unsentById.size() == 1) {
+        enqueueReadyKey(ofKey);
       }
     }
   }
 
-  private void markReady(KeyRows ofKey) {
+  private void enqueueReadyKey(KeyRows ofKey) {
     readyKeysByDestination
         .computeIfAbsent(ofKey.destination, first -> new ArrayDeque<>(2))
         .add(ofKey);
@@ -125,27 +134,27 @@ public final class LaneQueue {
 
   /** Whether rows of this number or size can delay the other rows of their lane. */
   public static boolean canDelayOthers(int rows, long bytes) {
-    return rows >= MIN_ROWS_TO_DELAY_OTHERS || bytes >= RUN_BYTES;
+    return rows >= MIN_ROWS_TO_DELAY_OTHERS || bytes >= MAX_PIPELINED_BYTES_PER_KEY;
   }
 
   /** The message ids of all unconfirmed and all confirmed but undeleted rows, by row id. */
-  public Map<Long, String> messageIds() {
-    Map<Long, String> all = confirmedRows.messageIds();
+  public Map<Long, String> messageIdsByRow() {
+    Map<Long, String> all = confirmedRows.copyMessageIdsByRow();
     unconfirmedById.forEach((id, place) -> all.put(id, Rows.messageId(place.row)));
     return all;
   }
 
   /** Whether the store has assigned the id of a known row again, as after a restore. */
-  public boolean containsAnotherUnderIdOf(OutboxRow row) {
+  public boolean isRowIdReused(OutboxRow row) {
     String messageId = messageIdAt(row.id());
     return messageId != null && !messageId.equals(Rows.messageId(row));
   }
 
   /** The destinations whose topics have to be looked up. */
-  public List<Destination> unknownDestinations() {
+  public List<Destination> destinationsAwaitingLookup() {
     List<Destination> unknown = List.of();
     for (Destination destination : readyKeysByDestination.keySet()) {
-      if (!destination.isLookedUp()) {
+      if (!destination.isLaneCountKnown()) {
         unknown = unknown.isEmpty() ? new ArrayList<>() : unknown;
         unknown.add(destination);
       }
@@ -155,57 +164,61 @@ public final class LaneQueue {
 
   /** Assigns the keys of topics that were looked up to their destinations. */
   public void assignDestinations() {
-    for (Destination unknown : unknownDestinations()) {
+    for (Destination unknown : destinationsAwaitingLookup()) {
       for (KeyRows ofKey : Objects.requireNonNull(readyKeysByDestination.remove(unknown))) {
         ofKey.destination = destinations.apply(ofKey.firstUnconfirmed());
-        markReady(ofKey);
+        enqueueReadyKey(ofKey);
       }
     }
   }
 
   /** The id of the message that is known under the id of a row. */
-  private @Nullable String messageIdAt(long id) {
-    Place place = unconfirmedById.get(id);
-    return place == null ? confirmedRows.messageIdAt(id) : Rows.messageId(place.row);
+  private @Nullable String messageIdAt(long rowId) {
+    Place place = unconfirmedById.get(rowId);
+    return place == null ? confirmedRows.messageIdAt(rowId) : Rows.messageId(place.row);
   }
 
-  /** Takes the next run to send, or none, and counts it as in flight, also at its destination. */
-  public List<OutboxRow> takeRun(long now) {
-    keysInBackoff.removeIf(ofKey -> markReadyIfDue(ofKey, now));
-    KeyRows ofKey = keysInFlight - overdueKeys < MAX_KEYS_IN_FLIGHT ? admitNextKey(now) : null;
+  /**
+   * Takes the rows that the next ready key may send together, or none, and counts them as in
+   * flight, also at their destination.
+   */
+  public List<OutboxRow> takeRowsOfNextKey(long nowNanos) {
+    keysInBackoff.removeIf(ofKey -> enqueueKeyIfBackoffOver(ofKey, nowNanos));
+    KeyRows ofKey =
+        keysInFlight - overdueKeyCount < MAX_KEYS_IN_FLIGHT ? admitNextKey(nowNanos) : null;
     if (ofKey == null) {
       return List.of();
     }
     OutboxRow last;
     long size = 0;
     do {
-      last = ofKey.waiting.pollFirstEntry().getValue();
-      ofKey.runInFlight.put(last.id(), last);
+      last = ofKey.unsentById.pollFirstEntry().getValue();
+      ofKey.inFlightById.put(last.id(), last);
       size += Rows.bodyBytes(last);
-    } while (size < RUN_BYTES && tryExtendRun(ofKey, last));
-    ofKey.unansweredCount = ofKey.runInFlight.size();
-    ofKey.notBeforeNanos = now;
-    ofKey.firstAttemptNanos = ofKey.firstRowAttempted ? ofKey.firstAttemptNanos : now;
+    } while (size < MAX_PIPELINED_BYTES_PER_KEY && tryPipelineNextRow(ofKey, last));
+    ofKey.unansweredCount = ofKey.inFlightById.size();
+    ofKey.nextSendAllowedNanos = nowNanos;
+    ofKey.firstAttemptNanos = ofKey.firstRowAttempted ? ofKey.firstAttemptNanos : nowNanos;
     ofKey.firstRowAttempted = true;
     keysInFlight++;
-    return List.copyOf(ofKey.runInFlight.values());
+    return List.copyOf(ofKey.inFlightById.values());
   }
 
   /**
    * Whether the key's next row may join the run. A row that was sent before goes alone, since the
    * producer orders its retries by number.
    */
-  private static boolean tryExtendRun(KeyRows ofKey, OutboxRow last) {
-    return !ofKey.waiting.isEmpty()
-        && ofKey.count() >= MIN_ROWS_FOR_RUN
-        && ofKey.runInFlight.size() < ofKey.maxRunLength
-        && !last.again()
-        && !ofKey.waiting.firstEntry().getValue().again()
-        && ofKey.destination.tryAdmitToRun(Rows.sizeWithHeaders(last));
+  private static boolean tryPipelineNextRow(KeyRows ofKey, OutboxRow previousRow) {
+    return !ofKey.unsentById.isEmpty()
+        && ofKey.count() >= MIN_ROWS_TO_PIPELINE
+        && ofKey.inFlightById.size() < ofKey.maxPipelinedRows
+        && !previousRow.again()
+        && !ofKey.unsentById.firstEntry().getValue().again()
+        && ofKey.destination.tryAdmitPipelinedSend(Rows.sizeWithHeaders(previousRow));
   }
 
-  private @Nullable KeyRows admitNextKey(long now) {
-    Destination next = admitAtDestination(now);
+  private @Nullable KeyRows admitNextKey(long nowNanos) {
+    Destination next = admitAtFirstReadyDestination(nowNanos);
     if (next == null) {
       return null;
     }
@@ -217,10 +230,11 @@ public final class LaneQueue {
     return ofKey;
   }
 
-  private @Nullable Destination admitAtDestination(long now) {
+  private @Nullable Destination admitAtFirstReadyDestination(long nowNanos) {
     for (Map.Entry<Destination, Deque<KeyRows>> next : readyKeysByDestination.entrySet()) {
       Destination destination = next.getKey();
-      if (destination.isLookedUp() && destination.tryAdmit(next.getValue().element().key, now)) {
+      if (destination.isLaneCountKnown()
+          && destination.tryAdmitSend(next.getValue().element().key, nowNanos)) {
         return destination;
       }
     }
@@ -232,66 +246,66 @@ public final class LaneQueue {
     return Objects.requireNonNull(unconfirmedById.get(id)).keyRows.destination;
   }
 
-  private boolean markReadyIfDue(KeyRows ofKey, long now) {
-    boolean due = now - ofKey.notBeforeNanos >= 0;
+  private boolean enqueueKeyIfBackoffOver(KeyRows ofKey, long nowNanos) {
+    boolean due = nowNanos - ofKey.nextSendAllowedNanos >= 0;
     if (due) {
-      markReady(ofKey);
+      enqueueReadyKey(ofKey);
     }
     return due;
   }
 
   /** Moves a row to the confirmed rows; after the last row of a run, its key may send again. */
-  public void recordConfirm(long id) {
-    Place place = countResult(id);
+  public void recordConfirm(long rowId) {
+    Place place = recordSendAnswered(rowId);
     if (place != null) {
-      place.keyRows.runInFlight.remove(id);
+      place.keyRows.inFlightById.remove(rowId);
       forgetRow(place);
-      confirmedRows.add(id, Rows.messageId(place.row));
-      endRunIfAnswered(place.keyRows);
+      confirmedRows.add(rowId, Rows.messageId(place.row));
+      requeueKeyIfAllAnswered(place.keyRows);
     }
   }
 
   /** Records a failed send, which is retried after the back-off of its key. */
-  public void recordFailure(long id, String cause, long now) {
-    Place place = unconfirmedById.get(id);
+  public void recordFailure(long rowId, String cause, long nowNanos) {
+    Place place = unconfirmedById.get(rowId);
     if (place != null) {
       KeyRows ofKey = place.keyRows;
       ofKey.lastFailureCause = cause;
-      ofKey.failures = Math.min(ofKey.failures, Integer.MAX_VALUE - 1) + 1;
-      recordFailure(id, now + ofKey.destination.backoffNanos(ofKey.failures));
+      ofKey.consecutiveFailures = Math.min(ofKey.consecutiveFailures, Integer.MAX_VALUE - 1) + 1;
+      recordFailure(rowId, nowNanos + ofKey.destination.backoffNanos(ofKey.consecutiveFailures));
     }
   }
 
   /** Records a failed send; the key sends nothing before {@code notBefore}. */
-  public void recordFailure(long id, long notBefore) {
-    Place place = countResult(id);
+  public void recordFailure(long rowId, long notBefore) {
+    Place place = recordSendAnswered(rowId);
     if (place != null) {
       KeyRows ofKey = place.keyRows;
-      ofKey.runInFlight.put(id, place.row);
-      ofKey.notBeforeNanos =
-          notBefore - ofKey.notBeforeNanos > 0 ? notBefore : ofKey.notBeforeNanos;
-      endRunIfAnswered(ofKey);
+      ofKey.inFlightById.put(rowId, place.row);
+      ofKey.nextSendAllowedNanos =
+          notBefore - ofKey.nextSendAllowedNanos > 0 ? notBefore : ofKey.nextSendAllowedNanos;
+      requeueKeyIfAllAnswered(ofKey);
     }
   }
 
   /** Marks a row whose key number was already used as sent before, and retries it at once. */
-  public void recordNumberUsed(long id, long now) {
+  public void retryWithReusedKeyNumber(long rowId, long nowNanos) {
     unconfirmedById.computeIfPresent(
-        id, (same, place) -> new Place(Rows.asSentBefore(place.row), place.keyRows));
-    recordFailure(id, now);
+        rowId, (same, place) -> new Place(Rows.asSentBefore(place.row), place.keyRows));
+    recordFailure(rowId, nowNanos);
   }
 
   /** Ends the back-offs of all keys. */
   public void retryNow() {
-    keysInBackoff.forEach(this::markReady);
+    keysInBackoff.forEach(this::enqueueReadyKey);
     keysInBackoff.clear();
   }
 
   /** Records that the broker refused a message that was sent alone, and stops its key. */
-  public void recordRefusal(long id, String reason) {
-    Place place = countResult(id);
+  public void recordRefusal(long rowId, String reason) {
+    Place place = recordSendAnswered(rowId);
     if (place != null) {
-      place.keyRows.runInFlight.clear();
+      place.keyRows.inFlightById.clear();
       place.keyRows.awaitingParking = true;
       refusedRows.add(new Refused(place.row, reason));
     }
@@ -300,32 +314,32 @@ public final class LaneQueue {
   /**
    * Counts the result of a message; with the last one of its run, the key is no longer in flight.
    */
-  private @Nullable Place countResult(long id) {
-    Place place = unconfirmedById.get(id);
-    if (place == null || !place.keyRows.runInFlight.containsKey(id)) {
+  private @Nullable Place recordSendAnswered(long rowId) {
+    Place place = unconfirmedById.get(rowId);
+    if (place == null || !place.keyRows.inFlightById.containsKey(rowId)) {
       return null;
     }
     if (--place.keyRows.unansweredCount == 0) {
-      overdueKeys -= place.keyRows.overdue ? 1 : 0;
-      place.keyRows.overdue = false;
+      overdueKeyCount -= place.keyRows.confirmOverdue ? 1 : 0;
+      place.keyRows.confirmOverdue = false;
       keysInFlight--;
     }
     return place;
   }
 
-  private void endRunIfAnswered(KeyRows ofKey) {
-    if (ofKey.runInFlight.isEmpty()) {
+  private void requeueKeyIfAllAnswered(KeyRows ofKey) {
+    if (ofKey.inFlightById.isEmpty()) {
       ofKey.sentUnderEarlierLease = false;
-      ofKey.maxRunLength = Math.min(MAX_RUN_LENGTH, 2 * ofKey.maxRunLength);
-      advanceKey(ofKey);
+      ofKey.maxPipelinedRows = Math.min(MAX_PIPELINED_ROWS_PER_KEY, 2 * ofKey.maxPipelinedRows);
+      advanceToNextRowOfKey(ofKey);
     } else if (ofKey.unansweredCount == 0) {
-      ofKey.maxRunLength = 1;
-      ofKey.waiting.putAll(ofKey.runInFlight);
-      ofKey.runInFlight.clear();
+      ofKey.maxPipelinedRows = 1;
+      ofKey.unsentById.putAll(ofKey.inFlightById);
+      ofKey.inFlightById.clear();
       if (ofKey
           .sentUnderEarlierLease) { // only the store knows whether the key's rows still have to be
         // sent
-        ofKey.waiting.values().forEach(this::evictRow);
+        ofKey.unsentById.values().forEach(this::evictRow);
         rowsByKey.remove(ofKey.key);
         hasDroppedRows = true;
       } else {
@@ -335,7 +349,7 @@ public final class LaneQueue {
   }
 
   /** Whether the queue has dropped rows since the last call; they have to be read again. */
-  public boolean getAndResetDropped() {
+  public boolean getAndResetHasDroppedRows() {
     boolean any = hasDroppedRows;
     hasDroppedRows = false;
     return any;
@@ -347,20 +361,20 @@ public final class LaneQueue {
     place.keyRows.bodyBytes -= Rows.bodyBytes(place.row);
   }
 
-  private void advanceKey(KeyRows ofKey) {
-    if (ofKey.waiting.isEmpty()) {
+  private void advanceToNextRowOfKey(KeyRows ofKey) {
+    if (ofKey.unsentById.isEmpty()) {
       rowsByKey.remove(ofKey.key);
     } else {
       ofKey.firstRowAttempted = false;
       ofKey.stalled = false;
-      ofKey.failures = 0;
+      ofKey.consecutiveFailures = 0;
       ofKey.lastFailureCause = null;
-      markReady(ofKey);
+      enqueueReadyKey(ofKey);
     }
   }
 
   /** Finds stalled destinations and keys. Overdue keys no longer count for the in-flight limit. */
-  public Stalls findStalls(long now) {
+  public Stalls findStalls(long nowNanos) {
     Map<Destination, Boolean> paused = new HashMap<>();
     Map<RowGroup, Stall> groups = new HashMap<>();
     int rows = 0;
@@ -370,11 +384,11 @@ public final class LaneQueue {
         continue;
       }
       Destination destination = ofKey.destination;
-      boolean whole = paused.computeIfAbsent(destination, one -> one.pauseIfStalled(now));
+      boolean whole = paused.computeIfAbsent(destination, one -> one.pauseIfStalled(nowNanos));
       if (whole) {
         groups.computeIfAbsent(destination, first -> destination.toStall());
       }
-      markIfStalled(ofKey, whole, now);
+      flagKeyIfStalled(ofKey, whole, nowNanos);
       if (ofKey.stalled) {
         groups.put(
             ofKey.key,
@@ -393,24 +407,25 @@ public final class LaneQueue {
   }
 
   /** Marks a key as overdue or stalled. A wait for room in the producer does not stall a key. */
-  private void markIfStalled(KeyRows ofKey, boolean paused, long now) {
+  private void flagKeyIfStalled(KeyRows ofKey, boolean isDestinationPaused, long nowNanos) {
     if (!ofKey.firstRowAttempted
-        || now - ofKey.firstAttemptNanos <= Destination.STALLED_AFTER_NANOS) {
+        || nowNanos - ofKey.firstAttemptNanos <= Destination.STALLED_AFTER_NANOS) {
       return;
     }
     boolean unanswered =
-        !ofKey.runInFlight.isEmpty() && (paused || !ofKey.destination.handOvers().isBusy());
-    if (unanswered && !ofKey.overdue) {
-      ofKey.overdue = true;
-      overdueKeys++;
+        !ofKey.inFlightById.isEmpty()
+            && (isDestinationPaused || !ofKey.destination.sendQueue().hasUnsentMessages());
+    if (unanswered && !ofKey.confirmOverdue) {
+      ofKey.confirmOverdue = true;
+      overdueKeyCount++;
     }
-    ofKey.stalled |= !paused && (unanswered || ofKey.lastFailureCause != null);
+    ofKey.stalled |= !isDestinationPaused && (unanswered || ofKey.lastFailureCause != null);
   }
 
   /** The keys with so many rows in memory that they need no more for now. */
-  public Busy findBusyKeys() {
+  public Busy findKeysWithManyRows() {
     Set<SequenceKey> busy = new LinkedHashSet<>();
-    int others = size();
+    int others = unconfirmedCount();
     for (KeyRows ofKey : rowsByKey.values()) {
       String key = ofKey.key.key();
       if (key != null && ofKey.count() > 1 && canDelayOthers(ofKey.count(), ofKey.bodyBytes)) {
@@ -422,17 +437,17 @@ public final class LaneQueue {
   }
 
   /** Whether a key in flight has had no confirm for {@link Destination#STALLED_AFTER_NANOS}. */
-  public boolean hasOverdue() {
-    return overdueKeys > 0;
+  public boolean hasOverdueConfirms() {
+    return overdueKeyCount > 0;
   }
 
   /**
    * Forgets the waiting rows of these destinations and keys, except the first one of a key and a
    * few to probe a destination.
    *
-   * @param evicted receives the group and the id of each evicted row
+   * @param onEvicted receives the group and the id of each evicted row
    */
-  public Kept evictGroups(Set<RowGroup> groups, ObjLongConsumer<RowGroup> evicted) {
+  public Kept evictGroups(Set<RowGroup> groups, ObjLongConsumer<RowGroup> onEvicted) {
     Map<Destination, Kept> probes = new HashMap<>();
     int rows = 0;
     long size = 0;
@@ -441,11 +456,12 @@ public final class LaneQueue {
       if (ofKey.awaitingParking || !(whole || groups.contains(ofKey.key))) {
         continue;
       }
-      boolean keepsFirst = ofKey.runInFlight.isEmpty() && (!whole || claimProbe(ofKey, probes));
-      while (ofKey.waiting.size() > (keepsFirst ? 1 : 0)) {
-        OutboxRow row = ofKey.waiting.pollLastEntry().getValue();
+      boolean keepsFirst =
+          ofKey.inFlightById.isEmpty() && (!whole || tryKeepFirstRowAsProbe(ofKey, probes));
+      while (ofKey.unsentById.size() > (keepsFirst ? 1 : 0)) {
+        OutboxRow row = ofKey.unsentById.pollLastEntry().getValue();
         evictRow(row);
-        evicted.accept(whole ? ofKey.destination : ofKey.key, row.id());
+        onEvicted.accept(whole ? ofKey.destination : ofKey.key, row.id());
       }
       if (ofKey.count() == 0) {
         rowsByKey.remove(ofKey.key);
@@ -453,15 +469,15 @@ public final class LaneQueue {
       rows += ofKey.count();
       size += ofKey.bodyBytes;
     }
-    keysInBackoff.removeIf(ofKey -> ofKey.waiting.isEmpty());
+    keysInBackoff.removeIf(ofKey -> ofKey.unsentById.isEmpty());
     readyKeysByDestination
         .values()
-        .forEach(keys -> keys.removeIf(ofKey -> ofKey.waiting.isEmpty()));
+        .forEach(keys -> keys.removeIf(ofKey -> ofKey.unsentById.isEmpty()));
     readyKeysByDestination.values().removeIf(Deque::isEmpty);
     return new Kept(rows, size);
   }
 
-  private static boolean claimProbe(KeyRows ofKey, Map<Destination, Kept> probes) {
+  private static boolean tryKeepFirstRowAsProbe(KeyRows ofKey, Map<Destination, Kept> probes) {
     Kept before = probes.getOrDefault(ofKey.destination, new Kept(0, 0));
     boolean kept = before.rows < MAX_PROBE_KEYS && !canDelayOthers(before.rows, before.bytes);
     if (kept) {
@@ -486,9 +502,9 @@ public final class LaneQueue {
   }
 
   /** Removes a parked message and the other rows of its key from the queue. */
-  public void removeParked(Refused one) {
-    refusedRows.remove(one);
-    Place place = unconfirmedById.get(one.row.id());
+  public void removeParked(Refused refused) {
+    refusedRows.remove(refused);
+    Place place = unconfirmedById.get(refused.row.id());
     if (place != null) {
       dropKey(place.keyRows);
       forgetRow(place);
@@ -496,7 +512,7 @@ public final class LaneQueue {
   }
 
   private void dropKey(KeyRows ofKey) {
-    for (OutboxRow row : ofKey.waiting.values()) {
+    for (OutboxRow row : ofKey.unsentById.values()) {
       forgetRow(new Place(row, ofKey));
     }
     rowsByKey.remove(ofKey.key);
@@ -509,11 +525,11 @@ public final class LaneQueue {
    * Drops the waiting messages, as after the loss of the lease. Messages that are in flight or
    * confirmed are kept, so that they are not sent twice if the relay leases the lane again.
    */
-  public void dropWaiting() {
+  public void dropUnsentRows() {
     for (KeyRows ofKey : List.copyOf(rowsByKey.values())) {
       dropKey(ofKey);
-      ofKey.waiting.clear();
-      if (!ofKey.runInFlight.isEmpty()) {
+      ofKey.unsentById.clear();
+      if (!ofKey.inFlightById.isEmpty()) {
         ofKey.sentUnderEarlierLease = true;
         rowsByKey.put(ofKey.key, ofKey);
       }
@@ -525,7 +541,7 @@ public final class LaneQueue {
   }
 
   /** The number of unconfirmed messages. */
-  public int size() {
+  public int unconfirmedCount() {
     return unconfirmedById.size();
   }
 

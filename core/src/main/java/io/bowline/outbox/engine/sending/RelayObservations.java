@@ -22,13 +22,13 @@ import org.jspecify.annotations.Nullable;
  * Otherwise the producer would replace these headers with those of a new trace. Thread-safe.
  */
 final class RelayObservations {
-  private static final String NAME = "bowline.relay";
+  private static final String OBSERVATION_NAME = "bowline.relay";
 
   private final @Nullable ObservationRegistry registry;
   private final Telemetry telemetry;
 
   RelayObservations(Telemetry telemetry) {
-    this.registry = telemetry.observations().orElse(Watched.FALLBACK_REGISTRY);
+    this.registry = telemetry.observations().orElse(Watched.AGENT_FALLBACK_REGISTRY);
     this.telemetry = telemetry;
   }
 
@@ -61,12 +61,12 @@ final class RelayObservations {
   }
 
   private static <T> T runTimed(
-      ObservationTimers timers, String topic, Supplier<T> send, ToIntFunction<T> count) {
-    ObservationTimers.Sample sample = timers.forName(NAME).start(topic);
+      ObservationTimers timers, String topic, Supplier<T> send, ToIntFunction<T> countMessages) {
+    ObservationTimers.Sample sample = timers.forName(OBSERVATION_NAME).start(topic);
     int passed = 1;
     try {
       T result = send.get();
-      passed = count.applyAsInt(result);
+      passed = countMessages.applyAsInt(result);
       return result;
     } finally {
       if (sample != null) {
@@ -78,7 +78,7 @@ final class RelayObservations {
   private static Observation newObservation(ObservationRegistry registry, Message message) {
     ReceiverContext<Map<String, String>> context = new ReceiverContext<>(Map::get, Kind.CONSUMER);
     context.setCarrier(message.headers());
-    return Observation.createNotStarted(NAME, () -> context, registry)
+    return Observation.createNotStarted(OBSERVATION_NAME, () -> context, registry)
         .contextualName("relay " + message.topic())
         .lowCardinalityKeyValue(Messaging.DESTINATION, message.topic());
   }

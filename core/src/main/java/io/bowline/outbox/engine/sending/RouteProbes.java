@@ -30,7 +30,7 @@ public final class RouteProbes {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
   /** The prefix of the reason of a key without a route. It is stored, so it must not change. */
-  private static final String NO_ROUTE_PREFIX = "No route ";
+  private static final String NO_ROUTE_REASON_PREFIX = "No route ";
 
   /** The most routes that one round probes: those that were refused longest ago. */
   private static final int ROUTES_PER_ROUND = 100;
@@ -61,7 +61,7 @@ public final class RouteProbes {
    */
   static String noRouteReason(Message message) {
     String tag = message.tag().orElse("");
-    return NO_ROUTE_PREFIX
+    return NO_ROUTE_REASON_PREFIX
         + "%08x: no queue of topic %s is bound for %s. The key resumes by itself once one is"
             .formatted(
                 Objects.hash(message.topic(), tag),
@@ -72,8 +72,8 @@ public final class RouteProbes {
   }
 
   /** Probes missing routes, and resumes the keys of those whose last probe was not refused. */
-  public void probeRoutes() {
-    for (Parked newest : store.parkedFor(NO_ROUTE_PREFIX, 1, ROUTES_PER_ROUND)) {
+  public void retryUnroutableParkedKeys() {
+    for (Parked newest : store.parkedFor(NO_ROUTE_REASON_PREFIX, 1, ROUTES_PER_ROUND)) {
       Instant probe = probeParkedAtByReason.put(newest.reason(), newest.since());
       if (probe == null || newest.since().isAfter(probe)) {
         unparkIfUnchanged(newest);
@@ -83,7 +83,7 @@ public final class RouteProbes {
     }
   }
 
-  private void unparkKeys(String reason, Instant probe) {
+  private void unparkKeys(String reason, Instant probeParkedAt) {
     log.info(
         "Outbox {} unparks the keys with this reason, since a probe was not refused: {}",
         store.name(),
@@ -91,7 +91,7 @@ public final class RouteProbes {
     boolean progress = true;
     while (progress) {
       List<Parked> keys = store.parkedFor(reason, KEYS_PER_QUERY, KEYS_PER_QUERY);
-      if (keys.stream().anyMatch(key -> key.since().isAfter(probe))) {
+      if (keys.stream().anyMatch(key -> key.since().isAfter(probeParkedAt))) {
         return;
       }
       progress = false;

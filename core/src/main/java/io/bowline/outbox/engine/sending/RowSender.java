@@ -27,7 +27,7 @@ public final class RowSender {
   private final ConfirmedNumbers confirmedNumbers;
   private final String source;
   private final boolean hasKeySequences;
-  private final boolean keepsSent;
+  private final boolean storeKeepsSentMessages;
 
   public RowSender(
       OutboxStore store,
@@ -39,7 +39,7 @@ public final class RowSender {
     this.confirmedNumbers = confirmedNumbers;
     this.source = builder.source();
     this.hasKeySequences = store.numbered();
-    this.keepsSent = store.keepsSent();
+    this.storeKeepsSentMessages = store.keepsSent();
   }
 
   /** Sends a message, and waits while the producer's window is full. Never throws. */
@@ -48,7 +48,7 @@ public final class RowSender {
       return observations.observeSend(
           row.message(),
           () ->
-              lacksNumber(row)
+              lacksKeyNumber(row)
                   ? Sending.failed(new NoNumber())
                   : Sending.of(producer.send(toNumberedMessage(row, place))));
     } catch (RuntimeException | Error failure) {
@@ -57,14 +57,16 @@ public final class RowSender {
   }
 
   /** Sends as many of the first rows as need no wait and no trace of their own. Never throws. */
-  public List<Sending> sendNow(List<HandOvers.OfRow> rows) {
+  public List<Sending> sendWithoutBlocking(List<HandOvers.OfRow> rows) {
     List<Numbered> messages =
         rows.stream()
-            .takeWhile(one -> !lacksNumber(one.row()))
-            .map(one -> toNumberedMessage(one.row(), one.placeInRun()))
+            .takeWhile(one -> !lacksKeyNumber(one.row()))
+            .map(one -> toNumberedMessage(one.row(), one.positionInPipeline()))
             .toList();
     try {
-      return observations.observeBatch(messages, () -> producer.sendNow(messages)).stream()
+      return observations
+          .observeBatch(messages, () -> producer.sendWhatFitsWithoutWaiting(messages))
+          .stream()
           .map(Sending::of)
           .toList();
     } catch (RuntimeException | Error failure) {
@@ -72,26 +74,29 @@ public final class RowSender {
     }
   }
 
-  private boolean needsNumber(OutboxRow row) {
+  private boolean needsKeyNumber(OutboxRow row) {
     return hasKeySequences && row.message().key().isPresent();
   }
 
-  private boolean lacksNumber(OutboxRow row) {
-    return needsNumber(row) && row.number() == 0;
+  private boolean lacksKeyNumber(OutboxRow row) {
+    return needsKeyNumber(row) && row.number() == 0;
   }
 
   private Numbered toNumberedMessage(OutboxRow row, @Nullable RunPlace place) {
-    return needsNumber(row)
+    return needsKeyNumber(row)
         ? new Numbered(row.message(), row.number(), row.again(), place)
         : new Numbered(row.message(), 0, false, place);
   }
 
-  /** Prepares the transport on the destination's thread, ahead of its first run. */
-  public void prepareRuns(Destination destination) {
-    destination.handOvers().add(() -> prepareNow(destination));
+  /**
+   * Prepares the transport, on the destination's thread, before several messages of a key are first
+   * sent together.
+   */
+  public void queuePipeliningPreparation(Destination destination) {
+    destination.sendQueue().add(() -> preparePipelining(destination));
   }
 
-  private void prepareNow(Destination destination) {
+  private void preparePipelining(Destination destination) {
     try {
       producer.prepareRuns(destination.topic(), destination.lane());
     } catch (RuntimeException | Error failure) {
@@ -99,16 +104,16 @@ public final class RowSender {
     }
   }
 
-  public boolean sendsRuns() {
-    return producer.canPipelineRuns();
+  public boolean canPipelineWithinKey() {
+    return producer.canPipelineKeyRuns();
   }
 
   /** Notes the lane number of a confirmed message, if the store keeps the message. */
   public void recordLaneNumber(OutboxRow row, Sending sending) {
     SendFuture sent = sending.producerFuture();
-    if (keepsSent && sent != null) {
+    if (storeKeepsSentMessages && sent != null) {
       LaneNumber number = sent.laneNumber();
-      confirmedNumbers.add(
+      confirmedNumbers.queueForRecording(
           producer.sentChainOf(row.message().topic(), number.lane()),
           number.sequence(),
           Rows.messageId(row));

@@ -13,11 +13,13 @@ import org.jspecify.annotations.Nullable;
  * A message that was passed to the producer.
  *
  * @param producerFuture the producer's future; null if the message did not reach the producer
- * @param numberChecked whether the producer compared the message's key number with the last one of
- *     its key
+ * @param keyNumberChecked whether the producer compared the message's key number with the last one
+ *     of its key
  */
 public record Sending(
-    CompletableFuture<Receipt> result, @Nullable SendFuture producerFuture, boolean numberChecked) {
+    CompletableFuture<Receipt> result,
+    @Nullable SendFuture producerFuture,
+    boolean keyNumberChecked) {
   static Sending of(Started started) {
     return new Sending(started.result(), started.result(), started.numberChecked());
   }
@@ -27,8 +29,8 @@ public record Sending(
   }
 
   /** Whether the send failed because its key number was already used. */
-  public boolean isNumberUsed(@Nullable Throwable failure) {
-    return numberChecked
+  public boolean isKeyNumberReuse(@Nullable Throwable failure) {
+    return keyNumberChecked
         && failure instanceof SendException send
         && send.getCause() instanceof NumberUsedException;
   }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public record Stall(
     Destination destination, @Nullable String messageId, long sinceNanos, @Nullable String cause) {
   /** After this time without any answer, health reports a destination: 10 s. */
-  private static final long SILENT_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long REPORT_UNANSWERED_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** The most stalled topics that the relay's health lists. */
   private static final int MAX_LISTED_TOPICS = 10;
@@ -49,17 +49,17 @@ public record Stall(
 
   /** The reasons for {@link OutboxHealth}: one for each topic. */
   public static List<String> healthProblems(
-      Collection<Stall> stalls, Duration warnAfter, long now) {
+      Collection<Stall> stalls, Duration warnAfter, long nowNanos) {
     Map<String, Stall> worst = new TreeMap<>();
     for (Stall stall : stalls) {
-      if (stall.isReported(SteadyClock.nanos(warnAfter), now)) {
+      if (stall.shouldAppearInHealth(SteadyClock.nanos(warnAfter), nowNanos)) {
         worst.merge(stall.destination.topic(), stall, Stall::chooseWorse);
       }
     }
     List<String> reasons = new ArrayList<>();
     worst.values().stream()
         .limit(MAX_LISTED_TOPICS)
-        .forEach(stall -> reasons.add(stall.describe(now)));
+        .forEach(stall -> reasons.add(stall.describe(nowNanos)));
     if (worst.size() > MAX_LISTED_TOPICS) {
       reasons.add(
           "Messages to " + (worst.size() - MAX_LISTED_TOPICS) + " more topics are not sent");
@@ -68,10 +68,11 @@ public record Stall(
   }
 
   /** Whether health reports this stall; later without a failure, as the send may only be slow. */
-  private boolean isReported(long warnAfter, long now) {
+  private boolean shouldAppearInHealth(long warnAfterNanos, long nowNanos) {
     return cause == null
-        ? now - sinceNanos > warnAfter || destination.nanosWithoutConfirm(now) > SILENT_AFTER_NANOS
-        : now - sinceNanos > Destination.STALLED_AFTER_NANOS;
+        ? nowNanos - sinceNanos > warnAfterNanos
+            || destination.nanosWithoutConfirm(nowNanos) > REPORT_UNANSWERED_AFTER_NANOS
+        : nowNanos - sinceNanos > Destination.STALLED_AFTER_NANOS;
   }
 
   private Stall chooseWorse(Stall other) {
@@ -84,7 +85,7 @@ public record Stall(
     return sinceNanos - other.sinceNanos <= 0 ? this : other;
   }
 
-  String describe(long now) {
+  String describe(long nowNanos) {
     String what =
         messageId == null
             ? "Messages to " + destination
@@ -95,7 +96,7 @@ public record Stall(
                 + " and later ones of its key";
     return what
         + " have waited for "
-        + TimeUnit.NANOSECONDS.toSeconds(now - sinceNanos)
+        + TimeUnit.NANOSECONDS.toSeconds(nowNanos - sinceNanos)
         + " s, and are retried until they are confirmed: "
         + (cause == null
             ? "the broker has not stored them. Check that it and this topic are available"

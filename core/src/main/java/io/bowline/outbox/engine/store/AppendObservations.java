@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 public final class AppendObservations {
   private static final Logger log = LoggerFactory.getLogger(AppendObservations.class);
 
-  private static final String NAME = "bowline.append";
+  private static final String OBSERVATION_NAME = "bowline.append";
 
   /** Callbacks that each end one observation, with the failure of the append if there is one. */
   private final List<Consumer<@Nullable Throwable>> stopCallbacks = new ArrayList<>();
@@ -41,7 +41,7 @@ public final class AppendObservations {
   /** Runs an append, with trace headers on its messages if there is a registry. */
   public static <T, E extends Exception> T observeAppend(
       Telemetry telemetry, List<Message> messages, Append<T, E> append) throws E {
-    ObservationRegistry registry = telemetry.observations().orElse(Watched.FALLBACK_REGISTRY);
+    ObservationRegistry registry = telemetry.observations().orElse(Watched.AGENT_FALLBACK_REGISTRY);
     if (registry == null) {
       return append.store(messages);
     }
@@ -52,7 +52,7 @@ public final class AppendObservations {
       return append.store(
           timers == null
               ? messages.stream().map(one -> all.startObservation(registry, one)).toList()
-              : all.startTimers(timers.forName(NAME), messages));
+              : all.startTimers(timers.forName(OBSERVATION_NAME), messages));
     } catch (Throwable thrown) {
       failure = thrown;
       throw thrown;
@@ -81,7 +81,7 @@ public final class AppendObservations {
     Watched watched =
         Watched.start(
             () ->
-                Observation.createNotStarted(NAME, () -> context, registry)
+                Observation.createNotStarted(OBSERVATION_NAME, () -> context, registry)
                     .contextualName("append " + message.topic())
                     .lowCardinalityKeyValue(Messaging.DESTINATION, message.topic()));
     if (watched == null) {

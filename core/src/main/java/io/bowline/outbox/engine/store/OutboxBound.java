@@ -36,7 +36,7 @@ public final class OutboxBound {
   /** The most rows that an append counts by itself. */
   static final long MAX_ROWS_COUNTED_IN_APPEND = 10_000;
 
-  private static final int REMAINING_ROOM_DIVISOR = 16;
+  private static final int RECOUNTS_PER_REMAINING_ROOM = 16;
   private static final long MIN_RECOUNT_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long RECOUNT_WHILE_FULL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -46,7 +46,7 @@ public final class OutboxBound {
   private final LongSupplier nanoClock;
   private final AtomicLong appendsUntilCount = new AtomicLong();
   private final AtomicLong nextCountNanos;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
   private volatile boolean full;
   private volatile CompletableFuture<?> backgroundCount = CompletableFuture.completedFuture(null);
 
@@ -65,7 +65,7 @@ public final class OutboxBound {
 
   /** A copy with another limit. */
   public OutboxBound withLimit(long messages) {
-    checkLimit(messages);
+    requireValidLimit(messages);
     return new OutboxBound(outbox, messages, refusesWhenFull, nanoClock);
   }
 
@@ -85,7 +85,7 @@ public final class OutboxBound {
     long count(long limit) throws E;
   }
 
-  public static void checkLimit(long limit) {
+  public static void requireValidLimit(long limit) {
     if (limit < 1 || limit > Pending.MOST_COUNTED) {
       throw new IllegalArgumentException(
           "From 1 to " + Pending.MOST_COUNTED + " messages may wait, but it was " + limit);
@@ -99,18 +99,20 @@ public final class OutboxBound {
    * @param countInBackground starts a count, up to a limit, on another thread and connection
    */
   public <E extends Exception> boolean tryAdmit(
-      Counting<E> counting, LongFunction<CompletableFuture<Long>> countInBackground, int messages)
+      Counting<E> counting,
+      LongFunction<CompletableFuture<Long>> countInBackground,
+      int appendedCount)
       throws E {
     boolean isFull = full;
-    long before = appendsUntilCount.getAndAdd(-messages);
-    boolean usedUp = !isFull && before >= 0 && before < messages; // true for only one thread
-    if (usedUp || claimCountIfOutdated()) {
-      isFull = countAndCheckFull(counting, countInBackground, messages);
+    long before = appendsUntilCount.getAndAdd(-appendedCount);
+    boolean usedUp = !isFull && before >= 0 && before < appendedCount; // true for only one thread
+    if (usedUp || tryBeginDueRecount()) {
+      isFull = countAndCheckFull(counting, countInBackground, appendedCount);
     }
     if (isFull && refusesWhenFull) {
       return false;
     }
-    if (isFull && warnings.allows("full")) {
+    if (isFull && warningLimiter.allows("full")) {
       log.warn(
           "{} messages or more are waiting in outbox {}: check that a relay is running and the"
               + " broker is available. Logged at most once a minute",
@@ -121,7 +123,9 @@ public final class OutboxBound {
   }
 
   private <E extends Exception> boolean countAndCheckFull(
-      Counting<E> counting, LongFunction<CompletableFuture<Long>> countInBackground, int messages)
+      Counting<E> counting,
+      LongFunction<CompletableFuture<Long>> countInBackground,
+      int appendedCount)
       throws E {
     boolean failed = backgroundCount.isCompletedExceptionally();
     long limit =
@@ -133,29 +137,31 @@ public final class OutboxBound {
       backgroundCount = CompletableFuture.completedFuture(null);
     }
     if (pending < limit || limit == maxPending) {
-      return applyCount(pending, messages);
+      return recordCountAndCheckFull(pending, appendedCount);
     }
     appendsUntilCount.set(MIN_APPENDS_BETWEEN_COUNTS);
     if (backgroundCount.isDone()) {
       backgroundCount =
-          countInBackground.apply(maxPending).thenAccept(all -> applyCount(all, messages));
+          countInBackground
+              .apply(maxPending)
+              .thenAccept(all -> recordCountAndCheckFull(all, appendedCount));
     }
     return full;
   }
 
   /** Whether the last count is outdated; true for only one of several concurrent callers. */
-  private boolean claimCountIfOutdated() {
+  private boolean tryBeginDueRecount() {
     long now = nanoClock.getAsLong();
     long at = nextCountNanos.get();
     return now - at >= 0 && nextCountNanos.compareAndSet(at, now + RECOUNT_WHILE_FULL_NANOS);
   }
 
-  private boolean applyCount(long pending, int messages) {
+  private boolean recordCountAndCheckFull(long pending, int appendedCount) {
     boolean isFull = pending >= maxPending;
     long part =
-        Math.max(MIN_APPENDS_BETWEEN_COUNTS, (maxPending - pending) / REMAINING_ROOM_DIVISOR);
+        Math.max(MIN_APPENDS_BETWEEN_COUNTS, (maxPending - pending) / RECOUNTS_PER_REMAINING_ROOM);
     appendsUntilCount.set(
-        Math.max(0, part - messages)); // a negative value would mark a running count
+        Math.max(0, part - appendedCount)); // a negative value would mark a running count
     // Other instances append too, so a nearly full outbox is counted as often as a short backlog.
     long old =
         Math.max(MIN_RECOUNT_NANOS, CountPace.pauseNanos(Math.min(pending, maxPending - pending)));

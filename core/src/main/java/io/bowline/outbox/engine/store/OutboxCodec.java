@@ -59,7 +59,7 @@ public final class OutboxCodec {
       }
       writeWithLength(out, message.body());
       if (message.raw().isPresent()) {
-        writeRaw(out, message.raw().get(), message.headers().keySet());
+        writeNonTextParts(out, message.raw().get(), message.headers().keySet());
       }
       out.flush();
       return bytes.toByteArray();
@@ -68,8 +68,8 @@ public final class OutboxCodec {
     }
   }
 
-  private static void writeRaw(DataOutputStream out, RawMessage raw, Set<String> names)
-      throws IOException {
+  private static void writeNonTextParts(
+      DataOutputStream out, RawMessage raw, Set<String> headerNames) throws IOException {
     Set<String> seen = new HashSet<>();
     Set<String> beyondText = new HashSet<>();
     for (RawMessage.Header header : raw.headers()) {
@@ -77,7 +77,7 @@ public final class OutboxCodec {
         beyondText.add(header.name());
       }
     }
-    beyondText.retainAll(names);
+    beyondText.retainAll(headerNames);
     if (beyondText.isEmpty() && raw.hasBody()) {
       return;
     }
@@ -126,19 +126,20 @@ public final class OutboxCodec {
         all.put(readText(in), readText(in));
       }
       Message whole = message.headers(all).body(readWithLength(in));
-      whole = in.available() > 0 ? readRawParts(whole, in) : whole;
+      whole = in.available() > 0 ? readNonTextParts(whole, in) : whole;
       if (!keyed) {
         return whole;
       }
-      byte[] binary = KeyBytes.of(key, all).orElse(null);
+      byte[] binary = KeyBytes.parseBinaryKey(key, all).orElse(null);
       return binary == null ? whole.key(key) : whole.binaryKey(binary);
     } catch (IOException e) {
       throw new IllegalStateException("A message in an outbox is incomplete", e);
     }
   }
 
-  private static Message readRawParts(Message text, DataInputStream in) throws IOException {
-    Message message = in.readBoolean() ? text : text.withoutBody();
+  private static Message readNonTextParts(Message textMessage, DataInputStream in)
+      throws IOException {
+    Message message = in.readBoolean() ? textMessage : textMessage.withoutBody();
     Set<String> seen = new HashSet<>();
     for (int left = in.readInt(); left > 0; left--) {
       String name = readText(in);

@@ -18,10 +18,10 @@ public final class OutboxMessages {
    * The number of lanes of each outbox. It never changes, so all programs agree on the lane of a
    * key.
    */
-  public static final int LANES = 32;
+  public static final int LANE_COUNT = 32;
 
-  private static final Duration ID_TIMEOUT = Duration.ofSeconds(5);
-  private static final MessageIds IDS = UuidV7Ids.system();
+  private static final Duration ID_GENERATION_TIMEOUT = Duration.ofSeconds(5);
+  private static final MessageIds ID_GENERATOR = UuidV7Ids.system();
 
   private OutboxMessages() {}
 
@@ -32,31 +32,32 @@ public final class OutboxMessages {
    *     its id or key cannot be stored unchanged
    */
   public static Message prepareForStorage(
-      String name, MessageInterceptors interceptors, Message given) {
+      String outboxName, MessageInterceptors interceptors, Message given) {
     Message message = interceptors.apply(given);
-    String id = message.id().orElseGet(() -> IDS.next(ID_TIMEOUT));
-    requireWholeCharacters(name, "id", id);
-    message.key().ifPresent(key -> requireWholeCharacters(name, "key", key));
-    if (CurrentCall.wouldSkip(message.topic(), id, message.headers(), message.tag().orElse(null))) {
+    String id = message.id().orElseGet(() -> ID_GENERATOR.next(ID_GENERATION_TIMEOUT));
+    requireNoUnpairedSurrogate(outboxName, "id", id);
+    message.key().ifPresent(key -> requireNoUnpairedSurrogate(outboxName, "key", key));
+    if (CurrentCall.wouldSkipAsDuplicate(
+        message.topic(), id, message.headers(), message.tag().orElse(null))) {
       throw new IllegalArgumentException(
           "Message %s is not added to outbox %s: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
-              .formatted(UserText.truncateAndEscape(id, 200), name, message.topic()));
+              .formatted(UserText.truncateAndEscape(id, 200), outboxName, message.topic()));
     }
     return message.id().isPresent() ? message : message.id(id);
   }
 
-  private static void requireWholeCharacters(String outbox, String what, String text) {
+  private static void requireNoUnpairedSurrogate(String outbox, String fieldName, String text) {
     int half = TextCodec.indexOfUnpairedSurrogate(text);
     if (half >= 0) {
       throw new IllegalArgumentException(
           "A message is not added to outbox %s: its %s has half a surrogate pair at index %d, which cannot be stored. Shorten a text by code points, as with offsetByCodePoints, so that no emoji is cut"
-              .formatted(outbox, what, half));
+              .formatted(outbox, fieldName, half));
     }
   }
 
   /** The lane of a message that has an id. */
   public static int lane(Message message) {
-    return Lanes.of(message.key().or(message::id).orElseThrow(), LANES);
+    return Lanes.of(message.key().or(message::id).orElseThrow(), LANE_COUNT);
   }
 
   /** Identifies the key of a message in its topic, or the message itself if it has no key. */

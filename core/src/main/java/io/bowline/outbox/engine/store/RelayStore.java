@@ -25,8 +25,11 @@ public interface RelayStore {
   /** Registers the relay for this long, and renews its leases. */
   Standing renewLeases(String relay, Duration lease);
 
-  /** Whether a renewal would return this standing again; false in doubt. */
-  boolean isUnchanged(String relay, Standing known);
+  /**
+   * Whether the relay's lanes and the numbers of relays and of free lanes are still those of the
+   * last renewal; false in doubt.
+   */
+  boolean isLaneDistributionUnchanged(String relay, Standing lastStanding);
 
   /** Leases free and expired lanes. */
   List<LaneLease> acquireLanes(String relay, int maxLanes, Duration lease);
@@ -53,7 +56,7 @@ public interface RelayStore {
   Pending countPending(int limit);
 
   /** Records the message ids of lane numbers, for a store that keeps sent messages. */
-  void recordNumbers(Map<SentChain, Map<Long, String>> confirmed);
+  void recordLaneNumbers(Map<SentChain, Map<Long, String>> confirmed);
 
   /** Deletes rows, given as message ids by row id, and returns the leases that were lost. */
   Set<LaneLease> deleteConfirmed(Map<LaneLease, Map<Long, String>> rows);

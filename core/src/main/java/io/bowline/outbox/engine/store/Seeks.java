@@ -13,7 +13,9 @@ public final class Seeks {
   private Seeks() {}
 
   /** A seek for the first rows of a lane with ids above {@code id}, without the given keys. */
-  public static LaneSeek after(LaneLease lease, long id, Set<SequenceKey> except, int most) {
-    return new LaneSeek(new LaneRead(lease, Map.of(), 0, most), id + 1, except, LaneSeek.Sum.NEVER);
+  public static LaneSeek after(
+      LaneLease lease, long id, Set<SequenceKey> excludedKeys, int maxRows) {
+    return new LaneSeek(
+        new LaneRead(lease, Map.of(), 0, maxRows), id + 1, excludedKeys, LaneSeek.Sum.NEVER);
   }
 }

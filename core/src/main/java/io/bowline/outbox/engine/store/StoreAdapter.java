@@ -35,8 +35,8 @@ public final class StoreAdapter implements RelayStore {
   }
 
   @Override
-  public boolean isUnchanged(String relay, Standing known) {
-    return store.isUnchanged(relay, known);
+  public boolean isLaneDistributionUnchanged(String relay, Standing lastStanding) {
+    return store.isUnchanged(relay, lastStanding);
   }
 
   @Override
@@ -84,7 +84,7 @@ public final class StoreAdapter implements RelayStore {
   }
 
   @Override
-  public void recordNumbers(Map<SentChain, Map<Long, String>> confirmed) {
+  public void recordLaneNumbers(Map<SentChain, Map<Long, String>> confirmed) {
     store.recordNumbers(confirmed);
   }
 

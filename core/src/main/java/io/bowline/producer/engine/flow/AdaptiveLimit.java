@@ -52,8 +52,8 @@ final class AdaptiveLimit {
   }
 
   /** Whether one more message of any size may join this {@link Load}; always if it is empty. */
-  boolean allowsOneMore(long inFlight) {
-    return Load.messages(inFlight) < limitMessages && Load.bytes(inFlight) < limitBytes;
+  boolean allowsOneMore(long inFlightLoad) {
+    return Load.messages(inFlightLoad) < limitMessages && Load.bytes(inFlightLoad) < limitBytes;
   }
 
   /** Whether one more message may join; reads the confirming threads' count only near the limit. */
@@ -64,45 +64,46 @@ final class AdaptiveLimit {
   /**
    * Adapts to a confirm.
    *
-   * @param inFlight the {@link Load} before the confirm
+   * @param inFlightLoad the {@link Load} before the confirm
    * @param messagesWait whether messages wait: a limit that is not used proves nothing, and does
    *     not grow
    */
-  synchronized void onConfirm(long delay, int size, long inFlight, boolean messagesWait) {
+  synchronized void onConfirm(
+      long confirmDelayNanos, int bodyBytes, long inFlightLoad, boolean messagesWait) {
     boolean few =
         limitMessages <= MESSAGES_WITHOUT_QUEUEING
-            || limitBytes <= (double) MESSAGES_WITHOUT_QUEUEING * size;
+            || limitBytes <= (double) MESSAGES_WITHOUT_QUEUEING * bodyBytes;
     baseLatencyNanos =
         Math.min(
-            few ? delay : Math.min(baseLatencyNanos, delay),
+            few ? confirmDelayNanos : Math.min(baseLatencyNanos, confirmDelayNanos),
             delayThresholds.confirmTimeoutNanos / 2);
     long spare = delayThresholds.confirmTimeoutNanos - baseLatencyNanos;
     long early = spare / delayThresholds.growBelowDivisor;
     long late = baseLatencyNanos + spare / delayThresholds.shrinkAboveDivisor;
-    if (delay > late) {
+    if (confirmDelayNanos > late) {
       // The ratio is squared, since what is sent now waits behind all that is late already.
-      double lost = 1 - Math.pow((double) late / delay, 2);
+      double lost = 1 - Math.pow((double) late / confirmDelayNanos, 2);
       setLimit(
-          Math.min(limitMessages, (double) Load.messages(inFlight)) - lost,
-          Math.min(limitBytes, (double) Load.bytes(inFlight)) - lost * size);
-    } else if (messagesWait && delay < baseLatencyNanos + early) {
-      double gain = delay < early / FAST_CONFIRM_DIVISOR ? FAST_CONFIRM_GAIN : 1;
+          Math.min(limitMessages, (double) Load.messages(inFlightLoad)) - lost,
+          Math.min(limitBytes, (double) Load.bytes(inFlightLoad)) - lost * bodyBytes);
+    } else if (messagesWait && confirmDelayNanos < baseLatencyNanos + early) {
+      double gain = confirmDelayNanos < early / FAST_CONFIRM_DIVISOR ? FAST_CONFIRM_GAIN : 1;
       // Dead lanes may hold more than the limit; this confirm shows that they do not load the link.
       setLimit(
-          Math.max(limitMessages, (double) Load.messages(inFlight)) + gain,
-          Math.max(limitBytes, (double) Load.bytes(inFlight)) + gain * size);
+          Math.max(limitMessages, (double) Load.messages(inFlightLoad)) + gain,
+          Math.max(limitBytes, (double) Load.bytes(inFlightLoad)) + gain * bodyBytes);
     }
   }
 
   /** Takes back the room of a failed attempt, which proves nothing about the link. */
-  synchronized void onAttemptFailed(int size) {
+  synchronized void onAttemptFailed(int bodyBytes) {
     setLimit(
         Math.max(Math.min(limitMessages, initialLimit.messages()), limitMessages - 1),
-        Math.max(Math.min(limitBytes, (double) initialLimit.bytes()), limitBytes - size));
+        Math.max(Math.min(limitBytes, (double) initialLimit.bytes()), limitBytes - bodyBytes));
   }
 
   /** Starts again with the smallest limit. */
-  synchronized void restartSlowly() {
+  synchronized void resetToSmallestLimit() {
     setLimit(Math.min(limitMessages, MESSAGES_WITHOUT_QUEUEING), limitBytes);
   }
 
@@ -110,19 +111,19 @@ final class AdaptiveLimit {
    * Halves what was not used, down to {@link #MAX_IDLE_LIMIT}, since the link may have changed.
    * After an idle time a limit below the initial one returns to that.
    *
-   * @param peak the highest {@link Load} since the last call
+   * @param peakLoad the highest {@link Load} since the last call
    * @param periods how often to halve
    */
-  synchronized void decayUnusedLimit(long peak, long periods) {
+  synchronized void decayUnusedLimit(long peakLoad, long periods) {
     double part = Math.pow(0.5, (double) periods);
     double keptMessages = Math.max(idleLimitMessages(), limitMessages * part);
     double keptBytes = Math.max(idleLimitBytes(), limitBytes * part);
-    if (peak == 0) {
+    if (peakLoad == 0) {
       setLimit(keptMessages, keptBytes);
     } else {
       setLimit(
-          Math.min(limitMessages, Math.max(keptMessages, 2.0 * Load.messages(peak))),
-          Math.min(limitBytes, Math.max(keptBytes, 2.0 * Load.bytes(peak))));
+          Math.min(limitMessages, Math.max(keptMessages, 2.0 * Load.messages(peakLoad))),
+          Math.min(limitBytes, Math.max(keptBytes, 2.0 * Load.bytes(peakLoad))));
     }
   }
 

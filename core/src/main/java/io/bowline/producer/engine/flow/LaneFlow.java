@@ -19,16 +19,16 @@ public final class LaneFlow {
 
   private final AtomicBoolean wakePlanned = new AtomicBoolean();
   private volatile boolean hasWaitingMessages;
-  private volatile boolean confirmedLately;
+  private volatile boolean confirmedSinceLastCheck;
   private long lastConfirmNanos;
   private long peakLoad;
-  private boolean awaitsTurn;
-  private boolean hasTurn;
+  private boolean awaitsSendPermit;
+  private boolean hasSendPermit;
 
   /** The lane, as its flow calls it on the progress thread. */
   public interface Sender {
     /** Locks the lane, runs this, and hands over waiting messages as far as they may go. */
-    void resume(Runnable first);
+    void resume(Runnable actionUnderLock);
   }
 
   LaneFlow(ProducerFlow producerFlow, AdaptiveLimit limit, Sender sender) {
@@ -40,56 +40,59 @@ public final class LaneFlow {
   /** Whether a message may be handed over now. */
   public boolean canHandOver() {
     return limit.allowsOneMore(inFlight)
-        && (producerFlow.canSendWithoutTurn() || inFlight.get() == 0);
+        && (producerFlow.canSendWithoutPermit() || inFlight.get() == 0);
   }
 
   /** Whether a waiting message may be handed over; if not, the lane is resumed when it may. */
-  public boolean claimRoomOrQueueForTurn() {
+  public boolean checkRoomOrRequestPermit() {
     if (!limit.allowsOneMore(inFlight)) {
       return false;
     }
-    if (hasTurn || canHandOver()) {
+    if (hasSendPermit || canHandOver()) {
       return true;
     }
-    if (!awaitsTurn) {
-      awaitsTurn = true;
-      producerFlow.queueForTurn(this);
+    if (!awaitsSendPermit) {
+      awaitsSendPermit = true;
+      producerFlow.queueForSendPermit(this);
     }
     return false;
   }
 
-  void takeTurn() {
+  void resumeWithSendPermit() {
     sender.resume(
         () -> {
-          awaitsTurn = false;
-          hasTurn = true;
+          awaitsSendPermit = false;
+          hasSendPermit = true;
         });
   }
 
   /**
-   * Records that messages wait. It must precede {@link #claimRoomOrQueueForTurn}, because the
+   * Records that messages wait. It must precede {@link #checkRoomOrRequestPermit}, because the
    * thread of an answer checks in the opposite order.
    */
-  public void startWaiting() {
+  public void recordMessagesWaiting() {
     if (!hasWaitingMessages) {
       hasWaitingMessages = true;
     }
   }
 
-  /** The lane has handed over what it may; a turn that it did not use is over. */
-  public void onResumeEnded(boolean stillWaits) {
-    hasTurn = false;
-    if (hasWaitingMessages && !stillWaits) {
+  /**
+   * Called when the lane has handed over all that it may. A send permit that it did not use
+   * expires.
+   */
+  public void onResumeEnded(boolean messagesStillWait) {
+    hasSendPermit = false;
+    if (hasWaitingMessages && !messagesStillWait) {
       hasWaitingMessages = false;
     }
   }
 
   /** Counts an attempt that begins. */
-  public void onAttemptStarted(int size) {
-    long load = Load.ofOneMessage(size);
+  public void onAttemptStarted(int bodyBytes) {
+    long load = Load.ofOneMessage(bodyBytes);
     // Fields are written only if they change: the confirming thread reads their cache line.
-    if (hasTurn) {
-      hasTurn = false;
+    if (hasSendPermit) {
+      hasSendPermit = false;
     }
     inFlight.add(load);
     if (Load.max(peakLoad, inFlight.upperBound()) != peakLoad) {
@@ -101,46 +104,52 @@ public final class LaneFlow {
     producerFlow.onAttemptStarted(load);
   }
 
-  /** Notes a confirm of any attempt, for {@link #lastConfirmNanos}. Needs no lock. */
+  /** Notes a confirm of any attempt, for {@link #updateAndGetLastConfirmNanos}. Needs no lock. */
   public void noteConfirm() {
-    if (!confirmedLately) {
-      confirmedLately = true;
+    if (!confirmedSinceLastCheck) {
+      confirmedSinceLastCheck = true;
     }
   }
 
   /** Frees the room of a confirmed attempt, and adapts the limits. Needs no lock. */
-  public void onAttemptConfirmed(int size, long began) {
-    subtractFromInFlight(size);
+  public void onAttemptConfirmed(int bodyBytes, long attemptStartNanos) {
+    subtractFromInFlight(bodyBytes);
     boolean wanted = hasWaitingMessages;
     // A fast confirm changes no limit unless messages wait, so the clock is not read for it.
-    if (wanted || producerFlow.isContended() || producerFlow.beganBeforeLastCheck(began)) {
+    if (wanted
+        || producerFlow.isContended()
+        || producerFlow.beganBeforeLastCheck(attemptStartNanos)) {
       long now = producerFlow.clock.nanos();
-      limit.onConfirm(now - began, size, inFlight.get() + Load.ofOneMessage(size), wanted);
-      producerFlow.onAttemptConfirmed(began, now, size, wanted);
+      limit.onConfirm(
+          now - attemptStartNanos,
+          bodyBytes,
+          inFlight.get() + Load.ofOneMessage(bodyBytes),
+          wanted);
+      producerFlow.onAttemptConfirmed(attemptStartNanos, now, bodyBytes, wanted);
       onRoomFreed();
     }
   }
 
   /** Lowers the limits by the size of a failed attempt. */
-  public void onAttemptFailed(int size) {
-    limit.onAttemptFailed(size);
-    producerFlow.onAttemptFailed(size);
+  public void onAttemptFailed(int bodyBytes) {
+    limit.onAttemptFailed(bodyBytes);
+    producerFlow.onAttemptFailed(bodyBytes);
   }
 
   /** Frees the room of an attempt without a confirm of its own. Needs no lock. */
-  public void onAttemptEnded(int size) {
-    subtractFromInFlight(size);
+  public void onAttemptEnded(int bodyBytes) {
+    subtractFromInFlight(bodyBytes);
     onRoomFreed();
   }
 
-  private void subtractFromInFlight(int size) {
-    long load = Load.ofOneMessage(size);
+  private void subtractFromInFlight(int bodyBytes) {
+    long load = Load.ofOneMessage(bodyBytes);
     producerFlow.onAttemptEnded(load);
     inFlight.subtract(load);
   }
 
   private void onRoomFreed() {
-    producerFlow.planTurns();
+    producerFlow.schedulePermitGrants();
     if (hasWaitingMessages) {
       wake();
     }
@@ -153,16 +162,18 @@ public final class LaneFlow {
     }
   }
 
-  /** Starts slowly, after a pause. */
-  public void restartSlowly() {
-    limit.restartSlowly();
+  /**
+   * Resets the lane's in-flight limit to the smallest one, after the lane was paused by failures.
+   */
+  public void resetToSmallestLimit() {
+    limit.resetToSmallestLimit();
   }
 
   /** When the last confirm arrived, as exact as the time between two calls; 0 for never. */
-  public long lastConfirmNanos(long now) {
-    if (confirmedLately) {
-      confirmedLately = false;
-      lastConfirmNanos = now;
+  public long updateAndGetLastConfirmNanos(long nowNanos) {
+    if (confirmedSinceLastCheck) {
+      confirmedSinceLastCheck = false;
+      lastConfirmNanos = nowNanos;
     }
     return lastConfirmNanos;
   }

@@ -12,8 +12,8 @@ final class Load {
   private Load() {}
 
   /** One message with a body of this size. */
-  static long ofOneMessage(int size) {
-    return ONE_MESSAGE + size;
+  static long ofOneMessage(int bodyBytes) {
+    return ONE_MESSAGE + bodyBytes;
   }
 
   static long messages(long load) {

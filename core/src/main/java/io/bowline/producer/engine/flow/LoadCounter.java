@@ -11,7 +11,7 @@ final class LoadCounter {
   /** Indexes into {@link #sums}: those of the adding threads share a cache line. */
   private static final int ADDED_INDEX = 8;
 
-  private static final int SEEN_SUBTRACTED_INDEX = 9;
+  private static final int CACHED_SUBTRACTED_INDEX = 9;
   private static final int SUBTRACTED_INDEX = 24;
 
   private final AtomicLongArray sums = new AtomicLongArray(32);
@@ -27,13 +27,13 @@ final class LoadCounter {
   /** The load now. */
   long get() {
     long subtracted = sums.get(SUBTRACTED_INDEX); // first, so that the difference is never negative
-    sums.lazySet(SEEN_SUBTRACTED_INDEX, subtracted);
+    sums.lazySet(CACHED_SUBTRACTED_INDEX, subtracted);
     return sums.get(ADDED_INDEX) - subtracted;
   }
 
   /** The load without what was subtracted since the last {@link #get}; cheap for adding threads. */
   long upperBound() {
-    long seen = sums.get(SEEN_SUBTRACTED_INDEX);
+    long seen = sums.get(CACHED_SUBTRACTED_INDEX);
     return sums.get(ADDED_INDEX) - seen;
   }
 }

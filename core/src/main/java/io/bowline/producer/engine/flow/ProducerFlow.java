@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Limits what all lanes together have handed to the transport, since they share a link. Lanes that
- * find no room take turns, one message each. Thread-safe.
+ * find no room queue for send permits, each of which allows one message. Thread-safe.
  */
 public final class ProducerFlow {
   /** The limit at the start: a link of 10 KiB/s carries it within the default confirm timeout. */
@@ -20,21 +20,24 @@ public final class ProducerFlow {
   /** The lanes of a topic share the initial limit, but each starts with at least this. */
   private static final Window MIN_INITIAL_LANE_LIMIT = new Window(16, 32 << 10);
 
-  /** After so many turns the progress thread does its other work. */
-  private static final int MAX_TURNS_PER_TASK = 256;
+  /**
+   * After granting this many send permits to waiting lanes, the progress thread does its other
+   * work.
+   */
+  private static final int MAX_PERMITS_PER_TASK = 256;
 
   final SteadyClock clock;
   final Executor progressExecutor;
   private final Window window;
-  private final Delays laneDelays;
+  private final Delays laneDelayThresholds;
   private final AdaptiveLimit limit;
 
   /** The attempts without an answer. */
   private final LoadCounter inFlight = new LoadCounter();
 
-  private final Queue<LaneFlow> lanesAwaitingTurn = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger waitingLanes = new AtomicInteger();
-  private final AtomicBoolean turnsPlanned = new AtomicBoolean();
+  private final Queue<LaneFlow> lanesAwaitingPermit = new ConcurrentLinkedQueue<>();
+  private final AtomicInteger waitingLaneCount = new AtomicInteger();
+  private final AtomicBoolean permitGrantScheduled = new AtomicBoolean();
 
   /**
    * The time of the last {@link #takeProgressSinceCheck}: a coarse clock that costs a confirm
@@ -57,17 +60,18 @@ public final class ProducerFlow {
   /**
    * Starts with the initial limit.
    *
-   * @param timeout the confirm timeout, in nanoseconds
+   * @param confirmTimeoutNanos the confirm timeout, in nanoseconds
    * @param progressExecutor runs the turns of lanes, one at a time
    */
-  public ProducerFlow(Window window, long timeout, SteadyClock clock, Executor progressExecutor) {
+  public ProducerFlow(
+      Window window, long confirmTimeoutNanos, SteadyClock clock, Executor progressExecutor) {
     this.clock = clock;
     this.progressExecutor = progressExecutor;
     this.window = window;
-    limit = new AdaptiveLimit(INITIAL_LIMIT, window, new Delays(timeout, 20, 10));
+    limit = new AdaptiveLimit(INITIAL_LIMIT, window, new Delays(confirmTimeoutNanos, 20, 10));
     // A lane's thresholds are more lenient, so that it can gain its share of a link that others
     // keep busy.
-    laneDelays = new Delays(timeout, 5, 3);
+    laneDelayThresholds = new Delays(confirmTimeoutNanos, 5, 3);
   }
 
   public LaneFlow createLaneFlow(WindowShare share, LaneFlow.Sender sender) {
@@ -76,16 +80,19 @@ public final class ProducerFlow {
             Math.max(
                 MIN_INITIAL_LANE_LIMIT.messages(), INITIAL_LIMIT.messages() / share.topicLaneCount),
             Math.max(MIN_INITIAL_LANE_LIMIT.bytes(), INITIAL_LIMIT.bytes() / share.topicLaneCount));
-    return new LaneFlow(this, new AdaptiveLimit(initial, window, laneDelays), sender);
+    return new LaneFlow(this, new AdaptiveLimit(initial, window, laneDelayThresholds), sender);
   }
 
-  /** Whether a lane needs no turn: there is room, and half of the limit is free if others wait. */
-  boolean canSendWithoutTurn() {
+  /**
+   * Whether a lane needs no send permit: there is room, and half of the limit is free if others
+   * wait.
+   */
+  boolean canSendWithoutPermit() {
     return isContended() ? limit.allowsOneMore(2 * inFlight.get()) : hasRoom();
   }
 
   boolean isContended() {
-    return waitingLanes.get() > 0;
+    return waitingLaneCount.get() > 0;
   }
 
   private boolean hasRoom() {
@@ -101,71 +108,79 @@ public final class ProducerFlow {
   }
 
   /** Whether an attempt that began then was in flight at the last check. */
-  boolean beganBeforeLastCheck(long began) {
-    return began <= lastCheckNanos;
+  boolean beganBeforeLastCheck(long attemptStartNanos) {
+    return attemptStartNanos <= lastCheckNanos;
   }
 
   /** Adapts to the confirm of an attempt that has {@link #onAttemptEnded}. */
-  void onAttemptConfirmed(long began, long now, int size, boolean laneWaits) {
+  void onAttemptConfirmed(long attemptStartNanos, long nowNanos, int bodyBytes, boolean laneWaits) {
     limit.onConfirm(
-        now - began, size, inFlight.get() + Load.ofOneMessage(size), laneWaits || isContended());
-    if (beganBeforeLastCheck(began)) {
-      recordProgress(began, now);
+        nowNanos - attemptStartNanos,
+        bodyBytes,
+        inFlight.get() + Load.ofOneMessage(bodyBytes),
+        laneWaits || isContended());
+    if (beganBeforeLastCheck(attemptStartNanos)) {
+      recordProgress(attemptStartNanos, nowNanos);
     }
   }
 
-  private synchronized void recordProgress(long began, long now) {
-    progressSinceCheck = new Progress(Math.min(progressSinceCheck.oldestAttemptNanos, began), now);
+  private synchronized void recordProgress(long attemptStartNanos, long nowNanos) {
+    progressSinceCheck =
+        new Progress(Math.min(progressSinceCheck.oldestAttemptNanos, attemptStartNanos), nowNanos);
   }
 
   void onAttemptFailed(int size) {
     limit.onAttemptFailed(size);
   }
 
-  /** Gives this lane one turn, after those that wait already. */
-  void queueForTurn(LaneFlow lane) {
-    waitingLanes.incrementAndGet();
-    lanesAwaitingTurn.add(lane);
-    planTurns();
+  /** Queues this lane for a permit to send one message, behind the lanes that wait already. */
+  void queueForSendPermit(LaneFlow lane) {
+    waitingLaneCount.incrementAndGet();
+    lanesAwaitingPermit.add(lane);
+    schedulePermitGrants();
   }
 
   /**
-   * Schedules the turns of waiting lanes if there is room. Called after each change that may have
-   * made room.
+   * Schedules send permits for waiting lanes if there is room. Called after each change that may
+   * have made room.
    */
-  void planTurns() {
-    if (!lanesAwaitingTurn.isEmpty() && hasRoom() && turnsPlanned.compareAndSet(false, true)) {
-      progressExecutor.execute(this::giveTurns);
+  void schedulePermitGrants() {
+    if (!lanesAwaitingPermit.isEmpty()
+        && hasRoom()
+        && permitGrantScheduled.compareAndSet(false, true)) {
+      progressExecutor.execute(this::grantPermitsToWaitingLanes);
     }
   }
 
-  private void giveTurns() {
-    turnsPlanned.set(false);
+  private void grantPermitsToWaitingLanes() {
+    permitGrantScheduled.set(false);
     try {
-      for (int i = 0; i < MAX_TURNS_PER_TASK && !lanesAwaitingTurn.isEmpty() && hasRoom(); i++) {
+      for (int i = 0;
+          i < MAX_PERMITS_PER_TASK && !lanesAwaitingPermit.isEmpty() && hasRoom();
+          i++) {
         try {
-          lanesAwaitingTurn.remove().takeTurn();
+          lanesAwaitingPermit.remove().resumeWithSendPermit();
         } finally {
-          waitingLanes.decrementAndGet();
+          waitingLaneCount.decrementAndGet();
         }
       }
     } finally {
-      planTurns();
+      schedulePermitGrants();
     }
   }
 
   /** Begins a periodic check; returns the progress since the last one. */
-  public synchronized Progress takeProgressSinceCheck(long now) {
+  public synchronized Progress takeProgressSinceCheck(long nowNanos) {
     Progress made = progressSinceCheck;
     progressSinceCheck = Progress.NONE;
-    lastCheckNanos = now;
+    lastCheckNanos = nowNanos;
     return made;
   }
 
   /** Lowers an unused limit, given the sum of what {@link LaneFlow#decayUnusedLimit} returned. */
-  public void decayUnusedLimit(long peak, long periods) {
-    limit.decayUnusedLimit(peak, periods);
-    planTurns();
+  public void decayUnusedLimit(long peakLoad, long periods) {
+    limit.decayUnusedLimit(peakLoad, periods);
+    schedulePermitGrants();
   }
 
   /** Whether idle time no longer changes the limit. */

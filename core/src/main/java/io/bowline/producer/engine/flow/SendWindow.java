@@ -26,7 +26,7 @@ public final class SendWindow {
   private static final int RESERVE_DIVISOR = 16;
 
   /** How often a waiting thread checks for room: every millisecond. */
-  private static final long CHECK_INTERVAL_NANOS = 1_000_000;
+  private static final long ROOM_CHECK_INTERVAL_NANOS = 1_000_000;
 
   private static final long CLOSED_BIT = Long.MIN_VALUE;
 
@@ -45,9 +45,9 @@ public final class SendWindow {
   private final int wakeThresholdMessages;
 
   /** Indexes into {@link #counts}, in separate cache lines. */
-  private static final int HELD_INDEX = 16;
+  private static final int ENTERED_LOAD_INDEX = 16;
 
-  private static final int RELEASED_INDEX = 32;
+  private static final int RELEASED_LOAD_INDEX = 32;
   private static final int WAITING_THREADS_INDEX = 48;
 
   /**
@@ -57,7 +57,7 @@ public final class SendWindow {
   private final AtomicLongArray counts = new AtomicLongArray(64);
 
   /** How many topics hold a part of the reserve. */
-  private final AtomicInteger reservingTopics = new AtomicInteger();
+  private final AtomicInteger topicCountInReserve = new AtomicInteger();
 
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition roomOrClosed = lock.newCondition();
@@ -109,7 +109,7 @@ public final class SendWindow {
   }
 
   /** What stalled topics hold beyond a lower limit must not cost the others their reserve. */
-  private void renewLimit() {
+  private void refreshByteLimit() {
     long most = maxBytesSupplier.getAsLong();
     long before = effectiveMaxBytes;
     maxBytes = most;
@@ -128,69 +128,71 @@ public final class SendWindow {
   }
 
   /** Enters if there is room now. One message larger than the limit of bytes may enter alone. */
-  public Entry tryEnter(WindowShare share, int size) {
-    long load = Load.ofOneMessage(size);
-    long held = counts.get(HELD_INDEX);
-    if (held >= 0 && Load.bytes(held) % LIMIT_REFRESH_BYTES + size >= LIMIT_REFRESH_BYTES) {
-      renewLimit();
+  public Entry tryEnter(WindowShare share, int bodyBytes) {
+    long load = Load.ofOneMessage(bodyBytes);
+    long held = counts.get(ENTERED_LOAD_INDEX);
+    if (held >= 0 && Load.bytes(held) % LIMIT_REFRESH_BYTES + bodyBytes >= LIMIT_REFRESH_BYTES) {
+      refreshByteLimit();
     }
-    while (held >= 0 && fitsWithin(held, size, messagesOutsideReserve, bytesOutsideReserve())) {
-      if (counts.compareAndSet(HELD_INDEX, held, held + load)) {
+    while (held >= 0
+        && fitsWithin(held, bodyBytes, messagesOutsideReserve, bytesOutsideReserve())) {
+      if (counts.compareAndSet(ENTERED_LOAD_INDEX, held, held + load)) {
         share.heldLoad.add(load);
         return Entry.ENTERED;
       }
-      held = counts.get(HELD_INDEX);
+      held = counts.get(ENTERED_LOAD_INDEX);
     }
-    return tryEnterExactly(share, size);
+    return tryEnterWithExactCount(share, bodyBytes);
   }
 
   /**
    * Enters the first of these in one step, as many as fit outside the reserve; returns how many.
    */
-  public int tryEnterAll(List<? extends Entrant> all) {
+  public int enterAsManyAsFit(List<? extends Entrant> entrants) {
     int count;
-    renewLimit();
+    refreshByteLimit();
     lock.lock();
     try {
       long held;
       long after;
       do {
-        held = counts.addAndGet(HELD_INDEX, -counts.getAndSet(RELEASED_INDEX, 0));
+        held = counts.addAndGet(ENTERED_LOAD_INDEX, -counts.getAndSet(RELEASED_LOAD_INDEX, 0));
         after = held;
-        for (count = 0; held >= 0 && count < all.size(); count++) {
-          int size = all.get(count).size();
+        for (count = 0; held >= 0 && count < entrants.size(); count++) {
+          int size = entrants.get(count).size();
           if (!fitsWithin(after, size, messagesOutsideReserve, bytesOutsideReserve())) {
             break;
           }
           after += Load.ofOneMessage(size);
         }
-      } while (count > 0 && !counts.compareAndSet(HELD_INDEX, held, after));
+      } while (count > 0 && !counts.compareAndSet(ENTERED_LOAD_INDEX, held, after));
     } finally {
       lock.unlock();
     }
-    for (Entrant one : all.subList(0, count)) {
+    for (Entrant one : entrants.subList(0, count)) {
       one.share().heldLoad.add(Load.ofOneMessage(one.size()));
     }
     return count;
   }
 
   /** Subtracts what has left; refuses only if there was no room at one moment after that. */
-  private Entry tryEnterExactly(WindowShare share, int size) {
+  private Entry tryEnterWithExactCount(WindowShare share, int size) {
     long load = Load.ofOneMessage(size);
-    renewLimit();
+    refreshByteLimit();
     lock.lock();
     try {
       while (true) {
-        long held = counts.addAndGet(HELD_INDEX, -counts.getAndSet(RELEASED_INDEX, 0));
+        long held = counts.addAndGet(ENTERED_LOAD_INDEX, -counts.getAndSet(RELEASED_LOAD_INDEX, 0));
         Entry entry = decideEntry(held, share, size);
-        if (entry.hasEntered() && counts.compareAndSet(HELD_INDEX, held, held + load)) {
+        if (entry.hasEntered() && counts.compareAndSet(ENTERED_LOAD_INDEX, held, held + load)) {
           share.heldLoad.add(load);
-          if (entry == Entry.RESERVED && share.reservedByTopic.getAndAdd(load) == 0) {
-            reservingTopics.incrementAndGet();
+          if (entry == Entry.RESERVED && share.topicLoadInReserve.getAndAdd(load) == 0) {
+            topicCountInReserve.incrementAndGet();
           }
           return entry;
         }
-        if (!entry.hasEntered() && counts.get(RELEASED_INDEX) == 0) { // the held load only grows
+        if (!entry.hasEntered()
+            && counts.get(RELEASED_LOAD_INDEX) == 0) { // the held load only grows
           return entry;
         }
       }
@@ -199,52 +201,53 @@ public final class SendWindow {
     }
   }
 
-  private Entry decideEntry(long held, WindowShare share, int size) {
-    if (held < 0) {
+  private Entry decideEntry(long windowLoad, WindowShare share, int size) {
+    if (windowLoad < 0) {
       return Entry.CLOSED;
     }
-    if (fitsWithin(held, size, messagesOutsideReserve, bytesOutsideReserve())) {
+    if (fitsWithin(windowLoad, size, messagesOutsideReserve, bytesOutsideReserve())) {
       return Entry.ENTERED;
     }
     long total = effectiveMaxBytes;
-    if (!fitsWithin(held, size, maxMessages, total)) {
+    if (!fitsWithin(windowLoad, size, maxMessages, total)) {
       return Entry.FULL;
     }
     boolean byMessages =
-        Load.messages(held) < messagesOutsideReserve
-            || mayReserve(share, Load::messages, maxMessages, held, size);
+        Load.messages(windowLoad) < messagesOutsideReserve
+            || mayUseReserve(share, Load::messages, maxMessages, windowLoad, size);
     boolean byBytes =
-        Load.bytes(held) + size <= bytesOutsideReserve()
-            || mayReserve(share, Load::bytes, total, held, size);
+        Load.bytes(windowLoad) + size <= bytesOutsideReserve()
+            || mayUseReserve(share, Load::bytes, total, windowLoad, size);
     return byMessages && byBytes ? Entry.RESERVED : Entry.SHARE_FULL;
   }
 
-  private static boolean fitsWithin(long held, int size, int mostMessages, long mostBytes) {
-    long messages = Load.messages(held);
-    return messages == 0 || (messages < mostMessages && Load.bytes(held) + size <= mostBytes);
+  private static boolean fitsWithin(long windowLoad, int size, int messageLimit, long byteLimit) {
+    long messages = Load.messages(windowLoad);
+    return messages == 0 || (messages < messageLimit && Load.bytes(windowLoad) + size <= byteLimit);
   }
 
   /** Whether a lane may use the reserve, judged by one unit: messages or bytes. */
-  private boolean mayReserve(
-      WindowShare share, LongUnaryOperator unit, long most, long held, int size) {
-    long free = most - unit.applyAsLong(held);
+  private boolean mayUseReserve(
+      WindowShare share, LongUnaryOperator unit, long limit, long windowLoad, int size) {
+    long free = limit - unit.applyAsLong(windowLoad);
     long wanted = unit.applyAsLong(Load.ofOneMessage(size));
-    long ofTopic = unit.applyAsLong(share.reservedByTopic.get());
-    return unit.applyAsLong(share.heldLoad.get()) <= Math.min(most / share.topicLaneCount, free) / 2
+    long ofTopic = unit.applyAsLong(share.topicLoadInReserve.get());
+    return unit.applyAsLong(share.heldLoad.get())
+            <= Math.min(limit / share.topicLaneCount, free) / 2
         && (ofTopic == 0
-            || ofTopic + wanted <= (free - wanted) / Math.max(1, reservingTopics.get()));
+            || ofTopic + wanted <= (free - wanted) / Math.max(1, topicCountInReserve.get()));
   }
 
   /** Enters, and waits at most this long for room. */
-  public Entry enter(WindowShare share, int size, Duration longest) throws InterruptedException {
-    long left = SteadyClock.nanos(longest);
+  public Entry enter(WindowShare share, int size, Duration timeout) throws InterruptedException {
+    long left = SteadyClock.nanos(timeout);
     lock.lockInterruptibly();
     try {
       // Before checking for room: a leaving thread reads in the opposite order.
       counts.incrementAndGet(WAITING_THREADS_INDEX);
       Entry entry = tryEnter(share, size);
       while (entry.isFull() && left > 0) {
-        long slept = Math.min(left, CHECK_INTERVAL_NANOS);
+        long slept = Math.min(left, ROOM_CHECK_INTERVAL_NANOS);
         left -= slept - roomOrClosed.awaitNanos(slept); // negative if this thread woke late
         entry = tryEnter(share, size);
       }
@@ -259,15 +262,15 @@ public final class SendWindow {
    * Frees a place. Waiting threads are woken when an eighth of the window is free, and check by
    * themselves too: waking a thread for each place would cost more than the rest of a send.
    *
-   * @param reserved whether it entered as {@link Entry#RESERVED}
+   * @param usedReserve whether it entered as {@link Entry#RESERVED}
    */
-  public void leave(WindowShare share, int size, boolean reserved) {
+  public void leave(WindowShare share, int size, boolean usedReserve) {
     long load = Load.ofOneMessage(size);
     share.heldLoad.subtract(load);
-    if (reserved && share.reservedByTopic.addAndGet(-load) == 0) {
-      reservingTopics.decrementAndGet();
+    if (usedReserve && share.topicLoadInReserve.addAndGet(-load) == 0) {
+      topicCountInReserve.decrementAndGet();
     }
-    counts.addAndGet(RELEASED_INDEX, load);
+    counts.addAndGet(RELEASED_LOAD_INDEX, load);
     if (counts.get(WAITING_THREADS_INDEX) > 0) {
       long now = inFlightLoad();
       if (now <= 0
@@ -283,8 +286,8 @@ public final class SendWindow {
    * moment.
    */
   private long inFlightLoad() {
-    long held = counts.get(HELD_INDEX) & ~CLOSED_BIT; // read first, to err on the high side
-    return held - counts.get(RELEASED_INDEX);
+    long held = counts.get(ENTERED_LOAD_INDEX) & ~CLOSED_BIT; // read first, to err on the high side
+    return held - counts.get(RELEASED_LOAD_INDEX);
   }
 
   private void wakeWaitingThreads() {
@@ -298,12 +301,12 @@ public final class SendWindow {
 
   /** Rejects everything from now on. */
   public void close() {
-    counts.getAndUpdate(HELD_INDEX, now -> now | CLOSED_BIT);
+    counts.getAndUpdate(ENTERED_LOAD_INDEX, now -> now | CLOSED_BIT);
     wakeWaitingThreads();
   }
 
   public boolean isClosed() {
-    return counts.get(HELD_INDEX) < 0;
+    return counts.get(ENTERED_LOAD_INDEX) < 0;
   }
 
   public int messages() {
@@ -323,13 +326,13 @@ public final class SendWindow {
   /**
    * Waits until nothing is in flight, at most this long or until an interrupt; whether that is so.
    */
-  public boolean awaitEmpty(Duration longest) {
-    long left = SteadyClock.nanos(longest);
+  public boolean awaitEmpty(Duration timeout) {
+    long left = SteadyClock.nanos(timeout);
     lock.lock();
     try {
       counts.incrementAndGet(WAITING_THREADS_INDEX);
       while (messages() > 0 && left > 0) {
-        long slept = Math.min(left, CHECK_INTERVAL_NANOS);
+        long slept = Math.min(left, ROOM_CHECK_INTERVAL_NANOS);
         left -= slept - roomOrClosed.awaitNanos(slept);
       }
     } catch (InterruptedException interrupted) {

@@ -13,12 +13,12 @@ public final class WindowShare {
   final LoadCounter heldLoad = new LoadCounter();
 
   /** What all lanes of the topic hold of the window's reserve. */
-  final AtomicLong reservedByTopic;
+  final AtomicLong topicLoadInReserve;
 
-  private WindowShare(int lane, int topicLaneCount, AtomicLong reservedByTopic) {
+  private WindowShare(int lane, int topicLaneCount, AtomicLong topicLoadInReserve) {
     this.lane = lane;
     this.topicLaneCount = topicLaneCount;
-    this.reservedByTopic = reservedByTopic;
+    this.topicLoadInReserve = topicLoadInReserve;
   }
 
   /** The share of lane 0 of a new topic, which has one lane until {@link #setTopicLaneCount}. */
@@ -27,8 +27,8 @@ public final class WindowShare {
   }
 
   /** The share of another lane of this topic. */
-  public WindowShare ofLane(int other) {
-    return new WindowShare(other, topicLaneCount, reservedByTopic);
+  public WindowShare ofLane(int otherLane) {
+    return new WindowShare(otherLane, topicLaneCount, topicLoadInReserve);
   }
 
   public void setTopicLaneCount(int count) {

@@ -20,10 +20,10 @@ public final class KeyMemory {
   static final int TRIM_DIVISOR = 8;
 
   /** About what the entry, the queue and the string of a key take, besides its characters. */
-  private static final int OVERHEAD_BYTES = 176;
+  private static final int OVERHEAD_BYTES_PER_KEY = 176;
 
   private final LongSupplier maxBytes;
-  private final Queue<Runnable> evictionTasks = new ConcurrentLinkedQueue<>();
+  private final Queue<Runnable> laneEvictors = new ConcurrentLinkedQueue<>();
   private final AtomicLong bytes = new AtomicLong();
   private final AtomicBoolean trimming = new AtomicBoolean();
   private volatile long nextTrimAtBytes;
@@ -33,8 +33,8 @@ public final class KeyMemory {
   }
 
   /** Adds a lane, by a task that makes it forget some keys. The task must not wait for a lock. */
-  void addLane(Runnable forgetSome) {
-    evictionTasks.add(forgetSome);
+  void registerLaneEvictor(Runnable evictor) {
+    laneEvictors.add(evictor);
   }
 
   /** What the remembered keys take. */
@@ -51,7 +51,7 @@ public final class KeyMemory {
   }
 
   private static long bytesOf(String key) {
-    return OVERHEAD_BYTES + 2L * key.length();
+    return OVERHEAD_BYTES_PER_KEY + 2L * key.length();
   }
 
   /** Makes room for further keys, if that is due. Keys with unresolved sends always stay. */
@@ -63,7 +63,7 @@ public final class KeyMemory {
       long most = maxBytes.getAsLong();
       long step = most / TRIM_DIVISOR;
       for (int round = 0; round < 2 * TRIM_DIVISOR && bytes() > most - step; round++) {
-        evictionTasks.forEach(Runnable::run);
+        laneEvictors.forEach(Runnable::run);
       }
       nextTrimAtBytes = bytes() + step;
     } finally {

@@ -38,7 +38,7 @@ final class KeySendQueue {
   private @Nullable Deque<LaneSend> failedSends;
 
   private @Nullable Deque<Voided> voidedRanges;
-  private int inFlight;
+  private int inFlightCount;
   private volatile int unhandledFailures;
   private long backoffNanos;
   private boolean resendPlanned;
@@ -53,13 +53,13 @@ final class KeySendQueue {
    * Until this number or a later one is confirmed, messages are marked as the first of their key,
    * so that consumers expect no earlier ones.
    */
-  private long markFirstUntilNumber = 1;
+  private long flagAsFirstUntilConfirmOf = 1;
 
   /** Whether the key was used since {@link KeySendQueues} last checked. */
   boolean recentlyUsed;
 
   /** Whether the lane counts this queue as waiting for results. */
-  boolean awaitsAnswers;
+  boolean isCountedAsWaiting;
 
   /** Whether this key has an entry in the {@link WaitQueue} of its lane. */
   boolean inWaitQueue;
@@ -68,14 +68,14 @@ final class KeySendQueue {
   boolean failedUntilDeadline;
 
   /** Whether the lane of the key cannot be computed from its text. */
-  boolean binaryKey;
+  boolean hasBinaryKey;
 
   /** How many messages in a row have waited for the outcome of the one before. */
-  int waitedInARow;
+  int consecutiveWaitingSends;
 
   private record Voided(long from, long to) {}
 
-  /** A queue whose numbers continue after {@code last}. */
+  /** A queue whose numbers continue after {@code lastNumber}. */
   KeySendQueue(long lastNumber, KeyOptions options) {
     this.lastNumber = lastNumber;
     this.options = options;
@@ -85,7 +85,7 @@ final class KeySendQueue {
   KeySendQueue copy() {
     KeySendQueue copy = new KeySendQueue(lastNumber, options);
     copy.highestConfirmed = highestConfirmed;
-    copy.markFirstUntilNumber = markFirstUntilNumber;
+    copy.flagAsFirstUntilConfirmOf = flagAsFirstUntilConfirmOf;
     copy.voidedRanges = voidedRanges == null ? null : new ArrayDeque<>(voidedRanges);
     copy.recentlyUsed = recentlyUsed;
     return copy;
@@ -103,9 +103,9 @@ final class KeySendQueue {
 
   /** Adds a message: true if it may start, and then counts as in flight; false if it waits. */
   boolean startOrEnqueue(LaneSend send) {
-    if (mayBegin() && hasNothingWaiting()) {
-      waitedInARow = 0;
-      inFlight++;
+    if (canStartNewSend() && hasNothingWaiting()) {
+      consecutiveWaitingSends = 0;
+      inFlightCount++;
       return true;
     }
     add(send);
@@ -127,16 +127,16 @@ final class KeySendQueue {
    * first message is confirmed, only one is in flight, since consumers take it as the beginning of
    * the key.
    */
-  @Nullable LaneSend peek() {
+  @Nullable LaneSend peekSendable() {
     if (failedSends != null) {
       return resending && unhandledFailures == 0 ? failedSends.peek() : null;
     }
-    return mayBegin() ? firstWaiting : null;
+    return canStartNewSend() ? firstWaiting : null;
   }
 
-  /** Removes what {@link #peek} returns, which then counts as in flight. */
+  /** Removes what {@link #peekSendable} returns, which then counts as in flight. */
   @Nullable LaneSend takeNext() {
-    LaneSend next = peek();
+    LaneSend next = peekSendable();
     if (next == null) {
       return null;
     }
@@ -149,43 +149,45 @@ final class KeySendQueue {
         lastWaiting = null;
       }
     }
-    inFlight++;
+    inFlightCount++;
     return next;
   }
 
-  private boolean mayBegin() {
+  private boolean canStartNewSend() {
     return unhandledFailures == 0
         && failedSends == null
-        && (inFlight == 0 || (inFlight < options.maxInFlight() && highestConfirmed > 0));
+        && (inFlightCount == 0 || (inFlightCount < options.maxInFlight() && highestConfirmed > 0));
   }
 
   /**
    * Assigns the next number to a message that starts, or keeps the one that a store assigned to it.
    */
   void assignNumber(LaneSend send) {
-    KeyNumber number = send.isResend ? numberResend(send.keySequence) : numberNewSend(send);
+    KeyNumber number = send.isResend ? reuseNumberForResend(send.keySequence) : numberNewSend(send);
     send.keyNumber = number;
     send.keySequence = number.sequence();
   }
 
   private KeyNumber numberNewSend(LaneSend send) {
-    return options.storeAssignsNumbers() ? continueAt(send.keySequence) : nextNumber();
+    return options.storeAssignsNumbers()
+        ? continueWithStoredNumber(send.keySequence)
+        : nextNumber();
   }
 
   /**
    * Keeps the number of a message that was sent before. The next ones continue without it, and are
    * marked as first ones of the key, since this message may be the first that consumers see.
    */
-  private KeyNumber numberResend(long number) {
-    markFirstUntilNumber = Math.max(markFirstUntilNumber, lastNumber + 1);
+  private KeyNumber reuseNumberForResend(long number) {
+    flagAsFirstUntilConfirmOf = Math.max(flagAsFirstUntilConfirmOf, lastNumber + 1);
     return new KeyNumber(number, 0, true);
   }
 
   /** Gives up a message that counted as in flight but was never sent. */
   void discardUnsent(LaneSend send) {
-    recordResult();
+    decrementInFlight();
     if (options.storeAssignsNumbers() && !send.isResend && send.placeInRun == null) {
-      continueAt(send.keySequence);
+      continueWithStoredNumber(send.keySequence);
       voidNumber(send.keySequence);
     }
   }
@@ -194,18 +196,18 @@ final class KeySendQueue {
    * Continues with a number from a store. Numbers in between may belong to other producers of this
    * source, or to none: consumers must not expect them, and none of them is voided.
    */
-  KeyNumber continueAt(long assigned) {
-    if (assigned != lastNumber + 1) {
-      markFirstUntilNumber = assigned;
+  KeyNumber continueWithStoredNumber(long storedNumber) {
+    if (storedNumber != lastNumber + 1) {
+      flagAsFirstUntilConfirmOf = storedNumber;
       voidedRanges = null;
     }
-    lastNumber = assigned - 1;
+    lastNumber = storedNumber - 1;
     return nextNumber();
   }
 
   KeyNumber nextNumber() {
     lastNumber++;
-    boolean first = highestConfirmed < markFirstUntilNumber;
+    boolean first = highestConfirmed < flagAsFirstUntilConfirmOf;
     Voided oldest = voidedRanges == null ? null : voidedRanges.peek();
     return oldest == null
         ? new KeyNumber(lastNumber, 0, first)
@@ -229,18 +231,18 @@ final class KeySendQueue {
   }
 
   /** Records that one message in flight has its result. */
-  void recordResult() {
-    inFlight--;
+  void decrementInFlight() {
+    inFlightCount--;
   }
 
   /** Adds a failed message, which is to be resent after this many nanoseconds. */
-  void addFailed(LaneSend send, long delay) {
+  void addFailed(LaneSend send, long retryDelayNanos) {
     if (failedSends == null) {
       failedSends = new ArrayDeque<>(2);
     }
     failedSends.add(send);
     resending = false;
-    backoffNanos = Math.max(backoffNanos, delay);
+    backoffNanos = Math.max(backoffNanos, retryDelayNanos);
   }
 
   /** A failed message no longer waits for its retry. */
@@ -254,8 +256,8 @@ final class KeySendQueue {
    * The delay until the failed messages are resent; -1 if others are still in flight, or it is
    * planned already.
    */
-  long planResend() {
-    if (failedSends == null || inFlight > 0 || resendPlanned || resending) {
+  long planResendAndGetDelayNanos() {
+    if (failedSends == null || inFlightCount > 0 || resendPlanned || resending) {
       return -1;
     }
     resendPlanned = true;
@@ -267,7 +269,7 @@ final class KeySendQueue {
    */
   void endBackOff() {
     resendPlanned = false;
-    if (failedSends != null && inFlight == 0) {
+    if (failedSends != null && inFlightCount == 0) {
       List<LaneSend> again = new ArrayList<>(failedSends);
       again.sort(Comparator.comparingLong(send -> send.keySequence));
       failedSends = new ArrayDeque<>(again);
@@ -282,7 +284,7 @@ final class KeySendQueue {
    */
   boolean recordConfirm(KeyNumber number) {
     if (voidedRanges != null && number.voided() > 0) {
-      forgetAnnounced(voidedRanges, number);
+      removeAnnouncedVoids(voidedRanges, number);
     }
     return recordConfirm(number.sequence());
   }
@@ -296,7 +298,7 @@ final class KeySendQueue {
   }
 
   /** Forgets the voided numbers that a confirmed message has named. */
-  private void forgetAnnounced(Deque<Voided> ranges, KeyNumber number) {
+  private void removeAnnouncedVoids(Deque<Voided> ranges, KeyNumber number) {
     Voided oldest = ranges.peek();
     if (oldest != null && oldest.from == number.firstVoided()) {
       ranges.poll();
@@ -357,7 +359,7 @@ final class KeySendQueue {
   }
 
   boolean isIdle() {
-    return inFlight == 0 && !inWaitQueue && hasNothingWaiting();
+    return inFlightCount == 0 && !inWaitQueue && hasNothingWaiting();
   }
 
   /** Whether nothing else of the key waits, so that a result starts nothing. */
@@ -365,7 +367,7 @@ final class KeySendQueue {
     return firstWaiting == null && failedSends == null && unhandledFailures == 0;
   }
 
-  long lastCountedNumber() {
+  long lastLocallyAssignedNumber() {
     return options.storeAssignsNumbers() ? 0 : lastNumber;
   }
 }

@@ -18,12 +18,15 @@ final class KeySendQueues {
   private int peakKeyCount;
   private final KeyMemory memory;
   private final KeyOptions options;
-  private long highestForgottenNumber;
+  private long highestEvictedKeyNumber;
 
-  /** The keys of a topic on their way to their lanes among a new number. */
+  /**
+   * The queues of a topic's keys while they move to their new lanes, after the number of lanes has
+   * changed.
+   */
   static final class Moving {
     private final List<Map<String, KeySendQueue>> queuesByNewLane;
-    private long highestForgottenNumber;
+    private long highestEvictedKeyNumber;
 
     Moving(int lanes) {
       queuesByNewLane =
@@ -43,7 +46,7 @@ final class KeySendQueues {
       return queue;
     }
     memory.trimIfDue();
-    queue = new KeySendQueue(highestForgottenNumber, options);
+    queue = new KeySendQueue(highestEvictedKeyNumber, options);
     queuesByKey.put(key, queue);
     memory.add(key);
     return queue;
@@ -61,7 +64,8 @@ final class KeySendQueues {
       KeySendQueue queue = first.getValue();
       queuesByKey.remove(key);
       if (queue.isIdle() && !queue.recentlyUsed) {
-        highestForgottenNumber = Math.max(highestForgottenNumber, queue.lastCountedNumber());
+        highestEvictedKeyNumber =
+            Math.max(highestEvictedKeyNumber, queue.lastLocallyAssignedNumber());
         memory.remove(key);
       } else {
         queue.recentlyUsed &= !queue.isIdle();
@@ -80,8 +84,9 @@ final class KeySendQueues {
       Map.Entry<String, KeySendQueue> entry = all.next();
       KeySendQueue queue = entry.getValue();
       int to = Lanes.of(entry.getKey(), moving.queuesByNewLane.size());
-      if (queue.binaryKey) {
-        highestForgottenNumber = Math.max(highestForgottenNumber, queue.lastCountedNumber());
+      if (queue.hasBinaryKey) {
+        highestEvictedKeyNumber =
+            Math.max(highestEvictedKeyNumber, queue.lastLocallyAssignedNumber());
         memory.remove(entry.getKey());
         all.remove();
       } else if (to != lane) {
@@ -93,13 +98,14 @@ final class KeySendQueues {
         all.remove();
       }
     }
-    moving.highestForgottenNumber = Math.max(moving.highestForgottenNumber, highestForgottenNumber);
+    moving.highestEvictedKeyNumber =
+        Math.max(moving.highestEvictedKeyNumber, highestEvictedKeyNumber);
   }
 
   /** Takes the keys of this lane, after all lanes have given up theirs. */
   void moveInOwnKeys(int lane, Moving moving) {
     // A send to another topic may have made this lane forget keys since it gave up the others.
-    highestForgottenNumber = Math.max(highestForgottenNumber, moving.highestForgottenNumber);
+    highestEvictedKeyNumber = Math.max(highestEvictedKeyNumber, moving.highestEvictedKeyNumber);
     for (Map.Entry<String, KeySendQueue> moved : moving.queuesByNewLane.get(lane).entrySet()) {
       if (!queuesByKey.containsKey(moved.getKey())) {
         memory.add(moved.getKey());
@@ -110,7 +116,7 @@ final class KeySendQueues {
 
   /** A key has two queues only if its topic was created again with fewer lanes. */
   private static KeySendQueue withHigherNumber(KeySendQueue one, KeySendQueue other) {
-    return one.lastCountedNumber() > other.lastCountedNumber() ? one : other;
+    return one.lastLocallyAssignedNumber() > other.lastLocallyAssignedNumber() ? one : other;
   }
 
   boolean arePipelined() {

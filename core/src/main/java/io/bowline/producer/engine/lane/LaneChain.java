@@ -44,7 +44,7 @@ final class LaneChain {
   /** Assigns the next number to a message. */
   LaneNumber assignNumber(LaneSend send) {
     long number = unconfirmedNumbers.lastAssigned() + 1;
-    long notPromised = firstUnpromised(number);
+    long notPromised = firstUnresolvedOrUnannounced(number);
     LaneNumber given = toLaneNumber(number, number - notPromised, voidedToAnnounce());
     send.laneSequence = number;
     unconfirmedNumbers.add(number, send, unannouncedStartNumber != 0 || !voidedNumbers.isEmpty());
@@ -52,28 +52,29 @@ final class LaneChain {
   }
 
   /** The numbers for a watermark, which are those of the next message; null before the first. */
-  @Nullable LaneNumber watermark() {
+  @Nullable LaneNumber numberForWatermark() {
     long number = unconfirmedNumbers.lastAssigned() + 1;
     return number == 1
         ? null
-        : toLaneNumber(number, number - firstUnpromised(number), voidedToAnnounce());
+        : toLaneNumber(number, number - firstUnresolvedOrUnannounced(number), voidedToAnnounce());
   }
 
-  private LaneNumber toLaneNumber(long number, long open, List<Range> announced) {
+  private LaneNumber toLaneNumber(long number, long unresolvedSpan, List<Range> voidedRanges) {
     long before = unannouncedStartNumber == 0 ? LaneNumber.NOT_KNOWN : previousEpoch;
-    return new LaneNumber(lane, number, open, announced, unannouncedStartNumber, before);
+    return new LaneNumber(
+        lane, number, unresolvedSpan, voidedRanges, unannouncedStartNumber, before);
   }
 
   /** The first number that has no outcome, or is voided and does not fit into one message. */
-  private long firstUnpromised(long next) {
-    long first = Math.min(next, unconfirmedNumbers.firstWithoutOutcome());
+  private long firstUnresolvedOrUnannounced(long nextNumber) {
+    long first = Math.min(nextNumber, unconfirmedNumbers.firstWithoutOutcome());
     return voidedNumbers.rangeCount() > LaneNumber.MAX_VOIDED
         ? Math.min(first, voidedNumbers.rangeStart(LaneNumber.MAX_VOIDED))
         : first;
   }
 
   private List<Range> voidedToAnnounce() {
-    return voidedNumbers.isEmpty() ? List.of() : voidedNumbers.ranges(LaneNumber.MAX_VOIDED);
+    return voidedNumbers.isEmpty() ? List.of() : voidedNumbers.lowestRanges(LaneNumber.MAX_VOIDED);
   }
 
   /**
@@ -81,7 +82,7 @@ final class LaneChain {
    * rest by {@link #applyConfirms}. Returns false, and changes nothing, if it is not the first.
    */
   boolean tryConfirmInOrder(LaneSend send) {
-    return unconfirmedNumbers.tryEndFirst(send.laneSequence);
+    return unconfirmedNumbers.resolveIfOldest(send.laneSequence);
   }
 
   /** Whether {@link #applyConfirms} has work to do. */
@@ -90,44 +91,47 @@ final class LaneChain {
   }
 
   /** Applies what was {@linkplain #tryConfirmInOrder confirmed in order} since the last call. */
-  void applyConfirms(UnconfirmedNumbers.Settling to) {
-    unconfirmedNumbers.applyConfirms(to);
+  void applyConfirms(UnconfirmedNumbers.Settling confirmTarget) {
+    unconfirmedNumbers.applyConfirms(confirmTarget);
   }
 
   /**
    * Records a failed attempt, so that a later confirm of the message also updates its retry state.
    */
   void recordFailure(LaneSend send) {
-    unconfirmedNumbers.markSpecial(send.laneSequence, send);
+    unconfirmedNumbers.keepSendForConfirm(send.laneSequence, send);
   }
 
   private boolean isAwaitingOutcome(LaneSend send) {
-    return send.laneSequence != 0 && !unconfirmedNumbers.hasEnded(send.laneSequence);
+    return send.laneSequence != 0 && !unconfirmedNumbers.isResolved(send.laneSequence);
   }
 
   /** Whether the message was confirmed in order, and its key has recorded that. */
   boolean isConfirmApplied(LaneSend send) {
-    return send.laneSequence != 0 && unconfirmedNumbers.isSettled(send.laneSequence);
+    return send.laneSequence != 0 && unconfirmedNumbers.isConfirmApplied(send.laneSequence);
   }
 
-  /** Records a confirm: consumers know what this message says about others. */
+  /**
+   * Records the confirm of a message. The voided numbers that its stamp announced need not be
+   * announced again.
+   */
   void recordConfirm(LaneSend send) {
     if (isAwaitingOutcome(send)) {
-      unconfirmedNumbers.endNumber(send.laneSequence);
-      forgetAnnounced(send);
+      unconfirmedNumbers.resolveNumber(send.laneSequence);
+      clearAnnouncedVoidsAndStart(send);
     }
   }
 
   /** Forgets what a confirmed message has announced. */
-  void forgetAnnounced(LaneSend send) {
+  void clearAnnouncedVoidsAndStart(LaneSend send) {
     send.laneSequence = 0;
-    if (send.laneNumber != null) {
-      forgetAnnounced(send.laneNumber);
+    if (send.stampedLaneNumber != null) {
+      clearAnnouncedVoidsAndStart(send.stampedLaneNumber);
     }
   }
 
   /** Forgets what a stored message or watermark has announced. */
-  void forgetAnnounced(LaneNumber number) {
+  void clearAnnouncedVoidsAndStart(LaneNumber number) {
     if (unannouncedStartNumber != 0 && number.opens() == unannouncedStartNumber) {
       unannouncedStartNumber = 0;
     }
@@ -149,7 +153,7 @@ final class LaneChain {
     if (outcome == Outcome.REJECTED && number == unconfirmedNumbers.lastAssigned()) {
       unconfirmedNumbers.takeBackLastNumber();
     } else {
-      unconfirmedNumbers.endNumber(number);
+      unconfirmedNumbers.resolveNumber(number);
       voidNumber(number);
     }
   }

@@ -29,7 +29,7 @@ final class LaneCounts {
   private static final Logger log = LoggerFactory.getLogger(LaneCounts.class);
 
   /** The longest time for which a move holds new messages. */
-  private static final Duration MAX_HOLD_DURING_MOVE = Duration.ofSeconds(2);
+  private static final Duration MAX_PAUSE_FOR_LANE_CHANGE = Duration.ofSeconds(2);
 
   /** How often a move checks whether the earlier messages have their outcomes. */
   private static final Duration OUTCOME_CHECK_INTERVAL = Duration.ofMillis(2);
@@ -51,18 +51,18 @@ final class LaneCounts {
   private record Answer(
       int lanes, @Nullable Growth growth, @Nullable TransportException growthReadFailure) {
     /** Whether a producer with this number can keep the order of its keys. */
-    boolean canKeepOrderFrom(int own) {
-      return growth != null && lanes % own == 0;
+    boolean canKeepOrderFrom(int currentLaneCount) {
+      return growth != null && lanes % currentLaneCount == 0;
     }
 
     /** The numbers of lanes by which the keys of this producer or its predecessors were sent. */
-    Set<Integer> earlierCounts(int own) {
+    Set<Integer> earlierLaneCounts(int currentLaneCount) {
       Set<Integer> earlier = new TreeSet<>();
-      if (own > 0
-          && own < lanes
-          && lanes % own == 0
+      if (currentLaneCount > 0
+          && currentLaneCount < lanes
+          && lanes % currentLaneCount == 0
           && (growth != null || growthReadFailure != null)) {
-        earlier.add(own);
+        earlier.add(currentLaneCount);
       }
       if (growth != null && growth.state() == Growth.State.MOVING) {
         earlier.add(growth.from());
@@ -84,7 +84,7 @@ final class LaneCounts {
    *
    * @throws TransportException if they cannot be sent safely
    */
-  void prepareTopic(TopicRoute topic) {
+  void lookUpAndApplyLaneCount(TopicRoute topic) {
     int own = topic.laneCount();
     int count = own > 0 ? own : transport.lanes(topic.name);
     if (count < 1) {
@@ -98,7 +98,7 @@ final class LaneCounts {
       return;
     }
     Answer answer = readLaneCountToUse(broker, topic.name, broker.lanes(topic.name));
-    warnIfUnread(topic, answer);
+    warnIfGrowthUnreadable(topic, answer);
     if (own > 0 && answer.lanes > own) {
       TransportException failure = moveToNewLanes(broker, topic, answer);
       if (failure != null && answer.canKeepOrderFrom(own)) {
@@ -110,7 +110,7 @@ final class LaneCounts {
     }
   }
 
-  private void warnIfUnread(TopicRoute topic, Answer answer) {
+  private void warnIfGrowthUnreadable(TopicRoute topic, Answer answer) {
     if (isTemporary(answer.growthReadFailure) && warningThrottle.allows("unread")) {
       log.warn(
           "Sends to topic {} begin without knowing whether it is growing. If so, they may overtake"
@@ -136,7 +136,7 @@ final class LaneCounts {
       return;
     }
     if (answer.growthReadFailure != null && isTemporary(answer.growthReadFailure)) {
-      warnOfDelay(topic, answer, answer.growthReadFailure);
+      warnOfDelayedMove(topic, answer, answer.growthReadFailure);
     } else {
       var unused = moveToNewLanes(broker, topic, answer);
     }
@@ -149,8 +149,8 @@ final class LaneCounts {
   void shrinkIfRecreated(TopicRoute topic) {
     int own = topic.laneCount();
     int count = transport.lanes(topic.name);
-    if (count >= 1 && count < own && !mayBeOutdated(topic, count)) {
-      topic.holdNewSends();
+    if (count >= 1 && count < own && !mayBrokerCountBeOutdated(topic, count)) {
+      topic.bufferNewSends();
       topic.resumeWithLaneCount(count);
       log.warn(
           "Topic {} has {} lanes and had {}: it was created again. Keys are sent to the lanes that"
@@ -162,36 +162,36 @@ final class LaneCounts {
   }
 
   /** A broker that has not heard of new lanes yet must not undo a move. */
-  private boolean mayBeOutdated(TopicRoute topic, int count) {
+  private boolean mayBrokerCountBeOutdated(TopicRoute topic, int brokerLaneCount) {
     Growable broker = transport.capability(Growable.class).orElse(null);
     if (broker == null) {
       return false;
     }
-    Answer answer = readLaneCountToUse(broker, topic.name, count);
+    Answer answer = readLaneCountToUse(broker, topic.name, brokerLaneCount);
     return topic.grewWithin(broker.settleTime())
         || isTemporary(answer.growthReadFailure)
-        || answer.lanes > count;
+        || answer.lanes > brokerLaneCount;
   }
 
   /**
    * Reads the topic's growth, to decide how many lanes to use.
    *
-   * @param count the broker's number of lanes. It must have been read before, since a growth is
-   *     stored before its lanes exist
+   * @param brokerLaneCount the broker's number of lanes. It must have been read before, since a
+   *     growth is stored before its lanes exist
    */
-  private static Answer readLaneCountToUse(Growable broker, String topic, int count) {
+  private static Answer readLaneCountToUse(Growable broker, String topic, int brokerLaneCount) {
     try {
       return broker
           .growth(topic)
-          .filter(last -> last.to() >= count)
+          .filter(last -> last.to() >= brokerLaneCount)
           .map(
               last ->
                   new Answer(
                       last.state() == Growth.State.PLANNED ? last.from() : last.to(), last, null))
-          .orElse(new Answer(count, null, null));
+          .orElse(new Answer(brokerLaneCount, null, null));
     } catch (TransportException unread) {
       log.debug("The growth of topic {} cannot be read", topic, unread);
-      return new Answer(count, null, unread);
+      return new Answer(brokerLaneCount, null, unread);
     }
   }
 
@@ -200,15 +200,15 @@ final class LaneCounts {
       Growable broker, TopicRoute topic, Answer answer) {
     int own = topic.laneCount();
     try {
-      moveInTime(broker, topic, answer);
+      pauseSealAndSwitchLanes(broker, topic, answer);
     } catch (TransportException failure) {
-      warnOfDelay(topic, answer, failure);
+      warnOfDelayedMove(topic, answer, failure);
       return failure;
     }
     if (answer.canKeepOrderFrom(own)) {
       log.info("Topic {} has grown: moved from {} to {} lanes", topic.name, own, answer.lanes);
     } else {
-      outcomes.countUnprotectedMove(topic.name);
+      outcomes.countLaneChangeRiskingOrder(topic.name);
       log.warn(
           "Topic {} has {} lanes and had {}. The order of keys was not protected: messages that"
               + " are sent from now on may overtake those that still wait. {}",
@@ -222,7 +222,7 @@ final class LaneCounts {
     return null;
   }
 
-  private void warnOfDelay(TopicRoute topic, Answer answer, TransportException failure) {
+  private void warnOfDelayedMove(TopicRoute topic, Answer answer, TransportException failure) {
     if (warningThrottle.allows(topic.name)) {
       log.warn(
           "Topic {} has {} lanes, but this producer still uses {}, and tries again. Logged at"
@@ -234,14 +234,14 @@ final class LaneCounts {
     }
   }
 
-  private void moveInTime(Growable broker, TopicRoute topic, Answer answer) {
+  private void pauseSealAndSwitchLanes(Growable broker, TopicRoute topic, Answer answer) {
     if (topic.routing().lanes.stream().anyMatch(LaneSender::isPaused)) {
       throw moveFailure(
           topic, "one of its lanes is paused after failures"); // holding would not help
     }
     int count = topic.laneCount();
-    long end = clock.nanos() + MAX_HOLD_DURING_MOVE.toNanos();
-    topic.holdNewSends();
+    long end = clock.nanos() + MAX_PAUSE_FOR_LANE_CHANGE.toNanos();
+    topic.bufferNewSends();
     try {
       awaitOutcomes(topic, end);
       sealEarlierLanes(broker, topic, answer, Duration.ofNanos(end - clock.nanos()));
@@ -251,15 +251,15 @@ final class LaneCounts {
     }
   }
 
-  private void awaitOutcomes(TopicRoute topic, long end) {
+  private void awaitOutcomes(TopicRoute topic, long deadlineNanos) {
     try {
       for (LaneSend send : topic.unresolvedKeyedSends()) {
         while (send.unresolved) {
-          if (clock.nanos() - end >= 0) {
+          if (clock.nanos() - deadlineNanos >= 0) {
             throw moveFailure(
                 topic,
                 "earlier messages had no outcome within "
-                    + MAX_HOLD_DURING_MOVE.toSeconds()
+                    + MAX_PAUSE_FOR_LANE_CHANGE.toSeconds()
                     + " s");
           }
           Threads.pause(machine, OUTCOME_CHECK_INTERVAL);
@@ -272,10 +272,10 @@ final class LaneCounts {
   }
 
   private void sealEarlierLanes(
-      Growable broker, TopicRoute topic, Answer answer, Duration longest) {
-    Set<Integer> earlier = answer.earlierCounts(topic.laneCount());
+      Growable broker, TopicRoute topic, Answer answer, Duration timeout) {
+    Set<Integer> earlier = answer.earlierLaneCounts(topic.laneCount());
     if (!earlier.isEmpty()) {
-      new Seals(broker, machine).write(topic.name, earlier, answer.lanes, longest);
+      new Seals(broker, machine).write(topic.name, earlier, answer.lanes, timeout);
     }
   }
 

@@ -32,12 +32,12 @@ final class LaneOrder {
       new TreeSet<>(Comparator.comparingLong(send -> send.arrivalNumber));
 
   /** Admitted messages that were ready while an earlier one still had to go first. */
-  private final Set<LaneSend> sendsAwaitingTurn = new HashSet<>();
+  private final Set<LaneSend> readySendsBehindEarlier = new HashSet<>();
 
-  private int inFlight;
+  private int inFlightCount;
 
   /** A send has failed, so nothing is handed over until all in flight are answered. */
-  private boolean draining;
+  private boolean drainingAfterFailure;
 
   LaneOrder(boolean pipelined) {
     this.pipelined = pipelined;
@@ -57,8 +57,8 @@ final class LaneOrder {
   }
 
   /** Removes the first waiting message if it is too late for it; otherwise null. */
-  @Nullable LaneSend removeLate(Predicate<LaneSend> late) {
-    return !unadmittedSends.isEmpty() && late.test(unadmittedSends.element())
+  @Nullable LaneSend removeFirstIfExpired(Predicate<LaneSend> isExpired) {
+    return !unadmittedSends.isEmpty() && isExpired.test(unadmittedSends.element())
         ? unadmittedSends.remove()
         : null;
   }
@@ -67,41 +67,42 @@ final class LaneOrder {
    * Whether a message is next in the lane, and may be handed over. If not, {@link #takeResumable}
    * returns it once it may.
    */
-  boolean claimTurn(LaneSend send) {
+  boolean checkIsNextOrWaitlist(LaneSend send) {
     boolean isNext = canHandOver() && send == oldestAdmitted();
     if (!isNext) {
-      sendsAwaitingTurn.add(send);
+      readySendsBehindEarlier.add(send);
     }
     return isNext;
   }
 
   @Nullable LaneSend takeResumable() {
     LaneSend first = oldestAdmitted();
-    return first != null && canHandOver() && sendsAwaitingTurn.remove(first) ? first : null;
+    return first != null && canHandOver() && readySendsBehindEarlier.remove(first) ? first : null;
   }
 
   void recordAttempt(LaneSend send) {
     admittedSends.remove(send);
-    sendsAwaitingTurn.remove(send);
-    draining = false;
-    inFlight++;
+    readySendsBehindEarlier.remove(send);
+    drainingAfterFailure = false;
+    inFlightCount++;
   }
 
-  void recordResult(LaneSend send, boolean retried) {
-    inFlight--;
-    if (retried) {
+  void recordResult(LaneSend send, boolean willBeRetried) {
+    inFlightCount--;
+    if (willBeRetried) {
       admittedSends.add(send);
-      draining = true;
+      drainingAfterFailure = true;
     }
   }
 
   private boolean canHandOver() {
-    return unhandledFailures.get() == 0 && (inFlight == 0 || (pipelined && !draining));
+    return unhandledFailures.get() == 0
+        && (inFlightCount == 0 || (pipelined && !drainingAfterFailure));
   }
 
   private @Nullable LaneSend oldestAdmitted() {
     while (!admittedSends.isEmpty() && admittedSends.first().state == State.OVER) {
-      sendsAwaitingTurn.remove(admittedSends.pollFirst());
+      readySendsBehindEarlier.remove(admittedSends.pollFirst());
     }
     return admittedSends.isEmpty() ? null : admittedSends.first();
   }

@@ -22,7 +22,7 @@ final class LanePause {
   private boolean triedNewMessage;
 
   /** Identifies the current back-off, so that the timers of earlier ones have no effect. */
-  private int backoffNumber;
+  private int backoffGeneration;
 
   /** Whether the lane is paused. Needs no lock. */
   boolean isPaused() {
@@ -37,10 +37,10 @@ final class LanePause {
   /**
    * Whether a probe may start.
    *
-   * @param isNew whether it would be the first attempt of its message
+   * @param isFirstAttempt whether it would be the first attempt of its message
    */
-  boolean mayProbe(boolean isNew) {
-    return probeInFlight == null && (probeIsDue || (isNew && !triedNewMessage));
+  boolean mayProbe(boolean isFirstAttempt) {
+    return probeInFlight == null && (probeIsDue || (isFirstAttempt && !triedNewMessage));
   }
 
   /** Records that an attempt begins. During a pause, that attempt is the probe. */
@@ -49,7 +49,7 @@ final class LanePause {
       probeInFlight = send;
       probeIsDue = false;
       triedNewMessage |= attempt == 1;
-      backoffNumber++;
+      backoffGeneration++;
     }
   }
 
@@ -62,7 +62,7 @@ final class LanePause {
       failedProbes = 0;
       probeIsDue = false;
       triedNewMessage = false;
-      backoffNumber++;
+      backoffGeneration++;
     }
     return ends;
   }
@@ -78,16 +78,16 @@ final class LanePause {
   /**
    * Records a failed attempt, and returns whether a back-off begins.
    *
-   * @param retried whether the message is tried again; if none is, a pause spares the broker
+   * @param willBeRetried whether the message is tried again; if none is, a pause spares the broker
    *     nothing
    */
-  boolean recordFailure(LaneSend send, boolean retried) {
+  boolean recordFailure(LaneSend send, boolean willBeRetried) {
     if (send == probeInFlight) {
       probeInFlight = null;
       failedProbes++;
       return true;
     }
-    if (isPaused() || !retried) {
+    if (isPaused() || !willBeRetried) {
       return false;
     }
     return consecutiveFailures.incrementAndGet() == FAILURES_BEFORE_PAUSE;
@@ -98,11 +98,11 @@ final class LanePause {
   }
 
   /** The current back-off, for {@link #endBackOff}. */
-  int backoffNumber() {
-    return backoffNumber;
+  int backoffGeneration() {
+    return backoffGeneration;
   }
 
-  void endBackOff(int which) {
-    probeIsDue |= which == backoffNumber;
+  void endBackOff(int generation) {
+    probeIsDue |= generation == backoffGeneration;
   }
 }

@@ -43,7 +43,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
   boolean isResend;
 
   /** What the message's header says about the numbers of the lane. */
-  @Nullable LaneNumber laneNumber;
+  @Nullable LaneNumber stampedLaneNumber;
 
   /** The message's number in the lane; 0 before it is assigned and after the outcome. */
   long laneSequence;
@@ -85,7 +85,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
   private @Nullable Route routing;
 
   /** Whether the lane was chosen by the bytes of a binary key, and not by the key's text. */
-  boolean binaryKey;
+  boolean hasBinaryKey;
 
   /** Chooses the lanes of messages for one number of lanes of their topic. */
   interface Route {
@@ -106,15 +106,15 @@ public final class LaneSend extends PendingSend implements SendCallback {
 
     void attemptFailed(LaneSend send, int attempt, TransportException failure);
 
-    long expireAttempt(LaneSend send, ProducerFlow.Progress progress, long now);
+    long expireAttemptIfOverdue(LaneSend send, ProducerFlow.Progress progress, long nowNanos);
 
-    void expireWaitingSends(long now);
+    void expireWaitingSends(long nowNanos);
 
-    long decayLimit(long periods);
+    long decayInFlightLimit(long periods);
 
     Outcome outcomeAtClose(LaneSend send);
 
-    void transferSend(LaneSend send, Lane to);
+    void transferSend(LaneSend send, Lane targetLane);
   }
 
   /** The state of a message in the queue of its key; after a closing it may be outdated. */
@@ -129,24 +129,28 @@ public final class LaneSend extends PendingSend implements SendCallback {
     OVER
   }
 
-  public LaneSend(Message message, String id, SendAttempts attempts, long began) {
-    this(message, id, attempts, began, null);
+  public LaneSend(Message message, String id, SendAttempts attempts, long startNanos) {
+    this(message, id, attempts, startNanos, null);
   }
 
   public LaneSend(
-      Message message, String id, SendAttempts attempts, long began, @Nullable SendBatch batch) {
-    super(message, id, attempts, began, batch);
+      Message message,
+      String id,
+      SendAttempts attempts,
+      long startNanos,
+      @Nullable SendBatch batch) {
+    super(message, id, attempts, startNanos, batch);
   }
 
-  void assignLane(Route by, Lane chosen, WindowShare ofLane) {
-    routing = by;
-    lane = chosen;
-    share = ofLane;
+  void assignLane(Route route, Lane chosenLane, WindowShare laneShare) {
+    routing = route;
+    lane = chosenLane;
+    share = laneShare;
   }
 
   /** Moves this send to another lane. It still counts in the window share of its first lane. */
-  void changeLane(Lane other) {
-    lane = other;
+  void changeLane(Lane newLane) {
+    lane = newLane;
   }
 
   Route routing() {
@@ -169,7 +173,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
   }
 
   /** This attempt counts against the limit of its lane from now on. */
-  void startCounting(int attempt) {
+  void countAgainstLaneLimit(int attempt) {
     COUNTED_ATTEMPT_UPDATER.lazySet(this, attempt);
   }
 
@@ -177,7 +181,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
    * Stops counting this send against its lane's limit. Only one caller gets the attempt that
    * counted; others get 0. Needs no lock.
    */
-  int stopCounting() {
+  int releaseFromLaneLimit() {
     return counted == 0 ? 0 : COUNTED_ATTEMPT_UPDATER.getAndSet(this, 0);
   }
 

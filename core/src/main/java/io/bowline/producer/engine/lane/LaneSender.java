@@ -57,7 +57,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private final StampText stampBuffer = new StampText();
   private final LaneLock lock = new LaneLock();
   private final WaitQueue waitQueue = new WaitQueue();
-  private final LanePause pause = new LanePause();
+  private final LanePause circuitBreaker = new LanePause();
 
   /** Keeps the order of the whole lane; null if only the messages of one key keep their order. */
   private final @Nullable LaneOrder laneOrder;
@@ -67,7 +67,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   final LaneWatermarks watermarks;
 
   /** Confirms that the progress thread has yet to apply. */
-  private final AtomicInteger confirmsWaiting = new AtomicInteger();
+  private final AtomicInteger deferredConfirmCount = new AtomicInteger();
 
   /** How many queues have messages that wait for results. */
   private int waitingKeyCount;
@@ -91,7 +91,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   LaneSender(LaneId laneId, SendDispatcher dispatcher, KeySendQueues keyQueues, WindowShare share) {
     this.share = share;
-    this.flow = dispatcher.flow.createLaneFlow(share, this::runAndDrain);
+    this.flow = dispatcher.flow.createLaneFlow(share, this::runLockedThenSendWaiting);
     this.expiry = new SendExpiry(dispatcher.timeLimits, flow);
     this.laneId = laneId;
     this.dispatcher = dispatcher;
@@ -103,11 +103,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** From now on, accepts only the messages of this routing, or none. */
-  void setRouting(LaneSend.@Nullable Route only) {
-    runLocked(() -> routing = only);
+  void setRouting(LaneSend.@Nullable Route acceptedRouting) {
+    runLocked(() -> routing = acceptedRouting);
   }
 
-  void updateKeys(Consumer<KeySendQueues> action) {
+  void updateKeyQueuesLocked(Consumer<KeySendQueues> action) {
     runLocked(() -> action.accept(keyQueues));
   }
 
@@ -115,7 +115,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * Forgets some idle keys, unless this lane is locked: the caller holds the lock of another lane,
    * and waiting could deadlock.
    */
-  void forgetSomeKeys() {
+  void tryEvictIdleKeys() {
     if (lock.tryLockSpinning()) {
       try {
         keyQueues.evictSomeIdleKeys();
@@ -126,12 +126,12 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   @Override
-  public void transferSend(LaneSend send, LaneSend.Lane to) {
-    runLocked(() -> send.changeLane(to));
+  public void transferSend(LaneSend send, LaneSend.Lane targetLane) {
+    runLocked(() -> send.changeLane(targetLane));
   }
 
   /** Accepts a message that was offered before, and that its topic has given this lane. */
-  void acceptDiverted(LaneSend send) {
+  void acceptRerouted(LaneSend send) {
     runLocked(() -> acceptSend(send, dispatcher.clock.nanos()));
   }
 
@@ -184,22 +184,22 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   @Override
-  public void settleOrdinary(KeySendQueue queue, long keyNumber) {
-    queue.recordResult();
+  public void applyConfirmToKeyQueue(KeySendQueue queue, long keyNumber) {
+    queue.decrementInFlight();
     if (queue.recordConfirm(keyNumber)) {
       dispatcher.reportReordering(laneId.topic(), "", keyNumber);
     }
-    if (queue.awaitsAnswers) {
-      sendNext(queue, dispatcher.clock.nanos());
+    if (queue.isCountedAsWaiting) {
+      scheduleRetryOrSendNext(queue, dispatcher.clock.nanos());
     }
   }
 
   @Override
-  public void settleSpecial(LaneSend send) {
-    chain.forgetAnnounced(send);
+  public void applyConfirmToSend(LaneSend send) {
+    chain.clearAnnouncedVoidsAndStart(send);
     recordStored(send, send.queue);
     if (send.queue != null) {
-      sendNext(send.queue, dispatcher.clock.nanos());
+      scheduleRetryOrSendNext(send.queue, dispatcher.clock.nanos());
     }
   }
 
@@ -241,14 +241,14 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Accepts a message, unless a closing has given it up. */
-  private void acceptSend(LaneSend send, long now) {
+  private void acceptSend(LaneSend send, long nowNanos) {
     if (!send.unresolved) {
       return;
     }
-    send.attempts.startDeadlineAt(now);
+    send.attempts.startDeadlineAt(nowNanos);
     send.arrivalNumber = ++arrivalCount;
     if (laneOrder == null) {
-      admitSend(send, now);
+      admitSend(send, nowNanos);
     } else {
       laneOrder.add(send);
     }
@@ -262,39 +262,39 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Ends, resumes or admits one message; false if all have to wait. */
-  private boolean admitNext(LaneOrder ordered, long now) {
-    LaneSend late = ordered.removeLate(send -> expiry.isLateOrCancelled(send, now));
+  private boolean admitNext(LaneOrder order, long nowNanos) {
+    LaneSend late = order.removeFirstIfExpired(send -> expiry.isExpiredOrCancelled(send, nowNanos));
     if (late != null) {
-      endLateSend(late);
+      failExpiredOrCancelledSend(late);
       return true;
     }
-    LaneSend resumed = ordered.takeResumable();
+    LaneSend resumed = order.takeResumable();
     if (resumed != null) {
       if (resumed.queue == null) {
         addToWaitQueue(resumed);
       } else {
-        sendNext(resumed.queue, now);
+        scheduleRetryOrSendNext(resumed.queue, nowNanos);
       }
       drainWaitQueue();
       return true;
     }
-    LaneSend next = ordered.admitNext();
+    LaneSend next = order.admitNext();
     if (next != null) {
-      admitSend(next, now);
+      admitSend(next, nowNanos);
     }
     return next != null;
   }
 
-  private boolean claimNextInLaneOrder(@Nullable LaneSend send) {
+  private boolean checkIsNextOrWaitlist(@Nullable LaneSend send) {
     return laneOrder == null
-        || (send != null && send.state != State.OVER && laneOrder.claimTurn(send));
+        || (send != null && send.state != State.OVER && laneOrder.checkIsNextOrWaitlist(send));
   }
 
-  private void admitSend(LaneSend send, long now) {
+  private void admitSend(LaneSend send, long nowNanos) {
     KeySendQueue queue = send.key == null ? null : keyQueues.getOrCreate(send.key);
     send.queue = queue;
-    if (queue != null && send.binaryKey) {
-      queue.binaryKey = true;
+    if (queue != null && send.hasBinaryKey) {
+      queue.hasBinaryKey = true;
     }
     if (send.isCancelled()) {
       rejectSend(send, Reason.CANCELLED.explanation, null);
@@ -306,37 +306,37 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
         addToWaitQueue(send);
       } else {
         queue.add(send);
-        sendNext(queue, now);
+        scheduleRetryOrSendNext(queue, nowNanos);
       }
       // The caller's thread drains, so that callers cannot keep ahead of the wait queue.
       drainWaitQueue();
     } else if (queue == null || queue.startOrEnqueue(send)) {
-      startFirstAttempt(send, now);
+      startFirstAttempt(send, nowNanos);
     } else {
-      countIfWaiting(queue);
+      updateWaitingKeyCount(queue);
     }
   }
 
   /** Whether a message may be handed over without waiting in the wait queue. */
   private boolean canHandOverDirectly() {
-    return waitQueue.isEmpty() && !pause.isPaused() && flow.canHandOver();
+    return waitQueue.isEmpty() && !circuitBreaker.isPaused() && flow.canHandOver();
   }
 
   /** Whether messages wait for a probe. Needs no lock. */
   boolean isPaused() {
-    return pause.isPaused() && !share.isEmpty();
+    return circuitBreaker.isPaused() && !share.isEmpty();
   }
 
   private void addToWaitQueue(LaneSend send) {
     waitQueue.add(send);
-    flow.startWaiting();
+    flow.recordMessagesWaiting();
     waitQueueChanged = true;
   }
 
-  private void runAndDrain(Runnable first) {
+  private void runLockedThenSendWaiting(Runnable action) {
     acquireLock();
     try {
-      first.run();
+      action.run();
       drainWaitQueue();
     } finally {
       releaseLock();
@@ -346,20 +346,21 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** Hands over messages of the wait queue, as far as limit and pause allow. */
   private void drainWaitQueue() {
     while (!waitQueue.isEmpty()
-        && (pause.isPaused()
-            ? pause.mayProbe(waitQueue.hasUntried())
-            : flow.claimRoomOrQueueForTurn())) {
-      LaneSend entry = pause.isPaused() ? waitQueue.removeLeastTried() : waitQueue.removeOldest();
+        && (circuitBreaker.isPaused()
+            ? circuitBreaker.mayProbe(waitQueue.hasUntried())
+            : flow.checkRoomOrRequestPermit())) {
+      LaneSend entry =
+          circuitBreaker.isPaused() ? waitQueue.removeLeastTried() : waitQueue.removeOldest();
       long now = dispatcher.clock.nanos();
       KeySendQueue queue = entry.queue;
-      if (claimNextInLaneOrder(queue == null ? entry : queue.peek())) {
+      if (checkIsNextOrWaitlist(queue == null ? entry : queue.peekSendable())) {
         LaneSend next = queue == null ? entry : queue.takeNext();
         if (next != null && next.state != State.OVER) {
-          startUnlessLate(next, now);
+          startAttemptOrExpire(next, now);
         }
       }
       if (queue != null) {
-        sendNext(queue, now);
+        scheduleRetryOrSendNext(queue, now);
       }
     }
     waitQueueChanged = false;
@@ -367,42 +368,46 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Starts the messages of a key as far as its order allows, or puts it into the wait queue. */
-  private void startWaitingSends(KeySendQueue queue, long now) {
-    for (LaneSend next = queue.peek(); next != null && !queue.inWaitQueue; next = queue.peek()) {
-      long waited = now - next.attempts.deadlineStartNanos();
-      if (expiry.isLateOrCancelled(next, now)) {
+  private void startWaitingSends(KeySendQueue queue, long nowNanos) {
+    for (LaneSend next = queue.peekSendable();
+        next != null && !queue.inWaitQueue;
+        next = queue.peekSendable()) {
+      long waited = nowNanos - next.attempts.deadlineStartNanos();
+      if (expiry.isExpiredOrCancelled(next, nowNanos)) {
         if (queue.takeNext() != null) {
-          endLateSend(next);
+          failExpiredOrCancelledSend(next);
         }
-      } else if (!claimNextInLaneOrder(next)) {
+      } else if (!checkIsNextOrWaitlist(next)) {
         return;
       } else if (!canHandOverDirectly()) {
         addToWaitQueue(next);
       } else if (queue.takeNext() != null) {
         if (!queue.isPipelined() && next.state != State.FAILED) {
-          dispatcher.reportWaitForKey(laneId.topic(), waited, ++queue.waitedInARow);
+          dispatcher.reportWaitForKey(laneId.topic(), waited, ++queue.consecutiveWaitingSends);
         }
-        startAttempt(next, now);
+        startAttempt(next, nowNanos);
       }
     }
   }
 
-  private void startUnlessLate(LaneSend send, long now) {
-    if (expiry.isLateOrCancelled(send, now)) {
-      endLateSend(send);
+  private void startAttemptOrExpire(LaneSend send, long nowNanos) {
+    if (expiry.isExpiredOrCancelled(send, nowNanos)) {
+      failExpiredOrCancelledSend(send);
     } else {
-      startAttempt(send, now);
+      startAttempt(send, nowNanos);
     }
   }
 
-  /** Ends a message that {@link SendExpiry#isLateOrCancelled}; its key counts it as in flight. */
-  private void endLateSend(LaneSend send) {
+  /**
+   * Ends a message that {@link SendExpiry#isExpiredOrCancelled}; its key counts it as in flight.
+   */
+  private void failExpiredOrCancelledSend(LaneSend send) {
     KeySendQueue queue = send.queue;
     if (send.state == State.FAILED) {
       Reason reason = send.isCancelled() ? Reason.CANCELLED : Reason.DEADLINE;
       giveUp(send, send.attempts.outcomeIfGivenUp(), reason, lastFailure);
       if (queue != null) {
-        queue.recordResult();
+        queue.decrementInFlight();
       }
       return;
     }
@@ -413,30 +418,30 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       rejectSend(send, Reason.CANCELLED.explanation, null);
       return;
     }
-    Reason reason = expiry.explainUnsent(send, pause.isPaused());
+    Reason reason = expiry.explainUnsent(send, circuitBreaker.isPaused());
     rejectSend(
         send,
         reason.explanation + " (lane " + laneId.lane() + ")",
-        pause.isPaused() ? lastFailure : null);
+        circuitBreaker.isPaused() ? lastFailure : null);
   }
 
-  private void startAttempt(LaneSend send, long now) {
+  private void startAttempt(LaneSend send, long nowNanos) {
     if (send.state == State.FAILED) {
-      handOver(send, now);
+      handOverToTransport(send, nowNanos);
     } else {
-      startFirstAttempt(send, now);
+      startFirstAttempt(send, nowNanos);
     }
   }
 
   /** Numbers the message and hands it over. */
-  private void startFirstAttempt(LaneSend send, long now) {
+  private void startFirstAttempt(LaneSend send, long nowNanos) {
     if (send.queue != null) {
       send.queue.assignNumber(send);
     }
-    send.laneNumber = chain.assignNumber(send);
-    send.publishLaneNumber(send.laneNumber);
+    send.stampedLaneNumber = chain.assignNumber(send);
+    send.publishLaneNumber(send.stampedLaneNumber);
     send.outgoing = dispatcher.stamping.stampMessage(send, laneId, stampBuffer);
-    handOver(send, now);
+    handOverToTransport(send, nowNanos);
   }
 
   private void rejectSend(LaneSend send, String why, @Nullable Throwable cause) {
@@ -444,14 +449,14 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     dispatcher.outcomes.endAsRejected(send, why, cause);
   }
 
-  private void handOver(LaneSend send, long now) {
+  private void handOverToTransport(LaneSend send, long nowNanos) {
     int attempt = send.attempts.beginAttempt();
     send.state = State.IN_FLIGHT;
-    send.attemptStartNanos = now;
-    send.lastProgressNanos = now;
-    flow.onAttemptStarted(send.size);
-    send.startCounting(attempt);
-    pause.recordAttempt(send, attempt);
+    send.attemptStartNanos = nowNanos;
+    send.lastProgressNanos = nowNanos;
+    flow.onAttemptStarted(send.bodyBytes);
+    send.countAgainstLaneLimit(attempt);
+    circuitBreaker.recordAttempt(send, attempt);
     if (laneOrder != null) {
       laneOrder.recordAttempt(send);
     }
@@ -465,15 +470,15 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * them.
    */
   private void resendKey(KeySendQueue queue) {
-    runAndDrain(
+    runLockedThenSendWaiting(
         () -> {
           queue.endBackOff();
-          sendNext(queue, dispatcher.clock.nanos());
+          scheduleRetryOrSendNext(queue, dispatcher.clock.nanos());
         });
   }
 
   private void resendUnkeyed(LaneSend unkeyed) {
-    runAndDrain(
+    runLockedThenSendWaiting(
         () -> {
           if (unkeyed.state == State.FAILED) {
             addToWaitQueue(unkeyed);
@@ -488,14 +493,14 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   @Override
   public void attemptConfirmed(LaneSend send, int attempt, Receipt receipt) {
     flow.noteConfirm();
-    int counted = send.stopCounting();
+    int counted = send.releaseFromLaneLimit();
     if (counted == attempt) {
-      flow.onAttemptConfirmed(send.size, send.attemptStartNanos);
+      flow.onAttemptConfirmed(send.bodyBytes, send.attemptStartNanos);
     } else if (counted != 0) {
-      flow.onAttemptEnded(send.size);
+      flow.onAttemptEnded(send.bodyBytes);
     }
     if (!tryApplyConfirm(send, attempt, receipt)) {
-      confirmsWaiting.incrementAndGet();
+      deferredConfirmCount.incrementAndGet();
       dispatcher.threads.runOnProgressThread(() -> applyDeferredConfirm(send, receipt));
     }
   }
@@ -508,7 +513,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private boolean tryApplyConfirm(LaneSend send, int attempt, Receipt receipt) {
     if (laneOrder == null
         && attempt == 1
-        && !pause.hasFailedSinceConfirm()
+        && !circuitBreaker.hasFailedSinceConfirm()
         && chain.tryConfirmInOrder(send)) {
       dispatcher.outcomes.endAsConfirmed(send, receipt);
       if (publishedWaitingKeyCount > 0 && !lock.isHeldByCurrentThread()) {
@@ -516,7 +521,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       }
       return true;
     }
-    if (confirmsWaiting.get() > 0 || !lock.tryLockSpinning()) {
+    if (deferredConfirmCount.get() > 0 || !lock.tryLockSpinning()) {
       return false;
     }
     try {
@@ -546,7 +551,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     try {
       runLocked(() -> applyConfirm(send, receipt, send.queue));
     } finally {
-      confirmsWaiting.decrementAndGet();
+      deferredConfirmCount.decrementAndGet();
     }
   }
 
@@ -558,7 +563,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     }
     dispatcher.outcomes.endAsConfirmed(send, receipt);
     if (queue != null) {
-      sendNext(queue, dispatcher.clock.nanos());
+      scheduleRetryOrSendNext(queue, dispatcher.clock.nanos());
     }
   }
 
@@ -568,9 +573,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Returns a message's share of the lane's in-flight limit, if it still has one. */
-  private void stopCounting(LaneSend send) {
-    if (send.stopCounting() != 0) {
-      flow.onAttemptEnded(send.size);
+  private void releaseFromLaneLimit(LaneSend send) {
+    if (send.releaseFromLaneLimit() != 0) {
+      flow.onAttemptEnded(send.bodyBytes);
     }
   }
 
@@ -578,22 +583,22 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     if (lastFailure != null) { // a volatile write for each confirm would be slow
       lastFailure = null;
     }
-    if (pause.recordConfirm()) {
-      flow.restartSlowly();
+    if (circuitBreaker.recordConfirm()) {
+      flow.resetToSmallestLimit();
       waitQueueChanged = true;
     }
   }
 
   private void recordStored(LaneSend send, @Nullable KeySendQueue queue) {
-    stopCounting(send); // a retry may have begun while the confirm was on its way
-    pause.releaseProbe(send);
+    releaseFromLaneLimit(send); // a retry may have begun while the confirm was on its way
+    circuitBreaker.releaseProbe(send);
     send.attempts.markStored();
     if (laneOrder != null && send.state == State.IN_FLIGHT) {
       laneOrder.recordResult(send, false);
     }
     if (queue != null && send.state != State.OVER) {
       if (send.state == State.IN_FLIGHT) {
-        queue.recordResult();
+        queue.decrementInFlight();
       } else {
         queue.removeFailed(send);
       }
@@ -638,7 +643,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   private void resumeStoppedKey(KeySendQueue queue) {
     queue.resumeAfterFailure();
-    sendNext(queue, dispatcher.clock.nanos());
+    scheduleRetryOrSendNext(queue, dispatcher.clock.nanos());
   }
 
   /** Handles a failed attempt. It changes nothing if the attempt was given up as overdue before. */
@@ -656,7 +661,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       laneOrder.recordResult(send, next instanceof Next.TryAgain);
     }
     if (queue != null) {
-      queue.recordResult();
+      queue.decrementInFlight();
     }
     if (next instanceof Next.TryAgain later) {
       send.state = State.FAILED;
@@ -672,26 +677,26 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       giveUp(send, over.outcome(), over.reason(), failure);
     }
     if (queue != null) {
-      sendNext(queue, now);
+      scheduleRetryOrSendNext(queue, now);
     }
   }
 
-  private void recordLaneFailure(LaneSend send, TransportException failure, boolean retried) {
+  private void recordLaneFailure(LaneSend send, TransportException failure, boolean willBeRetried) {
     if (failure.verdict() == Verdict.REFUSED) {
-      pause.releaseProbe(send);
-      stopCounting(send);
+      circuitBreaker.releaseProbe(send);
+      releaseFromLaneLimit(send);
       return;
     }
     lastFailure = failure;
-    flow.onAttemptFailed(send.size);
-    stopCounting(send);
-    if (pause.recordFailure(send, retried)) {
-      int backOff = pause.backoffNumber();
-      dispatcher.planProbe(
+    flow.onAttemptFailed(send.bodyBytes);
+    releaseFromLaneLimit(send);
+    if (circuitBreaker.recordFailure(send, willBeRetried)) {
+      int backOff = circuitBreaker.backoffGeneration();
+      dispatcher.scheduleProbeOfPausedLane(
           laneId,
-          pause.failedProbes(),
+          circuitBreaker.failedProbes(),
           failure,
-          () -> runAndDrain(() -> pause.endBackOff(backOff)));
+          () -> runLockedThenSendWaiting(() -> circuitBreaker.endBackOff(backOff)));
     }
   }
 
@@ -699,20 +704,20 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * Continues a key after a result: plans the retry of its failed messages, or starts its next
    * ones.
    */
-  private void sendNext(KeySendQueue queue, long now) {
-    long delay = queue.planResend();
+  private void scheduleRetryOrSendNext(KeySendQueue queue, long nowNanos) {
+    long delay = queue.planResendAndGetDelayNanos();
     if (delay >= 0) {
       dispatcher.threads.scheduleRetry(delay, () -> resendKey(queue));
     }
-    startWaitingSends(queue, now);
-    countIfWaiting(queue);
+    startWaitingSends(queue, nowNanos);
+    updateWaitingKeyCount(queue);
   }
 
   /** Counts the queue of a key in {@link #waitingKeyCount} while one of its messages waits. */
-  private void countIfWaiting(KeySendQueue queue) {
+  private void updateWaitingKeyCount(KeySendQueue queue) {
     boolean waits = !queue.hasNothingWaiting();
-    if (waits != queue.awaitsAnswers) {
-      queue.awaitsAnswers = waits;
+    if (waits != queue.isCountedAsWaiting) {
+      queue.isCountedAsWaiting = waits;
       waitingKeyCount += waits ? 1 : -1;
     }
   }
@@ -723,27 +728,27 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * @return the nanoseconds until the deadline ends its attempt, or the largest value
    */
   @Override
-  public long expireAttempt(LaneSend send, ProducerFlow.Progress progress, long now) {
+  public long expireAttemptIfOverdue(LaneSend send, ProducerFlow.Progress progress, long nowNanos) {
     acquireLock();
     try {
       if (send.lane() != this) {
         return Long.MAX_VALUE; // the send was rerouted: the next check finds it
       }
       if (send.state == State.IN_FLIGHT) {
-        Reason expired = expiry.checkAttempt(send, progress, now);
+        Reason expired = expiry.updateProgressAndCheckExpiry(send, progress, nowNanos);
         if (expired == null) {
-          return expiry.nanosUntilDeadline(send, now);
+          return expiry.nanosUntilDeadline(send, nowNanos);
         }
         handleFailedAttempt(
             send,
             send.attempts.count(),
             new TransportException(Verdict.UNKNOWN, expired.explanation));
-      } else if (send.state == State.FAILED && !send.attempts.mayTry(now)) {
+      } else if (send.state == State.FAILED && !send.attempts.hasTimeForRetry(nowNanos)) {
         giveUp(send, send.attempts.outcomeIfGivenUp(), Reason.DEADLINE, lastFailure);
         KeySendQueue queue = send.queue;
         if (queue != null) {
           queue.removeFailed(send);
-          sendNext(queue, now);
+          scheduleRetryOrSendNext(queue, nowNanos);
         }
       }
       return Long.MAX_VALUE;
@@ -754,17 +759,17 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   /** Ends the messages that have waited in the wait queue for too long. */
   @Override
-  public void expireWaitingSends(long now) {
+  public void expireWaitingSends(long nowNanos) {
     acquireLock();
     try {
-      flow.lastConfirmNanos(now);
+      flow.updateAndGetLastConfirmNanos(nowNanos);
       for (LaneSend entry :
           waitQueue.remove(
-              send -> send.state == State.OVER || expiry.isLateOrCancelled(send, now))) {
+              send -> send.state == State.OVER || expiry.isExpiredOrCancelled(send, nowNanos))) {
         if (entry.queue != null) {
-          sendNext(entry.queue, now);
+          scheduleRetryOrSendNext(entry.queue, nowNanos);
         } else if (entry.state != State.OVER) {
-          endLateSend(entry);
+          failExpiredOrCancelledSend(entry);
         }
       }
       waitQueueChanged |= !waitQueue.isEmpty();
@@ -776,7 +781,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   /** Lowers an unused limit; returns the highest load since the last call. */
   @Override
-  public long decayLimit(long periods) {
+  public long decayInFlightLimit(long periods) {
     acquireLock();
     try {
       return flow.decayUnusedLimit(periods);

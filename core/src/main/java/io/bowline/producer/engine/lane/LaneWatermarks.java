@@ -32,7 +32,7 @@ final class LaneWatermarks {
   void sendIfDue(Pace pace) {
     lane.acquireLock();
     try {
-      LaneNumber number = chain.watermark();
+      LaneNumber number = chain.numberForWatermark();
       if (number != null && schedule.beginIfDue(number, pace, dispatcher.clock.nanos())) {
         var unused = sendWatermark(number, pace, false);
       }
@@ -42,10 +42,10 @@ final class LaneWatermarks {
   }
 
   /** Hands over the last watermark if the lane was used; completes when its result is known. */
-  CompletableFuture<Void> sendLast(Pace pace) {
+  CompletableFuture<Void> sendFinalWatermark(Pace pace) {
     lane.acquireLock();
     try {
-      LaneNumber number = chain.watermark();
+      LaneNumber number = chain.numberForWatermark();
       return number == null ? NO_WATERMARK_SENT : sendWatermark(number, pace, true);
     } finally {
       lane.releaseLock();
@@ -56,18 +56,18 @@ final class LaneWatermarks {
   long resolvedUpTo() {
     lane.acquireLock();
     try {
-      LaneNumber number = chain.watermark();
+      LaneNumber number = chain.numberForWatermark();
       return number == null ? 0 : number.promised();
     } finally {
       lane.releaseLock();
     }
   }
 
-  private CompletableFuture<Void> sendWatermark(LaneNumber number, Pace pace, boolean last) {
+  private CompletableFuture<Void> sendWatermark(LaneNumber number, Pace pace, boolean isFinal) {
     ProducerInstance by = dispatcher.stamping.instance;
     long now = dispatcher.clock.millis();
     Watermark mark =
-        new Watermark(by.source(), by.epoch(), number, now, pace.maxIntervalMillis(), last);
+        new Watermark(by.source(), by.epoch(), number, now, pace.maxIntervalMillis(), isFinal);
     return dispatcher.sendWatermark(id, mark, stored -> recordResult(number, stored));
   }
 
@@ -76,7 +76,7 @@ final class LaneWatermarks {
     try {
       if (stored) {
         schedule.recordConfirm(number);
-        chain.forgetAnnounced(number);
+        chain.clearAnnouncedVoidsAndStart(number);
       } else {
         schedule.recordFailure();
       }

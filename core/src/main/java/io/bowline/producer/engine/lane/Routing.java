@@ -10,15 +10,15 @@ import java.util.function.Consumer;
 
 /** Divides the messages of a topic among one number of lanes. Thread-safe. */
 final class Routing implements LaneSend.Route {
-  private final Consumer<List<LaneSend>> rerouteToTopic;
+  private final Consumer<List<LaneSend>> rerouteAction;
   final List<LaneSender> lanes;
 
   volatile boolean replaced;
 
   private final AtomicInteger rotationCounter = new AtomicInteger();
 
-  Routing(Consumer<List<LaneSend>> rerouteToTopic, List<LaneSender> lanes) {
-    this.rerouteToTopic = rerouteToTopic;
+  Routing(Consumer<List<LaneSend>> rerouteAction, List<LaneSender> lanes) {
+    this.rerouteAction = rerouteAction;
     this.lanes = List.copyOf(lanes);
   }
 
@@ -29,7 +29,7 @@ final class Routing implements LaneSend.Route {
 
   @Override
   public void reroute(List<LaneSend> sends) {
-    rerouteToTopic.accept(sends);
+    rerouteAction.accept(sends);
   }
 
   /** Gives a message its lane. */
@@ -45,10 +45,10 @@ final class Routing implements LaneSend.Route {
     }
     // The bytes of a binary key differ from those of its text, and so may the lane.
     Optional<byte[]> binary = send.message.raw().flatMap(RawMessage::key);
-    send.binaryKey = binary.isPresent();
+    send.hasBinaryKey = binary.isPresent();
     int count = lanes.size();
     return lanes.get(
-        send.binaryKey ? Lanes.of(binary.orElseThrow(), count) : Lanes.of(send.key, count));
+        send.hasBinaryKey ? Lanes.of(binary.orElseThrow(), count) : Lanes.of(send.key, count));
   }
 
   /** The next lane for a message without a key. Paused lanes are skipped, unless all are paused. */

@@ -20,7 +20,7 @@ public final class SendChecks {
   private final TopicLanes topics;
   private final long intervalNanos;
   private final AtomicBoolean checkScheduled = new AtomicBoolean();
-  private long lastDecayNanos;
+  private long lastLimitDecayNanos;
 
   public SendChecks(TopicLanes topics) {
     this.topics = topics;
@@ -33,9 +33,9 @@ public final class SendChecks {
     scheduleCheck(intervalNanos);
   }
 
-  private void scheduleCheck(long delay) {
+  private void scheduleCheck(long delayNanos) {
     if (!checkScheduled.get() && checkScheduled.compareAndSet(false, true)) {
-      dispatcher.threads.runAfter(delay, this::checkAndReschedule);
+      dispatcher.threads.runAfter(delayNanos, this::checkAndReschedule);
     }
   }
 
@@ -44,7 +44,8 @@ public final class SendChecks {
     try {
       delay =
           Math.max(
-              intervalNanos / MIN_DELAY_DIVISOR, checkSendsAndLimits(dispatcher.clock.nanos()));
+              intervalNanos / MIN_DELAY_DIVISOR,
+              expireSendsAndDecayLimits(dispatcher.clock.nanos()));
     } finally {
       checkScheduled.set(false);
       if (dispatcher.outcomes.window.messages() > 0 || !areAllAtIdleLimit()) {
@@ -54,22 +55,22 @@ public final class SendChecks {
   }
 
   /** Returns the time until the next check. */
-  private long checkSendsAndLimits(long now) {
-    ProducerFlow.Progress progress = dispatcher.flow.takeProgressSinceCheck(now);
+  private long expireSendsAndDecayLimits(long nowNanos) {
+    ProducerFlow.Progress progress = dispatcher.flow.takeProgressSinceCheck(nowNanos);
     Set<LaneSend.Lane> lanes = new LinkedHashSet<>(topics.lanesInUse().toList());
     long next = intervalNanos;
     for (LaneSend send : dispatcher.outcomes.unresolvedSends()) {
       LaneSend.Lane lane = send.lane();
       lanes.add(lane); // its topic may have fewer lanes by now
-      next = Math.min(next, lane.expireAttempt(send, progress, now));
+      next = Math.min(next, lane.expireAttemptIfOverdue(send, progress, nowNanos));
     }
-    lanes.forEach(lane -> lane.expireWaitingSends(now));
-    long periods = (now - lastDecayNanos) / intervalNanos;
+    lanes.forEach(lane -> lane.expireWaitingSends(nowNanos));
+    long periods = (nowNanos - lastLimitDecayNanos) / intervalNanos;
     if (periods > 0) {
-      lastDecayNanos = now;
+      lastLimitDecayNanos = nowNanos;
       long peak = 0;
       for (LaneSend.Lane lane : lanes) {
-        peak += lane.decayLimit(periods);
+        peak += lane.decayInFlightLimit(periods);
       }
       dispatcher.flow.decayUnusedLimit(peak, periods);
     }

@@ -36,11 +36,11 @@ final class SendDispatcher {
 
   /**
    * A key counts as busy if this many of its messages in a row have waited, the last one for at
-   * least {@link #BUSY_KEY_NANOS}.
+   * least {@link #BUSY_KEY_WAIT_NANOS}.
    */
   private static final int BUSY_KEY_MESSAGES = 100;
 
-  private static final long BUSY_KEY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long BUSY_KEY_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   final Stamping stamping;
   final SendOutcomes<LaneSend> outcomes;
@@ -84,11 +84,12 @@ final class SendDispatcher {
   /**
    * Hands a watermark to the transport; called under the lock of its lane.
    *
-   * @param stored is called on the progress thread with whether it is surely stored
+   * @param onResult is called on the progress thread with whether it is surely stored
    */
-  CompletableFuture<Void> sendWatermark(LaneId laneId, Watermark mark, Consumer<Boolean> stored) {
-    MarkResult result = new MarkResult(laneId, stored);
-    handOver(stamping.buildWatermark(laneId, mark), result);
+  CompletableFuture<Void> sendWatermark(
+      LaneId laneId, Watermark watermark, Consumer<Boolean> onResult) {
+    MarkResult result = new MarkResult(laneId, onResult);
+    handOver(stamping.buildWatermark(laneId, watermark), result);
     return result.completion;
   }
 
@@ -152,7 +153,8 @@ final class SendDispatcher {
   }
 
   /** Runs a task when a paused lane may be probed next; logs the pause once a probe has failed. */
-  void planProbe(LaneId laneId, int failedProbes, TransportException failure, Runnable due) {
+  void scheduleProbeOfPausedLane(
+      LaneId laneId, int failedProbes, TransportException failure, Runnable probeTask) {
     if (failedProbes > 0 && warningThrottle.allows(laneId.topic() + " paused")) {
       log.warn(
           "Lane {} of topic {} is paused, since its sends fail repeatedly. One message at a time is"
@@ -163,7 +165,7 @@ final class SendDispatcher {
           failure.getMessage());
     }
     long delay = SteadyClock.nanos(retry.delayAfter(failedProbes + 1, random));
-    threads.scheduleRetry(Math.min(delay, MAX_PROBE_DELAY_NANOS), due);
+    threads.scheduleRetry(Math.min(delay, MAX_PROBE_DELAY_NANOS), probeTask);
   }
 
   /**
@@ -185,17 +187,17 @@ final class SendDispatcher {
   }
 
   /** Counts a message that waited for the outcome of the one before it, and logs a busy key. */
-  void reportWaitForKey(String topic, long nanos, int inARow) {
+  void reportWaitForKey(String topic, long waitedNanos, int consecutiveWaits) {
     outcomes.countWaitForKey(topic);
-    if (inARow >= BUSY_KEY_MESSAGES
-        && nanos >= BUSY_KEY_NANOS
+    if (consecutiveWaits >= BUSY_KEY_MESSAGES
+        && waitedNanos >= BUSY_KEY_WAIT_NANOS
         && warningThrottle.allows(topic + " busy")) {
       log.warn(
           "A message to topic {} waited {} ms behind others of its key: to keep their order on this"
               + " broker, a key sends one message per round trip. Spread the messages over more"
               + " keys{}. Logged at most once a minute for a topic",
           topic,
-          TimeUnit.NANOSECONDS.toMillis(nanos),
+          TimeUnit.NANOSECONDS.toMillis(waitedNanos),
           transport.keepsPipelinedOrder()
               ? ", or use Order.PIPELINED, with which a message that the broker turns away is"
                   + " stored after later ones"

@@ -23,21 +23,22 @@ final class SendExpiry {
   }
 
   /** Whether it is too late for the next attempt of a message, or it was given up or cancelled. */
-  boolean isLateOrCancelled(LaneSend send, long now) {
+  boolean isExpiredOrCancelled(LaneSend send, long nowNanos) {
     if (!send.unresolved || send.isCancelled()) {
       return true;
     }
     SendAttempts attempts = send.attempts;
     if (send.state == State.FAILED) {
-      return !attempts.mayTry(now);
+      return !attempts.hasTimeForRetry(nowNanos);
     }
-    boolean waited = now - attempts.deadlineStartNanos() > times.checkIntervalNanos();
+    boolean waited = nowNanos - attempts.deadlineStartNanos() > times.checkIntervalNanos();
     if (waited
         && !times.deadlineSetByUser()
         && (send.queue == null || !send.queue.failedUntilDeadline)) {
-      attempts.startDeadlineAt(Math.max(attempts.deadlineStartNanos(), flow.lastConfirmNanos(now)));
+      attempts.startDeadlineAt(
+          Math.max(attempts.deadlineStartNanos(), flow.updateAndGetLastConfirmNanos(nowNanos)));
     }
-    return now - attempts.deadlineStartNanos() > times.firstAttemptWithinNanos();
+    return nowNanos - attempts.deadlineStartNanos() > times.firstAttemptWithinNanos();
   }
 
   /**
@@ -56,22 +57,23 @@ final class SendExpiry {
    * Credits an attempt in flight with the confirms of earlier attempts, and returns why it has
    * expired. Returns null if it may go on.
    */
-  @Nullable Reason checkAttempt(LaneSend send, ProducerFlow.Progress progress, long now) {
+  @Nullable Reason updateProgressAndCheckExpiry(
+      LaneSend send, ProducerFlow.Progress progress, long nowNanos) {
     if (send.attemptStartNanos >= progress.oldestAttemptNanos()) {
       send.lastProgressNanos = Math.max(send.lastProgressNanos, progress.lastConfirmNanos());
     }
-    if (nanosUntilDeadline(send, now) < 0) {
+    if (nanosUntilDeadline(send, nowNanos) < 0) {
       return Reason.UNANSWERED;
     }
-    return now - send.lastProgressNanos > times.overdueAfterNanos() ? Reason.OVERDUE : null;
+    return nowNanos - send.lastProgressNanos > times.overdueAfterNanos() ? Reason.OVERDUE : null;
   }
 
   /** The time until the deadline ends an attempt in flight; the largest value if it never will. */
-  long nanosUntilDeadline(LaneSend send, long now) {
+  long nanosUntilDeadline(LaneSend send, long nowNanos) {
     boolean deadlineApplies =
         times.deadlineSetByUser() || send.lastProgressNanos == send.attemptStartNanos;
     return deadlineApplies
-        ? times.deadlineNanos() - (now - send.attempts.deadlineStartNanos())
+        ? times.deadlineNanos() - (nowNanos - send.attempts.deadlineStartNanos())
         : Long.MAX_VALUE;
   }
 }

@@ -40,7 +40,7 @@ public final class SendProgress {
       threads.runAfter(watermarkIntervals.intervalNanos(), this::sendDueWatermarks);
     }
     if (sentLogWriter != null) {
-      sentLogWriter.planWrite();
+      sentLogWriter.scheduleNextWrite();
     }
   }
 
@@ -53,26 +53,26 @@ public final class SendProgress {
   }
 
   /** Writes the last reports, once; waits at most this long for each. */
-  public void writeLastReports(Duration longest) {
+  public void writeLastReports(Duration timeout) {
     if (ended.getAndSet(true)) {
       return; // the producer's threads may have ended as well
     }
     if (watermarkIntervals.intervalNanos() > 0) {
-      sendLastWatermarks(longest);
+      sendLastWatermarks(timeout);
     }
     if (sentLogWriter != null) {
-      sentLogWriter.writeLast(longest);
+      sentLogWriter.writeLast(timeout);
     }
   }
 
-  private void sendLastWatermarks(Duration longest) {
+  private void sendLastWatermarks(Duration timeout) {
     CompletableFuture<?>[] last =
         topics
             .lanesInUse()
-            .map(lane -> lane.watermarks.sendLast(watermarkIntervals))
+            .map(lane -> lane.watermarks.sendFinalWatermark(watermarkIntervals))
             .toArray(CompletableFuture<?>[]::new);
     try {
-      threads.awaitResult(CompletableFuture.allOf(last), longest);
+      threads.awaitResult(CompletableFuture.allOf(last), timeout);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException late) {

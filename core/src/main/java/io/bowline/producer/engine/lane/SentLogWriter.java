@@ -32,7 +32,7 @@ final class SentLogWriter {
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /** The last number recorded for each lane; guarded by this. */
-  private final Map<LaneId, Long> lastWrittenByLane = new HashMap<>();
+  private final Map<LaneId, Long> lastLoggedNumberByLane = new HashMap<>();
 
   SentLogWriter(SentTo logSettings, TopicLanes topics) {
     this.logSettings = logSettings;
@@ -42,17 +42,17 @@ final class SentLogWriter {
     clock = topics.dispatcher.clock;
   }
 
-  void planWrite() {
+  void scheduleNextWrite() {
     threads.runAfter(
         SteadyClock.nanos(logSettings.writeInterval()),
-        () -> threads.lookupExecutor().execute(this::writeAndPlan));
+        () -> threads.lookupExecutor().execute(this::writeAndScheduleNext));
   }
 
-  private void writeAndPlan() {
+  private void writeAndScheduleNext() {
     try {
       writeProgress();
     } finally {
-      planWrite();
+      scheduleNextWrite();
     }
   }
 
@@ -66,7 +66,7 @@ final class SentLogWriter {
             lane -> {
               long number = lane.watermarks.resolvedUpTo();
               LaneId id = lane.watermarks.id;
-              if (number > lastWrittenByLane.getOrDefault(id, 0L)) {
+              if (number > lastLoggedNumberByLane.getOrDefault(id, 0L)) {
                 progress.put(id, number);
                 marks.add(new SentMark(chainOf(id), number, now));
               }
@@ -76,7 +76,7 @@ final class SentLogWriter {
     }
     try {
       logSettings.log().add(marks);
-      lastWrittenByLane.putAll(progress);
+      lastLoggedNumberByLane.putAll(progress);
     } catch (RuntimeException failure) {
       if (warningThrottle.allows("log")) {
         log.warn(
@@ -94,10 +94,10 @@ final class SentLogWriter {
   }
 
   /** Writes the last record; waits at most this long. */
-  void writeLast(Duration longest) {
+  void writeLast(Duration timeout) {
     try {
       threads.awaitResult(
-          CompletableFuture.runAsync(this::writeProgress, threads.lookupExecutor()), longest);
+          CompletableFuture.runAsync(this::writeProgress, threads.lookupExecutor()), timeout);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException late) {

@@ -26,11 +26,13 @@ final class Stamping {
   /**
    * The message as it is handed to the transport, at every attempt.
    *
-   * @param text a buffer for the header
+   * @param stampBuffer a buffer for the header
    */
-  Outgoing stampMessage(LaneSend send, LaneId laneId, StampText text) {
+  Outgoing stampMessage(LaneSend send, LaneId laneId, StampText stampBuffer) {
     Message message = send.message;
-    byte[] stamp = stampWriter.write(text, send.id, send.keyNumber, send.laneNumber, send.digest);
+    byte[] stamp =
+        stampWriter.write(
+            stampBuffer, send.id, send.keyNumber, send.stampedLaneNumber, send.digest);
     return new Outgoing(
         send.id,
         laneId.topic(),
@@ -42,9 +44,9 @@ final class Stamping {
   }
 
   /** The watermark as it is handed to the transport. */
-  Outgoing buildWatermark(LaneId laneId, Watermark mark) {
+  Outgoing buildWatermark(LaneId laneId, Watermark watermark) {
     String id = Long.toHexString(instance.epoch()) + "-w" + watermarkCount.incrementAndGet();
-    Map<String, String> headers = Map.of(Watermark.HEADER, mark.text());
+    Map<String, String> headers = Map.of(Watermark.HEADER, watermark.text());
     return new Outgoing(id, laneId.topic(), laneId.lane(), null, headers, NO_BODY);
   }
 }

@@ -34,7 +34,7 @@ public final class TopicLanes {
   private static final Logger log = LoggerFactory.getLogger(TopicLanes.class);
 
   /** After failures, the number of lanes is asked for again at most once in this time. */
-  private static final long RECOUNT_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long LANE_RECOUNT_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final Transport transport;
   final SendDispatcher dispatcher;
@@ -52,7 +52,7 @@ public final class TopicLanes {
   /** Topics whose lanes are being asked for again, or were a moment ago. */
   private final Set<String> recentlyRecountedTopics = ConcurrentHashMap.newKeySet();
 
-  private final AtomicBoolean checksPlanned = new AtomicBoolean();
+  private final AtomicBoolean growthCheckScheduled = new AtomicBoolean();
   private volatile boolean closed;
 
   public TopicLanes(
@@ -93,11 +93,11 @@ public final class TopicLanes {
    *
    * @throws TransportException if the number of lanes is unknown
    */
-  public void route(LaneSend send, Duration longest) throws InterruptedException {
-    awaitTopic(send.message.topic(), longest).routing().route(send);
+  public void awaitLookupAndRoute(LaneSend send, Duration timeout) throws InterruptedException {
+    awaitTopic(send.message.topic(), timeout).routing().route(send);
   }
 
-  private TopicRoute awaitTopic(String name, Duration longest) throws InterruptedException {
+  private TopicRoute awaitTopic(String name, Duration timeout) throws InterruptedException {
     CompletableFuture<TopicRoute> lookup = lookups.get(name);
     if (lookup == null) {
       lookup = lookups.computeIfAbsent(name, this::startLookup);
@@ -106,7 +106,7 @@ public final class TopicLanes {
       }
     }
     try {
-      return lookup.isDone() ? lookup.get() : threads.awaitResult(lookup, longest);
+      return lookup.isDone() ? lookup.get() : threads.awaitResult(lookup, timeout);
     } catch (ExecutionException failure) {
       lookups.remove(name, lookup);
       throw TransportException.of(failure);
@@ -119,7 +119,7 @@ public final class TopicLanes {
   }
 
   private CompletableFuture<TopicRoute> startLookup(String name) {
-    return CompletableFuture.supplyAsync(() -> lookUpTopic(name), threads.newTopicExecutor());
+    return CompletableFuture.supplyAsync(() -> lookUpTopic(name), threads.firstLookupExecutor());
   }
 
   private TopicRoute lookUpTopic(String name) {
@@ -130,8 +130,8 @@ public final class TopicLanes {
       topic.laneChangeLock.lock();
       try {
         if (routesByTopic.get(name) == topic) { // otherwise another lookup has failed meanwhile
-          laneCounts.prepareTopic(topic);
-          transport.capability(Growable.class).ifPresent(this::planChecks);
+          laneCounts.lookUpAndApplyLaneCount(topic);
+          transport.capability(Growable.class).ifPresent(this::scheduleGrowthCheck);
           return topic;
         }
       } finally {
@@ -144,7 +144,7 @@ public final class TopicLanes {
   }
 
   /** Later messages wait for a lookup that begins after this call, if topics can grow. */
-  public void lookUpAgain() {
+  public void invalidateLookups() {
     if (transport.capability(Growable.class).isPresent()) {
       lookups.clear();
     }
@@ -155,8 +155,8 @@ public final class TopicLanes {
     return Optional.ofNullable(routesByTopic.get(topic)).flatMap(route -> route.lastFailure(lane));
   }
 
-  private void planChecks(Growable broker) {
-    if (checksPlanned.compareAndSet(false, true)) {
+  private void scheduleGrowthCheck(Growable broker) {
+    if (growthCheckScheduled.compareAndSet(false, true)) {
       threads.runAfter(
           SteadyClock.nanos(broker.checkInterval()),
           () -> threads.lookupExecutor().execute(() -> checkTopicsForGrowth(broker)));
@@ -170,15 +170,15 @@ public final class TopicLanes {
           .forEach(
               topic -> runUnlessLookupRuns(topic, () -> laneCounts.moveIfGrown(broker, topic)));
     } finally {
-      checksPlanned.set(false);
-      planChecks(broker);
+      growthCheckScheduled.set(false);
+      scheduleGrowthCheck(broker);
     }
   }
 
   /** Asks again for the number of lanes, after a message could not be stored. */
-  private void recountLanes(String name) {
-    TopicRoute topic = routesByTopic.get(name);
-    if (topic == null || !recentlyRecountedTopics.add(name)) {
+  private void recountLanes(String topicName) {
+    TopicRoute topic = routesByTopic.get(topicName);
+    if (topic == null || !recentlyRecountedTopics.add(topicName)) {
       return;
     }
     threads
@@ -189,7 +189,7 @@ public final class TopicLanes {
                 runUnlessLookupRuns(topic, () -> laneCounts.shrinkIfRecreated(topic));
               } finally {
                 threads.scheduleRetry(
-                    RECOUNT_INTERVAL_NANOS, () -> recentlyRecountedTopics.remove(name));
+                    LANE_RECOUNT_INTERVAL_NANOS, () -> recentlyRecountedTopics.remove(topicName));
               }
             });
   }
@@ -214,12 +214,12 @@ public final class TopicLanes {
 
   /** Registers the gauges of the adaptive limit and of paused lanes. */
   public void registerGauges(SendMeters meters) {
-    meters.registerLimitGauges(dispatcher.flow::limitMessages, dispatcher.flow::limitBytes);
+    meters.registerAdaptiveLimitGauges(dispatcher.flow::limitMessages, dispatcher.flow::limitBytes);
     meters.registerPausedLanesGauge(
         () -> (double) lanesInUse().filter(LaneSender::isPaused).count());
   }
 
-  /** Fails everything that waits for an answer. */
+  /** Fails all pending lookups of topics, because the producer is closed. */
   public void close() {
     closed = true;
     lookups

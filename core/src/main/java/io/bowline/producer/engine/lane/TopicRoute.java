@@ -34,10 +34,10 @@ final class TopicRoute {
    */
   private final List<LaneSender> allLanes = new ArrayList<>();
 
-  private final List<LaneSend> heldSends = new ArrayList<>();
-  private boolean holding;
+  private final List<LaneSend> sendsAwaitingLaneChange = new ArrayList<>();
+  private boolean isBufferingSends;
   private OptionalLong grewAtNanos = OptionalLong.empty();
-  private volatile Routing routing = new Routing(this::holdOrReroute, List.of());
+  private volatile Routing routing = new Routing(this::bufferOrReroute, List.of());
 
   TopicRoute(String name, SendDispatcher dispatcher, KeyOptions keyOptions, KeyMemory memory) {
     this.memory = memory;
@@ -61,8 +61,8 @@ final class TopicRoute {
   }
 
   /** From now on, no lane accepts a message until {@link #resumeWithLaneCount}. */
-  synchronized void holdNewSends() {
-    holding = true;
+  synchronized void bufferNewSends() {
+    isBufferingSends = true;
     allLanes.forEach(lane -> lane.setRouting(null));
   }
 
@@ -78,9 +78,9 @@ final class TopicRoute {
   /**
    * Takes messages that their lane did not accept, since it is held or they were routed earlier.
    */
-  private synchronized void holdOrReroute(List<LaneSend> sends) {
-    if (holding) {
-      heldSends.addAll(sends);
+  private synchronized void bufferOrReroute(List<LaneSend> sends) {
+    if (isBufferingSends) {
+      sendsAwaitingLaneChange.addAll(sends);
     } else {
       sends.forEach(this::rerouteSend);
     }
@@ -92,24 +92,24 @@ final class TopicRoute {
    */
   synchronized void resumeWithLaneCount(int count) {
     if (count != laneCount()) {
-      addLanes(count);
+      addLanesUpTo(count);
       if (count > laneCount() && laneCount() > 0) {
-        moveKeys(count);
+        moveKeysToNewLanes(count);
         grewAtNanos = OptionalLong.of(dispatcher.clock.nanos());
       }
       routing.replaced = true;
-      routing = new Routing(this::holdOrReroute, allLanes.subList(0, count));
+      routing = new Routing(this::bufferOrReroute, allLanes.subList(0, count));
     }
-    holding = false;
+    isBufferingSends = false;
     try {
-      heldSends.forEach(this::rerouteSend);
+      sendsAwaitingLaneChange.forEach(this::rerouteSend);
     } finally {
-      heldSends.clear();
+      sendsAwaitingLaneChange.clear();
       routing.lanes.forEach(lane -> lane.setRouting(routing));
     }
   }
 
-  private void addLanes(int count) {
+  private void addLanesUpTo(int count) {
     while (allLanes.size() < count) {
       WindowShare share =
           allLanes.isEmpty()
@@ -119,28 +119,30 @@ final class TopicRoute {
       LaneSender lane =
           new LaneSender(id, dispatcher, new KeySendQueues(memory, keyOptions), share);
       allLanes.add(lane);
-      memory.addLane(lane::forgetSomeKeys);
+      memory.registerLaneEvictor(lane::tryEvictIdleKeys);
     }
     allLanes.forEach(lane -> lane.share.setTopicLaneCount(count));
   }
 
   /** If the numbers of a key started again in its new lane, a version guard would discard them. */
-  private void moveKeys(int count) {
-    KeySendQueues.Moving moving = new KeySendQueues.Moving(count);
+  private void moveKeysToNewLanes(int newLaneCount) {
+    KeySendQueues.Moving moving = new KeySendQueues.Moving(newLaneCount);
     for (int lane = 0; lane < allLanes.size(); lane++) {
       int number = lane;
-      allLanes.get(lane).updateKeys(queues -> queues.moveOutKeysOfOtherLanes(number, moving));
+      allLanes
+          .get(lane)
+          .updateKeyQueuesLocked(queues -> queues.moveOutKeysOfOtherLanes(number, moving));
     }
-    for (int lane = 0; lane < count; lane++) {
+    for (int lane = 0; lane < newLaneCount; lane++) {
       int number = lane;
-      allLanes.get(lane).updateKeys(queues -> queues.moveInOwnKeys(number, moving));
+      allLanes.get(lane).updateKeyQueuesLocked(queues -> queues.moveInOwnKeys(number, moving));
     }
   }
 
   private void rerouteSend(LaneSend send) {
     LaneSender to = routing.chooseLane(send);
     send.lane().transferSend(send, to);
-    to.acceptDiverted(send);
+    to.acceptRerouted(send);
   }
 
   /** The last failure since the last confirm in a lane; in any, if the lane is negative. */

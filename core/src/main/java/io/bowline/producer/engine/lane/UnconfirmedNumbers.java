@@ -8,28 +8,28 @@ import org.jspecify.annotations.Nullable;
  * The numbers of a lane that have no outcome, each with its message. Brokers nearly always confirm
  * in order; then a client's thread only increments a counter, and the next thread with the lock
  * updates the key. So the state of keys stays in the cache of the sending threads. Guarded by the
- * lock of its lane, except {@link #tryEndFirst}.
+ * lock of its lane, except {@link #resolveIfOldest}.
  */
 final class UnconfirmedNumbers {
   private static final int INITIAL_CAPACITY = 64;
 
   /** Marks a number that ended out of order and needs no more steps. */
-  private static final Object ENDED_MARKER = new Object();
+  private static final Object RESOLVED_OUT_OF_ORDER = new Object();
 
   /** All numbers up to this one have their outcome. */
-  private final AtomicLong endedUpTo = new AtomicLong();
+  private final AtomicLong resolvedUpTo = new AtomicLong();
 
   /** The queues of the keys have recorded the confirms of all numbers up to this one. */
-  private long appliedUpTo;
+  private long confirmsAppliedUpTo;
 
   /** The last number that was assigned. */
   private long lastAssigned;
 
   /**
-   * By number, in a ring: the queue of the key, null for none, {@link #ENDED_MARKER}, or the send
-   * itself if its confirm needs more than the usual steps.
+   * By number, in a ring: the queue of the key, null for none, {@link #RESOLVED_OUT_OF_ORDER}, or
+   * the send itself if its confirm needs more than the usual steps.
    */
-  private @Nullable Object[] ownersByNumber = new Object[INITIAL_CAPACITY];
+  private @Nullable Object[] queueOrSendByNumber = new Object[INITIAL_CAPACITY];
 
   /** By number, in the same ring: the number within the key. */
   private long[] keyNumbers = new long[INITIAL_CAPACITY];
@@ -37,61 +37,67 @@ final class UnconfirmedNumbers {
   /** Applies confirms, in the order of the numbers. */
   interface Settling {
     /** An ordinary message of this key was confirmed. */
-    void settleOrdinary(KeySendQueue queue, long keyNumber);
+    void applyConfirmToKeyQueue(KeySendQueue queue, long keyNumber);
 
     /** A message was confirmed that failed before, or whose header names other numbers. */
-    void settleSpecial(LaneSend send);
+    void applyConfirmToSend(LaneSend send);
   }
 
   /** Adds the next number. */
-  void add(long number, LaneSend send, boolean namesOthers) {
-    if (number - appliedUpTo > ownersByNumber.length) {
+  void add(long number, LaneSend send, boolean announcesVoidsOrStart) {
+    if (number - confirmsAppliedUpTo > queueOrSendByNumber.length) {
       growRing(number);
     }
     lastAssigned = number;
     int at = indexOf(number);
     boolean usual = send.keyNumber == null || (send.keyNumber.voided() == 0 && !send.isResend);
-    ownersByNumber[at] = usual && !namesOthers ? send.queue : send;
+    queueOrSendByNumber[at] = usual && !announcesVoidsOrStart ? send.queue : send;
     keyNumbers[at] = send.keySequence;
   }
 
   private void growRing(long number) {
-    @Nullable Object[] before = ownersByNumber;
+    @Nullable Object[] before = queueOrSendByNumber;
     long[] numbersBefore = keyNumbers;
-    ownersByNumber = new Object[2 * before.length];
+    queueOrSendByNumber = new Object[2 * before.length];
     keyNumbers = new long[2 * before.length];
-    for (long each = appliedUpTo + 1; each < number; each++) {
+    for (long each = confirmsAppliedUpTo + 1; each < number; each++) {
       int from = (int) each & (before.length - 1);
-      ownersByNumber[indexOf(each)] = before[from];
+      queueOrSendByNumber[indexOf(each)] = before[from];
       keyNumbers[indexOf(each)] = numbersBefore[from];
     }
   }
 
   private int indexOf(long number) {
-    return (int) number & (ownersByNumber.length - 1);
+    return (int) number & (queueOrSendByNumber.length - 1);
   }
 
   /** The first number without an outcome, or the next one to be assigned. */
   long firstWithoutOutcome() {
-    return endedUpTo.get() + 1;
+    return resolvedUpTo.get() + 1;
   }
 
-  /** Ends the first number without an outcome; false if this is another one. */
-  boolean tryEndFirst(long number) {
-    return number != 0 && endedUpTo.compareAndSet(number - 1, number);
+  /**
+   * Records the outcome of this sequence number if it is the lowest without one, and returns
+   * whether it was.
+   */
+  boolean resolveIfOldest(long number) {
+    return number != 0 && resolvedUpTo.compareAndSet(number - 1, number);
   }
 
-  /** Ends any number; nothing more is applied for it. */
-  void endNumber(long number) {
-    ownersByNumber[indexOf(number)] = ENDED_MARKER;
-    skipEndedNumbers();
+  /**
+   * Records that this sequence number has its outcome, in any order. No confirm is applied for it
+   * later.
+   */
+  void resolveNumber(long number) {
+    queueOrSendByNumber[indexOf(number)] = RESOLVED_OUT_OF_ORDER;
+    advancePastResolvedNumbers();
   }
 
-  private void skipEndedNumbers() {
-    long next = endedUpTo.get() + 1;
+  private void advancePastResolvedNumbers() {
+    long next = resolvedUpTo.get() + 1;
     while (next <= lastAssigned
-        && ownersByNumber[indexOf(next)] == ENDED_MARKER
-        && endedUpTo.compareAndSet(next - 1, next)) {
+        && queueOrSendByNumber[indexOf(next)] == RESOLVED_OUT_OF_ORDER
+        && resolvedUpTo.compareAndSet(next - 1, next)) {
       next++;
     }
   }
@@ -103,38 +109,41 @@ final class UnconfirmedNumbers {
 
   /** The last number will be assigned again. */
   void takeBackLastNumber() {
-    ownersByNumber[indexOf(lastAssigned--)] = null;
+    queueOrSendByNumber[indexOf(lastAssigned--)] = null;
   }
 
-  boolean hasEnded(long number) {
-    return number <= endedUpTo.get();
+  boolean isResolved(long number) {
+    return number <= resolvedUpTo.get();
   }
 
-  /** The confirm of this number needs more than the usual steps. */
-  void markSpecial(long number, LaneSend send) {
-    ownersByNumber[indexOf(number)] = send;
+  /**
+   * Keeps the send under its number, so that its confirm updates the send itself and not only its
+   * key's queue.
+   */
+  void keepSendForConfirm(long number, LaneSend send) {
+    queueOrSendByNumber[indexOf(number)] = send;
   }
 
-  boolean isSettled(long number) {
-    return number <= appliedUpTo;
+  boolean isConfirmApplied(long number) {
+    return number <= confirmsAppliedUpTo;
   }
 
   /** Whether confirms have arrived that are not applied. */
   boolean hasUnappliedConfirms() {
-    return appliedUpTo < endedUpTo.get();
+    return confirmsAppliedUpTo < resolvedUpTo.get();
   }
 
-  void applyConfirms(Settling to) {
+  void applyConfirms(Settling confirmTarget) {
     while (hasUnappliedConfirms()) {
-      int at = indexOf(++appliedUpTo);
-      Object owner = ownersByNumber[at];
-      ownersByNumber[at] = null;
+      int at = indexOf(++confirmsAppliedUpTo);
+      Object owner = queueOrSendByNumber[at];
+      queueOrSendByNumber[at] = null;
       if (owner instanceof KeySendQueue queue) {
-        to.settleOrdinary(queue, keyNumbers[at]);
+        confirmTarget.applyConfirmToKeyQueue(queue, keyNumbers[at]);
       } else if (owner instanceof LaneSend send) {
-        to.settleSpecial(send);
+        confirmTarget.applyConfirmToSend(send);
       }
-      skipEndedNumbers();
+      advancePastResolvedNumbers();
     }
   }
 }

@@ -51,9 +51,9 @@ final class WaitQueue {
   }
 
   /** Removes these entries and returns them, the oldest first. */
-  List<LaneSend> remove(Predicate<LaneSend> which) {
+  List<LaneSend> remove(Predicate<LaneSend> shouldRemove) {
     List<LaneSend> removed = new ArrayList<>();
-    entries.removeIf(send -> which.test(send) && removed.add(updateCounts(send, false)));
+    entries.removeIf(send -> shouldRemove.test(send) && removed.add(updateCounts(send, false)));
     removed.sort(OLDEST_FIRST);
     return removed;
   }

@@ -8,8 +8,8 @@ import io.bowline.message.LaneNumber;
  * one at a time. Guarded by the lock of its lane. Pure.
  */
 final class WatermarkSchedule {
-  /** Without new messages, a lane is marked after this many intervals. */
-  static final int IDLE_INTERVALS = 3;
+  /** Without new messages, a lane gets a watermark after this many intervals. */
+  static final int INTERVALS_BETWEEN_IDLE_WATERMARKS = 3;
 
   /** The last number that a stored watermark covers. */
   private long lastAnnouncedNumber = -1;
@@ -19,23 +19,28 @@ final class WatermarkSchedule {
   private long handedOverAtNanos;
 
   /** Whether to hand over this watermark now; if so, it is in flight. */
-  boolean beginIfDue(LaneNumber mark, Pace pace, long now) {
-    boolean waits = inFlight && now - handedOverAtNanos < pace.overdueAfterNanos;
+  boolean beginIfDue(LaneNumber watermark, Pace pace, long nowNanos) {
+    boolean waits = inFlight && nowNanos - handedOverAtNanos < pace.overdueAfterNanos;
     boolean progress =
-        mark.promised() != lastAnnouncedNumber || mark.opens() > 0 || !mark.voided().isEmpty();
-    boolean due = progress || now - announcedAtNanos >= IDLE_INTERVALS * pace.intervalNanos;
+        watermark.promised() != lastAnnouncedNumber
+            || watermark.opens() > 0
+            || !watermark.voided().isEmpty();
+    boolean due =
+        progress
+            || nowNanos - announcedAtNanos
+                >= INTERVALS_BETWEEN_IDLE_WATERMARKS * pace.intervalNanos;
     if (waits || !due) {
       return false;
     }
     inFlight = true;
-    handedOverAtNanos = now;
+    handedOverAtNanos = nowNanos;
     return true;
   }
 
   /** Records that the broker has stored the watermark. */
-  void recordConfirm(LaneNumber mark) {
+  void recordConfirm(LaneNumber watermark) {
     inFlight = false;
-    lastAnnouncedNumber = mark.promised();
+    lastAnnouncedNumber = watermark.promised();
     announcedAtNanos = handedOverAtNanos;
   }
 
@@ -55,7 +60,7 @@ final class WatermarkSchedule {
   record Pace(long intervalNanos, long overdueAfterNanos) {
     /** The longest from one watermark of a lane to the next, in milliseconds, at least 1. */
     long maxIntervalMillis() {
-      return Math.max(1, IDLE_INTERVALS * intervalNanos / 1_000_000);
+      return Math.max(1, INTERVALS_BETWEEN_IDLE_WATERMARKS * intervalNanos / 1_000_000);
     }
   }
 }

@@ -13,12 +13,12 @@ import java.util.function.LongSupplier;
 
 /**
  * The metrics of a producer; names and tags are in {@code docs/reference/metrics.md}. Without a
- * registry each call only reads a field. The first {@value #MAX_TOPICS} topics have their own tag,
- * further ones share {@value #OTHER_TOPICS_TAG}. Thread-safe.
+ * registry each call only reads a field. The first {@value #MAX_TAGGED_TOPICS} topics have their
+ * own tag, further ones share {@value #OTHER_TOPICS_TAG}. Thread-safe.
  */
 public final class SendMeters implements AutoCloseable {
   /** The most topics of a producer with a tag of their own. */
-  static final int MAX_TOPICS = 256;
+  static final int MAX_TAGGED_TOPICS = 256;
 
   /** The tag of all further topics. */
   static final String OTHER_TOPICS_TAG = "(other)";
@@ -62,7 +62,7 @@ public final class SendMeters implements AutoCloseable {
   }
 
   /** Registers gauges for the adaptive limit. */
-  public void registerLimitGauges(DoubleSupplier messages, DoubleSupplier bytes) {
+  public void registerAdaptiveLimitGauges(DoubleSupplier messages, DoubleSupplier bytes) {
     String what = "The adaptive limit of what is handed to the broker's client";
     registerGauge("bowline.producer.limit.messages", "messages", what, messages);
     registerGauge("bowline.producer.limit.bytes", "bytes", what, bytes);
@@ -81,8 +81,8 @@ public final class SendMeters implements AutoCloseable {
         MeterSet.gaugeId("bowline.producer.purge.lag", "seconds", what, tags), seconds);
   }
 
-  private void registerGauge(String name, String unit, String what, DoubleSupplier value) {
-    meters.addGauge(MeterSet.gaugeId(name, unit, what, tags), value);
+  private void registerGauge(String name, String unit, String description, DoubleSupplier value) {
+    meters.addSumGauge(MeterSet.gaugeId(name, unit, description, tags), value);
   }
 
   /** Records how long a send waited for room or for a blocked broker. */
@@ -101,7 +101,7 @@ public final class SendMeters implements AutoCloseable {
 
   private synchronized TopicMeters registerTopic(String topic) {
     String name =
-        metersByTopic.containsKey(topic) || metersByTopic.size() < MAX_TOPICS
+        metersByTopic.containsKey(topic) || metersByTopic.size() < MAX_TAGGED_TOPICS
             ? topic
             : OTHER_TOPICS_TAG;
     return metersByTopic.computeIfAbsent(

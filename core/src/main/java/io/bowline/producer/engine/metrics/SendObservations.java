@@ -44,7 +44,7 @@ public final class SendObservations {
   }
 
   public SendObservations(Telemetry telemetry, SendContext.Sender sender) {
-    this.registry = telemetry.observations().orElse(Watched.FALLBACK_REGISTRY);
+    this.registry = telemetry.observations().orElse(Watched.AGENT_FALLBACK_REGISTRY);
     this.sender = sender;
     this.telemetry = telemetry;
     ObservationTimers all = telemetry.timers();
@@ -62,12 +62,12 @@ public final class SendObservations {
   }
 
   /** Whether sends have real observations, which may add headers to their messages. */
-  public boolean hasRealObservations() {
+  public boolean usesObservationRegistry() {
     return registry != null && telemetry.timers() == null;
   }
 
   /** Starts the timers that replace the observation of a send; null if there are none. */
-  public @Nullable SendObservation beginTimed(Message message) {
+  public @Nullable SendObservation startTimersOnly(Message message) {
     ObservationTimers.Sample sample = timers == null ? null : timers.start(message.topic());
     return sample == null ? null : new TimedSend(message, sample);
   }

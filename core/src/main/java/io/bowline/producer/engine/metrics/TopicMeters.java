@@ -19,8 +19,8 @@ public final class TopicMeters {
   private final Timer unknownSends;
   private final Counter retries;
   private final Counter reorderedMessages;
-  private final Counter keyWaits;
-  private final Counter unprotectedMoves;
+  private final Counter waitsBehindSameKey;
+  private final Counter laneChangesRiskingOrder;
 
   TopicMeters(MeterSet meters, Tags tags) {
     confirmedSends = sendTimer(meters, tags, Outcome.CONFIRMED);
@@ -30,12 +30,12 @@ public final class TopicMeters {
     reorderedMessages =
         meters.counter(
             "bowline.producer.reordered", "Messages confirmed after later ones of their key", tags);
-    keyWaits =
+    waitsBehindSameKey =
         meters.counter(
             "bowline.producer.key.waits",
             "Messages that waited for the previous one of their key",
             tags);
-    unprotectedMoves =
+    laneChangesRiskingOrder =
         meters.counter(
             "bowline.producer.unprotected.moves",
             "Changes to more lanes that did not protect the order of keys",
@@ -53,14 +53,14 @@ public final class TopicMeters {
   }
 
   /** A send ended this long after its call. */
-  public void recordSend(Outcome outcome, long nanos) {
+  public void recordSend(Outcome outcome, long durationNanos) {
     Timer timer =
         switch (outcome) {
           case CONFIRMED -> confirmedSends;
           case REJECTED -> rejectedSends;
           case UNKNOWN -> unknownSends;
         };
-    timer.record(nanos, TimeUnit.NANOSECONDS);
+    timer.record(durationNanos, TimeUnit.NANOSECONDS);
   }
 
   public void countRetry() {
@@ -73,12 +73,12 @@ public final class TopicMeters {
   }
 
   /** The producer has changed to more lanes without protecting the order of keys. */
-  public void countUnprotectedMove() {
-    unprotectedMoves.increment();
+  public void countLaneChangeRiskingOrder() {
+    laneChangesRiskingOrder.increment();
   }
 
   /** A message waited for the outcome of the previous one of its key. */
   public void countWaitForKey() {
-    keyWaits.increment();
+    waitsBehindSameKey.increment();
   }
 }

@@ -33,11 +33,11 @@ public class PendingSend implements SendWindow.Entrant {
    * The bytes of the message's body. They are kept here because reading them from the message would
    * cost the thread that ends the send a cache miss.
    */
-  public final int size;
+  public final int bodyBytes;
 
   /**
-   * The message's place in a run; null unless it is part of one. Written before it enters the
-   * window.
+   * The message's place in a run, which is several messages of one key that a relay has in flight
+   * together; null unless it is part of one. Written before it enters the window.
    */
   public @Nullable RunPlace placeInRun;
 
@@ -70,7 +70,7 @@ public class PendingSend implements SendWindow.Entrant {
   /** Whether this send is in flight. Written by {@link UnresolvedSends}, as is the next field. */
   public volatile boolean unresolved;
 
-  int slotIndex;
+  int indexInUnresolvedSends;
 
   /**
    * The receipt of a confirmed send. It is written once, by the thread that removed the send from
@@ -97,7 +97,7 @@ public class PendingSend implements SendWindow.Entrant {
     this.key = message.key().orElse(null);
     this.id = id;
     this.attempts = attempts;
-    this.size = message.body().length;
+    this.bodyBytes = message.body().length;
   }
 
   /** The share of the window in which this send has, or asks for, its place. */
@@ -108,7 +108,7 @@ public class PendingSend implements SendWindow.Entrant {
 
   @Override
   public int size() {
-    return size;
+    return bodyBytes;
   }
 
   /** The future of a send that is in no batch. */
@@ -124,7 +124,7 @@ public class PendingSend implements SendWindow.Entrant {
   /**
    * Counts an ended send in its batch if it needs no {@link #complete}, and returns whether it did.
    */
-  boolean tryEndInBatch() {
+  boolean tryCountAsEndedInBatch() {
     return batch != null && observation == null && batch.countEndedUnlessLast();
   }
 
@@ -140,8 +140,8 @@ public class PendingSend implements SendWindow.Entrant {
   }
 
   /** Sets the observation. This must happen before the send is shared with other threads. */
-  public void setObservation(@Nullable SendObservation by) {
-    observation = by;
+  public void setObservation(@Nullable SendObservation sendObservation) {
+    observation = sendObservation;
   }
 
   /** Reports a retry to the observation. */
@@ -190,15 +190,15 @@ public class PendingSend implements SendWindow.Entrant {
     }
   }
 
-  private void completeFuture(SendFuture own) {
+  private void completeFuture(SendFuture sendFuture) {
     Receipt stored = receipt;
     SendException why = failure;
     if (stored != null) {
-      own.complete(stored);
+      sendFuture.complete(stored);
     } else if (why != null) {
-      own.completeExceptionally(why);
+      sendFuture.completeExceptionally(why);
     }
-    own.forgetSend();
+    sendFuture.forgetSend();
   }
 
   /** The exception for the caller: what was tried, what was seen and what to do. */
@@ -243,9 +243,9 @@ public class PendingSend implements SendWindow.Entrant {
     return isWithdrawn() || (placeInRun != null && placeInRun.isCancelled());
   }
 
-  public void cancelRestOfRun() {
+  public void cancelLaterSendsOfRun() {
     if (placeInRun != null) {
-      placeInRun.cancelRestOfRun();
+      placeInRun.cancelLaterSendsOfRun();
     }
   }
 }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param windowBytesSetByUser false if the window may have fewer bytes, to fit the heap
  * @param deadlineSetByUser whether the user set the deadline
  * @param order how the messages of one key keep their order
- * @param watermarkInterval how often lanes are marked; zero for never
+ * @param watermarkInterval how often lanes get watermarks; zero for never
  * @param sentLogSettings where it is recorded how much was sent; null for nowhere
  * @param sequences assigns the numbers of keys; null if no store is asked for them
  * @param messagesComeNumbered whether each message comes with the number of its key, as from an

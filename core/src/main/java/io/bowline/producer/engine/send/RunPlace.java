@@ -30,7 +30,7 @@ public final class RunPlace {
   }
 
   /** This message will not be confirmed, so later ones must not be sent. */
-  public void cancelRestOfRun() {
+  public void cancelLaterSendsOfRun() {
     firstFailedIndex.accumulateAndGet(index, Math::min);
   }
 

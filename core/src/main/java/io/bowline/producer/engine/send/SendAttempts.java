@@ -72,13 +72,13 @@ public final class SendAttempts {
   }
 
   /** Measures the message's deadline from this time on. */
-  public void startDeadlineAt(long now) {
-    deadlineStartNanos = now;
+  public void startDeadlineAt(long nowNanos) {
+    deadlineStartNanos = nowNanos;
   }
 
   /** Whether a retry may start now. */
-  public boolean mayTry(long now) {
-    return now - deadlineStartNanos <= lastAttemptWithinNanos;
+  public boolean hasTimeForRetry(long nowNanos) {
+    return nowNanos - deadlineStartNanos <= lastAttemptWithinNanos;
   }
 
   /** Counts an attempt that starts; returns its number. */
@@ -93,7 +93,7 @@ public final class SendAttempts {
   }
 
   /** Decides what follows a failed attempt. */
-  public Next decideAfterFailure(Verdict verdict, long now, RandomGenerator random) {
+  public Next decideAfterFailure(Verdict verdict, long nowNanos, RandomGenerator random) {
     maybeStored |= verdict == Verdict.UNKNOWN;
     if (verdict == Verdict.REFUSED) {
       return new Next.GiveUp(outcomeIfGivenUp(), Reason.REFUSED);
@@ -102,7 +102,7 @@ public final class SendAttempts {
       return new Next.GiveUp(outcomeIfGivenUp(), Reason.ATTEMPTS);
     }
     long delay = retry.delayAfter(attempts, random).toNanos();
-    if (!mayTry(now + delay)) {
+    if (!hasTimeForRetry(nowNanos + delay)) {
       return new Next.GiveUp(outcomeIfGivenUp(), Reason.DEADLINE);
     }
     return new Next.TryAgain(delay);

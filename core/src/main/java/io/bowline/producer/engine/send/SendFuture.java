@@ -24,7 +24,7 @@ public final class SendFuture extends CompletableFuture<Receipt> {
   private static final VarHandle WAITER_HANDLE = waiterHandle();
 
   /** How often a waiting thread checks for a completion that it missed, in nanoseconds: 1 s. */
-  private static final long CHECK_INTERVAL_NANOS = 1_000_000_000L;
+  private static final long MISSED_WAKE_UP_CHECK_NANOS = 1_000_000_000L;
 
   /**
    * The send of this future. It is null after completion, so that a future that is kept does not
@@ -71,7 +71,7 @@ public final class SendFuture extends CompletableFuture<Receipt> {
    * Whether a thread waits for this future and nothing depends on it: then {@link #wakeWaiter} may
    * leave the completion to that thread.
    */
-  boolean isAwaitedAlone() {
+  boolean hasWaiterAndNoDependents() {
     return waiter != null && getNumberOfDependents() == 0;
   }
 
@@ -111,7 +111,7 @@ public final class SendFuture extends CompletableFuture<Receipt> {
    * Parks the thread so that the client's thread can wake it directly. Returns early if another
    * thread already waits like this, or on an interrupt; the caller then waits in the ordinary way.
    */
-  private void awaitDirectWakeUp(long nanos) {
+  private void awaitDirectWakeUp(long timeoutNanos) {
     Thread me = Thread.currentThread();
     PendingSend waitsFor = send;
     // A fork-join pool replaces blocked threads, but only if they wait in the ordinary way.
@@ -120,10 +120,10 @@ public final class SendFuture extends CompletableFuture<Receipt> {
       return;
     }
     long start = System.nanoTime();
-    long left = nanos;
+    long left = timeoutNanos;
     while (!sendHasEnded && !isDone() && left > 0 && !me.isInterrupted()) {
-      LockSupport.parkNanos(this, Math.min(left, CHECK_INTERVAL_NANOS));
-      left = nanos - (System.nanoTime() - start);
+      LockSupport.parkNanos(this, Math.min(left, MISSED_WAKE_UP_CHECK_NANOS));
+      left = timeoutNanos - (System.nanoTime() - start);
     }
     waiter = null; // before reading sendHasEnded: the other side uses the opposite order
     if (sendHasEnded) {

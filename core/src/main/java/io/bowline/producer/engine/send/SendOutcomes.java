@@ -49,7 +49,7 @@ public final class SendOutcomes<S extends PendingSend> {
 
   /** Rejects a send that had no place in the window, on the caller's thread. */
   public void rejectBeforeAdmission(S send, String why, @Nullable Throwable cause) {
-    send.cancelRestOfRun();
+    send.cancelLaterSendsOfRun();
     rejectedCount.increment();
     send.failure = send.createFailure(Outcome.REJECTED, why, cause);
     recordSendDuration(send, Outcome.REJECTED);
@@ -76,7 +76,7 @@ public final class SendOutcomes<S extends PendingSend> {
    * @param failure is called when the lane can no longer start an attempt
    */
   public void endAsFailed(S send, Supplier<SendException> failure) {
-    send.cancelRestOfRun();
+    send.cancelLaterSendsOfRun();
     if (unresolvedSends.remove(send)) {
       SendException why = failure.get();
       send.failure = why;
@@ -87,11 +87,12 @@ public final class SendOutcomes<S extends PendingSend> {
 
   private void releaseAndComplete(S send, Outcome outcome) {
     recordSendDuration(send, outcome);
-    SendFuture awaited = send.future != null && send.future.isAwaitedAlone() ? send.future : null;
-    if (awaited == null && !send.tryEndInBatch()) {
+    SendFuture awaited =
+        send.future != null && send.future.hasWaiterAndNoDependents() ? send.future : null;
+    if (awaited == null && !send.tryCountAsEndedInBatch()) {
       completions.add(send);
     }
-    window.leave(send.share(), send.size, send.usesWindowReserve);
+    window.leave(send.share(), send.bodyBytes, send.usesWindowReserve);
     if (awaited != null && !awaited.wakeWaiter()) { // the waiting thread timed out
       completions.add(send);
     }
@@ -121,8 +122,8 @@ public final class SendOutcomes<S extends PendingSend> {
   }
 
   /** Counts a change to more lanes that did not protect the order of keys. */
-  public void countUnprotectedMove(String topic) {
-    meters.metersOfTopic(topic).countUnprotectedMove();
+  public void countLaneChangeRiskingOrder(String topic) {
+    meters.metersOfTopic(topic).countLaneChangeRiskingOrder();
   }
 
   /** The sends that are in flight now. */
@@ -130,7 +131,8 @@ public final class SendOutcomes<S extends PendingSend> {
     return unresolvedSends.list();
   }
 
-  public SendReport report(List<SendResult> closing) {
-    return new SendReport(confirmedCount.sum(), rejectedCount.sum(), unknownCount.sum(), closing);
+  public SendReport report(List<SendResult> resultsDuringClose) {
+    return new SendReport(
+        confirmedCount.sum(), rejectedCount.sum(), unknownCount.sum(), resultsDuringClose);
   }
 }

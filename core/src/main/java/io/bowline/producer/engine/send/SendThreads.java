@@ -26,7 +26,7 @@ public final class SendThreads {
   private static final int LOOKUP_THREADS = 4;
 
   /** So many lookups of new topics may hang before another one has to wait. */
-  private static final int NEW_TOPIC_THREADS = 64;
+  private static final int FIRST_LOOKUP_THREADS = 64;
 
   /** The idle time that ends a lookup thread, so that periodic lookups do not keep one for ever. */
   private static final long LOOKUP_IDLE_MILLIS = 200;
@@ -36,7 +36,7 @@ public final class SendThreads {
   private final BatchingExecutor<Runnable> progressTasks;
   private final ExecutorService completionExecutor;
   private final ThreadPoolExecutor lookupExecutor;
-  private final ExecutorService newTopicExecutor;
+  private final ExecutorService firstLookupExecutor;
   private final ScheduledExecutorService timer;
   private final Set<Waiting> scheduledRetries = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Thread callbackThread;
@@ -52,7 +52,7 @@ public final class SendThreads {
             (late, pool) -> newCallbackThread(late, source).start());
     lookupExecutor = newPool(LOOKUP_THREADS, "bowline-lookup-" + source);
     lookupExecutor.setKeepAliveTime(LOOKUP_IDLE_MILLIS, TimeUnit.MILLISECONDS);
-    newTopicExecutor = newPool(NEW_TOPIC_THREADS, "bowline-lookup-" + source);
+    firstLookupExecutor = newPool(FIRST_LOOKUP_THREADS, "bowline-lookup-" + source);
     timer = machine.timer(task -> newDaemonThread(task, "bowline-timer-" + source), false);
   }
 
@@ -86,15 +86,15 @@ public final class SendThreads {
     return task -> completionExecutor.execute(TracingAgent.detached(task));
   }
 
-  public void runAfter(long nanos, Runnable task) {
-    var unused = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
+  public void runAfter(long delayNanos, Runnable task) {
+    var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   /** Runs a retry after this delay, or earlier by {@link #runRetriesNow}. */
-  public void scheduleRetry(long nanos, Runnable task) {
+  public void scheduleRetry(long delayNanos, Runnable task) {
     Waiting one = new Waiting(task);
     scheduledRetries.add(one);
-    runAfter(nanos, one);
+    runAfter(delayNanos, one);
   }
 
   /** Runs all waiting retries now. */
@@ -119,8 +119,8 @@ public final class SendThreads {
   }
 
   /** Runs the first lookups of topics, for which callers wait. */
-  public Executor newTopicExecutor() {
-    return newTopicExecutor;
+  public Executor firstLookupExecutor() {
+    return firstLookupExecutor;
   }
 
   /** Runs calls that may block, other than the first lookups of topics. */
@@ -129,31 +129,31 @@ public final class SendThreads {
   }
 
   /** Waits for the result of a lookup. */
-  public <T> T awaitResult(CompletableFuture<T> lookup, Duration longest)
+  public <T> T awaitResult(CompletableFuture<T> lookup, Duration timeout)
       throws InterruptedException, ExecutionException, TimeoutException {
-    return machine.get(lookup, longest);
+    return machine.get(lookup, timeout);
   }
 
   /** Ends the threads after all futures are complete; false if that was done before. */
-  public boolean close(long longestNanos) {
+  public boolean close(long timeoutNanos) {
     if (timer.isShutdown()) {
       return false;
     }
     timer.shutdownNow();
     lookupExecutor.shutdown();
-    newTopicExecutor.shutdown();
+    firstLookupExecutor.shutdown();
     progressExecutor.shutdown();
-    awaitTermination(progressExecutor, longestNanos);
+    awaitTermination(progressExecutor, timeoutNanos);
     completionExecutor.shutdown();
     if (Thread.currentThread() != callbackThread) {
-      awaitTermination(completionExecutor, longestNanos);
+      awaitTermination(completionExecutor, timeoutNanos);
     }
     return true;
   }
 
-  private static void awaitTermination(ExecutorService pool, long longestNanos) {
+  private static void awaitTermination(ExecutorService pool, long timeoutNanos) {
     try {
-      if (!pool.awaitTermination(longestNanos, TimeUnit.NANOSECONDS)) {
+      if (!pool.awaitTermination(timeoutNanos, TimeUnit.NANOSECONDS)) {
         log.warn("Tasks of {} are still running after the closing", pool);
       }
     } catch (InterruptedException interrupted) {

@@ -19,8 +19,8 @@ final class UnresolvedSends<S extends PendingSend> {
   private int nextSlotHint;
 
   /** Creates slots for at most this many sends. */
-  UnresolvedSends(int most) {
-    int length = Integer.highestOneBit(most + most / 4) * 2;
+  UnresolvedSends(int maxSends) {
+    int length = Integer.highestOneBit(maxSends + maxSends / 4) * 2;
     slots = new AtomicReferenceArray<>(length);
     mask = length - 1;
   }
@@ -38,13 +38,14 @@ final class UnresolvedSends<S extends PendingSend> {
     if (slots.get(index) != null) {
       return false;
     }
-    send.slotIndex = index;
+    send.indexInUnresolvedSends = index;
     return slots.compareAndSet(index, null, send);
   }
 
   /** Removes a send; false if another thread has done so. */
   boolean remove(S send) {
-    boolean removed = send.unresolved && slots.compareAndSet(send.slotIndex, send, null);
+    boolean removed =
+        send.unresolved && slots.compareAndSet(send.indexInUnresolvedSends, send, null);
     if (removed) {
       send.unresolved = false;
     }

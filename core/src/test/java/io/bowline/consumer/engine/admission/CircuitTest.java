@@ -67,17 +67,17 @@ class CircuitTest {
     opens(0);
     assertEquals(1, circuit.nanosUntilNextCall(SECOND - 1, true));
     assertEquals(0, circuit.nanosUntilNextCall(SECOND, true));
-    assertTrue(circuit.beginCall(true));
+    assertTrue(circuit.beginProbeIfOpen(true));
     assertEquals(Circuit.UNKNOWN_WAIT, circuit.nanosUntilNextCall(100 * SECOND, true));
   }
 
   @Test
   void aSuccessfulProbeClosesTheCircuitAndResetsTheWaits() {
     opens(0);
-    assertTrue(circuit.beginCall(true));
+    assertTrue(circuit.beginProbeIfOpen(true));
     circuit.onCallSucceeded(true, 0);
     assertTrue(circuit.isClosedWithoutFailures());
-    assertFalse(circuit.beginCall(true));
+    assertFalse(circuit.beginProbeIfOpen(true));
     opens(0);
     assertEquals(SECOND, circuit.nanosUntilNextCall(0, true));
   }
@@ -89,7 +89,7 @@ class CircuitTest {
     for (long wait : List.of(1, 2, 4, 4, 4)) {
       assertEquals(wait * SECOND, circuit.nanosUntilNextCall(now, true));
       now += wait * SECOND;
-      assertTrue(circuit.beginCall(true));
+      assertTrue(circuit.beginProbeIfOpen(true));
       assertFalse(
           circuit.onCallFailed(true, new IOException("down"), now), "not held against its message");
     }
@@ -105,9 +105,9 @@ class CircuitTest {
             FailureClasses.DEFAULT,
             () -> 0);
     patient.onCallFailed(false, new IOException("down"), 0);
-    assertTrue(patient.beginCall(false));
+    assertTrue(patient.beginProbeIfOpen(false));
     assertFalse(patient.onCallFailed(true, new IOException("down"), 14_399 * SECOND));
-    assertTrue(patient.beginCall(false));
+    assertTrue(patient.beginProbeIfOpen(false));
     assertTrue(patient.onCallFailed(true, new IOException("down"), 14_400 * SECOND));
     assertTrue(patient.isClosed());
   }
@@ -124,10 +124,10 @@ class CircuitTest {
   @Test
   void aProbeWithoutAResultIsFollowedAtOnce() {
     opens(0);
-    assertTrue(circuit.beginCall(true));
+    assertTrue(circuit.beginProbeIfOpen(true));
     circuit.onInconclusiveProbe();
     assertEquals(0, circuit.nanosUntilNextCall(2 * SECOND, true));
-    assertTrue(circuit.beginCall(true));
+    assertTrue(circuit.beginProbeIfOpen(true));
   }
 
   @Test
@@ -192,7 +192,7 @@ class CircuitTest {
   @Test
   void aProbeThatHadFailedBeforeDoesNotDelayAFreshOne() {
     opens(0);
-    assertTrue(circuit.beginCall(false));
+    assertTrue(circuit.beginProbeIfOpen(false));
     assertFalse(circuit.onCallFailed(true, new IOException("down"), SECOND));
     assertEquals(2 * SECOND, circuit.nanosUntilNextCall(SECOND, false));
     assertEquals(0, circuit.nanosUntilNextCall(SECOND, true));

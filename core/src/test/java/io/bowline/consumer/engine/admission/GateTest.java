@@ -334,16 +334,16 @@ class GateTest {
     Call stuck = call(lane);
     fails(gate, stuck);
     assertFalse(probeCounts(gate, stuck, 1_799, down));
-    assertFalse(gate.state().isCircuitOverdue());
+    assertFalse(gate.state().isPastOutageLimit());
     assertTrue(probeCounts(gate, stuck, 1_840, down));
     assertTrue(gate.isCircuitOpen());
-    assertTrue(gate.state().isCircuitOverdue());
+    assertTrue(gate.state().isPastOutageLimit());
     assertFalse(probeCounts(gate, call(lane), 1_900, down), "an untried message");
     assertTrue(probeCounts(gate, stuck, 1_950, down));
     now = 2_000 * SECOND;
     assertTrue(asks(gate, stuck, "cured"));
     gate.onCallEnded(stuck, null);
-    assertFalse(gate.state().isCircuitOverdue());
+    assertFalse(gate.state().isPastOutageLimit());
   }
 
   @Test
@@ -490,7 +490,7 @@ class GateTest {
     Call bad = call(lane);
     for (int attempt = 1; attempt < 5; attempt++) {
       assertTrue(gate.onCallEnded(bad, down));
-      bad.firstMessage.attempts.recordSharedFailure(true);
+      bad.firstMessage.attempts.recordFailedCall(true);
     }
     assertFalse(gate.onCallEnded(bad, new IllegalStateException(down)));
     assertTrue(gate.onCallEnded(bad, new NullPointerException()));
@@ -502,7 +502,7 @@ class GateTest {
     Call bad = call(lane);
     for (int attempt = 1; attempt < 5; attempt++) {
       assertTrue(gate.onCallEnded(bad, down));
-      bad.firstMessage.attempts.recordSharedFailure(true);
+      bad.firstMessage.attempts.recordFailedCall(true);
     }
     assertFalse(gate.onCallEnded(bad, down));
     assertEquals(Duration.ofSeconds(1), bad.delayAfterUncountedFailure);
@@ -581,7 +581,7 @@ class GateTest {
     assertFalse(asks(busy, "next"));
     paused.pause("for a test");
     busy.onCallEnded(running, null);
-    now += SharedConcurrency.OFFER_TIMEOUT.toNanos();
+    now += SharedConcurrency.PERMIT_OFFER_TIMEOUT.toNanos();
     runTimers();
     assertEquals(List.of("next"), gone);
   }

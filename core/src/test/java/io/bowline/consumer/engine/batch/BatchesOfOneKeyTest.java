@@ -120,7 +120,7 @@ class BatchesOfOneKeyTest {
   void oneThatFailedAloneIsTriedAgainAlone() {
     InFlightMessage first = work("a");
     KeyQueue queue = scheduler.add(first).orElseThrow();
-    front(queue).attempts.recordSharedFailure(true);
+    front(queue).attempts.recordFailedCall(true);
     scheduler.add(work("a"));
     assertSame(first, front(queue));
     assertEquals(List.of(), followers(queue));
@@ -140,7 +140,7 @@ class BatchesOfOneKeyTest {
       assertSame(expected, front);
       assertEquals(List.of(), followers(queue));
       assertEquals(0, front.attempts.usedAttempts());
-      assertEquals(2, front.atNextAttempt().attempt());
+      assertEquals(2, front.messageForNextAttempt().attempt());
       finish(queue);
     }
     assertSame(later, front(queue));
@@ -200,7 +200,9 @@ class BatchesOfOneKeyTest {
     assertTrue(
         batches.tryHandleFailure(call(queue), new Postponed("the database is read-only"), true));
 
-    assertEquals(List.of(1, 0), List.of(first.attempts.deferrals(), second.attempts.deferrals()));
+    assertEquals(
+        List.of(1, 0),
+        List.of(first.attempts.consecutiveDeferrals(), second.attempts.consecutiveDeferrals()));
     assertEquals(
         List.of(0, 0), List.of(first.attempts.usedAttempts(), second.attempts.usedAttempts()));
     assertEquals(List.of(second), followers(queue));

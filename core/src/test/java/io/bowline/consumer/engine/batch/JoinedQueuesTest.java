@@ -79,7 +79,7 @@ class JoinedQueuesTest {
 
   private Call unfilled() {
     KeyQueue queue = Objects.requireNonNull(steps.readyKeys().take(false));
-    steps.readyKeys().onQueueRunEnded(queue.takenAsFailing);
+    steps.readyKeys().onQueueRunEnded(queue.usesFailingKeySlot);
     return new Call(queue, Objects.requireNonNull(scheduler.front(queue)));
   }
 
@@ -192,7 +192,7 @@ class JoinedQueuesTest {
     arrive("f");
 
     assertEquals(List.of("fbcd"), calls());
-    assertEquals(2, lane.gatedKeys.get());
+    assertEquals(2, lane.keyCountAtGate.get());
   }
 
   @Test
@@ -242,7 +242,7 @@ class JoinedQueuesTest {
 
     assertTrue(batches.tryHandleFailure(call, postponed, true));
 
-    assertEquals(4, lane.readyAfterFailure.size());
+    assertEquals(4, lane.readyFailingQueues.size());
   }
 
   @Test

@@ -34,7 +34,7 @@ class DedupeClaimsTest {
       new DedupeClaims(
           store,
           "billing",
-          MessageIdentity.OWN_ID,
+          MessageIdentity.BY_MESSAGE_ID,
           new ClaimMeters(new MeterSet(registry), Tags.of("group", "billing")),
           () -> false);
 

@@ -71,8 +71,8 @@ class FailurePolicyTest {
 
   @Test
   void aDeadLetterIsSentAgainWithTheSameBackOff() {
-    assertEquals(ofMillis(100), withDeadLetters.deadLetterDelay(1, random));
-    assertEquals(ofSeconds(30), withDeadLetters.deadLetterDelay(99, random));
+    assertEquals(ofMillis(100), withDeadLetters.deadLetterResendDelay(1, random));
+    assertEquals(ofSeconds(30), withDeadLetters.deadLetterResendDelay(99, random));
   }
 
   @Test

@@ -127,7 +127,7 @@ class GapMetersTest {
     }
     view.setSequenceGaps(many);
     assertEquals(many.subList(0, GapView.MAX_LISTED_GAPS), view.gaps());
-    assertEquals(2.0 * many.size(), view.missingCount());
+    assertEquals(2.0 * many.size(), view.missingMessageCount());
     assertEquals(90, view.oldestGapAgeSeconds());
   }
 

@@ -114,9 +114,10 @@ class FailureClassesTest {
     FailureClasses chosen =
         FailureClasses.DEFAULT.withRejectionPredicate(IllegalArgumentException.class::isInstance);
 
-    assertTrue(chosen.isRejected(new IllegalArgumentException("no such customer")));
-    assertFalse(chosen.isRejected(new IllegalStateException("the partner is down")));
+    assertTrue(chosen.mayUseDeadLetterRoute(new IllegalArgumentException("no such customer")));
+    assertFalse(chosen.mayUseDeadLetterRoute(new IllegalStateException("the partner is down")));
     assertFalse(
-        FailureClasses.DEFAULT.isRejected(new IllegalArgumentException("no such customer")));
+        FailureClasses.DEFAULT.mayUseDeadLetterRoute(
+            new IllegalArgumentException("no such customer")));
   }
 }

@@ -55,7 +55,7 @@ class QueueStepsTest {
     InFlightMessage redelivered = Arrivals.of(new LaneMessages(0), "a", 0);
     scheduler.add(redelivered);
 
-    steps.dropFront(queue);
+    steps.dropFirstMessage(queue);
 
     assertEquals(List.of(queue), takeReady());
     assertSame(redelivered, scheduler.front(queue));

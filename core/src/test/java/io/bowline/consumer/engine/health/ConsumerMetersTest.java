@@ -222,12 +222,12 @@ class ConsumerMetersTest {
   void withoutARegistryNothingIsKept() {
     ConsumerMeters none = new ConsumerMeters(Telemetry.NONE, "other", "orders");
     assertFalse(none.isEnabled());
-    none.registerHeldGauges(() -> 1, () -> 1);
+    none.registerMemoryUsageGauges(() -> 1, () -> 1);
     none.registerMemoryLimitGauges(1, () -> 1);
     none.registerHealthGauges(consumer::health);
     none.registerParkedKeysGauge(() -> 1);
     none.registerLagGauge(() -> 1);
-    none.registerAgeGauge(Clock.systemUTC());
+    none.registerOldestMessageAgeGauge(Clock.systemUTC());
     none.updateOldestMessageAge(new HeldMessages());
     InFlightMessage handled = Arrivals.of(new LaneMessages(0), "k", 1);
     handled.finish(Ending.HANDLED);

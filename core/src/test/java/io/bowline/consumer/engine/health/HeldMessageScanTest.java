@@ -50,7 +50,7 @@ class HeldMessageScanTest {
     Held later = update(40);
     assertEquals(30, there(later.longestRunning()).sinceNanos());
     assertEquals(2, later.messages());
-    assertEquals(7, later.sinceNanos());
+    assertEquals(7, later.nonEmptySinceNanos());
   }
 
   @Test
@@ -86,7 +86,7 @@ class HeldMessageScanTest {
     arrives(1);
     Place hung = there(update(10).longestRunning());
     assertEquals(4, hung.laterMessageCount());
-    assertEquals("message id of orders (lane 3, position 0)", hung.message());
+    assertEquals("message id of orders (lane 3, position 0)", hung.messageDescription());
   }
 
   @Test

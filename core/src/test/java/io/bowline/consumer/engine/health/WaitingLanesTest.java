@@ -41,10 +41,10 @@ class WaitingLanesTest {
 
   private String at(int second) {
     long now = second * SECOND;
-    full.forEach(lane -> held.getOrCreateLane(lane).wasFull = true);
+    full.forEach(lane -> held.getOrCreateLane(lane).wasFullSinceHealthCheck = true);
     scan.scanMessages(held, List.of(), 0, now);
     List<String> reasons = new ArrayList<>();
-    WaitingLaneText.describe(
+    WaitingLaneText.addHealthReasons(
         lanes.findWaitingLanes(held, lane -> limit, prefetches, now), now, reasons);
     return String.join("\n", reasons);
   }
@@ -139,7 +139,7 @@ class WaitingLanesTest {
 
   @Test
   void aKeyOnItsWayIntoTheRetryStoreGetsNoAdviceAboutTheHandler() {
-    arrive(0, "hot", 50).awaitsStore = true;
+    arrive(0, "hot", 50).awaitsRetryStore = true;
     full.add(0);
     at(0);
     assertTrue(at(10).contains("For 10 s its messages have waited for the retry store"));

@@ -20,7 +20,7 @@ final class AttemptsTest {
     attempts.recordFailure(failure, false);
     assertEquals(0, attempts.usedAttempts());
     assertEquals(1, attempts.nextAttemptNumber(1));
-    assertFalse(attempts.isFresh());
+    assertFalse(attempts.hasNoFailureOrDeferral());
     assertTrue(attempts.blocksKey());
 
     attempts.recordFailure(failure, true);
@@ -31,7 +31,7 @@ final class AttemptsTest {
 
   @Test
   void aMessageThatLeavesAFailedBatchHasAllItsAttempts() {
-    attempts.recordSharedFailure(true);
+    attempts.recordFailedCall(true);
     attempts.setStoredAttempts(1);
     attempts.recordFailureInBatch(failure);
 
@@ -55,7 +55,7 @@ final class AttemptsTest {
 
   @Test
   void aDeliveryThatNeverReachedTheHandlerIsNoAttempt() {
-    attempts.setUnseenDeliveries(2);
+    attempts.setDeliveriesWithoutCall(2);
     assertEquals(1, attempts.nextAttemptNumber(3));
     assertEquals(2, attempts.nextAttemptNumber(4));
   }
@@ -64,11 +64,11 @@ final class AttemptsTest {
   @Test
   void deferralsAndFailedDeadLettersAreCounted() {
     attempts.recordDeferral(failure);
-    assertEquals(1, attempts.deferrals());
+    assertEquals(1, attempts.consecutiveDeferrals());
     assertTrue(attempts.blocksKey());
-    assertFalse(attempts.awaitsDeadLetter());
+    assertFalse(attempts.awaitsDeadLetterResend());
 
     assertEquals(1, attempts.countFailedDeadLetter());
-    assertTrue(attempts.awaitsDeadLetter());
+    assertTrue(attempts.awaitsDeadLetterResend());
   }
 }

@@ -94,15 +94,15 @@ class HeldMessagesTest {
     InFlightMessage first = arrives(held, 1, 5);
     InFlightMessage second = arrives(held, 2, 5);
     InFlightMessage unfinished = arrives(held, 3, 5);
-    held.markAwaitingSave(first);
-    held.markAwaitingSave(second);
-    assertEquals(Set.of(1, 2), Set.copyOf(held.unsavedLanes()));
+    held.countAsAwaitingGapStore(first);
+    held.countAsAwaitingGapStore(second);
+    assertEquals(Set.of(1, 2), Set.copyOf(held.lanesAwaitingGapStore()));
     assertEquals(1, held.unfinishedCount());
 
     held.removeSettled(first);
     held.removeLanes(Set.of(2));
-    held.markAwaitingSave(second);
-    assertEquals(List.of(), held.unsavedLanes());
+    held.countAsAwaitingGapStore(second);
+    assertEquals(List.of(), held.lanesAwaitingGapStore());
     assertEquals(1, held.unfinishedCount());
 
     held.removeSettled(unfinished);

@@ -30,7 +30,7 @@ class LaneRoomsTest {
   private void fill(int lanes, int bytes, int... backlogged) {
     int taken;
     do {
-      int max = rooms.recomputeRooms(lanes);
+      int max = rooms.recomputePollCapacity(lanes);
       int[] room = new int[backlogged.length];
       for (int i = 0; i < room.length; i++) {
         room[i] = rooms.applyAsInt(backlogged[i]);
@@ -50,12 +50,12 @@ class LaneRoomsTest {
     fill(16, 100, 0);
     assertTrue(
         held.messageCount() > 750 && held.messageCount() <= 1_000, "held " + held.messageCount());
-    assertFalse(held.getOrCreateLane(0).wasFull);
+    assertFalse(held.getOrCreateLane(0).wasFullSinceHealthCheck);
   }
 
   @Test
   void aLaneWhoseKeysWaitAtAnOpenCircuitReadsAsFarAsItMay() {
-    held.getOrCreateLane(0).gatedKeys.set(1_000);
+    held.getOrCreateLane(0).keyCountAtGate.set(1_000);
     rooms.setReadAheadForProbe(true);
     fill(1, 100, 0);
     assertTrue(
@@ -68,7 +68,7 @@ class LaneRoomsTest {
     fill(16, 100, 0);
     assertTrue(
         held.messageCount() > 8_900 && held.messageCount() <= 9_000, "held " + held.messageCount());
-    assertTrue(held.getOrCreateLane(0).wasFull);
+    assertTrue(held.getOrCreateLane(0).wasFullSinceHealthCheck);
     assertTrue(rooms.applyAsInt(1) > 0);
   }
 
@@ -86,8 +86,8 @@ class LaneRoomsTest {
     fill(0, 10, 0);
     assertTrue(
         held.messageCount() > 90 && held.messageCount() <= 100, "held " + held.messageCount());
-    assertEquals(0, rooms.recomputeRooms(0));
-    assertTrue(held.getOrCreateLane(0).wasFull);
+    assertEquals(0, rooms.recomputePollCapacity(0));
+    assertTrue(held.getOrCreateLane(0).wasFullSinceHealthCheck);
   }
 
   @Test
@@ -131,7 +131,7 @@ class LaneRoomsTest {
   void aLaneThatOvershootsByOnePollStopsNoOther() {
     rooms = new LaneRooms(held, MESSAGES, 1_000, 4, 1);
     arrives(0, 5_000);
-    assertTrue(rooms.recomputeRooms(4) > 0);
+    assertTrue(rooms.recomputePollCapacity(4) > 0);
     assertEquals(0, rooms.applyAsInt(0));
     assertEquals(1, rooms.applyAsInt(1));
   }
@@ -152,29 +152,29 @@ class LaneRoomsTest {
   @Test
   void messagesThatWereNotSeenYetMayBeLarge() {
     rooms = new LaneRooms(held, 1_000, 8 << 20, 4, 1);
-    assertEquals(8, rooms.recomputeRooms(1));
+    assertEquals(8, rooms.recomputePollCapacity(1));
     for (int i = 0; i < 500; i++) {
       held.removeSettled(arrives(0, 10));
     }
-    assertEquals(500, rooms.recomputeRooms(1));
+    assertEquals(500, rooms.recomputePollCapacity(1));
   }
 
   @Test
   void oneAtATimeWorks() {
     rooms = new LaneRooms(held, 1, 1, 1, 1);
-    assertEquals(1, rooms.recomputeRooms(8));
+    assertEquals(1, rooms.recomputePollCapacity(8));
     assertEquals(1, rooms.applyAsInt(3));
     InFlightMessage inFlight = arrives(3, 1_000);
-    assertEquals(0, rooms.recomputeRooms(8));
+    assertEquals(0, rooms.recomputePollCapacity(8));
     held.removeSettled(inFlight);
-    assertEquals(1, rooms.recomputeRooms(8));
+    assertEquals(1, rooms.recomputePollCapacity(8));
     assertEquals(1, rooms.applyAsInt(3));
   }
 
   @Test
   void aShareThatIsSmallerThanTheConcurrencyLeavesNoHandlerIdle() {
     rooms = new LaneRooms(held, 64, BYTES, 64, 1);
-    while (rooms.recomputeRooms(16) > 0 && rooms.applyAsInt(0) > 0) {
+    while (rooms.recomputePollCapacity(16) > 0 && rooms.applyAsInt(0) > 0) {
       arrives(0, 10).tryBeginWork();
     }
     assertEquals(64, held.getOrCreateLane(0).runningCount());
@@ -196,19 +196,19 @@ class LaneRoomsTest {
   void aLaneCountsAsReadOnlyIfItHadRoomSinceTheLastQuestion() {
     for (int lanes : new int[] {0, 1}) {
       held.removeLanes(Set.of(0));
-      assertTrue(rooms.takeStayedUnpaused(0));
+      assertTrue(rooms.getAndResetStayedUnpaused(0));
       rooms = new LaneRooms(held, 1, BYTES, 1, 1);
       held.removeSettled(arrives(0, 10));
-      rooms.recomputeRooms(lanes);
-      assertTrue(rooms.takeStayedUnpaused(0));
+      rooms.recomputePollCapacity(lanes);
+      assertTrue(rooms.getAndResetStayedUnpaused(0));
 
       InFlightMessage filling = arrives(0, 10);
-      rooms.recomputeRooms(lanes);
-      assertFalse(rooms.takeStayedUnpaused(0));
+      rooms.recomputePollCapacity(lanes);
+      assertFalse(rooms.getAndResetStayedUnpaused(0));
       held.removeSettled(filling);
-      rooms.recomputeRooms(lanes);
-      assertFalse(rooms.takeStayedUnpaused(0), "it was paused until this update");
-      assertTrue(rooms.takeStayedUnpaused(0));
+      rooms.recomputePollCapacity(lanes);
+      assertFalse(rooms.getAndResetStayedUnpaused(0), "it was paused until this update");
+      assertTrue(rooms.getAndResetStayedUnpaused(0));
     }
   }
 
@@ -232,7 +232,7 @@ class LaneRoomsTest {
     fill(16, 100, 0);
     int finished = held.messageCount();
 
-    held.listMessages().forEach(held::markAwaitingSave);
+    held.listMessages().forEach(held::countAsAwaitingGapStore);
     fill(16, 100, 0);
 
     assertTrue(held.messageCount() > finished + 750, "held " + held.messageCount());
@@ -245,7 +245,7 @@ class LaneRoomsTest {
 
     rooms.limitBytes(1_000);
 
-    assertEquals(0, rooms.recomputeRooms(1));
+    assertEquals(0, rooms.recomputePollCapacity(1));
     assertEquals(0, rooms.applyAsInt(0));
   }
 
@@ -256,7 +256,7 @@ class LaneRoomsTest {
     assertFalse(rooms.areAllPaused(2), "the other lane has not delivered yet");
 
     arrives(1, 100);
-    rooms.recomputeRooms(4);
+    rooms.recomputePollCapacity(4);
 
     assertFalse(rooms.areAllPaused(2));
   }

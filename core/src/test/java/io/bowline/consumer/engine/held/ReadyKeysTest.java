@@ -36,9 +36,9 @@ class ReadyKeysTest {
   void lanesTakeTurnsAndSoDoTheirKeys() {
     add(one, "a", "b", "c", "d");
     add(two, "x", "y");
-    assertEquals(4, one.waitingKeys());
+    assertEquals(4, one.waitingKeyCount());
     assertEquals(List.of("a", "x", "b", "y", "c", "d"), takeAll());
-    assertEquals(0, one.waitingKeys());
+    assertEquals(0, one.waitingKeyCount());
     assertFalse(ready.hasWaitingQueue());
   }
 
@@ -58,7 +58,7 @@ class ReadyKeysTest {
     failing.forEach(queue -> queue.onCallEnded(false));
     ready.add(failing);
     add(one, "a", "b");
-    assertEquals(2, one.waitingKeys());
+    assertEquals(2, one.waitingKeyCount());
     assertEquals(List.of("a", "p", "b", "q", "r"), takeAll());
     ready.onQueueRunEnded(true);
     assertEquals(List.of("s"), takeAll());

@@ -38,7 +38,7 @@ class RunnableMessagesTest {
   void aWaitingMessageBlocksOnlyTheLaterOnesOfItsKey() {
     List<InFlightMessage> messages = arrive("aabbc--");
     messages.get(0).attempts.blockKey();
-    messages.get(2).awaitsStore = true;
+    messages.get(2).awaitsRetryStore = true;
     messages.get(5).attempts.blockKey();
 
     assertEquals(2, RunnableMessages.countInLane(lane));

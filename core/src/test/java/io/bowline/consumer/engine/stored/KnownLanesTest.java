@@ -48,11 +48,11 @@ class KnownLanesTest {
   }
 
   private KnownKeys known(int lane) {
-    return Objects.requireNonNull(lanes.keysOf(member.held.getOrCreateLane(lane)));
+    return Objects.requireNonNull(lanes.storedKeysOf(member.held.getOrCreateLane(lane)));
   }
 
   private List<String> keysOf(int lane) {
-    return KEYS.stream().filter(known(lane)::mayHaveQueue).toList();
+    return KEYS.stream().filter(known(lane)::mayHaveStoredMessages).toList();
   }
 
   private void storeAllKeys(int lane) {
@@ -65,7 +65,7 @@ class KnownLanesTest {
     List<InFlightMessage> poll = List.of(member.arrive(0, "y1"), member.arrive(1, "z1"));
 
     assertTrue(lanes.recordArrivals(poll, false, 4));
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
 
     assertEquals(List.of("a"), keysOf(1));
     InFlightMessage later = member.arrive(1, "z2");
@@ -80,14 +80,14 @@ class KnownLanesTest {
     member.pass(HOUR);
     InFlightMessage message = arrive(0);
     store.before = failing(call);
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
     assertFalse(known(0).isCompleteFor(message));
 
     member.repairStore();
     Duration wait = Duration.ofNanos(lanes.nextLoadNanos()).minus(HOUR);
     assertTrue(wait.compareTo(Duration.ZERO) > 0 && wait.compareTo(MINUTE) < 0, wait::toString);
     member.pass(wait);
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
 
     assertTrue(known(0).isCompleteFor(message));
   }
@@ -97,7 +97,7 @@ class KnownLanesTest {
     shared = true;
     member.storeElsewhere(0, "a1");
     arrive(0);
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
     InFlightMessage second = member.arrive(0, "z2");
     assertTrue(lanes.recordArrivals(List.of(second), true, ofTopic));
     List<InFlightMessage> late = new ArrayList<>();
@@ -108,13 +108,13 @@ class KnownLanesTest {
               member.storeElsewhere(0, "b1");
               late.add(arrive(0));
             });
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
     assertTrue(known(0).isCompleteFor(second));
     assertFalse(known(0).isCompleteFor(late.get(0)));
     assertNotEquals(Long.MAX_VALUE, lanes.nextLoadNanos());
 
     member.repairStore();
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
 
     assertTrue(known(0).isCompleteFor(late.get(0)));
     assertEquals(List.of("a", "b"), keysOf(0));
@@ -126,12 +126,12 @@ class KnownLanesTest {
     member.otherMember.lease(1, HOUR, new Limits(1, 1, 1));
     member.storeElsewhere(0, "a1");
     arrive(0);
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
     member.handleElsewhere();
     member.storeElsewhere(0, "b1");
 
     member.pass(MINUTE);
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
 
     assertEquals(List.of("b", "c"), keysOf(0));
   }
@@ -142,12 +142,12 @@ class KnownLanesTest {
     InFlightMessage assigned = arrive(1);
     member.held.removeLanes(List.of(0));
 
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
     lanes.forgetRevoked();
 
     assertEquals(1, store.calls("claim"));
-    assertNull(lanes.keysOf(revoked.lane));
-    assertNotNull(lanes.keysOf(assigned.lane));
+    assertNull(lanes.storedKeysOf(revoked.lane));
+    assertNotNull(lanes.storedKeysOf(assigned.lane));
   }
 
   @Test
@@ -156,7 +156,7 @@ class KnownLanesTest {
     arrive(2);
     arrive(3);
 
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
 
     assertEquals(KEYS.stream().filter(key -> Lanes.of(key, 4) == 2).toList(), keysOf(2));
     assertEquals(KEYS.stream().filter(key -> Lanes.of(key, 4) != 1).toList(), keysOf(3));
@@ -168,7 +168,7 @@ class KnownLanesTest {
     storeAllKeys(1);
     arrive(0);
 
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
 
     assertEquals(KEYS, keysOf(0));
   }
@@ -183,9 +183,9 @@ class KnownLanesTest {
     member.storeElsewhere(0, "c1");
     arrive(3);
 
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
 
-    assertEquals(List.of(1, 3, 0), Stream.of("a", "b", "c").map(known(3)::laneOf).toList());
+    assertEquals(List.of(1, 3, 0), Stream.of("a", "b", "c").map(known(3)::storedLaneOf).toList());
   }
 
   @Test
@@ -199,11 +199,11 @@ class KnownLanesTest {
               storeAllKeys(0);
               known(1).inheritedKeys.recordFence(2);
             });
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
     assertFalse(known(1).isCompleteFor(message));
 
     member.repairStore();
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
 
     assertTrue(known(1).isCompleteFor(message));
     assertEquals(KEYS.stream().filter(key -> Lanes.of(key, 2) == 1).toList(), keysOf(1));
@@ -214,11 +214,11 @@ class KnownLanesTest {
     ofTopic = 1;
     storeAllKeys(0);
     arrive(0);
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
 
     ofTopic = 2;
     arrive(1);
-    lanes.loadMissingKeys();
+    lanes.claimLanesAndLoadKeys();
 
     assertEquals(KEYS.stream().filter(key -> Lanes.of(key, 2) == 1).toList(), keysOf(1));
   }

@@ -130,7 +130,7 @@ class LongRetriesTest {
   @Test
   void aStoredMessageSpendsEveryDelayInTheStoreUnlessItsClaimIsBusy() {
     Front front = running("a1");
-    assertEquals(List.of(front.message), retries.currentMessages());
+    assertEquals(List.of(front.message), retries.messagesBeingHandled());
     assertFalse(retries.wouldStore(front.message, HOUR, new ClaimBusy(SECOND)));
     assertTrue(retries.wouldStore(front.message, Duration.ZERO, failure));
 

@@ -46,8 +46,8 @@ class StoreRunnerTest {
 
   /** Runs a round; returns the messages that it has passed to the handlers. */
   private List<InFlightMessage> round() {
-    member.parts.state().countIfDue();
-    runner.saveAndLease();
+    member.parts.state().refreshSummaryIfDue();
+    runner.saveProgressAndLeaseKeys();
     return member.takeReady().stream()
         .flatMap(
             queue ->
@@ -67,7 +67,7 @@ class StoreRunnerTest {
 
   /** Does what a handler thread does before a call; returns whether the call may start. */
   private boolean start(InFlightMessage message) {
-    runner.prepareCall(lease(message), message);
+    runner.trackMessageOrStopLease(lease(message), message);
     return message.tryBeginWork();
   }
 
@@ -77,7 +77,7 @@ class StoreRunnerTest {
   }
 
   private static LeasedKey lease(InFlightMessage message) {
-    return (LeasedKey) message.source;
+    return (LeasedKey) message.deliverySource;
   }
 
   private static List<String> texts(List<InFlightMessage> messages) {
@@ -128,7 +128,7 @@ class StoreRunnerTest {
 
     assertEquals(List.of("a2", "a3"), member.stored("a"));
     assertEquals(List.of("a1"), member.counted);
-    assertEquals(List.of("a2"), texts(runner.currentMessages()));
+    assertEquals(List.of("a2"), texts(runner.messagesBeingHandled()));
     assertEquals(1, runner.runningCallCount());
     assertFalse(runner.isIdle());
   }
@@ -284,7 +284,7 @@ class StoreRunnerTest {
   void aLockedKeyStopsNoOther() {
     member.storeElsewhere(0, "a1");
     List<InFlightMessage> messages = leased("b1");
-    String locked = lease(messages.get(0)).id;
+    String locked = lease(messages.get(0)).storedQueueId;
     store.before =
         (method, arguments) -> {
           if (method.equals("update")
@@ -318,12 +318,12 @@ class StoreRunnerTest {
   @Test
   void theNextRoundIsDueWhenALeaseMustBeRenewedOrAKeyIsDue() {
     InFlightMessage message = leased("a1").get(0);
-    assertEquals(SECOND.toNanos(), runner.saveAndLease());
+    assertEquals(SECOND.toNanos(), runner.saveProgressAndLeaseKeys());
 
     Duration delay = Duration.ofMillis(300);
     lease(message).endAfterFailure(message, new Wait(Optional.of(delay), "the partner is down"));
 
-    assertEquals(delay.toNanos(), runner.saveAndLease());
+    assertEquals(delay.toNanos(), runner.saveProgressAndLeaseKeys());
     assertEquals(List.of("a1"), texts(roundAfter(delay)));
   }
 
@@ -397,7 +397,7 @@ class StoreRunnerTest {
 
     InFlightMessage skipped = roundAfter(SECOND).get(0);
     assertEquals("a1", skipped.message.text());
-    assertTrue(lease(skipped).isSkipped(skipped));
+    assertTrue(lease(skipped).isSkippedByOperator(skipped));
     assertEquals(1, skipped.attempts.batchSizeLimit());
   }
 
@@ -410,7 +410,8 @@ class StoreRunnerTest {
     assertEquals(1, wakes.get());
     List<InFlightMessage> rest = round();
     assertEquals(List.of("a2", "a1"), texts(rest));
-    assertEquals(List.of(false, true), rest.stream().map(lease(rest.get(0))::isSkipped).toList());
+    assertEquals(
+        List.of(false, true), rest.stream().map(lease(rest.get(0))::isSkippedByOperator).toList());
   }
 
   @Test
@@ -419,8 +420,8 @@ class StoreRunnerTest {
 
     InFlightMessage message = round().get(0);
 
-    assertEquals(3, message.atNextAttempt().attempt());
-    assertFalse(message.source.isBroker());
+    assertEquals(3, message.messageForNextAttempt().attempt());
+    assertFalse(message.deliverySource.isBroker());
   }
 
   @Test

@@ -45,7 +45,7 @@ class StoreStateTest {
 
   private void countAfter(Duration time) {
     member.pass(time);
-    state.countIfDue();
+    state.refreshSummaryIfDue();
   }
 
   private static void fail() {
@@ -54,19 +54,19 @@ class StoreStateTest {
 
   @Test
   void anOutageIsReportedFromItsBeginningUntilTheStoreAnswers() {
-    state.countIfDue();
+    state.refreshSummaryIfDue();
     member.store.before = failing("summary");
     state.recordOutage(
         assertThrows(
             IllegalStateException.class, () -> state.tryCall("write", StoreStateTest::fail)));
     member.pass(SECOND);
-    state.recordOutage(assertThrows(IllegalStateException.class, state::countIfDue));
+    state.recordOutage(assertThrows(IllegalStateException.class, state::refreshSummaryIfDue));
 
     assertReported("unreachable for 1 s ");
     assertThrows(IllegalStateException.class, needed::probe);
 
     member.repairStore();
-    state.countIfDue();
+    state.refreshSummaryIfDue();
     assertReported();
     needed.probe();
   }
@@ -130,14 +130,14 @@ class StoreStateTest {
   void theStoreExplainsAStandstillOfALaneThatItKeepsUnloadedOrFull() {
     InFlightMessage message = member.arrive(0, "a1");
     member.lanes.recordArrivals(List.of(message), false, 1);
-    assertFalse(needed.canExplain(new Standstill(false, false, lane -> true)));
+    assertFalse(needed.couldOutageExplain(new Standstill(false, false, lane -> true)));
 
-    message.awaitsStore = true;
-    assertTrue(needed.canExplain(new Standstill(false, false, lane -> false)));
-    assertFalse(needed.canExplain(new Standstill(true, false, lane -> false)));
+    message.awaitsRetryStore = true;
+    assertTrue(needed.couldOutageExplain(new Standstill(false, false, lane -> false)));
+    assertFalse(needed.couldOutageExplain(new Standstill(true, false, lane -> false)));
 
-    member.lanes.loadMissingKeys();
-    assertFalse(needed.canExplain(new Standstill(false, false, lane -> false)));
-    assertTrue(needed.canExplain(new Standstill(false, false, lane -> true)));
+    member.lanes.claimLanesAndLoadKeys();
+    assertFalse(needed.couldOutageExplain(new Standstill(false, false, lane -> false)));
+    assertTrue(needed.couldOutageExplain(new Standstill(false, false, lane -> true)));
   }
 }

@@ -51,7 +51,7 @@ class StoreWriterTest {
     return new Arrived(
         member.steps.scheduler().add(messages).get(0),
         messages.get(0),
-        Objects.requireNonNull(member.lanes.keysOf(messages.get(0).lane)));
+        Objects.requireNonNull(member.lanes.storedKeysOf(messages.get(0).lane)));
   }
 
   private Arrived enter(Wait wait, Duration otherwise, String... texts) {
@@ -62,15 +62,15 @@ class StoreWriterTest {
 
   private Arrived follow(String... texts) {
     Arrived key = arrive(texts);
-    writer.enqueueFollower(key.queue, key.front, key.known);
+    writer.enqueueBehindStoredMessages(key.queue, key.front, key.known);
     return key;
   }
 
   /** Returns when the next write is due. */
   private long round() {
-    member.parts.state().countIfDue();
-    member.lanes.loadMissingKeys();
-    writer.returnUnstored(false);
+    member.parts.state().refreshSummaryIfDue();
+    member.lanes.claimLanesAndLoadKeys();
+    writer.returnQueuesNeedingNoWrite(false);
     return writer.writeDueLanes();
   }
 
@@ -90,7 +90,7 @@ class StoreWriterTest {
   @Test
   void aMessageWaitsUntilTheKeysOfItsLaneAreKnown() {
     Arrived healthy = follow("b1");
-    writer.returnUnstored(true);
+    writer.returnQueuesNeedingNoWrite(true);
     store.before = failing("entered");
     round();
     assertNoneReturned();
@@ -107,10 +107,10 @@ class StoreWriterTest {
   void aMessageOfAStoredKeyIsNotHandledWhileTheStoreIsAway() {
     member.storeElsewhere(0, "a1");
     Arrived key = follow("a2");
-    member.lanes.loadMissingKeys();
+    member.lanes.claimLanesAndLoadKeys();
 
     member.pass(HOUR);
-    writer.returnUnstored(true);
+    writer.returnQueuesNeedingNoWrite(true);
     assertNoneReturned();
 
     round();
@@ -130,18 +130,18 @@ class StoreWriterTest {
 
     assertReturned(key);
     assertEquals(List.of(), member.finished);
-    assertFalse(key.known.mayHaveQueue("a"));
+    assertFalse(key.known.mayHaveStoredMessages("a"));
   }
 
   @Test
   void aNewFailureSpendsItsWholeDelayInMemoryWhileTheStoreIsAway() {
     member.pass(HOUR);
     Arrived key = enter(LATER, BACK_OFF, "a1");
-    writer.returnUnstored(true);
+    writer.returnQueuesNeedingNoWrite(true);
     assertNoneReturned();
 
     member.pass(BACK_OFF);
-    writer.returnUnstored(true);
+    writer.returnQueuesNeedingNoWrite(true);
 
     assertReturned(key);
   }
@@ -163,11 +163,11 @@ class StoreWriterTest {
     round();
 
     member.pass(HOUR);
-    writer.returnUnstored(true);
+    writer.returnQueuesNeedingNoWrite(true);
 
     assertNoneReturned();
     assertEquals(List.of(), member.finished);
-    assertTrue(key.known.mayHaveQueue("a"));
+    assertTrue(key.known.mayHaveStoredMessages("a"));
   }
 
   @ParameterizedTest
@@ -259,12 +259,12 @@ class StoreWriterTest {
   @Test
   void nothingIsWrittenForALaneThatWasRevoked() {
     Arrived key = enter(LATER, HOUR, "a1");
-    member.lanes.loadMissingKeys();
-    writer.returnUnstored(false);
+    member.lanes.claimLanesAndLoadKeys();
+    writer.returnQueuesNeedingNoWrite(false);
 
     member.held.removeLanes(List.of(0));
     writer.writeDueLanes();
-    writer.returnUnstored(false);
+    writer.returnQueuesNeedingNoWrite(false);
 
     assertEquals(List.of(), member.stored("a"));
     assertReturned(key);
@@ -287,7 +287,7 @@ class StoreWriterTest {
   void aRefusedOwnerClaimsAgainWhenItsLaneHasStayedAssignedForAMinute() {
     member.pass(HOUR);
     enter(LATER, HOUR, "a1");
-    member.lanes.loadMissingKeys();
+    member.lanes.claimLanesAndLoadKeys();
     member.otherMember.claim(0);
     round();
     roundAfter(Duration.ofSeconds(59));
@@ -301,7 +301,7 @@ class StoreWriterTest {
   @Test
   void aRefusedOwnerClaimsAgainWhenTheBrokerStillDeliversItsLane() {
     enter(LATER, HOUR, "a1");
-    member.lanes.loadMissingKeys();
+    member.lanes.claimLanesAndLoadKeys();
     member.otherMember.claim(0);
     round();
 
@@ -331,6 +331,6 @@ class StoreWriterTest {
     round();
 
     assertReturned(key);
-    assertFalse(key.known.mayHaveQueue("a"));
+    assertFalse(key.known.mayHaveStoredMessages("a"));
   }
 }

@@ -45,13 +45,13 @@ final class ConfirmedNumbersTest {
   }
 
   ConfirmedNumbersTest() {
-    numbers.add(new SentChain("orders", 0, "trades", 1), 7, "m");
+    numbers.queueForRecording(new SentChain("orders", 0, "trades", 1), 7, "m");
   }
 
   @Test
   void theyAreRecordedAfterTheDeletionIfTheOutageEndsBeforeIt() {
     failingCalls = 1;
-    assertEquals(Set.of(LEASE), numbers.recordAndDeleteRows(Map.of(LEASE, ROWS)));
+    assertEquals(Set.of(LEASE), numbers.recordNumbersAndDeleteRows(Map.of(LEASE, ROWS)));
     assertEquals(Map.of(7L, "m"), recorded);
   }
 
@@ -59,8 +59,8 @@ final class ConfirmedNumbersTest {
   void theyWaitForTheNextDeletionIfThatFailsToo() {
     failingCalls = 2;
     assertThrows(
-        IllegalStateException.class, () -> numbers.recordAndDeleteRows(Map.of(LEASE, ROWS)));
-    numbers.recordAndDeleteRows(Map.of(LEASE, ROWS));
+        IllegalStateException.class, () -> numbers.recordNumbersAndDeleteRows(Map.of(LEASE, ROWS)));
+    numbers.recordNumbersAndDeleteRows(Map.of(LEASE, ROWS));
     assertEquals(Map.of(7L, "m"), recorded);
   }
 }

@@ -55,7 +55,7 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
     }
 
     @Override
-    public boolean replace(@Nullable Placement expected, Placement next) {
+    public boolean compareAndSet(@Nullable Placement expected, Placement next) {
       all = List.of(next);
       return true;
     }

@@ -173,7 +173,7 @@ final class RelayLaneTest {
     Sent first = sendFirstOf("a1");
     relay.advance(MOMENT);
     relay.confirm(first);
-    relay.lane.release();
+    relay.lane.beginLeaseRelease();
     relay.run();
     assertNotNull(outbox.lease);
 
@@ -207,11 +207,11 @@ final class RelayLaneTest {
     relay.renew();
     List<RowAttempt> run = relay.attemptsOfARun();
     relay.advance(SteppedRelay.LEASE);
-    assertFalse(run.get(0).isWanted());
+    assertFalse(run.get(0).shouldStillSend());
     relay.renew();
 
-    assertTrue(run.get(0).isWanted());
-    assertFalse(run.get(1).isWanted());
+    assertTrue(run.get(0).shouldStillSend());
+    assertFalse(run.get(1).shouldStillSend());
   }
 
   @Test
@@ -221,9 +221,10 @@ final class RelayLaneTest {
     List<RowAttempt> run = relay.attemptsOfARun();
     run.get(0).watchResult(Sending.failed(new NoNumber()));
 
-    assertFalse(run.get(1).isWanted());
+    assertFalse(run.get(1).shouldStillSend());
     assertTrue(
-        Objects.requireNonNull(run.get(1).placeInRun()).isCancelled(), "the producer sees it too");
+        Objects.requireNonNull(run.get(1).positionInPipeline()).isCancelled(),
+        "the producer sees it too");
   }
 
   @Test
@@ -259,7 +260,7 @@ final class RelayLaneTest {
   @Test
   void rowsThatWaitedWhenTheLaneWasReleasedAreNotSentWhenItReturns() throws InterruptedException {
     Sent first = sendFirstOf("a1", "a2");
-    relay.lane.release();
+    relay.lane.beginLeaseRelease();
     relay.run();
     relay.confirm(first);
     outbox.drainByAnotherRelay();
@@ -343,7 +344,7 @@ final class RelayLaneTest {
     outbox.append("b1");
     LaneReader reader = relay.reader(outbox, List.of(relay.lane));
     relay.advance(MOMENT);
-    assertTrue(reader.read(Assertions::fail).hasRows());
+    assertTrue(reader.readAndDeliverRows(Assertions::fail).hasRows());
     relay.run();
     relay.next("b1");
   }
@@ -395,7 +396,7 @@ final class RelayLaneTest {
     relay.advance(MOMENT);
     relay.run();
     relay.next("a1");
-    assertTrue(Objects.requireNonNull(relay.lane.pendingRequest()).isSearch());
+    assertTrue(Objects.requireNonNull(relay.lane.pendingRequest()).excludesBusyKeys());
     relay.read();
     relay.confirm(relay.next("b1"));
     relay.assertNothingIsSent();
@@ -474,7 +475,7 @@ final class RelayLaneTest {
   private void readOnlyTheFirstAndSearch(int rows) {
     relay.beginRead(rows).run();
     relay.run();
-    assertTrue(Objects.requireNonNull(relay.lane.pendingRequest()).isSearch());
+    assertTrue(Objects.requireNonNull(relay.lane.pendingRequest()).excludesBusyKeys());
   }
 
   /** Commits b1 when the lane has read past it to these rows, and then appends b2. */

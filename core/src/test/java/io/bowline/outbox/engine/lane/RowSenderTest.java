@@ -30,7 +30,7 @@ final class RowSenderTest {
             throwing(),
             new ConfirmedNumbers(new StoreAdapter(relay.outbox), () -> 0));
 
-    List<Sending> results = sender.sendNow(List.copyOf(relay.attemptsOfARun()));
+    List<Sending> results = sender.sendWithoutBlocking(List.copyOf(relay.attemptsOfARun()));
 
     assertEquals(
         List.of(true, true),

@@ -95,7 +95,7 @@ public final class SteppedRelay implements AutoCloseable {
             retry,
             new SplittableRandom(1),
             handOvers::add,
-            sender::sendNow,
+            sender::sendWithoutBlocking,
             this::lookedUp,
             nanos::get);
     memory = new RelayMemory(producer);
@@ -151,7 +151,7 @@ public final class SteppedRelay implements AutoCloseable {
   public void renew() {
     Thread.currentThread().interrupt(); // ends the loop at its first wait
     try {
-      leases.run();
+      leases.renewUntilStopped();
     } finally {
       Thread.interrupted();
     }
@@ -200,7 +200,7 @@ public final class SteppedRelay implements AutoCloseable {
             rows.size() > most,
             pages.sums().get(seek.lease()),
             nanos.get());
-    return () -> lane.deliver(request, answer);
+    return () -> lane.deliverReadResult(request, answer);
   }
 
   /** Reads if the lane asks for rows, and runs what follows from that. */

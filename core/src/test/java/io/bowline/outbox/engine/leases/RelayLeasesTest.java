@@ -33,7 +33,7 @@ final class RelayLeasesTest {
   private final OneLaneOutbox outbox = relay.outbox;
 
   RelayLeasesTest() {
-    relay.hold.admitTopic("orders");
+    relay.hold.requireTopicOnThisBroker("orders");
     outbox.append("a1", "a2");
   }
 
@@ -46,7 +46,7 @@ final class RelayLeasesTest {
   /** A refused topic makes the next renewal ask for the move, instead of one in some seconds. */
   private void beginMoveAndNoticeIt() {
     outbox.placements.set(State.MOVING);
-    assertThrows(IllegalStateException.class, () -> relay.hold.admitTopic("orders"));
+    assertThrows(IllegalStateException.class, () -> relay.hold.requireTopicOnThisBroker("orders"));
     relay.renew();
   }
 
@@ -77,7 +77,7 @@ final class RelayLeasesTest {
         "the send has ended",
         () -> {
           relay.runLane();
-          return !relay.lane.isBusy() || relay.broker.sendsWaiting() > 0;
+          return !relay.lane.hasUnfinishedRows() || relay.broker.sendsWaiting() > 0;
         });
     relay.assertNothingIsSent();
   }

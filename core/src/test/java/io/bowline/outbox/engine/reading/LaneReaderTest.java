@@ -56,7 +56,7 @@ final class LaneReaderTest {
   private void readFor(Duration time) {
     for (int i = 0; i < time.toMillis() / 10; i++) {
       relay.runLane();
-      reader.read(damaged -> failedReads++);
+      reader.readAndDeliverRows(damaged -> failedReads++);
       relay.advance(Duration.ofMillis(10));
     }
   }
@@ -72,7 +72,9 @@ final class LaneReaderTest {
     readFor(Duration.ofSeconds(1));
     assertEquals(Set.of(0, 1, 2, 3), returned);
     assertEquals(
-        ReadPace.Outcome.EMPTY, reader.read(Assertions::fail), "all lanes are read together again");
+        ReadPace.Outcome.EMPTY,
+        reader.readAndDeliverRows(Assertions::fail),
+        "all lanes are read together again");
   }
 
   @Test

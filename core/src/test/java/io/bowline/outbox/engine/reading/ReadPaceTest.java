@@ -29,11 +29,11 @@ final class ReadPaceTest {
 
   /** Waits until a read is due, and returns for how many milliseconds. */
   private long read(Outcome outcome, long millis) {
-    long begun = Math.max(now, pace.pollDueAt());
+    long begun = Math.max(now, pace.pollDueAtNanos());
     long waited = begun - now;
-    pace.beginRead(begun);
+    pace.recordReadStart(begun);
     now = begun + millis * MILLI;
-    pace.endRead(outcome, rows, begun, now);
+    pace.recordReadEnd(outcome, rows, begun, now);
     return waited / MILLI;
   }
 
@@ -41,7 +41,7 @@ final class ReadPaceTest {
     for (int i = 0; i < count; i++) {
       read(Outcome.EMPTY, 0);
     }
-    return (pace.pollDueAt() - now) / MILLI;
+    return (pace.pollDueAtNanos() - now) / MILLI;
   }
 
   @Test
@@ -76,10 +76,10 @@ final class ReadPaceTest {
     }
     assertEquals(409, reads);
 
-    for (long quietUntil = now + SECOND; pace.pollDueAt() < quietUntil; ) {
+    for (long quietUntil = now + SECOND; pace.pollDueAtNanos() < quietUntil; ) {
       read(Outcome.EMPTY, 1);
     }
-    now = pace.pollDueAt() - MILLI;
+    now = pace.pollDueAtNanos() - MILLI;
     pace.recordAppend();
     assertEquals(0, read(Outcome.FOUND, 1));
   }
@@ -114,17 +114,17 @@ final class ReadPaceTest {
 
   @Test
   void aMillionSkippedRowsAreSummedEveryTwoSecondsAndWithoutNewRowsEveryTwenty() {
-    pace.addSkipped(1_000_000);
+    pace.adjustSkippedRowCount(1_000_000);
 
-    assertEquals(2 * SECOND, pace.sumAllowedAt(0));
-    assertFalse(pace.isSumDue(0, 19 * SECOND));
-    assertTrue(pace.isSumDue(0, 20 * SECOND));
+    assertEquals(2 * SECOND, pace.earliestIdSumCheckNanos(0));
+    assertFalse(pace.isIdSumCheckDue(0, 19 * SECOND));
+    assertTrue(pace.isIdSumCheckDue(0, 20 * SECOND));
   }
 
   @Test
   void searchesTakeATenthOfTheTime() {
-    assertEquals(SECOND, pace.endSearch(0, 100 * MILLI));
-    assertEquals(2 * SECOND, pace.endSearch(100 * MILLI, 200 * MILLI));
+    assertEquals(SECOND, pace.scheduleNextOtherKeysSearch(0, 100 * MILLI));
+    assertEquals(2 * SECOND, pace.scheduleNextOtherKeysSearch(100 * MILLI, 200 * MILLI));
   }
 
   @Test
@@ -134,7 +134,7 @@ final class ReadPaceTest {
     LaneRead read = new LaneRead(new LaneLease(0, "relay", 1), known, 0, 1);
     LaneSeek seek = new LaneSeek(read, 0, Set.of(), LaneSeek.Sum.NEVER);
 
-    assertEquals(400 * MILLI, ReadPace.laneDueAt(new Request(seek, false, 0, 0, 0), 0));
-    assertEquals(0, ReadPace.laneDueAt(new Request(seek, true, 0, 0, 0), 0));
+    assertEquals(400 * MILLI, ReadPace.laneReadDueAtNanos(new Request(seek, false, 0, 0, 0), 0));
+    assertEquals(0, ReadPace.laneReadDueAtNanos(new Request(seek, true, 0, 0, 0), 0));
   }
 }

@@ -22,16 +22,16 @@ final class SkippedRowsTest {
   }
 
   private void assertAt(long lowest, long highest) {
-    long position = rows.position();
+    long position = rows.lastSkippedRowId();
     assertTrue(position >= lowest && position <= highest, () -> "at " + position);
     assertEquals(position * (position + 1) / 2, rows.sumOfIds());
   }
 
   @Test
   void aResumedGroupIsReadAgainFromShortlyBeforeItsFirstRow() {
-    rows.resume(key("late"));
+    rows.stopSkippingAndRewind(key("late"));
     assertAt(7_200, 7_500);
-    rows.resume(key("early"));
+    rows.stopSkippingAndRewind(key("early"));
     assertAt(0, 0);
   }
 
@@ -52,7 +52,7 @@ final class SkippedRowsTest {
   @Test
   void aReadKnowsTheLastSkippedRowButNoneWhoseIdWasAssignedAgain() {
     Map<Long, String> known = new HashMap<>(Map.of(5_000L, "before the restore"));
-    rows.adjustKnownRows(known);
+    rows.adjustRowsExcludedFromRead(known);
     assertEquals(Map.of(10_000L, "m10000"), known);
   }
 }

@@ -18,13 +18,13 @@ final class DestinationTest {
   private final Destination destination = TestDestinations.one();
 
   private void fails(String key, long now) {
-    assertTrue(destination.tryAdmit(key(key), now));
+    assertTrue(destination.tryAdmitSend(key(key), now));
     destination.recordFailure(key(key), "no right", now);
   }
 
   private void sends(int count) {
     for (int i = 0; i < count; i++) {
-      assertTrue(destination.tryAdmit(key("k" + i), 0));
+      assertTrue(destination.tryAdmitSend(key("k" + i), 0));
     }
   }
 
@@ -44,15 +44,16 @@ final class DestinationTest {
   void afterFailuresOfTwoKeysOneMessageProbesWithBackOffUntilAConfirm() {
     fails("a", 0);
     fails("b", 0);
-    assertFalse(destination.tryAdmit(key("c"), SECOND - 1));
+    assertFalse(destination.tryAdmitSend(key("c"), SECOND - 1));
     fails("c", SECOND);
-    assertFalse(destination.tryAdmit(key("d"), 3 * SECOND - 1));
-    assertTrue(destination.tryAdmit(key("d"), 3 * SECOND));
-    assertFalse(destination.tryAdmit(key("e"), 4 * SECOND));
+    assertFalse(destination.tryAdmitSend(key("d"), 3 * SECOND - 1));
+    assertTrue(destination.tryAdmitSend(key("d"), 3 * SECOND));
+    assertFalse(destination.tryAdmitSend(key("e"), 4 * SECOND));
     assertTrue(reasons(4 * SECOND).get(0).endsWith("no right"));
     destination.recordConfirm(4 * SECOND);
     assertTrue(
-        destination.tryAdmit(key("e"), 4 * SECOND) && destination.tryAdmit(key("f"), 4 * SECOND));
+        destination.tryAdmitSend(key("e"), 4 * SECOND)
+            && destination.tryAdmitSend(key("f"), 4 * SECOND));
   }
 
   @Test
@@ -85,37 +86,37 @@ final class DestinationTest {
 
   @Test
   void whileItIsPausedOnlyTheProbeIsStillSent() {
-    assertTrue(destination.tryAdmit(key("earlier"), 0));
+    assertTrue(destination.tryAdmitSend(key("earlier"), 0));
     pause();
-    assertTrue(destination.tryAdmit(key("probe"), SECOND));
+    assertTrue(destination.tryAdmitSend(key("probe"), SECOND));
     assertTrue(destination.canStillSend(key("probe")));
     assertFalse(destination.canStillSend(key("earlier")));
   }
 
   @Test
   void aProbeThatSaysNothingIsFollowedByTheNextAtOnce() {
-    assertTrue(destination.tryAdmit(key("earlier"), 0));
+    assertTrue(destination.tryAdmitSend(key("earlier"), 0));
     pause();
-    assertTrue(destination.tryAdmit(key("probe"), SECOND));
+    assertTrue(destination.tryAdmitSend(key("probe"), SECOND));
     destination.releaseInFlight(key("earlier"), SECOND);
-    assertFalse(destination.tryAdmit(key("next"), SECOND));
+    assertFalse(destination.tryAdmitSend(key("next"), SECOND));
     destination.releaseInFlight(key("probe"), SECOND);
-    assertTrue(destination.tryAdmit(key("next"), SECOND));
+    assertTrue(destination.tryAdmitSend(key("next"), SECOND));
   }
 
   @Test
   void aRetryOnRequestEndsTheBackOff() {
     pause();
     destination.retryNow(1);
-    assertTrue(destination.tryAdmit(key("probe"), 1));
+    assertTrue(destination.tryAdmitSend(key("probe"), 1));
   }
 
   @Test
   void messagesThatHaveEndedDoNotCountAsUnanswered() {
     sends(3);
-    destination.recordStored(10);
+    destination.recordConfirmedSize(10);
     destination.recordConfirm(0);
-    assertTrue(destination.tryAdmitToRun(10));
+    assertTrue(destination.tryAdmitPipelinedSend(10));
     destination.releaseInFlight(key("k1"), 0);
     destination.recordFailure(key("k2"), "no right", 0);
     assertEquals(SECOND, destination.nanosWithoutConfirm(SECOND));
@@ -125,8 +126,8 @@ final class DestinationTest {
 
   @Test
   void newMessagesDoNotHideThatItIsSilent() {
-    assertTrue(destination.tryAdmit(key("a"), SECOND));
-    assertTrue(destination.tryAdmit(key("b"), 5 * SECOND));
+    assertTrue(destination.tryAdmitSend(key("a"), SECOND));
+    assertTrue(destination.tryAdmitSend(key("b"), 5 * SECOND));
     assertEquals(5 * SECOND, destination.nanosWithoutConfirm(6 * SECOND));
   }
 

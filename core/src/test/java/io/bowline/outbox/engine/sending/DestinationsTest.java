@@ -38,8 +38,10 @@ final class DestinationsTest {
   }
 
   private void lookUp() {
-    destinations.lookUp(
-        destinations.beforeLookup(row), 0, failure -> events.add(Stall.causeOf(failure)));
+    destinations.startLaneCountLookup(
+        destinations.placeholderBeforeLookup(row),
+        0,
+        failure -> events.add(Stall.causeOf(failure)));
   }
 
   @Test
@@ -48,7 +50,7 @@ final class DestinationsTest {
       lookUp();
     }
     Destination unknown = destinations.of(row);
-    assertFalse(unknown.isLookedUp());
+    assertFalse(unknown.isLaneCountKnown());
     assertTrue(unknown.pauseIfStalled(0));
     assertEquals("missing", unknown.toStall().cause());
 
@@ -66,10 +68,10 @@ final class DestinationsTest {
     lanes = 4;
     lookUp();
     for (int grown : List.of(16, 64)) {
-      assertTrue(destinations.of(row).isKnownLane(lanes - 1));
-      assertFalse(destinations.of(row).isKnownLane(lanes));
+      assertTrue(destinations.of(row).hadLaneAtLookup(lanes - 1));
+      assertFalse(destinations.of(row).hadLaneAtLookup(lanes));
       lanes = grown;
-      destinations.recountLanes("orders");
+      destinations.recountLanesInBackground("orders");
       assertEquals(Lanes.of("k", grown), destinations.of(row).lane());
     }
   }

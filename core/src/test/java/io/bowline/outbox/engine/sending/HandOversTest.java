@@ -44,12 +44,12 @@ final class HandOversTest {
     }
 
     @Override
-    public @Nullable RunPlace placeInRun() {
+    public @Nullable RunPlace positionInPipeline() {
       return null;
     }
 
     @Override
-    public boolean isWanted() {
+    public boolean shouldStillSend() {
       return wanted;
     }
 
@@ -74,9 +74,9 @@ final class HandOversTest {
     for (int id = 1; id <= count; id++) {
       handOvers.add(new Row(id));
     }
-    assertTrue(handOvers.isBusy());
+    assertTrue(handOvers.hasUnsentMessages());
     threads.remove(0).run();
-    assertFalse(handOvers.isBusy());
+    assertFalse(handOvers.hasUnsentMessages());
   }
 
   @Test
@@ -114,7 +114,7 @@ final class HandOversTest {
     whileBlocked =
         () -> {
           wanted = false;
-          handOvers.returnUnwanted();
+          handOvers.returnCancelledSends();
         };
     handOver(4);
     assertEquals(

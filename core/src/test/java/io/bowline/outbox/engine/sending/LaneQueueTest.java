@@ -47,7 +47,9 @@ final class LaneQueueTest {
 
   private static List<Long> sent(LaneQueue queue, long now) {
     List<Long> all = new ArrayList<>();
-    for (List<OutboxRow> run = queue.takeRun(now); !run.isEmpty(); run = queue.takeRun(now)) {
+    for (List<OutboxRow> run = queue.takeRowsOfNextKey(now);
+        !run.isEmpty();
+        run = queue.takeRowsOfNextKey(now)) {
       run.forEach(row -> all.add(row.id()));
     }
     return all;
@@ -63,15 +65,15 @@ final class LaneQueueTest {
     assertEquals(List.of(1L, 3L, 4L, 5L), sent(0));
     queue.recordConfirm(1);
     assertEquals(List.of(2L), sent(0));
-    assertEquals(Map.of(1L, "m1"), queue.confirmedRows().messageIds());
-    assertEquals(4, queue.size());
+    assertEquals(Map.of(1L, "m1"), queue.confirmedRows().copyMessageIdsByRow());
+    assertEquals(4, queue.unconfirmedCount());
   }
 
   private static LaneQueue withRuns() {
     Destination proven = TestDestinations.one();
-    proven.tryAdmit(TestDestinations.key("earlier"), 0);
+    proven.tryAdmitSend(TestDestinations.key("earlier"), 0);
     proven.recordConfirm(0);
-    proven.recordStored(100);
+    proven.recordConfirmedSize(100);
     return new LaneQueue(row -> proven);
   }
 
@@ -80,24 +82,24 @@ final class LaneQueueTest {
     LaneQueue runs = withRuns();
     OutboxRow large = new OutboxRow(2, 0, row(2, "a").message().header("h", "x".repeat(100)));
     runs.add(List.of(row(1, "a"), large, row(3, "a")));
-    assertEquals(List.of(1L, 2L), runs.takeRun(0).stream().map(OutboxRow::id).toList());
+    assertEquals(List.of(1L, 2L), runs.takeRowsOfNextKey(0).stream().map(OutboxRow::id).toList());
     runs.recordConfirm(1);
-    assertEquals(List.of(), runs.takeRun(0));
+    assertEquals(List.of(), runs.takeRowsOfNextKey(0));
   }
 
   @Test
   void aRunThatFailsAfterTheLaneWasLostIsDroppedOnceAllItsRowsHaveResults() {
     LaneQueue runs = withRuns();
     runs.add(List.of(row(1, "a"), row(2, "a"), row(3, "a")));
-    assertEquals(3, runs.takeRun(0).size());
+    assertEquals(3, runs.takeRowsOfNextKey(0).size());
     runs.recordFailure(2, 100);
-    runs.dropWaiting();
+    runs.dropUnsentRows();
     runs.recordFailure(3, 0);
-    assertEquals(List.of(), runs.takeRun(100));
-    assertFalse(runs.getAndResetDropped());
+    assertEquals(List.of(), runs.takeRowsOfNextKey(100));
+    assertFalse(runs.getAndResetHasDroppedRows());
     runs.recordConfirm(1);
-    assertTrue(runs.getAndResetDropped());
-    assertEquals(Set.of(1L), runs.messageIds().keySet());
+    assertTrue(runs.getAndResetHasDroppedRows());
+    assertEquals(Set.of(1L), runs.messageIdsByRow().keySet());
   }
 
   @Test
@@ -109,8 +111,8 @@ final class LaneQueueTest {
     queue.add(rows);
     assertEquals(List.of(), sent(0));
     deleteConfirmed();
-    assertEquals(Map.of(2L, "m2"), queue.messageIds());
-    assertEquals(1, queue.size());
+    assertEquals(Map.of(2L, "m2"), queue.messageIdsByRow());
+    assertEquals(1, queue.unconfirmedCount());
   }
 
   @Test
@@ -151,7 +153,7 @@ final class LaneQueueTest {
     assertEquals("too large", refused.reason());
     queue.removeParked(refused);
     assertEquals(List.of(), queue.refusedRows());
-    assertEquals(1, queue.size());
+    assertEquals(1, queue.unconfirmedCount());
     assertEquals(3, queue.unconfirmedBytes());
     queue.add(List.of(row(1, "a"), row(2, "a"))); // it was unparked
     assertEquals(List.of(1L), sent(0));
@@ -164,7 +166,7 @@ final class LaneQueueTest {
     assertEquals(List.of(1L), sent(0));
     queue.recordConfirm(1);
     Map<Long, String> deleting = queue.confirmedRows().beginDeletion();
-    assertFalse(queue.confirmedRows().hasWaiting());
+    assertFalse(queue.confirmedRows().hasRowsAwaitingDeletion());
     queue.confirmedRows().endDeletion(deleting, false);
     assertEquals(Map.of(1L, "m1"), queue.confirmedRows().beginDeletion());
     queue.add(rows);
@@ -177,9 +179,9 @@ final class LaneQueueTest {
     assertEquals(List.of(1L, 3L, 4L), sent(0));
     queue.recordConfirm(3);
     queue.recordRefusal(4, "no");
-    queue.dropWaiting();
+    queue.dropUnsentRows();
     assertEquals(List.of(), queue.refusedRows());
-    assertEquals(1, queue.size());
+    assertEquals(1, queue.unconfirmedCount());
     assertEquals(3, queue.unconfirmedBytes());
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b"), row(4, "c")));
     assertEquals(List.of(4L), sent(0));
@@ -201,7 +203,7 @@ final class LaneQueueTest {
     assertEquals(List.of(), sent(0));
     deleteConfirmed();
     queue.add(restored);
-    assertEquals(List.of(other), queue.takeRun(0));
+    assertEquals(List.of(other), queue.takeRowsOfNextKey(0));
   }
 
   @Test
@@ -264,7 +266,7 @@ final class LaneQueueTest {
       for (long now = 0; !table.isEmpty() && now < 100_000; now++) {
         switch (random.nextInt(7)) {
           case 0 -> request();
-          case 1 -> queue.takeRun(now).forEach(this::send);
+          case 1 -> queue.takeRowsOfNextKey(now).forEach(this::send);
           case 2 -> answer(now);
           case 3 -> {
             Map<Long, String> rows = queue.confirmedRows().beginDeletion();
@@ -276,7 +278,7 @@ final class LaneQueueTest {
           default -> {
             if (random.nextInt(10) == 0) {
               requests.withdrawRequest();
-              queue.dropWaiting();
+              queue.dropUnsentRows();
             }
           }
         }
@@ -331,7 +333,7 @@ final class LaneQueueTest {
       } else {
         queue.recordFailure(id, now + random.nextInt(10));
       }
-      if (queue.getAndResetDropped()) {
+      if (queue.getAndResetHasDroppedRows()) {
         requests.withdrawRequest();
       }
     }
@@ -366,7 +368,7 @@ final class LaneQueueTest {
   void aRowWhoseNumberWasUsedIsRetriedAsSentBefore() {
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "b")));
     sent(0);
-    queue.recordNumberUsed(1, SECOND);
+    queue.retryWithReusedKeyNumber(1, SECOND);
     queue.recordFailure(3, "offline", 0);
     assertEquals(List.of(), sent(SECOND - 1));
     assertNext(1, true);
@@ -377,9 +379,9 @@ final class LaneQueueTest {
   void anEvictedKeyKeepsItsFirstRowAndReadsTheOthersAgain() {
     queue.add(List.of(row(1, "a"), row(2, "a"), row(3, "a"), row(4, "b"), row(5, "b")));
     assertEquals(Map.of(2L, KEY_A, 3L, KEY_A), evict(queue, KEY_A));
-    assertTrue(queue.messageIds().containsKey(1L));
-    assertFalse(queue.messageIds().containsKey(2L));
-    assertEquals(Set.of(1L, 4L, 5L), queue.messageIds().keySet());
+    assertTrue(queue.messageIdsByRow().containsKey(1L));
+    assertFalse(queue.messageIdsByRow().containsKey(2L));
+    assertEquals(Set.of(1L, 4L, 5L), queue.messageIdsByRow().keySet());
 
     queue.add(List.of(row(2, "a")));
     assertEquals(List.of(1L, 4L), sent(0));
@@ -406,7 +408,7 @@ final class LaneQueueTest {
     List<OutboxRow> rows = LongStream.rangeClosed(1, 12).mapToObj(id -> row(id, "k" + id)).toList();
     lane.add(rows);
     for (int i = 0; i < 6; i++) {
-      lane.recordFailure(lane.takeRun(0).get(0).id(), SECOND);
+      lane.recordFailure(lane.takeRowsOfNextKey(0).get(0).id(), SECOND);
     }
 
     Map<Long, RowGroup> evicted = evict(lane, offline);
@@ -419,7 +421,7 @@ final class LaneQueueTest {
   }
 
   private void assertNext(long id, boolean sentBefore) {
-    OutboxRow next = queue.takeRun(SECOND).get(0);
+    OutboxRow next = queue.takeRowsOfNextKey(SECOND).get(0);
     assertEquals(id, next.id());
     assertEquals(sentBefore, next.again());
   }
@@ -433,8 +435,8 @@ final class LaneQueueTest {
   @Test
   void onlyAnotherMessageUnderAKnownIdShowsARestore() {
     queue.add(List.of(row(1, "a")));
-    assertTrue(queue.containsAnotherUnderIdOf(new OutboxRow(1, 0, row(9, "a").message())));
-    assertFalse(queue.containsAnotherUnderIdOf(row(1, "a")));
-    assertFalse(queue.containsAnotherUnderIdOf(row(2, "a")));
+    assertTrue(queue.isRowIdReused(new OutboxRow(1, 0, row(9, "a").message())));
+    assertFalse(queue.isRowIdReused(row(1, "a")));
+    assertFalse(queue.isRowIdReused(row(2, "a")));
   }
 }

@@ -63,7 +63,7 @@ final class RouteProbesTest {
   /** Runs a round, parks again what has no route yet, and returns how many keys were tried. */
   private int round(Set<String> solved) {
     unparked.clear();
-    probes.probeRoutes();
+    probes.retryUnroutableParkedKeys();
     unparked.stream()
         .filter(key -> !solved.contains(key.reason()))
         .forEach(key -> park(key.key(), key.reason()));

@@ -22,7 +22,7 @@ class AssignedNumbersTest {
   private boolean inFlight;
 
   private KeyNumber confirmed(long drawn) {
-    KeyNumber number = stored.continueAt(drawn);
+    KeyNumber number = stored.continueWithStoredNumber(drawn);
     assertFalse(stored.recordConfirm(number));
     return number;
   }
@@ -42,20 +42,20 @@ class AssignedNumbersTest {
   @Test
   void behindNumbersOfOthersAConsumerBeginsAnewUntilOneIsConfirmed() {
     assertEquals(new KeyNumber(1, 0, true), confirmed(1));
-    KeyNumber behind = stored.continueAt(4);
+    KeyNumber behind = stored.continueWithStoredNumber(4);
     assertEquals(new KeyNumber(4, 0, true), behind);
-    assertEquals(new KeyNumber(5, 0, true), stored.continueAt(5));
+    assertEquals(new KeyNumber(5, 0, true), stored.continueWithStoredNumber(5));
     assertFalse(stored.recordConfirm(behind));
-    assertEquals(new KeyNumber(6, 0, false), stored.continueAt(6));
+    assertEquals(new KeyNumber(6, 0, false), stored.continueWithStoredNumber(6));
   }
 
   @Test
   void aLateConfirmOfAnEarlierNumberKeepsTheFirstMark() {
     assertEquals(new KeyNumber(1, 0, true), confirmed(1));
-    KeyNumber second = stored.continueAt(2);
-    assertEquals(new KeyNumber(9, 0, true), stored.continueAt(9));
+    KeyNumber second = stored.continueWithStoredNumber(2);
+    assertEquals(new KeyNumber(9, 0, true), stored.continueWithStoredNumber(9));
     assertFalse(stored.recordConfirm(second));
-    assertEquals(new KeyNumber(10, 0, true), stored.continueAt(10));
+    assertEquals(new KeyNumber(10, 0, true), stored.continueWithStoredNumber(10));
   }
 
   @Test
@@ -73,10 +73,12 @@ class AssignedNumbersTest {
     assertEquals(new KeyNumber(1, 0, true), confirmed(1));
     stored.discardUnsent(admitted(2));
     assertTrue(stored.isIdle());
-    assertEquals(new KeyNumber(3, 1, false), stored.continueAt(3));
+    assertEquals(new KeyNumber(3, 1, false), stored.continueWithStoredNumber(3));
     stored.discardUnsent(admitted(7));
     assertEquals(
-        new KeyNumber(8, 1, true), stored.continueAt(8), "number 2 is no longer requested");
+        new KeyNumber(8, 1, true),
+        stored.continueWithStoredNumber(8),
+        "number 2 is no longer requested");
   }
 
   @Test
@@ -89,7 +91,7 @@ class AssignedNumbersTest {
       assertTrue(stored.isNumberTooLow(numbered(number)), "" + number);
     }
     assertFalse(stored.isNumberTooLow(numbered(6)));
-    stored.recordResult();
+    stored.decrementInFlight();
     assertSame(second, stored.takeNext());
   }
 
@@ -103,7 +105,7 @@ class AssignedNumbersTest {
   @Test
   void aKeyThatWasForgottenGoesOnExactly() {
     KeySendQueues queues = new KeySendQueues(new KeyMemory(() -> 1), rules);
-    KeyNumber first = queues.getOrCreate("a").continueAt(70);
+    KeyNumber first = queues.getOrCreate("a").continueWithStoredNumber(70);
     assertFalse(queues.getOrCreate("a").recordConfirm(first));
     for (String other : List.of("b", "c", "d")) {
       assertFalse(queues.getOrCreate(other).isNumberTooLow(numbered(1)), other);
@@ -111,7 +113,7 @@ class AssignedNumbersTest {
     for (int i = 0; i < 5; i++) {
       queues.evictSomeIdleKeys();
     }
-    assertEquals(new KeyNumber(71, 0, true), queues.getOrCreate("a").continueAt(71));
+    assertEquals(new KeyNumber(71, 0, true), queues.getOrCreate("a").continueWithStoredNumber(71));
   }
 
   @Test
@@ -120,7 +122,7 @@ class AssignedNumbersTest {
     LaneSend failed = admitted(2);
     failed.placeInRun = RunPlace.ofRun(2).get(0);
     stored.assignNumber(failed);
-    stored.recordResult();
+    stored.decrementInFlight();
     stored.releaseNumber(failed, Outcome.REJECTED);
 
     assertTrue(stored.isNumberTooLow(numbered(1)));

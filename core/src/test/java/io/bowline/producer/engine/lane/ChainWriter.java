@@ -30,13 +30,13 @@ public final class ChainWriter {
   public Written begin() {
     LaneSend send =
         new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
-    send.laneNumber = chain.assignNumber(send);
+    send.stampedLaneNumber = chain.assignNumber(send);
     return new Written(send);
   }
 
   /** Its number. */
   public LaneNumber number(Written written) {
-    LaneNumber number = written.send.laneNumber;
+    LaneNumber number = written.send.stampedLaneNumber;
     if (number == null) {
       throw new AssertionError("not numbered");
     }
@@ -50,12 +50,12 @@ public final class ChainWriter {
 
   /** What a watermark says now; null for nothing. */
   public @Nullable LaneNumber mark() {
-    return chain.watermark();
+    return chain.numberForWatermark();
   }
 
   /** The broker has a watermark that says this. */
   public void reported(LaneNumber mark) {
-    chain.forgetAnnounced(mark);
+    chain.clearAnnouncedVoidsAndStart(mark);
   }
 
   /** It was given up. */

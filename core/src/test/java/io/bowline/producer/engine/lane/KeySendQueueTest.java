@@ -43,7 +43,7 @@ class KeySendQueueTest {
     send(pipelined);
     assertTrue(inFlight);
     pipelined.recordConfirm(pipelined.nextNumber());
-    pipelined.recordResult();
+    pipelined.decrementInFlight();
     List<LaneSend> sends = IntStream.range(0, count).mapToObj(i -> send(pipelined)).toList();
     assertNull(pipelined.takeNext());
     for (LaneSend send : sends) {
@@ -146,10 +146,10 @@ class KeySendQueueTest {
       assertFalse(inFlight);
       assertNull(queue.takeNext());
       assertFalse(queue.hasNothingWaiting());
-      queue.recordResult();
+      queue.decrementInFlight();
       assertSame(second, queue.takeNext());
       assertTrue(queue.hasNothingWaiting());
-      queue.recordResult();
+      queue.decrementInFlight();
       assertTrue(queue.isIdle());
     }
 
@@ -173,19 +173,19 @@ class KeySendQueueTest {
     @Test
     void afterAFailureNothingNewGoesAndTheFailedGoAgainInOrderOnceAllAreAnswered() {
       List<LaneSend> three = inFlight(3);
-      pipelined.recordResult();
+      pipelined.decrementInFlight();
       pipelined.addFailed(three.get(1), 7);
       LaneSend waiting = send(pipelined);
       assertFalse(inFlight);
       assertNull(pipelined.takeNext());
-      assertEquals(-1, pipelined.planResend(), "two are in flight");
-      pipelined.recordResult();
+      assertEquals(-1, pipelined.planResendAndGetDelayNanos(), "two are in flight");
+      pipelined.decrementInFlight();
       pipelined.addFailed(three.get(0), 5);
-      assertEquals(-1, pipelined.planResend(), "one is in flight");
-      pipelined.recordResult();
+      assertEquals(-1, pipelined.planResendAndGetDelayNanos(), "one is in flight");
+      pipelined.decrementInFlight();
       assertFalse(pipelined.recordConfirm(new KeyNumber(4, 0, false)));
-      assertEquals(7, pipelined.planResend(), "the longest back-off");
-      assertEquals(-1, pipelined.planResend(), "planned already");
+      assertEquals(7, pipelined.planResendAndGetDelayNanos(), "the longest back-off");
+      assertEquals(-1, pipelined.planResendAndGetDelayNanos(), "planned already");
       assertNull(pipelined.takeNext());
       pipelined.endBackOff();
       assertSame(three.get(0), pipelined.takeNext());
@@ -215,15 +215,15 @@ class KeySendQueueTest {
     @Test
     void aFailedOneThatWasStoredAfterAllIsNotSentAgain() {
       LaneSend only = inFlight(1).get(0);
-      pipelined.recordResult();
+      pipelined.decrementInFlight();
       pipelined.addFailed(only, 7);
-      assertEquals(7, pipelined.planResend());
+      assertEquals(7, pipelined.planResendAndGetDelayNanos());
       pipelined.removeFailed(only);
       send(pipelined);
       assertTrue(inFlight);
       pipelined.endBackOff();
       assertNull(pipelined.takeNext());
-      assertEquals(-1, pipelined.planResend(), "nothing failed");
+      assertEquals(-1, pipelined.planResendAndGetDelayNanos(), "nothing failed");
     }
   }
 
@@ -243,7 +243,7 @@ class KeySendQueueTest {
       assertFalse(drawn.isNumberTooLow(send));
       assertTrue(drawn.startOrEnqueue(send));
       drawn.assignNumber(send);
-      drawn.recordResult();
+      drawn.decrementInFlight();
       drawn.recordConfirm(requireNonNull(send.keyNumber));
       return send.keyNumber;
     }
@@ -264,7 +264,7 @@ class KeySendQueueTest {
       LaneSend lower = numbered(3, true);
       assertTrue(drawn.startOrEnqueue(lower));
       drawn.assignNumber(lower);
-      drawn.recordResult();
+      drawn.decrementInFlight();
       drawn.releaseNumber(lower, Outcome.REJECTED);
       LaneSend never = numbered(4, true);
       assertTrue(drawn.startOrEnqueue(never));

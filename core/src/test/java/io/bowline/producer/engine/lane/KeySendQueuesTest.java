@@ -23,7 +23,7 @@ class KeySendQueuesTest {
 
   private KeySendQueues lane() {
     KeySendQueues lane = new KeySendQueues(memory, new KeyOptions(1, false));
-    memory.addLane(lane::evictSomeIdleKeys);
+    memory.registerLaneEvictor(lane::evictSomeIdleKeys);
     return lane;
   }
 
@@ -107,7 +107,7 @@ class KeySendQueuesTest {
   @Test
   void aBinaryKeyContinuesAboveItsNumbersInWhicheverLaneItGets() {
     KeySendQueue binary = queues.getOrCreate("0xff");
-    binary.binaryKey = true;
+    binary.hasBinaryKey = true;
     long last = binary.nextNumber().sequence();
     List<KeySendQueues> lanes = List.of(queues, lane());
     KeySendQueues.Moving moving = new KeySendQueues.Moving(lanes.size());

@@ -108,7 +108,7 @@ class KeySequencePropertiesTest {
     KeyNumber number = send.keyNumber;
     assertTrue(number != null);
     assertEquals(drawn, number.sequence());
-    queue.recordResult();
+    queue.decrementInFlight();
     if (chance == 3) {
       trace.add("and it is refused");
       queue.releaseNumber(send, Outcome.REJECTED);

@@ -25,7 +25,7 @@ class LaneChainTest {
   private final LaneChain chain = new LaneChain(3, LaneNumber.NOT_KNOWN);
 
   private static LaneNumber number(LaneSend send) {
-    LaneNumber number = send.laneNumber;
+    LaneNumber number = send.stampedLaneNumber;
     if (number == null) {
       throw new AssertionError("not numbered");
     }
@@ -35,7 +35,7 @@ class LaneChainTest {
   private LaneSend begun() {
     LaneSend send =
         new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
-    send.laneNumber = chain.assignNumber(send);
+    send.stampedLaneNumber = chain.assignNumber(send);
     return send;
   }
 
@@ -77,14 +77,14 @@ class LaneChainTest {
 
   @Test
   void aWatermarkSaysWhatTheNextMessageWouldAndTakesNoNumber() {
-    assertNull(chain.watermark(), "nothing was sent");
+    assertNull(chain.numberForWatermark(), "nothing was sent");
     List<LaneSend> three = begun(3);
-    assertEquals(reported(4, 3, 1), chain.watermark());
+    assertEquals(reported(4, 3, 1), chain.numberForWatermark());
     chain.recordConfirm(three.get(0));
     chain.recordConfirm(three.get(2));
-    assertEquals(reported(4, 2, 0), chain.watermark());
+    assertEquals(reported(4, 2, 0), chain.numberForWatermark());
     chain.recordConfirm(three.get(1));
-    assertEquals(reported(4, 0, 0), chain.watermark());
+    assertEquals(reported(4, 0, 0), chain.numberForWatermark());
     assertEquals(reported(4, 0, 0), number(begun()));
   }
 
@@ -95,9 +95,9 @@ class LaneChainTest {
     chain.releaseNumber(four.get(0), Outcome.UNKNOWN);
     chain.releaseNumber(four.get(2), Outcome.UNKNOWN);
     LaneNumber both = reported(6, 3, 0, new Range(2, 2), new Range(4, 4));
-    assertEquals(both, chain.watermark());
-    chain.forgetAnnounced(both);
-    assertEquals(reported(6, 3, 0), chain.watermark());
+    assertEquals(both, chain.numberForWatermark());
+    chain.clearAnnouncedVoidsAndStart(both);
+    assertEquals(reported(6, 3, 0), chain.numberForWatermark());
     assertEquals(reported(6, 3, 0), number(begun()));
   }
 
@@ -105,7 +105,7 @@ class LaneChainTest {
   void aPreviousEpochIsReportedAsLongAsTheChainOpens() {
     LaneChain next = new LaneChain(0, 77);
     LaneSend send = begun();
-    send.laneNumber = next.assignNumber(send);
+    send.stampedLaneNumber = next.assignNumber(send);
     assertEquals(77, number(send).previousEpoch());
     next.recordConfirm(send);
     assertEquals(LaneNumber.NOT_KNOWN, next.assignNumber(begun()).previousEpoch());
@@ -193,13 +193,13 @@ class LaneChainTest {
     chain.applyConfirms(
         new UnconfirmedNumbers.Settling() {
           @Override
-          public void settleOrdinary(KeySendQueue queue, long keyNumber) {
+          public void applyConfirmToKeyQueue(KeySendQueue queue, long keyNumber) {
             throw new AssertionError("no queue was given");
           }
 
           @Override
-          public void settleSpecial(LaneSend send) {
-            chain.forgetAnnounced(send);
+          public void applyConfirmToSend(LaneSend send) {
+            chain.clearAnnouncedVoidsAndStart(send);
           }
         });
   }

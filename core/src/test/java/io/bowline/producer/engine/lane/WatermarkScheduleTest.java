@@ -35,7 +35,7 @@ class WatermarkScheduleTest {
   void anIdleLaneIsMarkedRarely() {
     assertTrue(begins(2));
     confirmed(2);
-    now += WatermarkSchedule.IDLE_INTERVALS * PACE.intervalNanos() - 1;
+    now += WatermarkSchedule.INTERVALS_BETWEEN_IDLE_WATERMARKS * PACE.intervalNanos() - 1;
     assertFalse(begins(2));
     now++;
     assertTrue(begins(2));

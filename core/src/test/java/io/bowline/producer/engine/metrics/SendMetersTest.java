@@ -85,11 +85,12 @@ final class SendMetersTest {
 
   @Test
   void topicsAreBounded() {
-    for (int i = 0; i < SendMeters.MAX_TOPICS + 5; i++) {
+    for (int i = 0; i < SendMeters.MAX_TAGGED_TOPICS + 5; i++) {
       meters.metersOfTopic("topic " + i).countRetry();
     }
     assertEquals(
-        SendMeters.MAX_TOPICS + 1, registry.find("bowline.producer.retries").counters().size());
+        SendMeters.MAX_TAGGED_TOPICS + 1,
+        registry.find("bowline.producer.retries").counters().size());
     assertEquals(5, count("bowline.producer.retries", SendMeters.OTHER_TOPICS_TAG));
     assertSame(meters.metersOfTopic("topic 3"), meters.metersOfTopic("topic 3"));
   }

@@ -155,7 +155,7 @@ final class SendObservationsTest {
   @Test
   void withoutARegistryNothingIsObserved() {
     SendObservations none = new SendObservations(Telemetry.NONE, SHOP);
-    assertFalse(none.hasRealObservations());
+    assertFalse(none.usesObservationRegistry());
     assertNull(none.beginObservation(order));
     Telemetry noop = Telemetry.NONE.observations(ObservationRegistry.NOOP);
     assertTrue(noop.observations().isEmpty());

@@ -82,9 +82,9 @@ final class SendTimersTest {
 
     SimpleMeterRegistry actual = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
     SendObservations timed = sends(metering(actual, ignored));
-    send(topic -> Objects.requireNonNull(timed.beginTimed(Message.to(topic))));
+    send(topic -> Objects.requireNonNull(timed.startTimersOnly(Message.to(topic))));
 
-    assertFalse(timed.hasRealObservations());
+    assertFalse(timed.usesObservationRegistry());
     assertEquals(timesActive ? 9 : 6, actual.getMeters().size());
     assertEquals(recorded, actual.getMetersAsString());
   }
@@ -101,10 +101,10 @@ final class SendTimersTest {
     for (Consumer<ObservationConfig> addition : additions) {
       ObservationRegistry registry = metering(new SimpleMeterRegistry());
       SendObservations earlier = sends(registry);
-      assertFalse(earlier.hasRealObservations());
+      assertFalse(earlier.usesObservationRegistry());
       addition.accept(registry.observationConfig());
-      assertTrue(earlier.hasRealObservations());
-      assertTrue(sends(registry).hasRealObservations());
+      assertTrue(earlier.usesObservationRegistry());
+      assertTrue(sends(registry).usesObservationRegistry());
     }
   }
 
@@ -112,9 +112,9 @@ final class SendTimersTest {
   void metersThatWereRemovedAreRegisteredAgain() {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     SendObservations timed = sends(metering(meters));
-    Objects.requireNonNull(timed.beginTimed(Message.to("orders"))).onConfirmed(RECEIPT);
+    Objects.requireNonNull(timed.startTimersOnly(Message.to("orders"))).onConfirmed(RECEIPT);
     meters.clear();
-    Objects.requireNonNull(timed.beginTimed(Message.to("orders"))).onConfirmed(RECEIPT);
+    Objects.requireNonNull(timed.startTimersOnly(Message.to("orders"))).onConfirmed(RECEIPT);
     assertEquals(1, meters.get("bowline.send").timer().count());
     assertEquals(0, meters.get("bowline.send.active").longTaskTimer().activeTasks());
   }
@@ -125,14 +125,14 @@ final class SendTimersTest {
     registry
         .observationConfig()
         .observationHandler(new DefaultMeterObservationHandler(new SimpleMeterRegistry()) {});
-    assertTrue(sends(registry).hasRealObservations());
+    assertTrue(sends(registry).usesObservationRegistry());
   }
 
   @Test
   void aFailingMeterRegistryDoesNotAffectASend() {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
     SendObservations timed = sends(metering(meters));
-    SendObservation begun = Objects.requireNonNull(timed.beginTimed(Message.to("orders")));
+    SendObservation begun = Objects.requireNonNull(timed.startTimersOnly(Message.to("orders")));
     meters
         .config()
         .meterFilter(
@@ -144,7 +144,7 @@ final class SendTimersTest {
             });
     begun.onRetry();
     begun.onConfirmed(RECEIPT);
-    assertNull(timed.beginTimed(Message.to("invoices")));
+    assertNull(timed.startTimersOnly(Message.to("invoices")));
     assertEquals(0, meters.get("bowline.send.active").longTaskTimer().activeTasks());
   }
 }

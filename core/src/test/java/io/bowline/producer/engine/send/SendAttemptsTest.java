@@ -73,9 +73,9 @@ class SendAttemptsTest {
   @Test
   void noTryBeginsAfterTheLastMoment() {
     SendAttempts sending = sending(99);
-    assertTrue(sending.mayTry(START));
-    assertTrue(sending.mayTry(START + WITHIN));
-    assertFalse(sending.mayTry(START + WITHIN + 1));
+    assertTrue(sending.hasTimeForRetry(START));
+    assertTrue(sending.hasTimeForRetry(START + WITHIN));
+    assertFalse(sending.hasTimeForRetry(START + WITHIN + 1));
     sending.beginAttempt();
     Next inTime = sending.decideAfterFailure(NOT_STORED, START + SECONDS.toNanos(9), random);
     assertInstanceOf(TryAgain.class, inTime);
@@ -88,7 +88,7 @@ class SendAttemptsTest {
   void aMessageThatCameJustNowMayBeTriedOnceHoweverShortItsTime() {
     SendAttempts sending = new SendAttempts(Retry.forever(), 0);
     sending.startDeadlineAt(START);
-    assertTrue(sending.mayTry(START));
+    assertTrue(sending.hasTimeForRetry(START));
     sending.beginAttempt();
     Next next = sending.decideAfterFailure(UNKNOWN, START, random);
     assertEquals(new GiveUp(Outcome.UNKNOWN, Reason.DEADLINE), next);
@@ -99,7 +99,7 @@ class SendAttemptsTest {
     SendAttempts sending =
         new SendAttempts(Retry.forever(), SteadyClock.nanos(Duration.ofSeconds(Long.MAX_VALUE)));
     sending.startDeadlineAt(START);
-    assertTrue(sending.mayTry(START + Duration.ofDays(1).toNanos()));
+    assertTrue(sending.hasTimeForRetry(START + Duration.ofDays(1).toNanos()));
   }
 
   @Test

@@ -36,7 +36,7 @@ final class SendFutureTest {
     AtomicReference<Object> got = new AtomicReference<>();
     Thread waiter = waiting(() -> got.set(future.join()));
     send.receipt = RECEIPT;
-    assertTrue(future.isAwaitedAlone());
+    assertTrue(future.hasWaiterAndNoDependents());
     assertTrue(future.wakeWaiter());
     waiter.join();
     assertSame(RECEIPT, got.get());
@@ -48,7 +48,7 @@ final class SendFutureTest {
     AtomicReference<Thread> ranOn = new AtomicReference<>();
     var unused = future.thenRun(() -> ranOn.set(Thread.currentThread()));
     Thread waiter = waiting(future::join);
-    assertFalse(future.isAwaitedAlone());
+    assertFalse(future.hasWaiterAndNoDependents());
     send.receipt = RECEIPT;
     send.complete();
     waiter.join();
@@ -57,7 +57,7 @@ final class SendFutureTest {
 
   @Test
   void withoutAWaiterNoThreadIsWoken() {
-    assertFalse(future.isAwaitedAlone());
+    assertFalse(future.hasWaiterAndNoDependents());
     send.receipt = RECEIPT;
     send.complete();
     assertSame(RECEIPT, future.join());
@@ -69,7 +69,7 @@ final class SendFutureTest {
     Thread waiter = waiting(() -> got.set(assertThrows(CompletionException.class, future::join)));
     SendException failure = new SendException(Outcome.UNKNOWN, "id", 1, "cut", null);
     send.failure = failure;
-    assertTrue(future.isAwaitedAlone());
+    assertTrue(future.hasWaiterAndNoDependents());
     assertTrue(future.wakeWaiter());
     waiter.join();
     assertSame(failure, Objects.requireNonNull(got.get()).getCause());
@@ -79,7 +79,7 @@ final class SendFutureTest {
   @Test
   void aWaiterThatTimedOutDoesNotCompleteTheFuture() {
     assertThrows(TimeoutException.class, () -> future.get(1, TimeUnit.MILLISECONDS));
-    assertFalse(future.isAwaitedAlone());
+    assertFalse(future.hasWaiterAndNoDependents());
     assertFalse(future.wakeWaiter());
   }
 
@@ -92,7 +92,7 @@ final class SendFutureTest {
     assertInstanceOf(InterruptedException.class, got.get());
     Thread joining = waiting(() -> got.set(future.join()));
     joining.interrupt();
-    await(() -> !future.isAwaitedAlone());
+    await(() -> !future.hasWaiterAndNoDependents());
     send.receipt = RECEIPT;
     send.complete();
     joining.join();
@@ -114,7 +114,7 @@ final class SendFutureTest {
     Thread second = new Thread(future::join);
     second.start();
     await(() -> future.getNumberOfDependents() == 1);
-    assertFalse(future.isAwaitedAlone());
+    assertFalse(future.hasWaiterAndNoDependents());
     send.receipt = RECEIPT;
     send.complete();
     first.join();

@@ -56,7 +56,7 @@ public final class BootProperties {
     return bindAndMarkUsed(name, Bindable.listOf(String.class)).orElse(List.of());
   }
 
-  /** Reads a map, whose entries count as unused until they are passed to {@link #usedNames}. */
+  /** Reads a map, whose entries count as unused until they are passed to {@link #markUsed}. */
   public Map<String, String> readMap(String name) {
     return bindAndMarkUsed(name, Bindable.mapOf(String.class, String.class)).orElse(Map.of());
   }
@@ -99,7 +99,7 @@ public final class BootProperties {
   }
 
   /** Warns of unused properties, unless the service has set {@code bowline.ported}. */
-  void logUnused() {
+  void warnOfUnusedProperties() {
     Set<String> names = unusedNames();
     if (!names.isEmpty() && !binder.bind(SpringProject.PORTED_PROPERTY, Boolean.class).isBound()) {
       log.warn(

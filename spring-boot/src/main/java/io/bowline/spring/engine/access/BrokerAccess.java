@@ -18,9 +18,10 @@ import org.springframework.context.ApplicationContext;
  *
  * @param address may hold a password
  * @param properties of the broker's client; may hold secrets
- * @param release frees what was set up for the connection, after it was closed
+ * @param cleanUpAfterClose frees what was set up for the connection, after it was closed
  */
-public record BrokerAccess(String address, Map<String, String> properties, Runnable release) {
+public record BrokerAccess(
+    String address, Map<String, String> properties, Runnable cleanUpAfterClose) {
 
   BrokerAccess(String address, Map<String, String> properties) {
     this(address, properties, () -> {});
@@ -38,7 +39,7 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
         new ServiceConnections(
             context.getBeanProvider(ConnectionDetails.class).orderedStream().toList());
     Map<String, String> properties =
-        QueueProperties.restoreNames(settings.properties(), context.getEnvironment());
+        QueueProperties.restoreSlashesInNames(settings.properties(), context.getEnvironment());
     String address = settings.address();
     BrokerAccess own =
         address == null || address.isBlank()
@@ -46,11 +47,11 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
             : new BrokerAccess(TypedText.cleanAddress(address), properties);
     Optional<ServiceConnections.Kafka> kafka = services.findKafka();
     Optional<ServiceConnections.Rabbit> rabbit = services.findRabbit();
-    if (kafka.isPresent() && (rabbit.isEmpty() || isForSystem(own, "kafka"))) {
+    if (kafka.isPresent() && (rabbit.isEmpty() || isForBrokerKind(own, "kafka"))) {
       return Optional.of(
           new KafkaAccess(context).fromServiceConnection(kafka.get(), own, properties));
     }
-    if (rabbit.isPresent() && (kafka.isEmpty() || isForSystem(own, "rabbitmq"))) {
+    if (rabbit.isPresent() && (kafka.isEmpty() || isForBrokerKind(own, "rabbitmq"))) {
       return Optional.of(
           new RabbitAccess(context).fromServiceConnection(rabbit.get(), own, properties));
     }
@@ -63,15 +64,15 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
   }
 
   /** The kind of broker, such as {@code kafka}. */
-  public String system() {
+  public String brokerKind() {
     return Transports.system(parseAddress());
   }
 
   private BrokerAccess completeForBrokerKind(ApplicationContext context) {
-    return switch (system()) {
+    return switch (brokerKind()) {
       case "kafka" -> new KafkaAccess(context).fromBowlineAddress(this);
       case "rabbitmq" -> new RabbitAccess(context).fromBowlineAddress(this);
-      case "memory" -> TestBrokers.claimOrCreateBroker(this);
+      case "memory" -> TestBrokers.reserveOrCreateBroker(this);
       default -> this;
     };
   }
@@ -80,13 +81,13 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
       BowlineProperties settings, Map<String, String> properties, ApplicationContext context) {
     KafkaAccess kafka = new KafkaAccess(context);
     RabbitAccess rabbit = new RabbitAccess(context);
-    if (kafka.hasHosts() && rabbit.hasHosts()) {
+    if (kafka.hasBootstrapServers() && rabbit.hasConfiguredHosts()) {
       throw twoBrokersError("Both spring.kafka.* and spring.rabbitmq.* name a broker");
     }
-    if (kafka.hasHosts()) {
+    if (kafka.hasBootstrapServers()) {
       return Optional.of(kafka.fromBootProperties(properties));
     }
-    if (rabbit.hasHosts()) {
+    if (rabbit.hasConfiguredHosts()) {
       return Optional.of(rabbit.fromBootProperties(properties));
     }
     if (settings.address() != null) {
@@ -102,13 +103,13 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
                     : rabbit.fromBootProperties(properties));
   }
 
-  private static boolean isForSystem(@Nullable BrokerAccess own, String system) {
-    return own != null && own.system().equals(system);
+  private static boolean isForBrokerKind(@Nullable BrokerAccess access, String brokerKind) {
+    return access != null && access.brokerKind().equals(brokerKind);
   }
 
-  private static IllegalStateException twoBrokersError(String what) {
+  private static IllegalStateException twoBrokersError(String conflict) {
     return new IllegalStateException(
-        what
+        conflict
             + ", and Bowline uses one. Set bowline.address to kafka://host:port, or to"
             + " rabbitmq://host:port/vhost (amqps:// with TLS); login and TLS still come from"
             + " Boot's settings");
@@ -138,7 +139,7 @@ public record BrokerAccess(String address, Map<String, String> properties, Runna
   /** The properties that name queues of RabbitMQ. */
   public Map<String, String> queueProperties() {
     Map<String, String> all = allProperties();
-    all.keySet().removeIf(name -> !name.startsWith(QueueProperties.PREFIX));
+    all.keySet().removeIf(name -> !name.startsWith(QueueProperties.QUEUE_SETTING_PREFIX));
     return all;
   }
 

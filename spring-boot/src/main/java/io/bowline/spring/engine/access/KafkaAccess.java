@@ -44,7 +44,7 @@ final class KafkaAccess {
       List.of(
           BOOTSTRAP_SERVERS, "security.", "ssl.", "sasl.", "client.dns.lookup", "config.providers");
 
-  private static final Map<String, String> CLIENT_NAMES_BY_BOOT_NAME =
+  private static final Map<String, String> KAFKA_SETTINGS_BY_BOOT_PROPERTY =
       Map.ofEntries(
           Map.entry(SECURITY_PROTOCOL, SECURITY_PROTOCOL),
           Map.entry(SSL_BUNDLE, SSL_BUNDLE),
@@ -62,7 +62,7 @@ final class KafkaAccess {
 
   private final ApplicationContext context;
   private final BootProperties bootProperties;
-  private final StoreCopies storeCopies = new StoreCopies();
+  private final StoreCopies tlsStoreCopies = new StoreCopies();
 
   /** What Boot would give its producer and consumer, and what is set for its admin client only. */
   private final List<Map<String, Setting>> settingsByClient;
@@ -85,9 +85,9 @@ final class KafkaAccess {
             readClientSettings("admin."));
   }
 
-  private Map<String, Setting> readClientSettings(String... levels) {
+  private Map<String, Setting> readClientSettings(String... propertyPrefixes) {
     Map<String, Setting> found = new TreeMap<>();
-    for (String level : levels) {
+    for (String level : propertyPrefixes) {
       if (level.isEmpty() && bootProperties.readFlag("jaas.enabled").orElse(false)) {
         found.put(JAAS_CONFIG, new Setting(bootProperties.fullName("jaas"), buildJaasConfig()));
       }
@@ -98,7 +98,7 @@ final class KafkaAccess {
             new Setting(
                 bootProperties.fullName(level + "bootstrap-servers"), String.join(",", servers)));
       }
-      CLIENT_NAMES_BY_BOOT_NAME.forEach(
+      KAFKA_SETTINGS_BY_BOOT_PROPERTY.forEach(
           (name, key) ->
               bootProperties
                   .readText(level + name)
@@ -143,63 +143,68 @@ final class KafkaAccess {
     return text.append(';').toString();
   }
 
-  boolean hasHosts() {
+  boolean hasBootstrapServers() {
     return settingsNamed(BOOTSTRAP_SERVERS).findAny().isPresent();
   }
 
   /** The cluster that Boot's properties name. */
-  BrokerAccess fromBootProperties(Map<String, String> own) {
+  BrokerAccess fromBootProperties(Map<String, String> bowlineSettings) {
     String servers =
-        hasHosts()
-            ? requireCommonSetting(BOOTSTRAP_SERVERS, "bowline.address").value
+        hasBootstrapServers()
+            ? requireSameForAllClients(BOOTSTRAP_SERVERS, "bowline.address").value
             : "localhost:" + DEFAULT_PORT;
     return checkTlsAndBuildAccess(
-        toBrokerAddress(servers), mergeSettings(own, Optional.empty()), findPropertyRequiringTls());
+        toBrokerAddress(servers),
+        mergeSettings(bowlineSettings, Optional.empty()),
+        findPropertyRequiringTls());
   }
 
   /**
    * The cluster of {@code bowline.address}. Login and certificates of another cluster are not sent
    * to it.
    */
-  BrokerAccess fromBowlineAddress(BrokerAccess own) {
-    List<String> hosts = own.parseAddress().hosts(DEFAULT_PORT);
+  BrokerAccess fromBowlineAddress(BrokerAccess bowlineAccess) {
+    List<String> hosts = bowlineAccess.parseAddress().hosts(DEFAULT_PORT);
     boolean same =
-        !hasHosts()
+        !hasBootstrapServers()
             || settingsNamed(BOOTSTRAP_SERVERS)
                 .map(
                     servers ->
                         BrokerAddress.parse(toBrokerAddress(servers.value)).hosts(DEFAULT_PORT))
                 .anyMatch(named -> !Collections.disjoint(named, hosts));
     if (same) {
-      if (own.parseAddress().user().isPresent()) {
+      if (bowlineAccess.parseAddress().user().isPresent()) {
         settingsByClient.forEach(client -> client.remove(JAAS_CONFIG));
       }
       return checkTlsAndBuildAccess(
-          own.address(),
-          mergeSettings(settingsWithImpliedTls(own), Optional.empty()),
+          bowlineAccess.address(),
+          mergeSettings(settingsWithImpliedTls(bowlineAccess), Optional.empty()),
           findPropertyRequiringTls());
     }
     Optional<String> asking = findPropertyRequiringTls();
-    if (asking.isPresent() && !hasTls(own)) {
+    if (asking.isPresent() && !hasTls(bowlineAccess)) {
       throw new IllegalStateException(
           ("%s asks for TLS, and bowline.address names other servers without it. Remove"
                   + " bowline.address, or set bowline.properties.security.protocol to SSL or"
                   + " SASL_SSL. For a second cluster without TLS, declare a bean of type Bowline")
               .formatted(asking.get()));
     }
-    log.info("spring.kafka.* names other servers than {}, so Bowline does not use it", own);
-    return own;
+    log.info(
+        "spring.kafka.* names other servers than {}, so Bowline does not use it", bowlineAccess);
+    return bowlineAccess;
   }
 
   /** The cluster of a service connection, in place of an address. */
   BrokerAccess fromServiceConnection(
-      ServiceConnections.Kafka service, @Nullable BrokerAccess replaced, Map<String, String> own) {
-    Map<String, String> first = new HashMap<>(own);
+      ServiceConnections.Kafka service,
+      @Nullable BrokerAccess bowlineAccess,
+      Map<String, String> bowlineSettings) {
+    Map<String, String> first = new HashMap<>(bowlineSettings);
     service.protocol().ifPresent(protocol -> first.putIfAbsent(SECURITY_PROTOCOL, protocol));
     Optional<String> asking = findPropertyRequiringTls();
     if (service.bundle().isPresent() || isTls(service.protocol().orElse(null))) {
       asking = Optional.of(SERVICE_CONNECTION_LABEL);
-    } else if (replaced != null && replaced.hasTls()) {
+    } else if (bowlineAccess != null && bowlineAccess.hasTls()) {
       asking = Optional.of("bowline.address");
     }
     Map<String, String> all = mergeSettings(first, service.bundle());
@@ -214,30 +219,30 @@ final class KafkaAccess {
     return checkTlsAndBuildAccess(toBrokerAddress(String.join(",", service.hosts())), all, asking);
   }
 
-  static boolean hasTls(BrokerAccess own) {
-    return isTls(settingsWithImpliedTls(own).get(SECURITY_PROTOCOL));
+  static boolean hasTls(BrokerAccess access) {
+    return isTls(settingsWithImpliedTls(access).get(SECURITY_PROTOCOL));
   }
 
   /** A login in the address implies TLS. */
-  private static Map<String, String> settingsWithImpliedTls(BrokerAccess own) {
-    Map<String, String> settings = own.allProperties();
-    if (own.parseAddress().user().isPresent()) {
+  private static Map<String, String> settingsWithImpliedTls(BrokerAccess access) {
+    Map<String, String> settings = access.allProperties();
+    if (access.parseAddress().user().isPresent()) {
       settings.putIfAbsent(SECURITY_PROTOCOL, "SASL_SSL");
     }
     return settings;
   }
 
   private BrokerAccess checkTlsAndBuildAccess(
-      String address, Map<String, String> all, Optional<String> asking) {
-    if (asking.isPresent() && !isTls(all.get(SECURITY_PROTOCOL))) {
+      String address, Map<String, String> settings, Optional<String> propertyRequiringTls) {
+    if (propertyRequiringTls.isPresent() && !isTls(settings.get(SECURITY_PROTOCOL))) {
       throw new IllegalStateException(
           ("%s asks for TLS, and Bowline would connect without it. Set"
                   + " spring.kafka.security.protocol to SSL or SASL_SSL, and no other"
                   + " security.protocol in bowline.address or bowline.properties")
-              .formatted(asking.get()));
+              .formatted(propertyRequiringTls.get()));
     }
-    bootProperties.logUnused();
-    return new BrokerAccess(address, all, storeCopies::delete);
+    bootProperties.warnOfUnusedProperties();
+    return new BrokerAccess(address, settings, tlsStoreCopies::deleteTemporaryFiles);
   }
 
   /**
@@ -256,20 +261,27 @@ final class KafkaAccess {
   }
 
   private Map<String, String> mergeSettings(
-      Map<String, String> own, Optional<SslBundle> ofService) {
+      Map<String, String> bowlineSettings, Optional<SslBundle> serviceSslBundle) {
     Map<String, String> all = new HashMap<>();
-    boolean bundled = ofService.isPresent() || settingsNamed(SSL_BUNDLE).findAny().isPresent();
+    boolean bundled =
+        serviceSslBundle.isPresent() || settingsNamed(SSL_BUNDLE).findAny().isPresent();
     settingNames()
-        .filter(key -> !key.equals(BOOTSTRAP_SERVERS) && !isReplaced(key, own.keySet()))
+        .filter(
+            key ->
+                !key.equals(BOOTSTRAP_SERVERS)
+                    && !isOverriddenByBowlineSetting(key, bowlineSettings.keySet()))
         .filter(key -> !(bundled && isTlsStoreSetting(key)))
         .forEach(
             key ->
-                all.put(key, resolveValue(requireCommonSetting(key, "bowline.properties." + key))));
-    if (ofService.isPresent()) {
-      all.putAll(toPemSettings(new TlsStores(ofService.get(), SERVICE_CONNECTION_LABEL)));
-      all.putAll(toTlsOptionSettings(ofService.get()));
+                all.put(
+                    key,
+                    valueOrAbsoluteStorePath(
+                        requireSameForAllClients(key, "bowline.properties." + key))));
+    if (serviceSslBundle.isPresent()) {
+      all.putAll(toPemSettings(new TlsStores(serviceSslBundle.get(), SERVICE_CONNECTION_LABEL)));
+      all.putAll(toTlsOptionSettings(serviceSslBundle.get()));
     } else if (bundled) {
-      Setting named = requireCommonSetting(SSL_BUNDLE, "the same bundle for all");
+      Setting named = requireSameForAllClients(SSL_BUNDLE, "the same bundle for all");
       SslBundle bundle = TlsStores.requireBundle(context, named.property, named.value);
       TlsStores stores = new TlsStores(bundle, named.property);
       all.putAll(
@@ -278,17 +290,21 @@ final class KafkaAccess {
               : toPemSettings(stores));
       all.putAll(toTlsOptionSettings(bundle));
     }
-    all.keySet().removeIf(key -> isReplaced(key, own.keySet()));
-    all.putAll(own);
+    all.keySet().removeIf(key -> isOverriddenByBowlineSetting(key, bowlineSettings.keySet()));
+    all.putAll(bowlineSettings);
     return all;
   }
 
-  /** A store is replaced as a whole, since the parts of two do not fit together. */
-  private static boolean isReplaced(String key, Set<String> own) {
-    return own.contains(key)
+  /**
+   * A key store or trust store is overridden as a whole, since the settings of two stores do not
+   * fit together.
+   */
+  private static boolean isOverriddenByBowlineSetting(String key, Set<String> bowlineSettingNames) {
+    return bowlineSettingNames.contains(key)
         || Stream.of(TRUST_STORE_PREFIX, KEY_STORE_PREFIX)
             .filter(key::startsWith)
-            .anyMatch(store -> own.stream().anyMatch(name -> name.startsWith(store)));
+            .anyMatch(
+                store -> bowlineSettingNames.stream().anyMatch(name -> name.startsWith(store)));
   }
 
   private boolean isBundleReloadable(String bundle) {
@@ -304,15 +320,18 @@ final class KafkaAccess {
     Map<String, String> settings = new HashMap<>();
     if (stores.hasTrustedCertificates()) {
       settings.putAll(
-          storeCopies.writeCopy(
-              "ssl.truststore", "ssl.truststore.location", stores, TlsStores::writeTrusted));
+          tlsStoreCopies.writeTemporaryTlsStore(
+              "ssl.truststore",
+              "ssl.truststore.location",
+              stores,
+              TlsStores::writeTemporaryTrustStore));
     }
     if (stores.hasKey()) {
       settings.putAll(
-          storeCopies.writeCopy(
-              "ssl.keystore", "ssl.keystore.location", stores, TlsStores::writeKey));
+          tlsStoreCopies.writeTemporaryTlsStore(
+              "ssl.keystore", "ssl.keystore.location", stores, TlsStores::writeTemporaryKeyStore));
     }
-    storeCopies.followBundleReloads(context, bundle);
+    tlsStoreCopies.followBundleReloads(context, bundle);
     return settings;
   }
 
@@ -343,7 +362,7 @@ final class KafkaAccess {
     return settings;
   }
 
-  private String resolveValue(Setting setting) {
+  private String valueOrAbsoluteStorePath(Setting setting) {
     if (!setting.property.endsWith("-store-location")) {
       return setting.value;
     }
@@ -361,15 +380,15 @@ final class KafkaAccess {
   /**
    * The value of a setting that some client has.
    *
-   * @param instead what to set if the clients have different values
+   * @param suggestedProperty what to set if the clients have different values
    */
-  private Setting requireCommonSetting(String key, String instead) {
+  private Setting requireSameForAllClients(String key, String suggestedProperty) {
     List<Setting> set = settingsNamed(key).toList();
     for (Setting other : set) {
       if (!other.value.equals(set.get(0).value)) {
         throw new IllegalStateException(
             "%s and %s differ, and Bowline uses one connection. Set %s, or declare a bean of type Bowline for each"
-                .formatted(set.get(0), other, instead));
+                .formatted(set.get(0), other, suggestedProperty));
       }
     }
     return set.get(0);

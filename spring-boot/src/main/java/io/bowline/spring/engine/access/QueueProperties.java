@@ -10,23 +10,25 @@ import org.springframework.core.env.PropertySource;
 
 /** Restores the names of {@code bowline.properties.queue.TOPIC/GROUP}, whose slash Boot drops. */
 final class QueueProperties {
-  static final String PREFIX = "queue.";
+  static final String QUEUE_SETTING_PREFIX = "queue.";
 
   private static final String PROPERTIES_PREFIX = "bowline.properties.";
 
   private QueueProperties() {}
 
-  static Map<String, String> restoreNames(Map<String, String> bound, Environment environment) {
-    Map<String, String> all = new HashMap<>(bound);
+  static Map<String, String> restoreSlashesInNames(
+      Map<String, String> boundProperties, Environment environment) {
+    Map<String, String> all = new HashMap<>(boundProperties);
     if (environment instanceof ConfigurableEnvironment configurable) {
       for (PropertySource<?> source : configurable.getPropertySources()) {
         if (source instanceof EnumerablePropertySource<?> listed) {
           for (String name : listed.getPropertyNames()) {
-            if (name.startsWith(PROPERTIES_PREFIX + PREFIX) && !name.contains("[")) {
+            if (name.startsWith(PROPERTIES_PREFIX + QUEUE_SETTING_PREFIX) && !name.contains("[")) {
               String written = name.substring(PROPERTIES_PREFIX.length());
               all.remove(written.replaceAll("[^\\w.-]", ""));
               all.putIfAbsent(
-                  written, bound.getOrDefault(written, environment.getRequiredProperty(name)));
+                  written,
+                  boundProperties.getOrDefault(written, environment.getRequiredProperty(name)));
             }
           }
         }

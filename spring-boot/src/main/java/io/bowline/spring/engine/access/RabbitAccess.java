@@ -36,7 +36,7 @@ import org.springframework.util.StringUtils;
 final class RabbitAccess {
   private static final Logger log = LoggerFactory.getLogger(RabbitAccess.class);
 
-  private static final String ADDRESSES = "addresses";
+  private static final String ADDRESSES_PROPERTY = "addresses";
   private static final String TLS_SCHEME = "amqps";
   private static final String TRUST_STORE_PROPERTY = "ssl.trust.store";
   private static final String KEY_STORE_PROPERTY = "ssl.key.store";
@@ -59,36 +59,36 @@ final class RabbitAccess {
     this.bootProperties = new BootProperties(context.getEnvironment(), "spring.rabbitmq");
   }
 
-  boolean hasHosts() {
-    return !bootProperties.readList(ADDRESSES).isEmpty()
+  boolean hasConfiguredHosts() {
+    return !bootProperties.readList(ADDRESSES_PROPERTY).isEmpty()
         || bootProperties.readText("host").isPresent()
         || bootProperties.readText("port").isPresent();
   }
 
   /** The broker that Boot's properties name. */
-  BrokerAccess fromBootProperties(Map<String, String> own) {
+  BrokerAccess fromBootProperties(Map<String, String> bowlineSettings) {
     Optional<String> asking = findPropertyRequiringTls();
-    if (asking.isPresent() && hasScheme("amqp")) {
+    if (asking.isPresent() && anyAddressHasScheme("amqp")) {
       throw new IllegalStateException(
           "%s asks for TLS, and %s has an address without it. Write amqps:// in each"
-              .formatted(asking.get(), bootProperties.fullName(ADDRESSES)));
+              .formatted(asking.get(), bootProperties.fullName(ADDRESSES_PROPERTY)));
     }
     Rabbit named =
         new Rabbit(
             configuredHosts(),
             configuredUser(),
             configuredPassword(),
-            firstAddressPart("vhost").or(() -> bootProperties.readText("virtual-host")),
+            partOfFirstAddress("vhost").or(() -> bootProperties.readText("virtual-host")),
             Optional.empty());
-    return buildAccess(formatAddress(named, asking.isPresent()), own, Optional.empty());
+    return buildAccess(formatAddress(named, asking.isPresent()), bowlineSettings, Optional.empty());
   }
 
   /**
    * The broker of {@code bowline.address}. Login and certificates of another broker are not sent to
    * it.
    */
-  BrokerAccess fromBowlineAddress(BrokerAccess own) {
-    BrokerAddress address = own.parseAddress();
+  BrokerAccess fromBowlineAddress(BrokerAccess bowlineAccess) {
+    BrokerAddress address = bowlineAccess.parseAddress();
     boolean tls = address.scheme().equals(TLS_SCHEME);
     Optional<String> asking = findPropertyRequiringTls();
     if (asking.isPresent() && !tls) {
@@ -98,32 +98,33 @@ final class RabbitAccess {
                   + " bean of type Bowline")
               .formatted(asking.get()));
     }
-    if (hasHosts()
+    if (hasConfiguredHosts()
         && Collections.disjoint(
             configuredHostsWithPorts(asking.isPresent()), hostsWithPorts(address))) {
-      log.info("spring.rabbitmq.* names other hosts than {}, so Bowline does not use it", own);
-      return own;
+      log.info(
+          "spring.rabbitmq.* names other hosts than {}, so Bowline does not use it", bowlineAccess);
+      return bowlineAccess;
     }
     String login =
         address.user().isPresent() ? "" : formatLogin(configuredUser(), configuredPassword());
     return buildAccess(
-        own.address().replaceFirst("://", Matcher.quoteReplacement("://" + login)),
-        own.allProperties(),
+        bowlineAccess.address().replaceFirst("://", Matcher.quoteReplacement("://" + login)),
+        bowlineAccess.allProperties(),
         Optional.empty());
   }
 
   /** The broker of a service connection, in place of an address. */
   BrokerAccess fromServiceConnection(
-      Rabbit service, @Nullable BrokerAccess replaced, Map<String, String> own) {
+      Rabbit service, @Nullable BrokerAccess bowlineAccess, Map<String, String> bowlineSettings) {
     boolean tls = service.bundle().isPresent() || findPropertyRequiringTls().isPresent();
-    if (!tls && replaced != null && replaced.hasTls()) {
+    if (!tls && bowlineAccess != null && bowlineAccess.hasTls()) {
       throw new IllegalStateException(
           "bowline.address asks for TLS, and the service connection to RabbitMQ has none. Give it"
               + " an SSL bundle, or override that property where the service connection is used");
     }
     Map<String, String> all =
-        new HashMap<>(replaced == null ? Map.of() : replaced.queueProperties());
-    all.putAll(own);
+        new HashMap<>(bowlineAccess == null ? Map.of() : bowlineAccess.queueProperties());
+    all.putAll(bowlineSettings);
     return buildAccess(formatAddress(service, tls), all, service.bundle());
   }
 
@@ -136,8 +137,8 @@ final class RabbitAccess {
     if (enabled.orElse(false)) {
       return Optional.of(bootProperties.fullName("ssl.enabled"));
     }
-    if (hasScheme(TLS_SCHEME)) {
-      return Optional.of(bootProperties.fullName(ADDRESSES));
+    if (anyAddressHasScheme(TLS_SCHEME)) {
+      return Optional.of(bootProperties.fullName(ADDRESSES_PROPERTY));
     }
     Stream<String> stores =
         enabled.isPresent() ? Stream.of() : Stream.of("ssl.trust-store", "ssl.key-store");
@@ -148,18 +149,18 @@ final class RabbitAccess {
   }
 
   private BrokerAccess buildAccess(
-      String address, Map<String, String> own, Optional<SslBundle> ofService) {
-    Map<String, String> all = new HashMap<>(own);
+      String address, Map<String, String> bowlineSettings, Optional<SslBundle> serviceSslBundle) {
+    Map<String, String> all = new HashMap<>(bowlineSettings);
     StoreCopies copies = new StoreCopies();
     if (BrokerAddress.parse(address).scheme().equals(TLS_SCHEME)) {
       bootProperties
           .readFlag("ssl.verify-hostname")
           .ifPresent(verify -> all.putIfAbsent("ssl.verify.hostname", verify.toString()));
       TlsStores stores =
-          ofService
+          serviceSslBundle
               .map(bundle -> readBundleStores(bundle, "the service connection"))
-              .orElseGet(this::readConfiguredStores);
-      if (ofService.isEmpty()) {
+              .orElseGet(this::readConfiguredTlsStores);
+      if (serviceSslBundle.isEmpty()) {
         bootProperties
             .readText("ssl.bundle")
             .ifPresentOrElse(
@@ -168,42 +169,48 @@ final class RabbitAccess {
       }
       if (stores.hasTrustedCertificates() && !all.containsKey(TRUST_STORE_PROPERTY)) {
         all.putAll(
-            copies.writeCopy(
-                TRUST_STORE_PROPERTY, TRUST_STORE_PROPERTY, stores, TlsStores::writeTrusted));
+            copies.writeTemporaryTlsStore(
+                TRUST_STORE_PROPERTY,
+                TRUST_STORE_PROPERTY,
+                stores,
+                TlsStores::writeTemporaryTrustStore));
       }
       if (stores.hasKey() && !all.containsKey(KEY_STORE_PROPERTY)) {
         all.putAll(
-            copies.writeCopy(KEY_STORE_PROPERTY, KEY_STORE_PROPERTY, stores, TlsStores::writeKey));
+            copies.writeTemporaryTlsStore(
+                KEY_STORE_PROPERTY, KEY_STORE_PROPERTY, stores, TlsStores::writeTemporaryKeyStore));
       }
     }
-    bootProperties.logUnused();
-    return new BrokerAccess(address, all, copies::delete);
+    bootProperties.warnOfUnusedProperties();
+    return new BrokerAccess(address, all, copies::deleteTemporaryFiles);
   }
 
   /** Stores that are files need no copy, and the transport then sees when they are renewed. */
-  private void useOriginalStoreFiles(Map<String, String> all, TlsStores stores) {
-    useOriginalStoreFile(all, TRUST_STORE_PROPERTY, readStoreDetails("ssl.trust-store", "JKS"));
+  private void useOriginalStoreFiles(Map<String, String> settings, TlsStores stores) {
+    useOriginalStoreFile(
+        settings, TRUST_STORE_PROPERTY, readTlsStoreDetails("ssl.trust-store", "JKS"));
     if (stores.hasKey()) {
-      useOriginalStoreFile(all, KEY_STORE_PROPERTY, readStoreDetails("ssl.key-store", "PKCS12"));
+      useOriginalStoreFile(
+          settings, KEY_STORE_PROPERTY, readTlsStoreDetails("ssl.key-store", "PKCS12"));
     }
   }
 
   private static void useOriginalStoreFile(
-      Map<String, String> all, String name, @Nullable JksSslStoreDetails store) {
-    if (store != null && !all.containsKey(name) && store.location().startsWith("file:")) {
+      Map<String, String> settings, String name, @Nullable JksSslStoreDetails store) {
+    if (store != null && !settings.containsKey(name) && store.location().startsWith("file:")) {
       try {
-        all.put(name, ResourceUtils.getFile(store.location()).getAbsolutePath());
+        settings.put(name, ResourceUtils.getFile(store.location()).getAbsolutePath());
       } catch (IOException e) {
         throw new UncheckedIOException(
             "Cannot read " + store.location() + ". Check its location", e);
       }
-      all.put(name + ".type", store.type());
+      settings.put(name + ".type", store.type());
       Optional.ofNullable(store.password())
-          .ifPresent(password -> all.put(name + ".password", password));
+          .ifPresent(password -> settings.put(name + ".password", password));
     }
   }
 
-  private TlsStores readConfiguredStores() {
+  private TlsStores readConfiguredTlsStores() {
     Optional<String> bundle = bootProperties.readText("ssl.bundle");
     if (bundle.isPresent()) {
       String property = bootProperties.fullName("ssl.bundle");
@@ -217,8 +224,8 @@ final class RabbitAccess {
     }
     JksSslStoreBundle stores =
         new JksSslStoreBundle(
-            readStoreDetails("ssl.key-store", "PKCS12"),
-            readStoreDetails("ssl.trust-store", "JKS"));
+            readTlsStoreDetails("ssl.key-store", "PKCS12"),
+            readTlsStoreDetails("ssl.trust-store", "JKS"));
     String protocol = bootProperties.readText("ssl.algorithm").orElse(null);
     return readBundleStores(
         SslBundle.of(stores, null, null, protocol), bootProperties.fullName("ssl.*"));
@@ -235,14 +242,14 @@ final class RabbitAccess {
     return new TlsStores(bundle, origin);
   }
 
-  private @Nullable JksSslStoreDetails readStoreDetails(String name, String usualType) {
+  private @Nullable JksSslStoreDetails readTlsStoreDetails(String name, String defaultType) {
     String location = bootProperties.readText(name).orElse(null);
     if (location == null) {
       return null;
     }
     try {
       return new JksSslStoreDetails(
-          bootProperties.readText(name + "-type").orElse(usualType),
+          bootProperties.readText(name + "-type").orElse(defaultType),
           null,
           TlsStores.requireStoreResource(context, bootProperties.fullName(name), location)
               .getURL()
@@ -256,19 +263,19 @@ final class RabbitAccess {
 
   private List<Matcher> parseAddresses() {
     List<Matcher> all =
-        bootProperties.readList(ADDRESSES).stream()
+        bootProperties.readList(ADDRESSES_PROPERTY).stream()
             .map(TypedText::cleanAddress)
             .map(ADDRESS_PATTERN::matcher)
             .toList();
     if (!all.stream().allMatch(Matcher::matches)) {
       throw new IllegalStateException(
-          bootProperties.fullName(ADDRESSES)
+          bootProperties.fullName(ADDRESSES_PROPERTY)
               + " is malformed. Write [amqps://][user:password@]host[:port][/vhost]");
     }
     return all;
   }
 
-  private boolean hasScheme(String scheme) {
+  private boolean anyAddressHasScheme(String scheme) {
     return parseAddresses().stream().anyMatch(address -> scheme.equals(address.group("scheme")));
   }
 
@@ -276,7 +283,7 @@ final class RabbitAccess {
    * Takes a part from the first address, as Boot does, which percent-decodes it in 4.2 and not in
    * 3.5.
    */
-  private Optional<String> firstAddressPart(String name) {
+  private Optional<String> partOfFirstAddress(String name) {
     return parseAddresses().stream()
         .findFirst()
         .map(address -> address.group(name))
@@ -292,16 +299,16 @@ final class RabbitAccess {
       return StringUtils.uriDecode(text, UTF_8);
     } catch (IllegalArgumentException showsTheText) {
       throw new IllegalStateException(
-          bootProperties.fullName(ADDRESSES) + " is malformed. Write %25 for %");
+          bootProperties.fullName(ADDRESSES_PROPERTY) + " is malformed. Write %25 for %");
     }
   }
 
   private Optional<String> configuredUser() {
-    return firstAddressPart("user").or(() -> bootProperties.readText("username"));
+    return partOfFirstAddress("user").or(() -> bootProperties.readText("username"));
   }
 
   private Optional<String> configuredPassword() {
-    return firstAddressPart("password").or(() -> bootProperties.readText("password"));
+    return partOfFirstAddress("password").or(() -> bootProperties.readText("password"));
   }
 
   private List<String> configuredHosts() {

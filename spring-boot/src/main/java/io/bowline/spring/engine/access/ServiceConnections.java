@@ -55,13 +55,13 @@ final class ServiceConnections {
    * Skips the details that Boot builds from properties, since they exist even where there is no
    * broker.
    */
-  private Optional<ConnectionDetails> findDetailsOfType(String type) {
+  private Optional<ConnectionDetails> findDetailsOfType(String interfaceSimpleName) {
     return connectionDetails.stream()
         .filter(one -> !one.getClass().getSimpleName().startsWith("Properties"))
         .filter(
             one ->
                 Stream.of(ClassUtils.getAllInterfaces(one))
-                    .anyMatch(known -> known.getSimpleName().equals(type)))
+                    .anyMatch(known -> known.getSimpleName().equals(interfaceSimpleName)))
         .findFirst();
   }
 
@@ -101,29 +101,29 @@ final class ServiceConnections {
     return invokeGetter(details, "getSslBundle").map(SslBundle.class::cast);
   }
 
-  private static Optional<String> readText(Object from, String name) {
-    return invokeGetter(from, name).map(Object::toString).filter(text -> !text.isEmpty());
+  private static Optional<String> readText(Object target, String getterName) {
+    return invokeGetter(target, getterName).map(Object::toString).filter(text -> !text.isEmpty());
   }
 
-  private static Stream<?> readList(Object from, String name) {
-    return ((List<?>) invokeRequiredGetter(from, name)).stream();
+  private static Stream<?> readList(Object target, String getterName) {
+    return ((List<?>) invokeRequiredGetter(target, getterName)).stream();
   }
 
-  private static Object invokeRequiredGetter(Object from, String name) {
-    return invokeGetter(from, name)
+  private static Object invokeRequiredGetter(Object target, String name) {
+    return invokeGetter(target, name)
         .orElseThrow(
             () ->
                 new IllegalStateException(
                     "The service connection %s returns nothing from %s. Remove it, and set bowline.address"
-                        .formatted(from.getClass().getName(), name)));
+                        .formatted(target.getClass().getName(), name)));
   }
 
-  private static Optional<Object> invokeGetter(Object from, String name) {
-    Method method = ClassUtils.getMethodIfAvailable(from.getClass(), name, new Class<?>[0]);
+  private static Optional<Object> invokeGetter(Object target, String name) {
+    Method method = ClassUtils.getMethodIfAvailable(target.getClass(), name, new Class<?>[0]);
     if (method == null) {
       return Optional.empty();
     }
     ReflectionUtils.makeAccessible(method);
-    return Optional.ofNullable(ReflectionUtils.invokeMethod(method, from));
+    return Optional.ofNullable(ReflectionUtils.invokeMethod(method, target));
   }
 }

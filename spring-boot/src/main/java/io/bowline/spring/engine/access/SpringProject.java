@@ -18,15 +18,15 @@ public enum SpringProject {
 
   public static final String PORTED_PROPERTY = "bowline.ported";
 
-  private final String system;
+  private final String brokerKind;
   private final String transportClassName;
 
-  SpringProject(String system, String transportClassName) {
-    this.system = system;
+  SpringProject(String brokerKind, String transportClassName) {
+    this.brokerKind = brokerKind;
     this.transportClassName = transportClassName;
   }
 
-  public static boolean isPorted(Environment environment) {
+  public static boolean isPortedFromSpringMessaging(Environment environment) {
     return Binder.get(environment).bind(PORTED_PROPERTY, Boolean.class).orElse(false);
   }
 
@@ -34,19 +34,19 @@ public enum SpringProject {
    * The project that {@code bowline.ported-from} names, or else that of the broker, of Boot's
    * properties or of the transport on the class path. Empty if the service is not ported.
    *
-   * @param system the kind of broker; empty if it is unknown
+   * @param connectedBrokerKind the kind of broker; empty if it is unknown
    * @throws IllegalStateException if none of these decides
    */
-  public static Optional<SpringProject> of(Environment environment, String system) {
+  public static Optional<SpringProject> of(Environment environment, String connectedBrokerKind) {
     Optional<SpringProject> named =
         Optional.ofNullable(
             Binder.get(environment).bind("bowline.ported-from", SpringProject.class).orElse(null));
-    if (!isPorted(environment)) {
+    if (!isPortedFromSpringMessaging(environment)) {
       return Optional.empty();
     }
     return Optional.of(
         named
-            .or(() -> findOnlyMatch(one -> one.system.equals(system)))
+            .or(() -> findOnlyMatch(one -> one.brokerKind.equals(connectedBrokerKind)))
             .or(() -> findOnlyMatch(one -> !one.properties(environment).unusedNames().isEmpty()))
             .or(() -> findOnlyMatch(one -> ClassUtils.isPresent(one.transportClassName, null)))
             .orElseThrow(
@@ -63,10 +63,10 @@ public enum SpringProject {
   }
 
   public BootProperties properties(Environment environment) {
-    return new BootProperties(environment, "spring." + system);
+    return new BootProperties(environment, "spring." + brokerKind);
   }
 
-  public boolean isFor(String broker) {
-    return system.equals(broker);
+  public boolean isForBrokerKind(String broker) {
+    return brokerKind.equals(broker);
   }
 }

@@ -29,16 +29,24 @@ final class StoreCopies {
   /**
    * Writes a copy, and returns the transport's properties for it.
    *
-   * @param store the prefix of the properties for type and password
-   * @param location the property for the path
+   * @param propertyPrefix the prefix of the properties for type and password
+   * @param locationProperty the property for the path
    * @param writer writes the trusted certificates or the key, with a password
    */
-  synchronized Map<String, String> writeCopy(
-      String store, String location, TlsStores stores, BiFunction<TlsStores, String, Path> writer) {
+  synchronized Map<String, String> writeTemporaryTlsStore(
+      String propertyPrefix,
+      String locationProperty,
+      TlsStores stores,
+      BiFunction<TlsStores, String, Path> writer) {
     Path file = writer.apply(stores, password);
     writersByFile.put(file, writer);
     return Map.of(
-        location, file.toString(), store + ".type", "PKCS12", store + ".password", password);
+        locationProperty,
+        file.toString(),
+        propertyPrefix + ".type",
+        "PKCS12",
+        propertyPrefix + ".password",
+        password);
   }
 
   /** Replaces the copies whenever Boot reloads this bundle. */
@@ -48,23 +56,23 @@ final class StoreCopies {
         .addBundleUpdateHandler(bundle, fresh -> replaceCopies(bundle, fresh));
   }
 
-  private synchronized void replaceCopies(String name, SslBundle fresh) {
+  private synchronized void replaceCopies(String bundleName, SslBundle reloadedBundle) {
     try {
-      TlsStores stores = new TlsStores(fresh, "the SSL bundle " + name);
+      TlsStores stores = new TlsStores(reloadedBundle, "the SSL bundle " + bundleName);
       for (var copy : writersByFile.entrySet()) {
         Files.move(
             copy.getValue().apply(stores, password), copy.getKey(), StandardCopyOption.ATOMIC_MOVE);
       }
-      log.info("New connections to the broker use the reloaded SSL bundle {}", name);
+      log.info("New connections to the broker use the reloaded SSL bundle {}", bundleName);
     } catch (IOException | RuntimeException failure) { // a throw would skip Boot's other handlers
       log.warn(
           "The reloaded SSL bundle {} cannot be used, so the earlier one stays in use",
-          name,
+          bundleName,
           failure);
     }
   }
 
-  synchronized void delete() {
+  synchronized void deleteTemporaryFiles() {
     for (Path file : writersByFile.keySet()) {
       try {
         Files.deleteIfExists(file);

@@ -15,30 +15,31 @@ final class TestBrokers {
   private static final Logger log = LoggerFactory.getLogger(TestBrokers.class);
 
   /** The brokers of the test contexts that are open. */
-  private static final Set<String> IN_USE = ConcurrentHashMap.newKeySet();
+  private static final Set<String> BROKER_NAMES_IN_USE = ConcurrentHashMap.newKeySet();
 
   private TestBrokers() {}
 
   /** Returns the requested broker, or a new one if another test context uses that. */
-  static BrokerAccess claimOrCreateBroker(BrokerAccess asked) {
-    if (!isForTestCache()) {
-      return asked;
+  static BrokerAccess reserveOrCreateBroker(BrokerAccess requested) {
+    if (!isLoadingCachedTestContext()) {
+      return requested;
     }
-    String name = asked.parseAddress().hosts(0).get(0);
-    if (IN_USE.add(name)) {
-      return new BrokerAccess(asked.address(), asked.properties(), () -> IN_USE.remove(name));
+    String name = requested.parseAddress().hosts(0).get(0);
+    if (BROKER_NAMES_IN_USE.add(name)) {
+      return new BrokerAccess(
+          requested.address(), requested.properties(), () -> BROKER_NAMES_IN_USE.remove(name));
     }
     String own = "memory://context-" + UUID.randomUUID();
     log.warn(
         "Another cached test context uses {}, so this one uses {}. If its tests look at the broker"
             + " by InMemoryBroker.named, give them a name of their own in bowline.address",
-        asked,
+        requested,
         own);
-    return new BrokerAccess(own, asked.allProperties());
+    return new BrokerAccess(own, requested.allProperties());
   }
 
   /** Contexts that a test starts itself share a broker on purpose. */
-  static boolean isForTestCache() {
+  static boolean isLoadingCachedTestContext() {
     return StackWalker.getInstance()
         .walk(
             frames ->

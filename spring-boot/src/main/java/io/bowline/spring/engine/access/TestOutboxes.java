@@ -24,30 +24,30 @@ public final class TestOutboxes implements AutoCloseable {
   private static final int MAX_NAME_PREFIX_LENGTH = 55;
 
   /** The database and the outbox of each test context that is open. */
-  private static final Set<List<String>> IN_USE = ConcurrentHashMap.newKeySet();
+  private static final Set<List<String>> OUTBOXES_IN_USE = ConcurrentHashMap.newKeySet();
 
-  private volatile @Nullable List<String> claimedOutbox;
+  private volatile @Nullable List<String> reservedDatabaseAndOutbox;
 
   /**
    * The configured name, unless another test context has that outbox: then a new one.
    *
-   * @param database identifies it; called only for a test context
+   * @param databaseId identifies it; called only for a test context
    */
-  public String claimOutboxName(BowlineProperties settings, Callable<String> database) {
+  public String reserveUniqueOutboxName(BowlineProperties settings, Callable<String> databaseId) {
     String name = Objects.requireNonNull(settings.outbox().name());
     if (!String.valueOf(settings.address()).strip().startsWith("memory:")
-        || !TestBrokers.isForTestCache()) {
+        || !TestBrokers.isLoadingCachedTestContext()) {
       return name;
     }
     List<String> outbox;
     try {
-      outbox = List.of(database.call(), name);
+      outbox = List.of(databaseId.call(), name);
     } catch (Exception away) {
       log.debug("The database of a test context is away", away);
       return name;
     }
-    if (IN_USE.add(outbox)) {
-      claimedOutbox = outbox;
+    if (OUTBOXES_IN_USE.add(outbox)) {
+      reservedDatabaseAndOutbox = outbox;
       return name;
     }
     String own =
@@ -61,9 +61,9 @@ public final class TestOutboxes implements AutoCloseable {
 
   @Override
   public void close() {
-    List<String> outbox = claimedOutbox;
+    List<String> outbox = reservedDatabaseAndOutbox;
     if (outbox != null) {
-      IN_USE.remove(outbox);
+      OUTBOXES_IN_USE.remove(outbox);
     }
   }
 }

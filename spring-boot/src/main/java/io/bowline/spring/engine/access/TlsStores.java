@@ -24,24 +24,24 @@ import org.springframework.core.io.Resource;
 
 /** The trusted certificates and the key of an SSL bundle, in the forms that transports read. */
 final class TlsStores {
-  private final String sourceSetting;
+  private final String settingNameForErrors;
   private final List<Certificate> trustedCertificates = new ArrayList<>();
   private final List<Certificate> certificateChain = new ArrayList<>();
-  private @Nullable Key key;
+  private @Nullable Key privateKey;
 
   /**
    * Reads a bundle.
    *
-   * @param sourceSetting the setting that it comes from, for errors
+   * @param settingNameForErrors the setting that it comes from, for errors
    */
-  TlsStores(SslBundle bundle, String sourceSetting) {
-    this.sourceSetting = sourceSetting;
+  TlsStores(SslBundle bundle, String settingNameForErrors) {
+    this.settingNameForErrors = settingNameForErrors;
     if (!bundle.getManagers().getClass().getSimpleName().equals("DefaultSslManagerBundle")) {
       throw tlsSettingsError(
           "it has key or trust managers of its own. Use a bundle of stores", null);
     }
     try {
-      readTrusted(bundle.getStores().getTrustStore());
+      readTrustedCertificates(bundle.getStores().getTrustStore());
       readKey(bundle);
     } catch (GeneralSecurityException e) {
       throw tlsSettingsError("its stores cannot be read. Check their types and passwords", e);
@@ -70,7 +70,7 @@ final class TlsStores {
     return found;
   }
 
-  private void readTrusted(@Nullable KeyStore store) throws GeneralSecurityException {
+  private void readTrustedCertificates(@Nullable KeyStore store) throws GeneralSecurityException {
     if (store == null) {
       return;
     }
@@ -110,7 +110,7 @@ final class TlsStores {
       throw tlsSettingsError(
           "its key cannot leave its store. Use a key in a PEM or PKCS12 file", null);
     }
-    key = found;
+    privateKey = found;
     certificateChain.addAll(List.of(store.getCertificateChain(aliases.get(0))));
   }
 
@@ -120,7 +120,7 @@ final class TlsStores {
   }
 
   boolean hasKey() {
-    return key != null;
+    return privateKey != null;
   }
 
   String trustedPem() {
@@ -133,7 +133,7 @@ final class TlsStores {
 
   /** The private key in PEM form, which is a secret; empty if there is no key. */
   String keyPem() {
-    return key == null ? "" : toPem("PRIVATE KEY", key.getEncoded());
+    return privateKey == null ? "" : toPem("PRIVATE KEY", privateKey.getEncoded());
   }
 
   private String toPem(List<Certificate> certificates) {
@@ -159,22 +159,25 @@ final class TlsStores {
   }
 
   /** Writes the trusted certificates to a temporary PKCS12 file that only this user can read. */
-  Path writeTrusted(String password) {
+  Path writeTemporaryTrustStore(String password) {
     return writeTemporaryStore(password, false);
   }
 
   /** Writes the key and its chain to a PKCS12 file, and returns its path. */
-  Path writeKey(String password) {
+  Path writeTemporaryKeyStore(String password) {
     return writeTemporaryStore(password, true);
   }
 
-  private Path writeTemporaryStore(String password, boolean ofKey) {
+  private Path writeTemporaryStore(String password, boolean isKeyStore) {
     try {
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
-      if (ofKey) {
+      if (isKeyStore) {
         store.setKeyEntry(
-            "key", key, password.toCharArray(), certificateChain.toArray(Certificate[]::new));
+            "key",
+            privateKey,
+            password.toCharArray(),
+            certificateChain.toArray(Certificate[]::new));
       } else {
         for (int i = 0; i < trustedCertificates.size(); i++) {
           store.setCertificateEntry("trusted-" + i, trustedCertificates.get(i));
@@ -193,6 +196,6 @@ final class TlsStores {
 
   private IllegalStateException tlsSettingsError(String why, @Nullable Throwable cause) {
     return new IllegalStateException(
-        "Bowline cannot use the TLS settings of " + sourceSetting + ": " + why, cause);
+        "Bowline cannot use the TLS settings of " + settingNameForErrors + ": " + why, cause);
   }
 }

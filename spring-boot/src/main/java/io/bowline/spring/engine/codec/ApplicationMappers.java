@@ -36,7 +36,7 @@ public final class ApplicationMappers {
    * Fails if {@code spring.jackson.*} is set, since a mapper that Boot did not configure would
    * ignore it.
    */
-  public static void requireNoSettings(Environment environment) {
+  public static void requireNoJacksonProperties(Environment environment) {
     for (String prefix : List.of("spring.jackson", "spring.jackson2")) {
       if (Binder.get(environment)
           .bind(prefix, Bindable.mapOf(String.class, Object.class))

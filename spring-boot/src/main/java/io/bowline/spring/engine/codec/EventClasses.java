@@ -27,8 +27,9 @@ import org.springframework.util.ClassUtils;
 public final class EventClasses {
   private static final Logger log = LoggerFactory.getLogger(EventClasses.class);
 
-  /** The name of the property in JSON or XML. */
-  private static final Pattern SOURCE_PROPERTY = Pattern.compile("(?i)\"source\" *:|<source[ >]");
+  /** Finds the property {@code source} of an {@code ApplicationEvent} in a JSON or XML body. */
+  private static final Pattern SERIALIZED_SOURCE_FIELD =
+      Pattern.compile("(?i)\"source\" *:|<source[ >]");
 
   private final Function<DeclaredEvent, String> topicResolver;
   private final Function<String, CompletableFuture<?>> topicCreator;
@@ -56,12 +57,12 @@ public final class EventClasses {
    *     type names
    */
   public void register(Class<?> type) {
-    DeclaredEvent.of(type).ifPresent(this::topicOf);
+    DeclaredEvent.of(type).ifPresent(this::registerAndGetTopic);
   }
 
   /** The topic of an event, whose class is {@linkplain #register registered} at its first use. */
-  public String topicOf(DeclaredEvent event) {
-    return topicsByEvent.computeIfAbsent(event, this::checkAndResolve);
+  public String registerAndGetTopic(DeclaredEvent event) {
+    return topicsByEvent.computeIfAbsent(event, this::validateAndResolveTopic);
   }
 
   /**
@@ -69,8 +70,8 @@ public final class EventClasses {
    *
    * @param awaitsBroker whether to wait for a slow creation
    */
-  String prepareTopic(DeclaredEvent event, boolean awaitsBroker) {
-    String topic = topicOf(event);
+  String resolveAndCreateTopic(DeclaredEvent event, boolean awaitsBroker) {
+    String topic = registerAndGetTopic(event);
     CompletableFuture<?> creation = topicCreator.apply(topic);
     try {
       if (awaitsBroker || creation.isDone()) {
@@ -92,27 +93,32 @@ public final class EventClasses {
     return new TreeSet<>(topicsByEvent.values());
   }
 
-  private String checkAndResolve(DeclaredEvent event) {
+  private String validateAndResolveTopic(DeclaredEvent event) {
 
     String topic = topicResolver.apply(event);
     event.addClassesTo(
         classesByTopicAndName.computeIfAbsent(topic, any -> new ConcurrentHashMap<>()));
-    if (!event.typeName().isEmpty() && event.type().getTypeParameters().length > 0) {
+    if (!event.typeName().isEmpty() && event.eventClass().getTypeParameters().length > 0) {
       log.warn(
           "{} has type parameters, but all its messages have the type {}, so receivers cannot"
               + " distinguish their contents. Declare a class for each event",
-          event.type().getName(),
+          event.eventClass().getName(),
           event.typeName());
     }
     return topic;
   }
 
-  /** Looks at the body, since a mix-in or another codec can hide the source without annotations. */
-  static void requireNoSource(Class<?> type, Message written) {
+  /**
+   * Refuses an {@code ApplicationEvent} whose source bean was serialized with it. The body is
+   * inspected, since a mix-in or another codec can hide the source without annotations.
+   */
+  static void rejectSerializedEventSource(Class<?> type, Message serialized) {
     if (EventObject.class.isAssignableFrom(type)
         && DeclaredEvent.of(type).isPresent()
-        && SOURCE_PROPERTY.matcher(new String(written.body(), StandardCharsets.ISO_8859_1)).find()
-        && !hidesSource(type)) {
+        && SERIALIZED_SOURCE_FIELD
+            .matcher(new String(serialized.body(), StandardCharsets.ISO_8859_1))
+            .find()
+        && !hidesEventSourceFromJackson(type)) {
       throw DeclaredEvent.declarationError(
           type,
           "the bean that is its source would be sent too: do not extend ApplicationEvent, or add"
@@ -121,7 +127,7 @@ public final class EventClasses {
   }
 
   /** Goes by the names of Jackson's annotations, since Jackson is optional. */
-  private static boolean hidesSource(Class<?> type) {
+  private static boolean hidesEventSourceFromJackson(Class<?> type) {
     return Stream.of(type, ClassUtils.getMethod(type, "getSource"))
         .flatMap(place -> MergedAnnotations.from(place, SearchStrategy.TYPE_HIERARCHY).stream())
         .anyMatch(
@@ -142,16 +148,16 @@ public final class EventClasses {
    *
    * @throws Undecodable if it does
    */
-  public void requireClass(Received message, Class<?> read) {
+  public void requireTypeNameMatchesClass(Received message, Class<?> targetClass) {
     Class<?> meant =
         classesByTopicAndName
             .getOrDefault(message.originalTopic(), Map.of())
             .get(message.type().orElse(""));
-    if (meant != null && !read.isAssignableFrom(meant)) {
+    if (meant != null && !targetClass.isAssignableFrom(meant)) {
       throw new Undecodable(
           message,
           "no %s: on topic %s, its type is that of %s"
-              .formatted(read.getName(), message.originalTopic(), meant.getName()));
+              .formatted(targetClass.getName(), message.originalTopic(), meant.getName()));
     }
   }
 }

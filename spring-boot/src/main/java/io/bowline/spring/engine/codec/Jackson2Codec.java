@@ -46,14 +46,14 @@ public final class Jackson2Codec implements Codec<Object> {
     this.type = mapper.constructType(type);
     this.mapper =
         Jackson2TimeUnitCheck.copyWithChecks(
-            mapper, Jackson2EventCheck.module(this.type.getRawClass()));
+            mapper, Jackson2EventCheck.newDataLossCheckModule(this.type.getRawClass()));
     this.eventCheck = new Jackson2EventCheck(mapper);
     ObjectReader usual = this.mapper.readerFor(this.type);
     // A declared event fails on a missing number, as with Jackson 3. Other classes have always
     // got 0 for one.
     this.reader =
         DeclaredEvent.of(this.type.getRawClass()).isPresent()
-                && requiresPrimitives(mapper, this.type, environment)
+                && shouldFailOnMissingPrimitives(mapper, this.type, environment)
             ? usual.with(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
             : usual;
   }
@@ -62,7 +62,7 @@ public final class Jackson2Codec implements Codec<Object> {
    * A mapper does not show whether FAIL_ON_NULL_FOR_PRIMITIVES is off by default or on purpose, so
    * Boot's properties and the type's inclusion rule decide.
    */
-  private static boolean requiresPrimitives(
+  private static boolean shouldFailOnMissingPrimitives(
       ObjectMapper mapper, JavaType type, Environment environment) {
     Binder properties = Binder.get(environment);
     for (String prefix : List.of("spring.jackson2", "spring.jackson")) {
@@ -101,7 +101,7 @@ public final class Jackson2Codec implements Codec<Object> {
     if (ClassUtils.isPresent(BOOT_3_SETTINGS_CLASS, Jackson2Codec.class.getClassLoader())) {
       Jackson2Settings.apply(environment, mapper);
     } else {
-      ApplicationMappers.requireNoSettings(environment);
+      ApplicationMappers.requireNoJacksonProperties(environment);
     }
     return mapper.build();
   }
@@ -149,18 +149,18 @@ public final class Jackson2Codec implements Codec<Object> {
       throw new IllegalStateException(
           "Jackson cannot create a " + type.toCanonical() + " as the type is defined");
     } catch (JsonProcessingException failure) {
-      throw new Undecodable(message, messagePrefix() + describeProblem(failure));
+      throw new Undecodable(message, errorMessagePrefix() + describeProblem(failure));
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible); // reading a byte array cannot fail
     }
     if (value == null) {
-      throw new Undecodable(message, messagePrefix() + "it is null");
+      throw new Undecodable(message, errorMessagePrefix() + "it is null");
     }
     eventCheck.requireKey(message, value);
     return value;
   }
 
-  private String messagePrefix() {
+  private String errorMessagePrefix() {
     return "no " + type.toCanonical() + ": ";
   }
 

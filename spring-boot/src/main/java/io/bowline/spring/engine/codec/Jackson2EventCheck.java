@@ -42,10 +42,10 @@ final class Jackson2EventCheck {
   }
 
   /** Checks what a codec for this class writes. A class that is only read needs no getters. */
-  static SimpleModule module(Class<?> root) {
+  static SimpleModule newDataLossCheckModule(Class<?> codecValueClass) {
     SimpleModule module = new SimpleModule("bowline-events");
     module.setSerializerModifier(
-        new Writing(DeclaredEvent.allInHierarchy(root).findAny().isPresent()));
+        new Writing(DeclaredEvent.allInHierarchy(codecValueClass).findAny().isPresent()));
     return module;
   }
 
@@ -56,7 +56,7 @@ final class Jackson2EventCheck {
         key ->
             fieldsByClass
                 .computeIfAbsent(value.getClass(), this::introspectFields)
-                .expectsKey(message, value, key));
+                .isMissingKeyAnError(message, value, key));
   }
 
   private EventFields introspectFields(Class<?> type) {
@@ -104,34 +104,34 @@ final class Jackson2EventCheck {
     private static final long serialVersionUID = 1;
 
     /** Whether every value is an event or a part of one. */
-    private final boolean inEvent;
+    private final boolean isEventCodec;
 
-    Writing(boolean inEvent) {
-      this.inEvent = inEvent;
+    Writing(boolean isEventCodec) {
+      this.isEventCodec = isEventCodec;
     }
 
     @Override
     public JsonSerializer<?> modifySerializer(
-        SerializationConfig config, BeanDescription bean, JsonSerializer<?> found) {
+        SerializationConfig config, BeanDescription bean, JsonSerializer<?> serializer) {
       boolean checked =
-          (found instanceof BeanSerializerBase || found instanceof UnknownSerializer)
-              && (inEvent || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent())
+          (serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer)
+              && (isEventCodec || DeclaredEvent.ifValid(bean.getBeanClass()).isPresent())
               && bean.findAnyGetter() == null;
       Optional<String> loss = checked ? fieldsOf(config, bean).findDataLoss() : Optional.empty();
-      return loss.isPresent() ? new Refusing(loss.get()) : found;
+      return loss.isPresent() ? new Refusing(loss.get()) : serializer;
     }
   }
 
   private static final class Refusing extends JsonSerializer<Object> {
-    private final String error;
+    private final String errorMessage;
 
-    Refusing(String error) {
-      this.error = error;
+    Refusing(String errorMessage) {
+      this.errorMessage = errorMessage;
     }
 
     @Override
     public void serialize(Object value, JsonGenerator json, SerializerProvider context) {
-      throw new EventFields.Unwritable(error);
+      throw new EventFields.Unwritable(errorMessage);
     }
 
     @Override

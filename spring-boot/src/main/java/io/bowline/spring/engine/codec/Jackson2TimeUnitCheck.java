@@ -60,8 +60,8 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
 
   @Override
   public JsonDeserializer<?> modifyDeserializer(
-      DeserializationConfig config, BeanDescription type, JsonDeserializer<?> found) {
-    return EpochNumbers.isTime(type.getBeanClass()) ? new Values(found) : found;
+      DeserializationConfig config, BeanDescription type, JsonDeserializer<?> deserializer) {
+    return EpochNumbers.isTimeType(type.getBeanClass()) ? new Values(deserializer) : deserializer;
   }
 
   /**
@@ -70,15 +70,17 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
    */
   @Override
   public KeyDeserializer modifyKeyDeserializer(
-      DeserializationConfig config, JavaType type, KeyDeserializer found) {
-    if (!EpochNumbers.isTime(type.getRawClass()) || found instanceof ContextualKeyDeserializer) {
-      return found;
+      DeserializationConfig config, JavaType type, KeyDeserializer deserializer) {
+    if (!EpochNumbers.isTimeType(type.getRawClass())
+        || deserializer instanceof ContextualKeyDeserializer) {
+      return deserializer;
     }
     return new KeyDeserializer() {
       @Override
       public @Nullable Object deserializeKey(String key, DeserializationContext context)
           throws IOException {
-        return requireRightUnit(context.getParser(), key, found.deserializeKey(key, context));
+        return requireRightUnit(
+            context.getParser(), key, deserializer.deserializeKey(key, context));
       }
     };
   }
@@ -95,8 +97,8 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
   private static final class Values extends DelegatingDeserializer {
     private static final long serialVersionUID = 1;
 
-    Values(JsonDeserializer<?> times) {
-      super(times);
+    Values(JsonDeserializer<?> timeDeserializer) {
+      super(timeDeserializer);
     }
 
     @Override

@@ -31,28 +31,35 @@ public final class KeyFormat implements AutoCloseable {
   /**
    * Creates the serializers.
    *
-   * @param producer the settings that a ported service gave Kafka's producer
-   * @param consumer those of its consumer
+   * @param producerSettings the settings that a ported service gave Kafka's producer
+   * @param consumerSettings those of its consumer
    */
-  public KeyFormat(KeyProperties own, Map<String, String> producer, Map<String, String> consumer) {
+  public KeyFormat(
+      KeyProperties keyProperties,
+      Map<String, String> producerSettings,
+      Map<String, String> consumerSettings) {
     String serializer =
-        Objects.requireNonNullElse(own.serializer(), producer.getOrDefault("key.serializer", ""))
+        Objects.requireNonNullElse(
+                keyProperties.serializer(), producerSettings.getOrDefault("key.serializer", ""))
             .strip();
     String deserializer =
         Objects.requireNonNullElse(
-                own.deserializer(), consumer.getOrDefault("key.deserializer", ""))
+                keyProperties.deserializer(), consumerSettings.getOrDefault("key.deserializer", ""))
             .strip();
-    this.writer = createCodec("serializer", serializer, producer, own);
-    this.reader = createCodec("deserializer", deserializer, consumer, own);
+    this.writer = createCodec("serializer", serializer, producerSettings, keyProperties);
+    this.reader = createCodec("deserializer", deserializer, consumerSettings, keyProperties);
     this.serializerKeyType =
         writer == null || serializer.isEmpty() ? Object.class : keyTypeOf(serializer);
   }
 
   private static @Nullable Codec<Object> createCodec(
-      String kind, String named, Map<String, String> client, KeyProperties own) {
-    Map<String, String> settings = new HashMap<>(client);
-    settings.putAll(own.properties());
-    settings.put("key." + kind, named);
+      String kind,
+      String className,
+      Map<String, String> clientSettings,
+      KeyProperties keyProperties) {
+    Map<String, String> settings = new HashMap<>(clientSettings);
+    settings.putAll(keyProperties.properties());
+    settings.put("key." + kind, className);
     return NamedSerializer.of("key", kind, settings);
   }
 
@@ -119,8 +126,8 @@ public final class KeyFormat implements AutoCloseable {
   }
 
   /** The key of a message, for a parameter of this class. */
-  public Optional<?> read(Received message, Class<?> wanted) {
-    if (wanted == byte[].class) {
+  public Optional<?> read(Received message, Class<?> parameterType) {
+    if (parameterType == byte[].class) {
       return message.binaryKey();
     }
     return reader == null || message.key().isEmpty()

@@ -23,32 +23,36 @@ public final class NamedSerializer {
    * The serializer or deserializer that a client's settings name; null for UTF-8 text, which needs
    * no further module.
    *
-   * @param part key or value
-   * @param kind serializer or deserializer
+   * @param keyOrValue key or value
+   * @param serializerOrDeserializer serializer or deserializer
    * @throws IllegalStateException if it cannot be created
    */
-  public static @Nullable Codec<Object> of(String part, String kind, Map<String, String> client) {
-    String setting = part + "." + kind;
-    String ofText = KAFKA_SERIALIZATION_PACKAGE + "String" + StringUtils.capitalize(kind);
-    String given = client.getOrDefault(setting, "").strip();
+  public static @Nullable Codec<Object> of(
+      String keyOrValue, String serializerOrDeserializer, Map<String, String> clientSettings) {
+    String setting = keyOrValue + "." + serializerOrDeserializer;
+    String ofText =
+        KAFKA_SERIALIZATION_PACKAGE + "String" + StringUtils.capitalize(serializerOrDeserializer);
+    String given = clientSettings.getOrDefault(setting, "").strip();
     String named = given.isEmpty() ? ofText : given;
     if (named.equals(ofText)
-        && !client.containsKey(kind + ".encoding")
-        && !client.containsKey(setting + ".encoding")) {
+        && !clientSettings.containsKey(serializerOrDeserializer + ".encoding")
+        && !clientSettings.containsKey(setting + ".encoding")) {
       return null;
     }
-    String what = "The %s-%s %s".formatted(part, kind, named);
+    String what = "The %s-%s %s".formatted(keyOrValue, serializerOrDeserializer, named);
     if (!ClassUtils.isPresent(
         "io.bowline.codec.kafka.KafkaCodec", NamedSerializer.class.getClassLoader())) {
       throw new IllegalStateException(
           what + " needs the dependency io.bowline:bowline-codec-kafka: add it");
     }
-    Map<String, String> settings = new HashMap<>(client);
-    settings.remove(part + ".serializer");
-    settings.remove(part + ".deserializer");
+    Map<String, String> settings = new HashMap<>(clientSettings);
+    settings.remove(keyOrValue + ".serializer");
+    settings.remove(keyOrValue + ".deserializer");
     settings.put(setting, named);
     try {
-      return part.equals("key") ? KafkaCodec.forKeys(settings) : KafkaCodec.configured(settings);
+      return keyOrValue.equals("key")
+          ? KafkaCodec.forKeys(settings)
+          : KafkaCodec.configured(settings);
     } catch (IllegalArgumentException unusable) {
       throw new IllegalStateException(what + " cannot be used: " + unusable.getMessage(), unusable);
     }

@@ -22,13 +22,13 @@ public final class SerializerCodecs implements ValueCodecs, AutoCloseable {
    *
    * @throws IllegalStateException if the optional module is missing
    */
-  public SerializerCodecs(SerializerProperties settings, @Nullable ClassLoader classes) {
-    if (!ClassUtils.isPresent("io.bowline.codec.kafka.KafkaCodec", classes)) {
+  public SerializerCodecs(SerializerProperties settings, @Nullable ClassLoader classLoader) {
+    if (!ClassUtils.isPresent("io.bowline.codec.kafka.KafkaCodec", classLoader)) {
       throw new IllegalStateException(
           "bowline.values names a serializer or deserializer: add the dependency"
               + " bowline-codec-kafka");
     }
-    this.sharedCodec = KafkaCodec.configured(settings.ofClient());
+    this.sharedCodec = KafkaCodec.configured(settings.toKafkaClientSettings());
     this.hasDeserializer = settings.deserializer() != null;
   }
 

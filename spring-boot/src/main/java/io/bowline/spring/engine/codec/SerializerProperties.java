@@ -43,7 +43,7 @@ public record SerializerProperties(
   }
 
   /** These properties under the names that Kafka's clients use. */
-  public Map<String, String> ofClient() {
+  public Map<String, String> toKafkaClientSettings() {
     Map<String, String> all = new HashMap<>(properties);
     if (serializer != null) {
       all.put("value.serializer", serializer);

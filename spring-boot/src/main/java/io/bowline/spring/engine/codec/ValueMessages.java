@@ -25,7 +25,7 @@ import org.springframework.util.function.SingletonSupplier;
 public final class ValueMessages {
   private final ObjectProvider<ValueCodecs> codecs;
   private final KeyFormat keyFormat;
-  private final Supplier<Boolean> convertsText;
+  private final Supplier<Boolean> codecsHandleTextAndBytes;
 
   /** A codec is kept for each class that was sent, since creating one copies the mapper. */
   private final Map<Class<?>, Codec<Object>> writeCodecsByClass = new ConcurrentHashMap<>();
@@ -51,7 +51,8 @@ public final class ValueMessages {
     this.events = events;
     this.keyFormat = keyFormat;
     this.codecs = codecs;
-    this.convertsText = SingletonSupplier.of(() -> codecs.getIfUnique() instanceof ConvertsText);
+    this.codecsHandleTextAndBytes =
+        SingletonSupplier.of(() -> codecs.getIfUnique() instanceof ConvertsText);
   }
 
   /** A message with this key, or without one for null. */
@@ -72,7 +73,7 @@ public final class ValueMessages {
    * As {@link #toEventMessage}, and waits for the creation of its topic, since no relay repeats the
    * send.
    */
-  public Message forImmediateSend(Object event) {
+  public Message toEventMessageAwaitingTopic(Object event) {
     return toMessage(event, true);
   }
 
@@ -80,13 +81,14 @@ public final class ValueMessages {
     Objects.requireNonNull(event, "The event is null");
     DeclaredEvent declared = DeclaredEvent.require(event);
     return withSerializedBody(
-        keyFormat.newKeyedMessage(events.prepareTopic(declared, awaitsTopic), declared, event),
+        keyFormat.newKeyedMessage(
+            events.resolveAndCreateTopic(declared, awaitsTopic), declared, event),
         event);
   }
 
   /** These codecs and keys, with the events of an application. */
-  public ValueMessages withEventClasses(EventClasses others) {
-    return others.equals(events) ? this : new ValueMessages(codecs, keyFormat, others);
+  public ValueMessages withEventClasses(EventClasses eventClasses) {
+    return eventClasses.equals(events) ? this : new ValueMessages(codecs, keyFormat, eventClasses);
   }
 
   /**
@@ -103,7 +105,7 @@ public final class ValueMessages {
         () ->
             "The value for topic %s is null. For an empty body, pass a Message without a value"
                 .formatted(message.topic()));
-    if ((value instanceof String || value instanceof byte[]) && convertsText.get()) {
+    if ((value instanceof String || value instanceof byte[]) && codecsHandleTextAndBytes.get()) {
       return message.body(
           value, writeCodecsByClass.computeIfAbsent(value.getClass(), this::createCodec));
     }
@@ -113,7 +115,7 @@ public final class ValueMessages {
     if (value instanceof byte[] bytes) {
       return message.body(bytes);
     }
-    requireNoMessage(message, value);
+    rejectMessageAsValue(message, value);
     Class<?> type =
         value instanceof Enum<?> constant
             ? constant.getDeclaringClass()
@@ -123,28 +125,28 @@ public final class ValueMessages {
         message.raw().map(raw -> raw.rest(message.headers())).orElse(message.headers());
     Message written =
         message.body(value, writeCodecsByClass.computeIfAbsent(type, this::createCodec));
-    EventClasses.requireNoSource(type, written);
+    EventClasses.rejectSerializedEventSource(type, written);
     String contentType = own.get(Codec.CONTENT_TYPE);
     if (contentType != null) {
       written = written.header(Codec.CONTENT_TYPE, contentType);
     }
-    Optional<String> named = typeIn(own);
+    Optional<String> named = typeNameInHeaders(own);
     if (named.isEmpty()) {
-      Optional<String> afterCodec = typeIn(written.headers());
+      Optional<String> afterCodec = typeNameInHeaders(written.headers());
       boolean namedByCodec =
-          afterCodec.isPresent() && !afterCodec.equals(typeIn(message.headers()));
-      // Body() has set a declared type.
+          afterCodec.isPresent() && !afterCodec.equals(typeNameInHeaders(message.headers()));
+      // Message.body has already set the type of a class with @BowlineEvent.
       boolean declared = DeclaredEvent.of(type).isPresent();
-      return hasMeaningfulName(type) && !namedByCodec && !declared
+      return isUsableAsTypeName(type) && !namedByCodec && !declared
           ? written.type(type.getSimpleName())
           : written;
     }
-    return named.equals(typeIn(written.headers())) ? written : written.type(named.get());
+    return named.equals(typeNameInHeaders(written.headers())) ? written : written.type(named.get());
   }
 
   /** The value of a message; empty if its type names a written class that is not of this type. */
   public <T> Optional<T> readValue(Received message, Class<T> type) {
-    if ((type == String.class || type == byte[].class) && !convertsText.get()) {
+    if ((type == String.class || type == byte[].class) && !codecsHandleTextAndBytes.get()) {
       return Optional.of(type.cast(type == String.class ? message.text() : message.body()));
     }
     String name = message.type().orElse(null);
@@ -175,7 +177,7 @@ public final class ValueMessages {
         .orElseGet(() -> type.getSimpleName().equals(name));
   }
 
-  private static void requireNoMessage(Message message, Object value) {
+  private static void rejectMessageAsValue(Message message, Object value) {
     if (value instanceof Message
         || value instanceof Received
         || value instanceof org.springframework.messaging.Message<?>) {
@@ -186,12 +188,12 @@ public final class ValueMessages {
   }
 
   /** Finds the type name in any of the headers from which a receiver takes it. */
-  private static Optional<String> typeIn(Map<String, String> headers) {
+  private static Optional<String> typeNameInHeaders(Map<String, String> headers) {
     return Received.of(new Origin("none", 0, "0", "none"), null, headers, new byte[0]).type();
   }
 
   /** The class of a list or map of the JDK depends on its size, and says nothing of its content. */
-  private static boolean hasMeaningfulName(Class<?> type) {
+  private static boolean isUsableAsTypeName(Class<?> type) {
     boolean container = Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type);
     return !type.isAnonymousClass() && !(container && type.getName().startsWith("java."));
   }

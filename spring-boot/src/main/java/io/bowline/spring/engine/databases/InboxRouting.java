@@ -11,4 +11,6 @@ import org.jspecify.annotations.Nullable;
  * io.bowline.spring.BowlineDatabases#routeInboxes}.
  */
 public record InboxRouting(
-    Function<Received, @Nullable String> databaseOf, Consumer<String> select, Runnable clear) {}
+    Function<Received, @Nullable String> databaseOf,
+    Consumer<String> selectDatabase,
+    Runnable clearSelection) {}

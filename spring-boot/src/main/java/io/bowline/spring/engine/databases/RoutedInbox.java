@@ -34,38 +34,39 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
   /** How long the messages of an unknown database wait for it to be listed. */
   static final Duration UNKNOWN_DATABASE_WAIT = Duration.ofMinutes(5);
 
-  private static final int MAX_UNKNOWN_NAMES = 10_000;
+  private static final int MAX_TRACKED_UNKNOWN_DATABASES = 10_000;
 
   private final ServedDatabases databases;
   private final InboxRouting routing;
   private final Settings settings;
-  private final LongSupplier nanos;
-  private final Runnable stopListening;
+  private final LongSupplier nanoClock;
+  private final Runnable unregisterRemovalListener;
   private final Map<ServedDatabase, OpenInbox> inboxes = new ConcurrentHashMap<>();
-  private final Map<String, Long> unknownSinceNanos =
-      Collections.synchronizedMap(new BoundedMap<>(MAX_UNKNOWN_NAMES));
+  private final Map<String, Long> unknownSinceNanosByDatabase =
+      Collections.synchronizedMap(new BoundedMap<>(MAX_TRACKED_UNKNOWN_DATABASES));
 
   /**
    * What the inboxes of a listener have in common.
    *
    * @param openInbox opens one in a pool, whose transactions first pass their connection to a check
-   * @param maxCalls limits the calls for one database across all topics of the listener
+   * @param maxConcurrentCallsPerDatabase limits the calls for one database across all topics of the
+   *     listener
    */
   public record Settings(
       BiFunction<DataSource, ManagedTransactions.Work, JdbcInbox> openInbox,
       InboxHandler listener,
-      Duration remembers,
-      int maxCalls) {}
+      Duration redeliveryWindow,
+      int maxConcurrentCallsPerDatabase) {}
 
   private record OpenInbox(JdbcInbox inbox, Handler handler, Semaphore permits) {}
 
   public RoutedInbox(
-      ServedDatabases databases, InboxRouting routing, Settings settings, LongSupplier nanos) {
+      ServedDatabases databases, InboxRouting routing, Settings settings, LongSupplier nanoClock) {
     this.databases = databases;
     this.routing = routing;
     this.settings = settings;
-    this.nanos = nanos;
-    this.stopListening = databases.addRemovalListener(this::closeInbox);
+    this.nanoClock = nanoClock;
+    this.unregisterRemovalListener = databases.addRemovalListener(this::closeInbox);
   }
 
   /** Starts a consumer in which each database has its own share of the handlers. */
@@ -78,7 +79,7 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
     try {
       return Optional.ofNullable(routing.databaseOf().apply(message))
           .flatMap(databases::findByName)
-          .filter(database -> database.failure().isEmpty())
+          .filter(database -> database.lastCheckFailure().isEmpty())
           .map(ServedDatabase::name)
           .orElse("");
     } catch (Throwable thrownAgainByHandle) {
@@ -89,21 +90,21 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
   @Override
   public void handle(Received message) throws Exception {
     ServedDatabase database = findDatabase(message);
-    Optional<String> failure = database.failure();
+    Optional<String> failure = database.lastCheckFailure();
     if (failure.isPresent()) {
       throw new Postponed("Database " + database.name() + " cannot be used: " + failure.get());
     }
     OpenInbox open = inboxes.computeIfAbsent(database, this::openInbox);
     open.permits.acquire();
     try {
-      routing.select().accept(database.name());
+      routing.selectDatabase().accept(database.name());
       open.handler.handle(message);
     } catch (Postponed postponed) {
       database.requestCheck();
       throw postponed.getCause() instanceof Postponed misrouted ? misrouted : postponed;
     } finally {
       open.permits.release();
-      routing.clear().run();
+      routing.clearSelection().run();
     }
   }
 
@@ -121,8 +122,8 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
   private RuntimeException unknownDatabaseFailure(String name) {
     String shown =
         UserText.escape(name.substring(0, Math.min(name.length(), ShortName.MAX_LENGTH)));
-    long now = nanos.getAsLong();
-    long waitedNanos = now - unknownSinceNanos.computeIfAbsent(shown, any -> now);
+    long now = nanoClock.getAsLong();
+    long waitedNanos = now - unknownSinceNanosByDatabase.computeIfAbsent(shown, any -> now);
     String reason =
         "The message belongs to database '%s', which is not listed in BowlineDatabases"
             .formatted(shown);
@@ -132,19 +133,21 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
   }
 
   private OpenInbox openInbox(ServedDatabase database) {
-    unknownSinceNanos.remove(database.name());
+    unknownSinceNanosByDatabase.remove(database.name());
     JdbcInbox inbox =
         settings.openInbox.apply(
             database.pool(), connection -> requireConnectedTo(database, connection));
     return new OpenInbox(
-        inbox, inbox.handler(settings.listener), new Semaphore(settings.maxCalls, true));
+        inbox,
+        inbox.handler(settings.listener),
+        new Semaphore(settings.maxConcurrentCallsPerDatabase, true));
   }
 
   /** A routing data source falls back to its default target for a key that it does not know. */
   private void requireConnectedTo(ServedDatabase database, Connection connection)
       throws SQLException {
     DatabaseAddress address = DatabaseAddress.of(connection);
-    if (!databases.findByAddress(address).equals(Optional.of(database))) {
+    if (!databases.findOrAwaitByAddress(address).equals(Optional.of(database))) {
       throw new Postponed(
           "The message belongs to database %s, but the application's routing has begun the transaction in %s. Correct the function that selects the database in BowlineDatabases.routeInboxes"
               .formatted(database.name(), address));
@@ -157,7 +160,7 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
 
   @Override
   public Duration remembers() {
-    return settings.remembers;
+    return settings.redeliveryWindow;
   }
 
   @Override
@@ -167,7 +170,7 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
 
   @Override
   public void close() {
-    stopListening.run();
+    unregisterRemovalListener.run();
     inboxes.keySet().forEach(this::closeInbox);
   }
 }

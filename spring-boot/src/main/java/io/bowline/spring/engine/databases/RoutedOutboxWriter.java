@@ -15,53 +15,54 @@ import java.util.Optional;
 /**
  * Writes to the outbox of the database that the current transaction is connected to.
  *
- * @param unrouted a writer on the routing data source, which is used only to prevent commits
+ * @param commitPreventingWriter a writer on the routing data source, which is used only to prevent
+ *     commits
  */
 public record RoutedOutboxWriter(
-    ServedDatabases databases, SpringConnections connections, OutboxWriter unrouted)
+    ServedDatabases databases, SpringConnections connections, OutboxWriter commitPreventingWriter)
     implements OutboxWriter {
   @Override
   public String name() {
-    return unrouted.name();
+    return commitPreventingWriter.name();
   }
 
   @Override
   public List<String> append(List<Message> messages) {
-    return currentWriter().append(messages);
+    return writerOfCurrentTransaction().append(messages);
   }
 
   @Override
-  public void appendPublished(Message event) {
-    currentWriter().appendPublished(event);
+  public void appendPublishedEvent(Message event) {
+    writerOfCurrentTransaction().appendPublishedEvent(event);
   }
 
   @Override
   public String schedule(Message message, Instant due) {
-    return currentWriter().schedule(message, due);
+    return writerOfCurrentTransaction().schedule(message, due);
   }
 
   @Override
   public boolean reschedule(String id, Instant due) {
-    return currentWriter().reschedule(id, due);
+    return writerOfCurrentTransaction().reschedule(id, due);
   }
 
   @Override
   public boolean cancel(String id) {
-    return currentWriter().cancel(id);
+    return writerOfCurrentTransaction().cancel(id);
   }
 
   @Override
   public void preventCommit(RuntimeException cause) {
-    unrouted.preventCommit(cause);
+    commitPreventingWriter.preventCommit(cause);
   }
 
-  private OutboxWriter currentWriter() {
-    Connection connection = connections.current();
+  private OutboxWriter writerOfCurrentTransaction() {
+    Connection connection = connections.acquireTransactionConnection();
     RuntimeException refusal;
     try {
       DatabaseAddress address = DatabaseAddress.of(connection);
       Optional<DatabaseOutbox> outbox =
-          databases.findByAddress(address).flatMap(ServedDatabase::outbox);
+          databases.findOrAwaitByAddress(address).flatMap(ServedDatabase::outbox);
       if (outbox.isPresent()) {
         return outbox.get().writer();
       }

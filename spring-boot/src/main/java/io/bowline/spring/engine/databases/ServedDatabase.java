@@ -33,7 +33,7 @@ public final class ServedDatabase {
   /** A healthy database is checked after 8 to 16 s, at random, so that checks need few threads. */
   private static final long MIN_CHECK_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(8);
 
-  private static final String UNANSWERED = "it has not answered yet";
+  private static final String NOT_YET_CHECKED_MESSAGE = "it has not answered yet";
 
   private final String name;
   private final DataSource pool;
@@ -41,11 +41,11 @@ public final class ServedDatabase {
   private final Optional<DatabaseOutbox> outbox;
   private final Set<String> existingTables = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean checking = new AtomicBoolean();
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
   private volatile long nextCheckNanos = System.nanoTime();
   private volatile @Nullable DatabaseAddress address;
-  private volatile Optional<String> failure = Optional.of(UNANSWERED);
-  private volatile Optional<String> missingTables = Optional.empty();
+  private volatile Optional<String> lastCheckFailure = Optional.of(NOT_YET_CHECKED_MESSAGE);
+  private volatile Optional<String> missingTablesProblem = Optional.empty();
 
   ServedDatabase(
       String name,
@@ -72,12 +72,12 @@ public final class ServedDatabase {
   }
 
   /** Why the last check of this database failed; empty if it can be used. */
-  Optional<String> failure() {
-    return failure;
+  Optional<String> lastCheckFailure() {
+    return lastCheckFailure;
   }
 
   boolean hasBeenChecked() {
-    return !failure.equals(Optional.of(UNANSWERED));
+    return !lastCheckFailure.equals(Optional.of(NOT_YET_CHECKED_MESSAGE));
   }
 
   /** Whether the last check has found this database at the given address. */
@@ -88,8 +88,8 @@ public final class ServedDatabase {
   /** The reasons for which this database is DEGRADED, apart from those of its relay. */
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
-    failure.or(() -> missingTables).ifPresent(problems::add);
-    outbox.ifPresent(one -> problems.addAll(one.unservedTables().problems()));
+    lastCheckFailure.or(() -> missingTablesProblem).ifPresent(problems::add);
+    outbox.ifPresent(one -> problems.addAll(one.unservedTables().missingRelayWarnings()));
     return problems;
   }
 
@@ -103,7 +103,10 @@ public final class ServedDatabase {
     nextCheckNanos = System.nanoTime();
   }
 
-  /** Whether a check is due and none is running. The caller must then call {@link #runCheck}. */
+  /**
+   * Whether a check is due and none is running. The caller must then call {@link
+   * #checkConnectionAndTables}.
+   */
   boolean tryBeginCheck() {
     return System.nanoTime() - nextCheckNanos >= 0 && checking.compareAndSet(false, true);
   }
@@ -112,31 +115,32 @@ public final class ServedDatabase {
    * Connects to the database, and creates or checks its tables. It may wait as long as the pool
    * does.
    *
-   * @param claimAddress throws if another database has the same address
+   * @param registerAddress throws if another database has the same address
    */
-  void runCheck(Set<String> requiredTables, Consumer<DatabaseAddress> claimAddress) {
+  void checkConnectionAndTables(
+      Set<String> requiredTables, Consumer<DatabaseAddress> registerAddress) {
     nextCheckNanos =
         System.nanoTime()
             + Machine.REAL.random().nextLong(MIN_CHECK_PAUSE_NANOS, 2 * MIN_CHECK_PAUSE_NANOS);
     try {
       DatabaseAddress found = SpringConnections.identifyDatabase(pool);
       if (address == null) {
-        tables.createIn(pool);
+        tables.createIfConfigured(pool);
       }
       address = found;
-      claimAddress.accept(found);
-      findMissingTables(requiredTables);
-      if (failure.isPresent()) {
+      registerAddress.accept(found);
+      recordMissingTables(requiredTables);
+      if (lastCheckFailure.isPresent()) {
         log.info("Database {} answers: {}", name, found);
       }
-      failure = Optional.empty();
-      outbox.ifPresent(one -> one.unservedTables().checkTables());
+      lastCheckFailure = Optional.empty();
+      outbox.ifPresent(one -> one.unservedTables().checkAndLogMissingRelays());
     } catch (SQLException | RuntimeException thrown) {
-      failure = Optional.of(withoutUrlSecrets(String.valueOf(thrown.getMessage())));
+      lastCheckFailure = Optional.of(withoutUrlSecrets(String.valueOf(thrown.getMessage())));
     } finally {
       checking.set(false);
     }
-    failure.or(() -> missingTables).ifPresent(this::warnAndCheckAgain);
+    lastCheckFailure.or(() -> missingTablesProblem).ifPresent(this::warnAndRequestRecheck);
   }
 
   /** Drivers and pools quote an address that they reject. */
@@ -145,18 +149,18 @@ public final class ServedDatabase {
     return url < 0 ? text : text.substring(0, url) + RedactedAddress.redactUrl(text.substring(url));
   }
 
-  private void findMissingTables(Set<String> requiredTables) {
+  private void recordMissingTables(Set<String> requiredTables) {
     List<String> unchecked =
         requiredTables.stream().filter(table -> !existingTables.contains(table)).toList();
-    Map<String, String> missing = new MissingTables(pool).findWithScripts(unchecked);
+    Map<String, String> missing = new MissingTables(pool).findScriptsByMissingTable(unchecked);
     unchecked.stream().filter(table -> !missing.containsKey(table)).forEach(existingTables::add);
-    missingTables =
+    missingTablesProblem =
         missing.isEmpty() ? Optional.empty() : Optional.of(RequiredTables.describeMissing(missing));
   }
 
-  private void warnAndCheckAgain(String problem) {
+  private void warnAndRequestRecheck(String problem) {
     requestCheck();
-    if (warnings.allows("check")) {
+    if (warningLimiter.allows("check")) {
       log.warn(
           "Database {} cannot be used, so its messages wait. Logged once a minute: {}",
           name,

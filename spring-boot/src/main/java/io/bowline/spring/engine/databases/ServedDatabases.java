@@ -42,27 +42,29 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
   public static final int MAX_DATABASES = 100;
 
   private static final Logger log = LoggerFactory.getLogger(ServedDatabases.class);
-  private static final Duration LISTING_PAUSE = Duration.ofSeconds(1);
+  private static final Duration LIST_REFRESH_INTERVAL = Duration.ofSeconds(1);
 
   /**
    * How long the start waits for the first checks, and a transaction for the check of a new
    * database.
    */
-  private static final Duration MAX_WAIT = Duration.ofSeconds(5);
+  private static final Duration MAX_WAIT_FOR_CHECKS = Duration.ofSeconds(5);
 
   private final Supplier<? extends Map<?, ? extends DataSource>> poolsByName;
   private final BowlineTables tables;
-  private final Optional<DatabaseOutbox.Factory> outboxes;
+  private final Optional<DatabaseOutbox.Factory> outboxFactory;
   private final ShutdownTime shutdown;
   private final Map<String, ServedDatabase> byName = new ConcurrentSkipListMap<>();
   private final Map<DatabaseAddress, ServedDatabase> byAddress = new ConcurrentHashMap<>();
   private final Set<String> requiredTables = ConcurrentHashMap.newKeySet();
   private final List<Consumer<ServedDatabase>> removalListeners = new CopyOnWriteArrayList<>();
-  private final OncePerMinute warnings = new OncePerMinute();
-  private final ScheduledExecutorService timer = Threads.newTimer("bowline-databases", 1, MAX_WAIT);
-  private final ExecutorService checks =
-      Threads.newPool("bowline-database-check", MAX_DATABASES, LISTING_PAUSE.multipliedBy(2));
-  private Set<String> previousNames = Set.of();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private final ScheduledExecutorService timer =
+      Threads.newTimer("bowline-databases", 1, MAX_WAIT_FOR_CHECKS);
+  private final ExecutorService checkExecutor =
+      Threads.newPool(
+          "bowline-database-check", MAX_DATABASES, LIST_REFRESH_INTERVAL.multipliedBy(2));
+  private Set<String> namesInPreviousListing = Set.of();
   private @Nullable IllegalStateException addressConflict;
   private volatile Optional<String> listingFailure = Optional.empty();
   private volatile boolean running;
@@ -70,28 +72,28 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
   public ServedDatabases(
       Supplier<? extends Map<?, ? extends DataSource>> poolsByName,
       BowlineTables tables,
-      Optional<DatabaseOutbox.Factory> outboxes,
+      Optional<DatabaseOutbox.Factory> outboxFactory,
       ShutdownTime shutdown) {
     this.poolsByName = poolsByName;
     this.tables = tables;
-    this.outboxes = outboxes;
+    this.outboxFactory = outboxFactory;
     this.shutdown = shutdown;
   }
 
   /** A wrong list fails the start. A database that does not answer only delays it briefly. */
   @Override
   public synchronized void afterPropertiesSet() {
-    applyListing(poolsByName.get());
+    syncWithListedDatabases(poolsByName.get());
     startDueChecks();
     awaitChecks(() -> all().stream().allMatch(ServedDatabase::hasBeenChecked));
     if (addressConflict != null) {
       throw addressConflict;
     }
-    var unused = Threads.repeat(timer, LISTING_PAUSE, this::refreshDatabases);
+    var unused = Threads.repeat(timer, LIST_REFRESH_INTERVAL, this::refreshDatabases);
   }
 
   /** Has each database checked for these tables. */
-  public void requireTables(List<String> names) {
+  public void addRequiredTables(List<String> names) {
     if (requiredTables.addAll(names)) {
       all().forEach(ServedDatabase::requestCheck);
     }
@@ -110,7 +112,7 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
     return listingFailure;
   }
 
-  /** Returns what removes the listener again. */
+  /** Registers a listener for removed databases, and returns an action that unregisters it. */
   Runnable addRemovalListener(Consumer<ServedDatabase> listener) {
     removalListeners.add(listener);
     return () -> removalListeners.remove(listener);
@@ -120,7 +122,7 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
    * Waits briefly for an unknown address, which may be that of a new database, or follow a
    * failover.
    */
-  Optional<ServedDatabase> findByAddress(DatabaseAddress address) {
+  Optional<ServedDatabase> findOrAwaitByAddress(DatabaseAddress address) {
     if (!byAddress.containsKey(address)) {
       all().forEach(ServedDatabase::requestCheck);
       awaitChecks(() -> byAddress.containsKey(address));
@@ -129,7 +131,7 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
   }
 
   private synchronized void awaitChecks(BooleanSupplier isDone) {
-    long deadline = System.nanoTime() + MAX_WAIT.toNanos();
+    long deadline = System.nanoTime() + MAX_WAIT_FOR_CHECKS.toNanos();
     try {
       while (!isDone.getAsBoolean() && deadline - System.nanoTime() > 0) {
         TimeUnit.NANOSECONDS.timedWait(this, deadline - System.nanoTime());
@@ -141,11 +143,11 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
 
   private void refreshDatabases() {
     try {
-      applyListing(poolsByName.get());
+      syncWithListedDatabases(poolsByName.get());
       listingFailure = Optional.empty();
     } catch (RuntimeException failure) {
       listingFailure = Optional.of("the list of BowlineDatabases cannot be followed: " + failure);
-      if (warnings.allows("listing")) {
+      if (warningLimiter.allows("listing")) {
         log.warn(
             "The list of BowlineDatabases cannot be followed. The known databases are still served."
                 + " Logged once a minute",
@@ -155,17 +157,19 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
     startDueChecks();
   }
 
-  private synchronized void applyListing(Map<?, ? extends DataSource> listed) {
+  private synchronized void syncWithListedDatabases(Map<?, ? extends DataSource> listed) {
     Map<String, DataSource> pools = new HashMap<>();
     listed.forEach((key, pool) -> pools.put(String.valueOf(key), pool));
     for (ServedDatabase database : all()) {
       DataSource pool = pools.get(database.name());
       // Spring empties its map for a moment when targets change, so one listing removes nothing.
-      if (pool == null ? !previousNames.contains(database.name()) : !pool.equals(database.pool())) {
+      if (pool == null
+          ? !namesInPreviousListing.contains(database.name())
+          : !pool.equals(database.pool())) {
         removeDatabase(database);
       }
     }
-    previousNames = Set.copyOf(pools.keySet());
+    namesInPreviousListing = Set.copyOf(pools.keySet());
     pools.keySet().removeAll(byName.keySet());
     RuntimeException refusal = null;
     for (Map.Entry<String, DataSource> added : pools.entrySet()) {
@@ -186,7 +190,7 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
           "Database %s is not served, since one instance serves at most %d. Divide the databases among several deployments"
               .formatted(name, MAX_DATABASES));
     }
-    ServedDatabase database = new ServedDatabase(name, pool, tables, outboxes);
+    ServedDatabase database = new ServedDatabase(name, pool, tables, outboxFactory);
     if (running) {
       database.outbox().ifPresent(outbox -> outbox.relay().start());
     }
@@ -207,18 +211,20 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
   private void startDueChecks() {
     all().stream()
         .filter(ServedDatabase::tryBeginCheck)
-        .forEach(database -> checks.execute(() -> checkDatabase(database)));
+        .forEach(database -> checkExecutor.execute(() -> checkDatabase(database)));
   }
 
   private void checkDatabase(ServedDatabase database) {
-    database.runCheck(requiredTables, address -> claimAddress(database, address));
+    database.checkConnectionAndTables(
+        requiredTables, address -> registerUniqueAddress(database, address));
     synchronized (this) {
       notifyAll();
     }
   }
 
   /** A database keeps its earlier addresses, since its pool may still have connections to them. */
-  private synchronized void claimAddress(ServedDatabase database, DatabaseAddress address) {
+  private synchronized void registerUniqueAddress(
+      ServedDatabase database, DatabaseAddress address) {
     ServedDatabase other = byAddress.get(address);
     if (other != null && !other.equals(database) && other.isAt(address)) {
       addressConflict =
@@ -244,12 +250,13 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
     synchronized (this) {
       running = false;
     }
-    shutdown.closePart(
-        "relays", allowed -> AtOnce.close(all(), database -> closeRelay(database, allowed)));
+    shutdown.closeWithinRemainingTime(
+        "relays",
+        allowed -> AtOnce.closeConcurrently(all(), database -> closeRelay(database, allowed)));
   }
 
-  private static void closeRelay(ServedDatabase database, Duration allowed) {
-    database.outbox().ifPresent(outbox -> outbox.relay().closeWithin(allowed));
+  private static void closeRelay(ServedDatabase database, Duration timeout) {
+    database.outbox().ifPresent(outbox -> outbox.relay().closeWithin(timeout));
   }
 
   @Override
@@ -259,7 +266,7 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
 
   @Override
   public int getPhase() {
-    return RelayLifecycle.PHASE;
+    return RelayLifecycle.LIFECYCLE_PHASE;
   }
 
   /** The threads of the checks end by themselves once they are idle. */

@@ -36,7 +36,7 @@ public final class PublishedEvents implements ApplicationListener<ApplicationEve
   }
 
   private void appendEvent(Object event) {
-    if (ReceivedEvents.contains(event)) {
+    if (ReceivedEvents.wasReceivedByListener(event)) {
       throw notPublishedError(
           event,
           "a listener has received it, and would receive it again without end. To pass it on"

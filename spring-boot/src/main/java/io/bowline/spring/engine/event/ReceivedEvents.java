@@ -28,12 +28,12 @@ public final class ReceivedEvents {
    */
   private static final Set<Identity> REMEMBERED_EVENTS = ConcurrentHashMap.newKeySet();
 
-  private static final ReferenceQueue<Object> COLLECTED_EVENTS = new ReferenceQueue<>();
+  private static final ReferenceQueue<Object> GARBAGE_COLLECTED_EVENTS = new ReferenceQueue<>();
 
   /**
    * Whether a class has constants, as enums and Kotlin's objects do, which any code may publish.
    */
-  private static final ClassValue<Boolean> HAS_CONSTANTS =
+  private static final ClassValue<Boolean> HAS_CONSTANT_INSTANCES =
       new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
@@ -46,9 +46,9 @@ public final class ReceivedEvents {
   private ReceivedEvents() {}
 
   /** The values among the arguments of a listener method, also those in lists and messages. */
-  public static Stream<Object> valuesIn(@Nullable Object argument) {
+  public static Stream<Object> payloadsOfArgument(@Nullable Object argument) {
     if (argument instanceof List<?> several) {
-      return several.stream().flatMap(ReceivedEvents::valuesIn);
+      return several.stream().flatMap(ReceivedEvents::payloadsOfArgument);
     }
     if (argument instanceof Message<?> message) {
       return Stream.of(message.getPayload());
@@ -58,18 +58,19 @@ public final class ReceivedEvents {
 
   /** Marks an event as received for all threads, unless it may be a constant. */
   public static void remember(Object event) {
-    for (Reference<?> gone = COLLECTED_EVENTS.poll();
+    for (Reference<?> gone = GARBAGE_COLLECTED_EVENTS.poll();
         gone != null;
-        gone = COLLECTED_EVENTS.poll()) {
+        gone = GARBAGE_COLLECTED_EVENTS.poll()) {
       REMEMBERED_EVENTS.remove(gone);
     }
-    if (!HAS_CONSTANTS.get(event.getClass())) {
+    if (!HAS_CONSTANT_INSTANCES.get(event.getClass())) {
       REMEMBERED_EVENTS.add(new Identity(event));
     }
   }
 
   /** Calls a listener method, and marks these events as received for its thread meanwhile. */
-  public static <T> T callWith(List<Object> events, Callable<T> method) throws Exception {
+  public static <T> T callWithReceivedEvents(List<Object> events, Callable<T> method)
+      throws Exception {
     EVENTS_OF_CURRENT_CALL.set(events);
     try {
       return method.call();
@@ -78,7 +79,7 @@ public final class ReceivedEvents {
     }
   }
 
-  static boolean contains(Object event) {
+  static boolean wasReceivedByListener(Object event) {
     Identity identity = new Identity(event);
     List<Object> current = EVENTS_OF_CURRENT_CALL.get();
     return REMEMBERED_EVENTS.contains(identity)
@@ -90,7 +91,7 @@ public final class ReceivedEvents {
     private final int hash;
 
     Identity(Object event) {
-      super(event, COLLECTED_EVENTS);
+      super(event, GARBAGE_COLLECTED_EVENTS);
       hash = System.identityHashCode(event);
     }
 

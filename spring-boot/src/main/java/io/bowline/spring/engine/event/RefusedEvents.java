@@ -11,7 +11,7 @@ import org.springframework.util.ClassUtils;
 
 /** Fails the transaction of an event that was refused before it reached an outbox. */
 public final class RefusedEvents {
-  private static final boolean HAS_TRANSACTIONS =
+  private static final boolean SPRING_TX_ON_CLASS_PATH =
       ClassUtils.isPresent(
           "org.springframework.transaction.support.TransactionSynchronization",
           RefusedEvents.class.getClassLoader());
@@ -20,7 +20,7 @@ public final class RefusedEvents {
 
   /** Has the commit of the thread's transaction fail, if there is one that can write. */
   public static void preventCommit(RuntimeException refusal) {
-    if (HAS_TRANSACTIONS) {
+    if (SPRING_TX_ON_CLASS_PATH) {
       FailingCommit.register(refusal);
     }
   }
@@ -30,8 +30,9 @@ public final class RefusedEvents {
    */
   private static final class FailingCommit implements TransactionSynchronization {
     private final RuntimeException refusal;
-    private final Set<Object> laterSavepoints = Collections.newSetFromMap(new IdentityHashMap<>());
-    private boolean rolledBack;
+    private final Set<Object> savepointsAfterRefusal =
+        Collections.newSetFromMap(new IdentityHashMap<>());
+    private boolean refusalWasRolledBack;
 
     private FailingCommit(RuntimeException refusal) {
       this.refusal = refusal;
@@ -46,17 +47,17 @@ public final class RefusedEvents {
 
     @Override
     public void savepoint(Object savepoint) {
-      laterSavepoints.add(savepoint);
+      savepointsAfterRefusal.add(savepoint);
     }
 
     @Override
     public void savepointRollback(Object savepoint) {
-      rolledBack |= !laterSavepoints.contains(savepoint);
+      refusalWasRolledBack |= !savepointsAfterRefusal.contains(savepoint);
     }
 
     @Override
     public void beforeCommit(boolean readOnly) {
-      if (!rolledBack && !readOnly) {
+      if (!refusalWasRolledBack && !readOnly) {
         throw new InvalidDataAccessApiUsageException(
             "An event was refused, but the exception was caught, so the change would be committed"
                 + " without its event: "

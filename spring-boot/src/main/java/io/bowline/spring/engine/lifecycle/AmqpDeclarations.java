@@ -19,18 +19,18 @@ import org.springframework.util.ClassUtils;
 public final class AmqpDeclarations implements SmartInitializingSingleton {
   private static final Logger log = LoggerFactory.getLogger(AmqpDeclarations.class);
 
-  private static final boolean HAS_AMQP =
+  private static final boolean SPRING_AMQP_ON_CLASS_PATH =
       ClassUtils.isPresent(
           "org.springframework.amqp.core.AmqpAdmin", AmqpDeclarations.class.getClassLoader());
 
   private final BeanFactory beans;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
 
   /**
    * Declaring waits until all beans exist, since an earlier search for them could meet one that is
    * being created.
    */
-  private volatile boolean beansExist;
+  private volatile boolean singletonsInstantiated;
 
   private volatile boolean declarationRequested;
   private volatile boolean declared;
@@ -41,23 +41,23 @@ public final class AmqpDeclarations implements SmartInitializingSingleton {
 
   @Override
   public void afterSingletonsInstantiated() {
-    beansExist = true;
+    singletonsInstantiated = true;
     if (declarationRequested) {
-      declare();
+      declareOnceBeansExist();
     }
   }
 
   /** Declares once, as soon as all beans exist. A failure is logged, since the queues may exist. */
-  public void declare() {
+  public void declareOnceBeansExist() {
     declarationRequested = true;
-    if (HAS_AMQP && beansExist && !declared) {
-      declared = new Admins().initialize();
+    if (SPRING_AMQP_ON_CLASS_PATH && singletonsInstantiated && !declared) {
+      declared = new Admins().tryDeclareWithAllAdmins();
     }
   }
 
   /** Loaded only if the application has Spring AMQP. */
   private final class Admins {
-    boolean initialize() {
+    boolean tryDeclareWithAllAdmins() {
       try {
         for (AmqpAdmin admin : beans.getBeanProvider(AmqpAdmin.class)) {
           BeanWrapper settings = PropertyAccessorFactory.forBeanPropertyAccess(admin);
@@ -68,7 +68,7 @@ public final class AmqpDeclarations implements SmartInitializingSingleton {
         }
         return true;
       } catch (AmqpException failure) {
-        if (warnings.allows("declare")) {
+        if (warningLimiter.allows("declare")) {
           log.warn(
               "Spring AMQP could not declare its exchanges, queues and bindings. Check those beans"
                   + " and spring.rabbitmq, or set spring.rabbitmq.dynamic=false",

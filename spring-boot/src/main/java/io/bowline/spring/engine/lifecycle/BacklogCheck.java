@@ -13,20 +13,21 @@ import org.slf4j.LoggerFactory;
 /** Checks, in an instance without a relay, that other instances send the messages. Thread-safe. */
 public final class BacklogCheck {
   private static final Logger log = LoggerFactory.getLogger(BacklogCheck.class);
-  private static final Duration MAX_INTERVAL = Duration.ofSeconds(10);
+  private static final Duration MAX_CHECK_INTERVAL = Duration.ofSeconds(10);
 
   private final OutboxStore outbox;
-  private final Duration warnAfter;
+  private final Duration maxUnsentMessageAge;
   private volatile List<String> problems = List.of("the outbox has not been read yet");
   private @Nullable ScheduledExecutorService timer;
 
-  public BacklogCheck(OutboxStore outbox, Duration warnAfter) {
-    if (warnAfter.toMillis() <= 0) {
+  public BacklogCheck(OutboxStore outbox, Duration maxUnsentMessageAge) {
+    if (maxUnsentMessageAge.toMillis() <= 0) {
       throw new IllegalArgumentException(
-          "bowline.outbox.relay.warn-after must be at least 1ms, but it was " + warnAfter);
+          "bowline.outbox.relay.warn-after must be at least 1ms, but it was "
+              + maxUnsentMessageAge);
     }
     this.outbox = outbox;
-    this.warnAfter = warnAfter;
+    this.maxUnsentMessageAge = maxUnsentMessageAge;
   }
 
   /** What the last check found; empty if no message was late. */
@@ -35,10 +36,14 @@ public final class BacklogCheck {
   }
 
   synchronized void start() {
-    ScheduledExecutorService started = Threads.newTimer("bowline-outbox-backlog", 1, MAX_INTERVAL);
+    ScheduledExecutorService started =
+        Threads.newTimer("bowline-outbox-backlog", 1, MAX_CHECK_INTERVAL);
     timer = started;
 
-    Duration interval = warnAfter.compareTo(MAX_INTERVAL) < 0 ? warnAfter : MAX_INTERVAL;
+    Duration interval =
+        maxUnsentMessageAge.compareTo(MAX_CHECK_INTERVAL) < 0
+            ? maxUnsentMessageAge
+            : MAX_CHECK_INTERVAL;
     var unused = Threads.repeat(started, Duration.ZERO, interval, this::checkBacklog);
   }
 
@@ -58,7 +63,7 @@ public final class BacklogCheck {
 
   private List<String> findProblems() {
     try {
-      if (outbox.pending(1).oldest().compareTo(warnAfter) < 0) {
+      if (outbox.pending(1).oldest().compareTo(maxUnsentMessageAge) < 0) {
         return List.of();
       }
       return List.of(

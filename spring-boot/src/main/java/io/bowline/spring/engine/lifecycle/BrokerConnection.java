@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 public final class BrokerConnection extends PhasedLifecycle
     implements Supplier<Bowline>, AutoCloseable {
   /** The connection starts in a phase before the relay and the consumers. */
-  static final int PHASE = RelayLifecycle.PHASE - 1;
+  static final int LIFECYCLE_PHASE = RelayLifecycle.LIFECYCLE_PHASE - 1;
 
   public static final String SET_ADDRESS_ADVICE =
       "Set bowline.address, spring.kafka.bootstrap-servers or spring.rabbitmq.host";
@@ -27,30 +27,30 @@ public final class BrokerConnection extends PhasedLifecycle
   private static final Logger log = LoggerFactory.getLogger(BrokerConnection.class);
 
   private final @Nullable Supplier<Bowline> broker;
-  private final String system;
+  private final String brokerKind;
   private final Runnable connectAction;
   private final Runnable disconnectAction;
   final ShutdownTime shutdownTime;
-  private volatile @Nullable LateStart<AutoCloseable> backgroundAttempts;
+  private volatile @Nullable LateStart<AutoCloseable> backgroundConnectAttempts;
   private volatile boolean brokerReached;
 
   /**
    * Creates the connection without connecting yet.
    *
    * @param broker returns the broker, connected or not; null if no address is known
-   * @param system the kind of broker; empty if it is unknown
+   * @param brokerKind the kind of broker; empty if it is unknown
    * @param connectAction reaches and prepares the broker; called again after it threw
    */
   public BrokerConnection(
       @Nullable Supplier<Bowline> broker,
-      String system,
+      String brokerKind,
       Runnable connectAction,
       Runnable disconnectAction,
       ShutdownTime shutdownTime) {
-    super(PHASE);
+    super(LIFECYCLE_PHASE);
     this.shutdownTime = shutdownTime;
     this.broker = broker;
-    this.system = system;
+    this.brokerKind = brokerKind;
     this.connectAction = connectAction;
     this.disconnectAction = disconnectAction;
   }
@@ -96,7 +96,7 @@ public final class BrokerConnection extends PhasedLifecycle
    *     the user
    */
   private synchronized void connectOrRetryInBackground() {
-    if (backgroundAttempts != null) {
+    if (backgroundConnectAttempts != null) {
       return;
     }
     try {
@@ -106,7 +106,7 @@ public final class BrokerConnection extends PhasedLifecycle
         throw away;
       }
       log.warn("The broker is away. The application starts without it, and tries again", away);
-      backgroundAttempts =
+      backgroundConnectAttempts =
           LateStart.of(
               "connection",
               () -> {
@@ -121,23 +121,23 @@ public final class BrokerConnection extends PhasedLifecycle
   }
 
   /** The kind of broker, such as {@code kafka}; empty if the application connects by itself. */
-  public String system() {
-    return system;
+  public String brokerKind() {
+    return brokerKind;
   }
 
   /** Whether the broker was reached. Waits for nothing. */
-  boolean isReached() {
+  boolean hasEverConnected() {
     return brokerReached;
   }
 
   /** The attempts to connect in the background, while the broker has not been reached. */
   public Optional<LateStart<?>> pendingStart() {
-    return Optional.ofNullable(brokerReached ? null : backgroundAttempts);
+    return Optional.ofNullable(brokerReached ? null : backgroundConnectAttempts);
   }
 
   @Override
   void onStart() {
-    shutdownTime.reset();
+    shutdownTime.resetSpentTime();
     if (hasAddress()) {
       connectOrRetryInBackground();
     }
@@ -145,12 +145,12 @@ public final class BrokerConnection extends PhasedLifecycle
 
   @Override
   public void close() {
-    shutdownTime.closePart("connection", allowed -> disconnect());
+    shutdownTime.closeWithinRemainingTime("connection", allowed -> disconnect());
   }
 
   private void disconnect() {
     disconnectAction.run(); // disconnecting first ends the wait for a running attempt
-    LateStart<?> ending = backgroundAttempts;
+    LateStart<?> ending = backgroundConnectAttempts;
     if (ending != null) {
       ending.close();
     }

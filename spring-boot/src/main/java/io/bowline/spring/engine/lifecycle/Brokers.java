@@ -25,14 +25,14 @@ public final class Brokers implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Brokers.class);
 
   /** How long the first use of an event waits for its topic: 1 s. */
-  private static final Duration EVENT_TOPIC_WAIT = Duration.ofSeconds(1);
+  private static final Duration MAX_TOPIC_CREATION_WAIT = Duration.ofSeconds(1);
 
   private final BeanFactory beans;
   private final BrokerConnection connection;
   private final ServiceTopics topics;
 
   /** The creation of each topic to which an event was sent. */
-  private final Map<String, CompletableFuture<?>> eventTopics = new ConcurrentHashMap<>();
+  private final Map<String, CompletableFuture<?>> creationsByEventTopic = new ConcurrentHashMap<>();
 
   private final List<LateStart<?>> topicCreations = new CopyOnWriteArrayList<>();
   private volatile boolean closed;
@@ -47,20 +47,20 @@ public final class Brokers implements AutoCloseable {
    * Whether {@code bowline.topics} may put a new group at the oldest message. Kafka's groups get no
    * position by it, and RabbitMQ's queues begin empty.
    */
-  public boolean startsAtOldest(String topic, String group) {
-    return !List.of("kafka", "rabbitmq").contains(connection.system())
-        && topics.isListed(topic, group);
+  public boolean mayStartGroupAtOldest(String topic, String group) {
+    return !List.of("kafka", "rabbitmq").contains(connection.brokerKind())
+        && topics.isGroupConfigured(topic, group);
   }
 
   /** Whether {@code bowline.topics} creates queues of RabbitMQ for a group. */
-  public boolean createsQueues(String topic, String group) {
-    return connection.system().equals("rabbitmq") && topics.isListed(topic, group);
+  public boolean createsRabbitQueuesFor(String topic, String group) {
+    return connection.brokerKind().equals("rabbitmq") && topics.isGroupConfigured(topic, group);
   }
 
   /** Lets Spring AMQP declare its beans, unless the broker is known to be of another kind. */
-  public void declareQueues() {
-    if (List.of("", "rabbitmq").contains(connection.system())) {
-      beans.getBean(AmqpDeclarations.class).declare();
+  public void runSpringAmqpDeclarations() {
+    if (List.of("", "rabbitmq").contains(connection.brokerKind())) {
+      beans.getBean(AmqpDeclarations.class).declareOnceBeansExist();
     }
   }
 
@@ -73,15 +73,16 @@ public final class Brokers implements AutoCloseable {
    * creation continues in the background, since the caller may be in a transaction.
    */
   public CompletableFuture<?> createEventTopic(String topic) {
-    CompletableFuture<?> creation = eventTopics.computeIfAbsent(topic, this::startTopicCreation);
+    CompletableFuture<?> creation =
+        creationsByEventTopic.computeIfAbsent(topic, this::startTopicCreation);
     if (creation.isCompletedExceptionally()) {
-      eventTopics.remove(topic, creation);
+      creationsByEventTopic.remove(topic, creation);
     }
     return creation;
   }
 
   private CompletableFuture<?> startTopicCreation(String topic) {
-    if (!topics.addEventTopic(topic) || !connection.isReached()) {
+    if (!topics.addEventTopic(topic) || !connection.hasEverConnected()) {
       return CompletableFuture.completedFuture(topic);
     }
     return CompletableFuture.runAsync(
@@ -100,21 +101,22 @@ public final class Brokers implements AutoCloseable {
             close(); // ends the retries that began after the service had closed
           }
         },
-        task -> Threads.join(Threads.start("bowline-topic-creation", task), EVENT_TOPIC_WAIT));
+        task ->
+            Threads.join(Threads.start("bowline-topic-creation", task), MAX_TOPIC_CREATION_WAIT));
   }
 
   /**
    * Creates the missing topics, in the background if a broker has gone away. Before the first
-   * connection, that is left to {@link #get}.
+   * connection, that is left to {@link #connectAndCreateTopics}.
    */
   public void createTopics() {
-    if (connection.isReached()) {
-      for (String name : topics.pendingBrokers()) {
+    if (connection.hasEverConnected()) {
+      for (String name : topics.brokersWithUncreatedTopics()) {
         topicCreations.add(
-            this.<AutoCloseable>startDaemon(
+            this.<AutoCloseable>startDaemonNowOrWhenReachable(
                 "creation of topics",
                 () -> {
-                  var unused = get(name);
+                  var unused = connectAndCreateTopics(name);
                   return () -> {};
                 }));
       }
@@ -129,7 +131,7 @@ public final class Brokers implements AutoCloseable {
 
   /** The broker of the properties, also while it is away, so that a builder can check settings. */
   Optional<Bowline> configuredBroker() {
-    return connection.system().isEmpty()
+    return connection.brokerKind().isEmpty()
         ? Optional.empty()
         : Optional.of(connection.getEvenIfUnreachable());
   }
@@ -146,11 +148,11 @@ public final class Brokers implements AutoCloseable {
   /**
    * Connects to a broker and creates its missing topics, if need be.
    *
-   * @param name of its bean; empty for the only one
+   * @param beanName of its bean; empty for the only one
    */
-  public Bowline get(String name) {
-    Bowline broker = name.isEmpty() ? connection.get() : beans.getBean(name, Bowline.class);
-    topics.createPending(name, broker);
+  public Bowline connectAndCreateTopics(String beanName) {
+    Bowline broker = beanName.isEmpty() ? connection.get() : beans.getBean(beanName, Bowline.class);
+    topics.createPendingTopics(beanName, broker);
     return broker;
   }
 
@@ -158,21 +160,24 @@ public final class Brokers implements AutoCloseable {
    * Starts a consumer: at once, so that a mistake ends the application, or later if the broker is
    * away. Either way it keeps the JVM alive.
    */
-  public <T extends AutoCloseable> LateStart<T> start(String what, Supplier<? extends T> start) {
-    return this.<T>tryStartNow(what, start)
-        .orElseGet(() -> LateStart.startKeepingJvmAlive(what, start));
+  public <T extends AutoCloseable> LateStart<T> startNowOrWhenReachable(
+      String description, Supplier<? extends T> start) {
+    return this.<T>tryStartNow(description, start)
+        .orElseGet(() -> LateStart.startKeepingJvmAlive(description, start));
   }
 
   /** Starts a part that does not keep the JVM alive, such as a relay. */
-  <T extends AutoCloseable> LateStart<T> startDaemon(String what, Supplier<? extends T> start) {
-    return this.<T>tryStartNow(what, start).orElseGet(() -> LateStart.of(what, start));
+  <T extends AutoCloseable> LateStart<T> startDaemonNowOrWhenReachable(
+      String description, Supplier<? extends T> start) {
+    return this.<T>tryStartNow(description, start)
+        .orElseGet(() -> LateStart.of(description, start));
   }
 
   private <T extends AutoCloseable> Optional<LateStart<T>> tryStartNow(
-      String what, Supplier<? extends T> start) {
+      String description, Supplier<? extends T> start) {
     try {
-      return connection.isReached()
-          ? Optional.of(LateStart.startNow(what, start))
+      return connection.hasEverConnected()
+          ? Optional.of(LateStart.startNow(description, start))
           : Optional.empty();
     } catch (LateStart.NotYet waiting) {
       return Optional.empty();
@@ -180,7 +185,7 @@ public final class Brokers implements AutoCloseable {
       if (away.verdict() == Verdict.REFUSED) {
         throw away;
       }
-      log.debug("The {} starts later, since its broker is away", what, away);
+      log.debug("The {} starts later, since its broker is away", description, away);
       return Optional.empty();
     }
   }

@@ -10,14 +10,14 @@ public final class EarlyListenerScan extends PhasedLifecycle {
   private final Runnable scan;
 
   public EarlyListenerScan(ServiceTopics topics, Runnable scan) {
-    super(SharedProducer.PHASE - 1);
+    super(SharedProducer.LIFECYCLE_PHASE - 1);
     this.topics = topics;
     this.scan = scan;
   }
 
   @Override
   void onStart() {
-    if (topics.createsAlways()) {
+    if (topics.createsTopicsOnAnyBroker()) {
       scan.run();
     }
   }

@@ -39,13 +39,13 @@ public final class KafkaLogging extends TurboFilter {
     return Level.INFO.equals(level)
             && logger.getName().startsWith("org.apache.kafka.")
             && Level.INFO.equals(logger.getEffectiveLevel())
-            && hasRootLevel(logger)
+            && inheritsLevelFromRoot(logger)
             && isCalledByTransport()
         ? FilterReply.DENY
         : FilterReply.NEUTRAL;
   }
 
-  private static boolean hasRootLevel(Logger logger) {
+  private static boolean inheritsLevelFromRoot(Logger logger) {
     String name = logger.getName();
     for (int end = name.length(); end > 0; end = name.lastIndexOf('.', end - 1)) {
       if (logger.getLoggerContext().getLogger(name.substring(0, end)).getLevel() != null) {

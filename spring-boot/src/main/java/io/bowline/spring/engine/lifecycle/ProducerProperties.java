@@ -51,7 +51,7 @@ public record ProducerProperties(
   record Window(@DefaultValue("10000") int messages, @Nullable DataSize bytes) {}
 
   /** Fails at the start for a deadline that the first send would refuse. */
-  public void requireTimeFor(Duration confirmTimeout) {
+  public void requireDeadlineCovers(Duration confirmTimeout) {
     if (deadline != null && deadline.compareTo(confirmTimeout) < 0) {
       throw new IllegalStateException(
           "bowline.producer.deadline is %s, and bowline.confirm-timeout is %s: lengthen the first or shorten the second"
@@ -60,7 +60,7 @@ public record ProducerProperties(
   }
 
   public void applyToSender(ProducerBuilder builder, ObjectProvider<SentLog> logs) {
-    applyToAny(builder, logs);
+    applyToSenderOrRelay(builder, logs);
     Optional.ofNullable(deadline).ifPresent(builder::deadline);
     Optional.ofNullable(maxBlock).ifPresent(builder::maxBlock);
     builder.window(window.messages).order(order);
@@ -72,7 +72,8 @@ public record ProducerProperties(
   }
 
   /** Sets what also applies to a relay, which chooses its own order and limits. */
-  public ProducerBuilder applyToAny(ProducerBuilder builder, ObjectProvider<SentLog> logs) {
+  public ProducerBuilder applyToSenderOrRelay(
+      ProducerBuilder builder, ObjectProvider<SentLog> logs) {
     Optional.ofNullable(watermarks).ifPresent(builder::watermarks);
     if (epochFolder != null && !epochFolder.isBlank()) {
       builder.epochs(new EpochFolder(Path.of(epochFolder)));

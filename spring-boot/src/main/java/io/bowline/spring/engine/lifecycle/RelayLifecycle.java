@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RelayLifecycle extends PhasedLifecycle {
   /** The relay stops after Boot's web server, whose phase is 2,048 below the default. */
-  public static final int PHASE = DEFAULT_PHASE - 4096;
+  public static final int LIFECYCLE_PHASE = DEFAULT_PHASE - 4096;
 
   public static final String NO_BROKER_MESSAGE =
       "this service sends none of its messages, since it has no broker. "
@@ -40,7 +40,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
       Function<Bowline, OutboxRelayBuilder> builderFactory,
       Runnable requireTables,
       Optional<BacklogCheck> backlogCheck) {
-    super(PHASE);
+    super(LIFECYCLE_PHASE);
     this.outboxLabel = outboxLabel;
     this.brokers = brokers;
     this.builderFactory = builderFactory;
@@ -51,7 +51,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   private OutboxRelay startRelay() {
     requireTables.run();
-    return builderFactory.apply(brokers.get("")).start();
+    return builderFactory.apply(brokers.connectAndCreateTopics("")).start();
   }
 
   /** The relay that runs, or is to run. */
@@ -61,7 +61,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   /** The health of the relay; empty unless it has started. */
   public Optional<OutboxHealth> relayHealth() {
-    return relay.flatMap(LateStart::started).map(OutboxRelay::health);
+    return relay.flatMap(LateStart::startedResource).map(OutboxRelay::health);
   }
 
   /** The check that runs instead of the relay, if the relay is turned off. */
@@ -77,7 +77,10 @@ public final class RelayLifecycle extends PhasedLifecycle {
     } else if (brokers.hasBroker()) {
       var unused = brokers.configuredBroker().map(builderFactory); // a wrong value ends the start
 
-      relay = Optional.of(brokers.startDaemon("relay of outbox " + outboxLabel, this::startRelay));
+      relay =
+          Optional.of(
+              brokers.startDaemonNowOrWhenReachable(
+                  "relay of outbox " + outboxLabel, this::startRelay));
     } else {
       log.warn("Outbox {}: {}", outboxLabel, NO_BROKER_MESSAGE);
     }
@@ -85,21 +88,21 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   @Override
   void onStop() {
-    brokers.shutdownTime().closePart("relay", this::closeWithin);
+    brokers.shutdownTime().closeWithinRemainingTime("relay", this::closeWithin);
   }
 
   /** Closes the relay, which may go on sending for this long. */
-  public void closeWithin(Duration allowed) {
+  public void closeWithin(Duration timeout) {
     backlogCheck.ifPresent(BacklogCheck::stop);
     Optional<LateStart<OutboxRelay>> ending = relay;
     relay = Optional.empty();
-    ending.ifPresent(one -> closeRelay(one, allowed));
+    ending.ifPresent(one -> closeRelay(one, timeout));
   }
 
-  private void closeRelay(LateStart<OutboxRelay> relay, Duration allowed) {
-    var unused = relay.started().map(running -> running.close(allowed));
+  private void closeRelay(LateStart<OutboxRelay> relay, Duration timeout) {
+    var unused = relay.startedResource().map(running -> running.close(timeout));
     relay.close();
-    if (relay.started().isEmpty()) {
+    if (relay.startedResource().isEmpty()) {
       log.warn(
           "The relay of outbox {} is closed before it could start. Its messages stay in"
               + " the outbox until a relay runs",

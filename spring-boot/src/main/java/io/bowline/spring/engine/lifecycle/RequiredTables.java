@@ -56,9 +56,9 @@ public final class RequiredTables
 
   private final Map<String, String> scriptsByMissingTable = new TreeMap<>();
 
-  private boolean initialized;
+  private boolean singletonsInstantiated;
   private boolean databaseDidNotAnswer;
-  private boolean started;
+  private boolean applicationStarted;
 
   /** Whether the application has asked to be ready, and is not for lack of tables. */
   private boolean refusingTraffic;
@@ -80,14 +80,14 @@ public final class RequiredTables
   /** Adds tables. They are checked once all beans exist, since one of those may create them. */
   public synchronized void add(List<String> tables) {
     List<String> fresh = tables.stream().filter(requiredTables::add).toList();
-    if (initialized) {
+    if (singletonsInstantiated) {
       checkTables(fresh);
     }
   }
 
   @Override
   public synchronized void afterSingletonsInstantiated() {
-    initialized = true;
+    singletonsInstantiated = true;
     checkTables(List.copyOf(requiredTables));
   }
 
@@ -106,7 +106,7 @@ public final class RequiredTables
           "{}. What needs them waits until they exist, and appends fail", describeMissingTables());
     }
     if (first && furtherScript) {
-      backgroundChecks = LateStart.of("wait for Bowline's tables", this::requireAll);
+      backgroundChecks = LateStart.of("wait for Bowline's tables", this::throwIfAnyStillMissing);
     }
   }
 
@@ -115,15 +115,15 @@ public final class RequiredTables
    * database.
    */
   private @Nullable Map<String, String> findMissingTables(Collection<String> tables) {
-    return Threads.checkWithin(
-            "bowline-table-check", CHECK_TIMEOUT, () -> Optional.of(askDatabase(tables)))
+    return Threads.runCheckWithTimeout(
+            "bowline-table-check", CHECK_TIMEOUT, () -> Optional.of(queryMissingTables(tables)))
         .map(Supplier::get)
         .orElse(null);
   }
 
-  private Supplier<Map<String, String>> askDatabase(Collection<String> tables) {
+  private Supplier<Map<String, String>> queryMissingTables(Collection<String> tables) {
     try {
-      Map<String, String> found = tableLookup.findWithScripts(tables);
+      Map<String, String> found = tableLookup.findScriptsByMissingTable(tables);
       return () -> found;
     } catch (UnsafeDatabase refused) {
       return () -> {
@@ -132,7 +132,7 @@ public final class RequiredTables
     }
   }
 
-  private synchronized AutoCloseable requireAll() {
+  private synchronized AutoCloseable throwIfAnyStillMissing() {
     throwIfStillMissing(List.copyOf(scriptsByMissingTable.keySet()));
     return () -> {};
   }
@@ -176,8 +176,8 @@ public final class RequiredTables
       refusingTraffic = equals(event.getSource());
       return;
     }
-    boolean endsStart = !started;
-    started = true;
+    boolean endsStart = !applicationStarted;
+    applicationStarted = true;
     if (scriptsByMissingTable.isEmpty() || recheckAllExist()) {
       return;
     }
@@ -198,13 +198,13 @@ public final class RequiredTables
   }
 
   /** Says what to do about missing tables, which are given with the scripts that create them. */
-  public static String describeMissing(Map<String, String> missing) {
+  public static String describeMissing(Map<String, String> scriptsByTable) {
     return ("The database lacks Bowline's tables, such as %s. Run %s from the jar"
             + " bowline-store-jdbc as a migration, or set bowline.create-tables=always. If they"
             + " exist, check the database and schema of the DataSource")
         .formatted(
-            String.join(", ", missing.keySet()),
-            String.join(" and ", new TreeSet<>(missing.values())));
+            String.join(", ", scriptsByTable.keySet()),
+            String.join(" and ", new TreeSet<>(scriptsByTable.values())));
   }
 
   @Override

@@ -40,12 +40,12 @@ public final class ServiceTopics {
 
   private final BowlineProperties settings;
   private final TopicProperties properties;
-  private final boolean inMemory;
-  private final boolean namedQueues;
+  private final boolean brokerIsInMemory;
+  private final boolean usesExistingRabbitQueues;
   private final Set<String> listenerTopics = ConcurrentHashMap.newKeySet();
   private final Set<String> deadLetterTopics = ConcurrentHashMap.newKeySet();
-  private final Set<TopicUse> topicUses = new CopyOnWriteArraySet<>();
-  private final Set<TopicUse> createdUses = ConcurrentHashMap.newKeySet();
+  private final Set<TopicUse> topicsNeededByCode = new CopyOnWriteArraySet<>();
+  private final Set<TopicUse> createdTopicUses = ConcurrentHashMap.newKeySet();
 
   /** A lock for each broker, so that one that is away does not delay another. */
   private final Map<String, Object> locksByBroker = new ConcurrentHashMap<>();
@@ -53,72 +53,72 @@ public final class ServiceTopics {
   public ServiceTopics(
       BowlineProperties settings,
       TopicProperties properties,
-      boolean inMemory,
-      boolean namedQueues) {
+      boolean brokerIsInMemory,
+      boolean usesExistingRabbitQueues) {
     this.settings = settings;
     this.properties = properties;
-    this.inMemory = inMemory;
-    this.namedQueues = namedQueues;
+    this.brokerIsInMemory = brokerIsInMemory;
+    this.usesExistingRabbitQueues = usesExistingRabbitQueues;
     settings
         .topics()
         .forEach(
             topic -> Optional.ofNullable(topic.deadLetters()).ifPresent(deadLetterTopics::add));
   }
 
-  public boolean isInMemory() {
-    return inMemory;
+  public boolean isBrokerInMemory() {
+    return brokerIsInMemory;
   }
 
   /** Whether the address or the properties give groups existing queues of RabbitMQ. */
-  public boolean hasNamedQueues() {
-    return namedQueues;
+  public boolean usesExistingRabbitQueues() {
+    return usesExistingRabbitQueues;
   }
 
-  boolean createsAlways() {
+  boolean createsTopicsOnAnyBroker() {
     return properties.createTopics() == TopicProperties.CreateTopics.ALWAYS;
   }
 
   private boolean createsTopicsNamedInCode() {
-    return createsAlways()
-        || (inMemory && properties.createTopics() == TopicProperties.CreateTopics.EMBEDDED);
+    return createsTopicsOnAnyBroker()
+        || (brokerIsInMemory && properties.createTopics() == TopicProperties.CreateTopics.EMBEDDED);
   }
 
-  private Stream<Topic> listedEntriesOf(String topic) {
+  private Stream<Topic> configuredEntriesOf(String topic) {
     return settings.topics().stream().filter(one -> topic.equals(one.name()));
   }
 
-  boolean isListed(String topic, String group) {
-    return listedEntriesOf(topic).anyMatch(one -> one.groups().contains(group));
+  boolean isGroupConfigured(String topic, String group) {
+    return configuredEntriesOf(topic).anyMatch(one -> one.groups().contains(group));
   }
 
-  public Optional<String> listedDeadLetters(String topic) {
-    return listedEntriesOf(topic).findFirst().map(Topic::deadLetters);
+  public Optional<String> configuredDeadLetterTopic(String topic) {
+    return configuredEntriesOf(topic).findFirst().map(Topic::deadLetters);
   }
 
-  public boolean holdsDeadLetters(String topic) {
+  public boolean isDeadLetterTopic(String topic) {
     return deadLetterTopics.contains(topic);
   }
 
   /** Records what a listener names, whether or not it is created. */
-  public void noteListener(List<String> topics, Optional<String> deadLetterTopic) {
+  public void recordListenerTopics(List<String> topics, Optional<String> deadLetterTopic) {
     listenerTopics.addAll(topics);
     deadLetterTopic.ifPresent(deadLetterTopics::add);
   }
 
   /** Adds something to create; returns false if it is known, or the service creates nothing. */
-  public boolean add(TopicUse use) {
-    return createsTopicsNamedInCode() && topicUses.add(use);
+  public boolean registerForCreation(TopicUse use) {
+    return createsTopicsNamedInCode() && topicsNeededByCode.add(use);
   }
 
-  /** Adds the topic of an event, as {@link #add}. */
+  /** Adds the topic of an event, as {@link #registerForCreation}. */
   boolean addEventTopic(String topic) {
-    return listedEntriesOf(topic).findAny().isEmpty()
+    return configuredEntriesOf(topic).findAny().isEmpty()
         && usesOf(topic).findAny().isEmpty()
-        && add(TopicUse.ofEvent(topic));
+        && registerForCreation(TopicUse.ofEvent(topic));
   }
 
   void removeEventTopic(String topic) {
-    topicUses.remove(TopicUse.ofEvent(topic));
+    topicsNeededByCode.remove(TopicUse.ofEvent(topic));
   }
 
   /**
@@ -135,7 +135,7 @@ public final class ServiceTopics {
     for (TopicProperties.Storage topic : properties.topics()) {
       if (createsTopicsNamedInCode()
           && topic.deadLetterRetention() != null
-          && listedDeadLetters(topic.name()).isEmpty()
+          && configuredDeadLetterTopic(topic.name()).isEmpty()
           && usesOf(topic.name()).allMatch(use -> use.spec().deadLetters().isEmpty())) {
         throw new IllegalArgumentException(
             "Topic %s has a dead-letter-retention in bowline.topics, but no dead-letter topic: set deadLetters on its listener, or dead-letters in that entry"
@@ -145,16 +145,16 @@ public final class ServiceTopics {
   }
 
   private Stream<TopicUse> usesOf(String topic) {
-    return topicUses.stream()
-        .filter(use -> use.broker().isEmpty() && use.spec().topic().equals(topic));
+    return topicsNeededByCode.stream()
+        .filter(use -> use.brokerBeanName().isEmpty() && use.spec().topic().equals(topic));
   }
 
   /** Creates and audits the topics of {@code bowline.topics}. */
-  public void createListed(Bowline broker) {
+  public void createAndAuditConfiguredTopics(Bowline broker) {
     List<Audited> audited = new ArrayList<>();
     for (Topic topic : settings.topics()) {
       TopicSpec spec = withListenerGroups(topic);
-      if (properties.acceptsAnyLanes(topic.name())) {
+      if (properties.acceptsAnyLaneCount(topic.name())) {
         spec = spec.lanes(broker.admin().plan(spec).lanes());
       }
       boolean withDeadLetters = spec.deadLetters().isPresent() || !createsTopicsNamedInCode();
@@ -174,7 +174,10 @@ public final class ServiceTopics {
     }
   }
 
-  /** On RabbitMQ, the replicas of an entry apply to the queues of these groups. */
+  /**
+   * Adds the listeners' groups to a configured topic, so that on RabbitMQ its replica count applies
+   * to their queues too.
+   */
   private TopicSpec withListenerGroups(Topic topic) {
     Optional<String> dead = Optional.ofNullable(topic.deadLetters());
     Stream<String> listening =
@@ -191,35 +194,35 @@ public final class ServiceTopics {
   }
 
   private boolean addsGroupToExistingTopic(TopicUse use) {
-    return createsAlways() && !use.mayChooseStart();
+    return createsTopicsOnAnyBroker() && !use.mayChooseStartPosition();
   }
 
   /** The names of the brokers on which something may be missing. */
-  List<String> pendingBrokers() {
-    return pendingUses().map(TopicUse::broker).distinct().toList();
+  List<String> brokersWithUncreatedTopics() {
+    return uncreatedTopicUses().map(TopicUse::brokerBeanName).distinct().toList();
   }
 
   /** Dead-letter topics come last, since they get their settings from the topic that feeds them. */
-  private Stream<TopicUse> pendingUses() {
-    return topicUses.stream()
-        .filter(use -> !createdUses.contains(use))
-        .sorted(Comparator.comparing(use -> holdsDeadLetters(use.spec().topic())));
+  private Stream<TopicUse> uncreatedTopicUses() {
+    return topicsNeededByCode.stream()
+        .filter(use -> !createdTopicUses.contains(use))
+        .sorted(Comparator.comparing(use -> isDeadLetterTopic(use.spec().topic())));
   }
 
   /**
    * Creates what listeners and events lack on a broker; after a failure, the next call continues.
    */
-  void createPending(String name, Bowline broker) {
-    synchronized (locksByBroker.computeIfAbsent(name, any -> new Object())) {
+  void createPendingTopics(String brokerBeanName, Bowline broker) {
+    synchronized (locksByBroker.computeIfAbsent(brokerBeanName, any -> new Object())) {
       Map<String, List<TopicUse>> byTopic =
-          pendingUses()
-              .filter(one -> one.broker().equals(name))
+          uncreatedTopicUses()
+              .filter(one -> one.brokerBeanName().equals(brokerBeanName))
               .collect(
                   Collectors.groupingBy(
                       one -> one.spec().topic(), LinkedHashMap::new, Collectors.toList()));
       for (List<TopicUse> ofTopic : byTopic.values()) {
         createTopic(broker.admin(), ofTopic);
-        createdUses.addAll(ofTopic);
+        createdTopicUses.addAll(ofTopic);
       }
     }
   }
@@ -227,13 +230,13 @@ public final class ServiceTopics {
   /**
    * Creates a topic together with all its groups, so that none is late, and then its dead letters.
    */
-  private void createTopic(BrokerAdmin admin, List<TopicUse> ofTopic) {
-    TopicUse first = ofTopic.get(0);
+  private void createTopic(BrokerAdmin admin, List<TopicUse> usesOfTopic) {
+    TopicUse first = usesOfTopic.get(0);
     String topic = first.spec().topic();
     Provisioning found = admin.plan(TopicSpec.of(topic).lanes(first.spec().lanes()));
     boolean isNew = !found.parts(State.MISSING).isEmpty();
     Map<Optional<String>, Set<String>> groupsByDeadLetters = new LinkedHashMap<>();
-    for (TopicUse use : ofTopic) {
+    for (TopicUse use : usesOfTopic) {
       for (Optional<String> dead : List.of(Optional.<String>empty(), use.spec().deadLetters())) {
         groupsByDeadLetters
             .computeIfAbsent(dead, any -> new TreeSet<>())
@@ -245,7 +248,7 @@ public final class ServiceTopics {
             createMissing(
                 admin,
                 new TopicSpec(topic, found.lanes(), List.copyOf(groups), dead),
-                first.broker().isEmpty()
+                first.brokerBeanName().isEmpty()
                     ? properties.storage(topic, dead.isPresent())
                     : TopicStorage.defaults()));
   }

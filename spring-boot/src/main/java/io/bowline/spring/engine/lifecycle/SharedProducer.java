@@ -32,7 +32,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
    * The producer's phase is below 0, which is the phase of beans that only implement {@code
    * Lifecycle}.
    */
-  static final int PHASE = -1024;
+  static final int LIFECYCLE_PHASE = -1024;
 
   private static final Logger log = LoggerFactory.getLogger(SharedProducer.class);
 
@@ -41,7 +41,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   private final ObjectProvider<MessageInterceptor> interceptors;
   private final Supplier<String> source;
   private final BooleanSupplier senderIsInjected;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
 
   /** The producer, or the attempt to open it: concurrent sends wait for one attempt together. */
   private volatile @Nullable CompletableFuture<ReliableProducer> currentProducer;
@@ -60,7 +60,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
       ObjectProvider<MessageInterceptor> interceptors,
       Supplier<String> source,
       BooleanSupplier senderIsInjected) {
-    super(PHASE);
+    super(LIFECYCLE_PHASE);
     this.brokers = brokers;
     this.applySettings = applySettings;
     this.interceptors = interceptors;
@@ -69,12 +69,12 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
   }
 
   public CompletableFuture<Receipt> send(Message message) {
-    CompletableFuture<Receipt> sent = handOver(message);
+    CompletableFuture<Receipt> sent = openIfNeededAndSend(message);
     var unused = sent.whenComplete((receipt, failure) -> logFailure(message.topic(), failure));
     return sent;
   }
 
-  private CompletableFuture<Receipt> handOver(Message message) {
+  private CompletableFuture<Receipt> openIfNeededAndSend(Message message) {
     CompletableFuture<ReliableProducer> known = currentProducer;
     CompletableFuture<ReliableProducer> producer = known == null ? openProducer() : known;
     if (producer == null) {
@@ -104,18 +104,18 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
     }
     try {
       String name = source.get();
-      ProducerBuilder builder = brokers.get("").producer(name);
+      ProducerBuilder builder = brokers.connectAndCreateTopics("").producer(name);
       applySettings.accept(builder);
       interceptors.orderedStream().forEach(builder::intercept);
       attempt.complete(builder.open());
     } catch (RuntimeException | Error failure) {
-      forgetFailedAttempt(attempt);
+      forgetFailedOpenAttempt(attempt);
       attempt.completeExceptionally(failure);
     }
     return attempt;
   }
 
-  private synchronized void forgetFailedAttempt(CompletableFuture<ReliableProducer> attempt) {
+  private synchronized void forgetFailedOpenAttempt(CompletableFuture<ReliableProducer> attempt) {
     if (attempt == currentProducer) {
       currentProducer = null;
     }
@@ -130,7 +130,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
 
   /** A failed send is logged, since many callers ignore its future. */
   private void logFailure(String topic, @Nullable Throwable failure) {
-    if (failure != null && warnings.allows(topic)) {
+    if (failure != null && warningLimiter.allows(topic)) {
       log.warn("A message to topic {} was not confirmed. Logged once a minute", topic, failure);
     }
   }
@@ -156,14 +156,16 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
       currentProducer = null;
     }
     if (ending != null) {
-      brokers.shutdownTime().closePart("sender", allowed -> closeProducer(ending, allowed));
+      brokers
+          .shutdownTime()
+          .closeWithinRemainingTime("sender", allowed -> closeProducer(ending, allowed));
     }
   }
 
-  private static void closeProducer(CompletableFuture<ReliableProducer> opening, Duration allowed) {
+  private static void closeProducer(CompletableFuture<ReliableProducer> opening, Duration timeout) {
     ReliableProducer producer = opening.exceptionally(none -> null).join();
     if (producer != null) {
-      producer.close(allowed);
+      producer.close(timeout);
     }
   }
 

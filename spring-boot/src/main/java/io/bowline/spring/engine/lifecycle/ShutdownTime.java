@@ -21,13 +21,13 @@ public final class ShutdownTime {
   private static final Logger log = LoggerFactory.getLogger(ShutdownTime.class);
 
   /** How long running calls of listeners have by default: 15 s. */
-  private static final Duration DEFAULT_CALL_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration DEFAULT_LISTENER_DRAIN_TIMEOUT = Duration.ofSeconds(15);
 
   /**
    * How long consumers have after their running calls, to acknowledge and to leave their groups: 3
    * s.
    */
-  private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration LEAVE_GROUP_TIMEOUT = Duration.ofSeconds(3);
 
   /**
    * The time that all parts share for a shutdown: 26 s. Listeners use at most their default times
@@ -36,57 +36,64 @@ public final class ShutdownTime {
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(26);
 
   /** The most that a part after the listeners waits for the broker: 10 s. */
-  private static final Duration MAX_PART_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration MAX_COMPONENT_CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
   /** How long a part has to end after its wait for the broker: 1 s. */
-  private static final Duration PART_GRACE_PERIOD = Duration.ofSeconds(1);
+  private static final Duration COMPONENT_CLOSE_GRACE_PERIOD = Duration.ofSeconds(1);
 
-  private final Duration callTimeout;
+  private final Duration listenerDrainTimeout;
   private final AtomicLong spentNanos = new AtomicLong();
 
   public ShutdownTime(Environment environment) {
-    this.callTimeout =
+    this.listenerDrainTimeout =
         Binder.get(environment)
             .bind("spring.lifecycle.timeout-per-shutdown-phase", Duration.class)
-            .orElse(DEFAULT_CALL_TIMEOUT);
+            .orElse(DEFAULT_LISTENER_DRAIN_TIMEOUT);
   }
 
   /** How long running calls have, unless the {@code leave-within} of their listener is longer. */
-  public Duration callTimeout() {
-    return callTimeout;
+  public Duration listenerDrainTimeout() {
+    return listenerDrainTimeout;
   }
 
   /** Gives the next shutdown all of its time, after a context was stopped and is started again. */
-  void reset() {
+  void resetSpentTime() {
     spentNanos.set(0);
   }
 
   /** Stops listeners whose running calls have at most this time. */
-  public void stopListeners(Duration calls, Runnable stop) {
-    long took = closeWithTimeout("listeners", calls.plus(LEAVE_TIMEOUT), stop);
-    spentNanos.addAndGet(Math.min(took, DEFAULT_CALL_TIMEOUT.plus(LEAVE_TIMEOUT).toNanos()));
+  public void stopListeners(Duration drainTimeout, Runnable stop) {
+    long took = closeWithTimeout("listeners", drainTimeout.plus(LEAVE_GROUP_TIMEOUT), stop);
+    spentNanos.addAndGet(
+        Math.min(took, DEFAULT_LISTENER_DRAIN_TIMEOUT.plus(LEAVE_GROUP_TIMEOUT).toNanos()));
   }
 
-  /** Closes a later part, which gets half of the time that is left. */
-  public void closePart(String part, Consumer<Duration> closeWithin) {
+  /**
+   * Closes a component that stops after the listeners, such as the relay. It gets half of the
+   * remaining shutdown time, and at most 10 s.
+   */
+  public void closeWithinRemainingTime(String componentName, Consumer<Duration> closeWithin) {
     Duration half = Duration.ofNanos(Math.max(0, TOTAL_TIMEOUT.toNanos() - spentNanos.get()) / 2);
-    Duration allowed = Collections.min(List.of(half, MAX_PART_TIMEOUT));
+    Duration allowed = Collections.min(List.of(half, MAX_COMPONENT_CLOSE_TIMEOUT));
     spentNanos.addAndGet(
-        closeWithTimeout(part, allowed.plus(PART_GRACE_PERIOD), () -> closeWithin.accept(allowed)));
+        closeWithTimeout(
+            componentName,
+            allowed.plus(COMPONENT_CLOSE_GRACE_PERIOD),
+            () -> closeWithin.accept(allowed)));
   }
 
   /**
    * Closes a part on another thread, and returns how many nanoseconds the caller has waited for
    * that.
    */
-  private static long closeWithTimeout(String part, Duration longest, Runnable close) {
+  private static long closeWithTimeout(String componentName, Duration timeout, Runnable close) {
     long begun = System.nanoTime();
-    if (!Threads.join(Threads.start("bowline-closing", close), longest)) {
+    if (!Threads.join(Threads.start("bowline-closing", close), timeout)) {
       log.warn(
           "Bowline's {} did not close within {} ms, probably because the broker or the database is"
               + " away. The shutdown continues, and messages may be delivered again",
-          part,
-          longest.toMillis());
+          componentName,
+          timeout.toMillis());
     }
     return System.nanoTime() - begun;
   }

@@ -59,7 +59,7 @@ public record TopicProperties(
     }
   }
 
-  boolean acceptsAnyLanes(String topic) {
+  boolean acceptsAnyLaneCount(String topic) {
     return topics.stream().anyMatch(one -> topic.equals(one.name) && one.lanes == null);
   }
 

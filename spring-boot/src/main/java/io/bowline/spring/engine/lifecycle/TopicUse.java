@@ -6,11 +6,12 @@ import io.bowline.transport.TopicSpec;
 /**
  * A topic as one listener or event needs it.
  *
- * @param broker the name of the broker's bean; empty for the only or primary one
+ * @param brokerBeanName the name of the broker's bean; empty for the only or primary one
  * @param spec its lanes apply only to a new topic
- * @param mayChooseStart whether the consumer may set where its group starts in an existing topic
+ * @param mayChooseStartPosition whether the consumer may set where its group starts in an existing
+ *     topic
  */
-public record TopicUse(String broker, TopicSpec spec, boolean mayChooseStart) {
+public record TopicUse(String brokerBeanName, TopicSpec spec, boolean mayChooseStartPosition) {
   static TopicUse ofEvent(String topic) {
     return new TopicUse("", TopicSpec.of(topic), false);
   }

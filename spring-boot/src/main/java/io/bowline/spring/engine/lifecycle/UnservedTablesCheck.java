@@ -15,25 +15,29 @@ import java.util.concurrent.ScheduledExecutorService;
  * Thread-safe.
  */
 public final class UnservedTablesCheck implements AutoCloseable {
-  private static final Duration PAUSE = Duration.ofSeconds(10);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
   /** Several threads, so that a database that hangs does not delay the checks of others. */
   private static final int MAX_THREADS = 4;
 
-  private final Set<UnservedTables> watched = new CopyOnWriteArraySet<>();
+  private final Set<UnservedTables> watchedOutboxTables = new CopyOnWriteArraySet<>();
   private final ScheduledExecutorService timer =
       Threads.newTimer("bowline-outbox-tables", MAX_THREADS, Duration.ofSeconds(1));
 
   public void watchOutbox(JdbcOutbox outbox) {
     UnservedTables tables = outbox.watchTables();
-    if (tables != null && watched.add(tables)) { // a mock of the application's tests returns null
-      var unused = Threads.repeat(timer, PAUSE, tables::checkTables);
+    if (tables != null
+        && watchedOutboxTables.add(tables)) { // a mock of the application's tests returns null
+      var unused = Threads.repeat(timer, CHECK_INTERVAL, tables::checkAndLogMissingRelays);
     }
   }
 
   /** A sentence for each table in which messages may be stranded. */
   public List<String> problems() {
-    return watched.stream().flatMap(tables -> tables.problems().stream()).distinct().toList();
+    return watchedOutboxTables.stream()
+        .flatMap(tables -> tables.missingRelayWarnings().stream())
+        .distinct()
+        .toList();
   }
 
   @Override

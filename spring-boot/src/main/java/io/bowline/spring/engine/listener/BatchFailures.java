@@ -38,7 +38,7 @@ final class BatchFailures {
   /** Loaded only if the application has Spring Kafka, which needs spring-tx too. */
   private static final class SpringKafka {
     /** The classes that roll a transaction back when an exception passes them. */
-    private static final Set<String> ROLLBACK_CLASSES =
+    private static final Set<String> TRANSACTION_STACK_FRAME_CLASSES =
         Set.of(TransactionAspectSupport.class.getName(), TransactionTemplate.class.getName());
 
     static Exception translate(Exception thrown, List<Received> messages, boolean rolledBack) {
@@ -74,10 +74,13 @@ final class BatchFailures {
       return TransactionSynchronizationManager.isActualTransactionActive();
     }
 
-    /** A service that the listener has called leaves no other sign of its transaction. */
+    /**
+     * Searches the stack trace, since a transactional service that the listener has called leaves
+     * no other sign of its transaction.
+     */
     private static boolean wasThrownInTransaction(Exception failed) {
       return Arrays.stream(failed.getStackTrace())
-          .anyMatch(frame -> ROLLBACK_CLASSES.contains(frame.getClassName()));
+          .anyMatch(frame -> TRANSACTION_STACK_FRAME_CLASSES.contains(frame.getClassName()));
     }
   }
 }

@@ -16,10 +16,10 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /** The key and the properties of a message, as the headers that Spring's containers add. */
-public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
+public record DerivedHeaders(KeyFormat keyFormat, ListenerProperties properties) {
   private static final String KAFKA_KEY_HEADER = "kafka_receivedMessageKey";
 
-  private static final Map<String, Function<Received, Optional<?>>> PREFIXED_HEADERS =
+  private static final Map<String, Function<Received, Optional<?>>> READERS_BY_SPRING_HEADER =
       Map.of(
           "kafka_receivedTopic",
           message -> Optional.of(message.topic()),
@@ -57,16 +57,17 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
    * These headers have no prefix, so only a ported service gets them in place of a sender's header
    * of that name.
    */
-  private static final Map<String, Function<Received, Optional<?>>> PORTED_AMQP_HEADERS =
-      Map.of(
-          "contentType", message -> AmqpFormat.readProperty(message, "content-type"),
-          "x-death",
-              message ->
-                  message.raw().headers().stream()
-                      .filter(header -> header.name().equals("x-death"))
-                      .flatMap(header -> header.value().stream())
-                      .findFirst()
-                      .map(DerivedHeaders::toPlainValue));
+  private static final Map<String, Function<Received, Optional<?>>>
+      READERS_BY_UNPREFIXED_AMQP_HEADER =
+          Map.of(
+              "contentType", message -> AmqpFormat.readProperty(message, "content-type"),
+              "x-death",
+                  message ->
+                      message.raw().headers().stream()
+                          .filter(header -> header.name().equals("x-death"))
+                          .flatMap(header -> header.value().stream())
+                          .findFirst()
+                          .map(DerivedHeaders::toPlainValue));
 
   /** Converts a header's value, with strings in place of the AMQP client's own class for text. */
   private static Object toPlainValue(Object value) {
@@ -84,16 +85,22 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
   static boolean isDerived(String name) {
     return name.equals(BowlineListener.KEY)
         || name.equals(KAFKA_KEY_HEADER)
-        || PREFIXED_HEADERS.containsKey(name);
+        || READERS_BY_SPRING_HEADER.containsKey(name);
   }
 
   /** The header of this name for a parameter of this class, if it is derived and has a value. */
   Map<String, Object> deriveHeader(String name, Class<?> type, Received message) {
     Optional<?> value = Optional.empty();
     if (isDerived(name)) {
-      value = PREFIXED_HEADERS.getOrDefault(name, any -> keys.read(message, type)).apply(message);
+      value =
+          READERS_BY_SPRING_HEADER
+              .getOrDefault(name, any -> keyFormat.read(message, type))
+              .apply(message);
     } else if (properties.ported() && properties.portedFrom() == SpringProject.RABBITMQ) {
-      value = PORTED_AMQP_HEADERS.getOrDefault(name, any -> Optional.empty()).apply(message);
+      value =
+          READERS_BY_UNPREFIXED_AMQP_HEADER
+              .getOrDefault(name, any -> Optional.empty())
+              .apply(message);
     }
     return value.isEmpty() ? Map.of() : Map.of(name, value.get());
   }
@@ -110,10 +117,10 @@ public record DerivedHeaders(KeyFormat keys, ListenerProperties properties) {
       if (kafka && !all.isEmpty()) {
         all.put(KAFKA_KEY_HEADER, all.get(BowlineListener.KEY));
       }
-      PREFIXED_HEADERS.keySet().stream()
+      READERS_BY_SPRING_HEADER.keySet().stream()
           .filter(name -> name.startsWith(kafka ? "kafka_" : "amqp_"))
           .forEach(name -> all.putAll(deriveHeader(name, Object.class, message)));
-      PORTED_AMQP_HEADERS
+      READERS_BY_UNPREFIXED_AMQP_HEADER
           .keySet()
           .forEach(name -> all.putAll(deriveHeader(name, Object.class, message)));
     }

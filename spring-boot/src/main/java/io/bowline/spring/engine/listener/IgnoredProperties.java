@@ -54,7 +54,8 @@ public final class IgnoredProperties {
   }
 
   /** Warns of topics without a broker, and of an audit without topics. */
-  public static void warnOfTopics(BowlineProperties settings, BrokerConnection connection) {
+  public static void warnOfUnusedTopicsOrAudit(
+      BowlineProperties settings, BrokerConnection connection) {
     if (settings.topics().isEmpty() && settings.audit() != AuditMode.OFF) {
       log.warn("bowline.audit has nothing to check. Name the topics in bowline.topics");
     } else if (!settings.topics().isEmpty() && !connection.hasAddress()) {
@@ -68,7 +69,7 @@ public final class IgnoredProperties {
    * Warns that a listener's {@code from} has no effect, since {@code bowline.topics} has given its
    * group a position.
    */
-  static void warnOfStart(ListenerSettings.Declared listener) {
+  static void warnOfIgnoredStartPosition(ListenerSettings.Declared listener) {
     log.warn(
         "The property 'from' of listener {} has no effect, except on Kafka: bowline.topics names"
             + " its group {}, which therefore began at the oldest message of topic {}. Use a new"
@@ -81,7 +82,7 @@ public final class IgnoredProperties {
   /**
    * Warns of connection properties in an application that declares its own {@code Bowline} bean.
    */
-  public static void warnOfConnection(Environment environment) {
+  public static void warnOfIgnoredConnectionProperties(Environment environment) {
     Set<String> set = new TreeSet<>();
     CONNECTION_PROPERTIES.forEach(
         name -> set.addAll(new BootProperties(environment, name).unusedNames()));

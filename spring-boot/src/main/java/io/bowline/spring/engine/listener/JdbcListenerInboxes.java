@@ -27,11 +27,11 @@ import org.springframework.transaction.TransactionManager;
 /** Opens the inboxes of {@link BowlineListener#inbox} in a SQL database. */
 public record JdbcListenerInboxes(
     DataSource database,
-    DatabaseProperties routing,
+    DatabaseProperties databaseProperties,
     InboxProperties properties,
     ManagedTransactions defaultTransactions,
     ListenerTransactions transactions,
-    PoolShares pool,
+    PoolShares connectionPoolShares,
     BeanFactory beans)
     implements ListenerInboxes {
   private static final Logger log = LoggerFactory.getLogger(JdbcListenerInboxes.class);
@@ -40,7 +40,7 @@ public record JdbcListenerInboxes(
   @Override
   public void validateAndRegister(List<Listener> listeners) {
     for (Listener listener : listeners) {
-      routing.requireOne(
+      databaseProperties.requireSingleDatabase(
           database,
           "The inbox of " + listener,
           "its transaction begins before the method can choose a target. Name the databases in a"
@@ -49,23 +49,24 @@ public record JdbcListenerInboxes(
         ListenerRouting.requirePrimaryDatabase(method, beans.getBean(Environment.class));
       }
     }
-    admitTransactions(listeners);
+    validateAndReserveConnections(listeners);
   }
 
   /** Checks the transactions of new listeners, and gives them their shares of the pool. */
-  void admitTransactions(List<Listener> listeners) {
+  void validateAndReserveConnections(List<Listener> listeners) {
     listeners.forEach(this::newInboxBuilder);
-    requireDatabase(listeners.get(0));
+    requireManagerCoversDatabase(listeners.get(0));
     listeners.stream()
         .filter(listener -> listener.settings().sharesTransactions())
         .findFirst()
-        .ifPresent(this::requireSharingSupport);
-    pool.add(listeners.stream().map(Listener::settings).toList());
+        .ifPresent(this::requireSharedTransactionSupport);
+    connectionPoolShares.registerInboxListeners(
+        listeners.stream().map(Listener::settings).toList());
   }
 
   @Override
   public Optional<Integer> concurrency(ListenerSettings settings) {
-    return Optional.of(pool.concurrency(settings));
+    return Optional.of(connectionPoolShares.concurrency(settings));
   }
 
   @Override
@@ -100,7 +101,7 @@ public record JdbcListenerInboxes(
     Asked asked = transactions.attributesRequestedBy(listener, this::findConflict);
     JdbcInboxBuilder inbox =
         properties
-            .applyTo(JdbcInbox.in(target, listener.settings().declared().group()))
+            .applyTo(JdbcInbox.in(target, listener.settings().annotationValues().group()))
             .transactions(transactionsWith(asked, connectionCheck));
     // The inbox must not cut off what @Transactional allows.
     Duration allowed = Duration.ofSeconds(asked.timeoutSeconds());
@@ -109,9 +110,10 @@ public record JdbcListenerInboxes(
 
   /** The inbox's transactions with the isolation and timeout that the listener requests. */
   private ManagedTransactions transactionsWith(
-      Asked asked, ManagedTransactions.Work connectionCheck) {
+      Asked isolationAndTimeout, ManagedTransactions.Work connectionCheck) {
     return defaultTransactions instanceof PlatformTransactions spring
-        ? spring.withIsolationAndTimeout(asked.isolation(), asked.timeoutSeconds(), connectionCheck)
+        ? spring.withIsolationAndTimeout(
+            isolationAndTimeout.isolation(), isolationAndTimeout.timeoutSeconds(), connectionCheck)
         : defaultTransactions;
   }
 
@@ -120,8 +122,9 @@ public record JdbcListenerInboxes(
    *
    * @throws IllegalStateException if they do not
    */
-  private void requireDatabase(Listener listener) {
-    if (defaultTransactions instanceof PlatformTransactions spring && spring.excludesDatabase()) {
+  private void requireManagerCoversDatabase(Listener listener) {
+    if (defaultTransactions instanceof PlatformTransactions spring
+        && spring.probeIfManagerExcludesDatabase()) {
       throw listener
           .methods()
           .get(0)
@@ -132,11 +135,11 @@ public record JdbcListenerInboxes(
   }
 
   /** If the database is down now, each shared transaction is refused later instead. */
-  private void requireSharingSupport(Listener listener) {
+  private void requireSharedTransactionSupport(Listener listener) {
     if (findDatabaseProduct()
-        .filter(name -> !CommitBlock.canBegin(name) && !name.equals(H2))
+        .filter(name -> !CommitBlock.supportsDatabase(name) && !name.equals(H2))
         .isPresent()) {
-      throw listener.transactionSharingError(CommitBlock.UNSUPPORTED_REASON);
+      throw listener.transactionSharingError(CommitBlock.UNSUPPORTED_DATABASE_REASON);
     }
   }
 
@@ -166,16 +169,17 @@ public record JdbcListenerInboxes(
         : Optional.empty();
   }
 
-  private @Nullable String findConflict(@Nullable TransactionManager named, Asked asked) {
+  private @Nullable String findConflict(
+      @Nullable TransactionManager namedManager, Asked isolationAndTimeout) {
     if (defaultTransactions instanceof PlatformTransactions spring) {
-      if (spring.isJta() && asked.isolation() != Asked.DEFAULTS.isolation()) {
+      if (spring.isJta() && isolationAndTimeout.isolation() != Asked.DEFAULTS.isolation()) {
         return "has an isolation, which JTA cannot set: remove it, and set it on the data source";
       }
-      return named == null || spring.isManagedBy(named)
+      return namedManager == null || spring.isManagedBy(namedManager)
           ? null
           : ListenerTransactions.OTHER_MANAGER_MESSAGE;
     }
-    return asked.equals(Asked.DEFAULTS)
+    return isolationAndTimeout.equals(Asked.DEFAULTS)
         ? null
         : "has an isolation or timeout, which the application's own bean of type"
             + " ManagedTransactions would ignore: set them there";

@@ -9,22 +9,22 @@ import io.bowline.spring.engine.transaction.SpringConnections;
 import javax.sql.DataSource;
 
 /** Gives consumers their gap store and attempt store, in a SQL database. */
-public record JdbcListenerStores(DataSource database, DatabaseProperties routing)
+public record JdbcListenerStores(DataSource database, DatabaseProperties databaseProperties)
     implements ListenerStores {
   @Override
-  public void requireAvailable(String what, boolean attempts) {
-    routing.requireOne(
+  public void requireAvailable(String storesDescription, boolean needsAttemptStore) {
+    databaseProperties.requireSingleDatabase(
         database,
-        what,
+        storesDescription,
         "its threads choose no target. Set a store for one of them in a ConsumerCustomizer");
   }
 
   @Override
-  public void applyTo(ConsumerBuilder builder, boolean gaps, boolean attempts) {
-    if (gaps) {
+  public void applyTo(ConsumerBuilder builder, boolean needsGapStore, boolean needsAttemptStore) {
+    if (needsGapStore) {
       builder.gapStore(JdbcGapStore.in(SpringConnections.unwrapProxy(database)));
     }
-    if (attempts) {
+    if (needsAttemptStore) {
       builder.attempts(JdbcAttemptStore.in(SpringConnections.unwrapProxy(database)));
     }
   }

@@ -41,18 +41,18 @@ public final class Listener {
   private static final Logger log = LoggerFactory.getLogger(Listener.class);
 
   /** The result of a call that has already finished. */
-  static final CompletionStage<?> COMPLETED = CompletableFuture.completedFuture(null);
+  static final CompletionStage<?> COMPLETED_STAGE = CompletableFuture.completedFuture(null);
 
   /** In {@link BowlineListener#types}: all types that no other method takes. */
   private static final String ALL_OTHER_TYPES = "*";
 
   /** The most names of skipped types that a listener logs. */
-  private static final int MAX_LOGGED_TYPES = 100;
+  private static final int MAX_LOGGED_SKIPPED_TYPES = 100;
 
   private final ListenerSettings settings;
-  private final List<Member> members;
-  private final TypeRoutes<Call> routes;
-  private final Optional<LoneMethodTypes> loneTypes;
+  private final List<Member> listenerMethods;
+  private final TypeRoutes<Call> callsByMessageType;
+  private final Optional<LoneMethodTypes> singleMethodTypeFilter;
 
   /** What is called for a message, or for several if the method takes a list. */
   interface Call {
@@ -63,13 +63,13 @@ public final class Listener {
   /**
    * One of the methods that share the consumer.
    *
-   * @param types those that its annotation names
+   * @param annotatedTypeNames those that its annotation names
    */
   private record Member(
       ListenerMethod method,
       ListenerSettings settings,
       ListenerArguments arguments,
-      List<String> types,
+      List<String> annotatedTypeNames,
       Optional<Predicate<Received>> filter)
       implements Call {
     @Override
@@ -77,11 +77,11 @@ public final class Listener {
         throws Exception {
       @Nullable Object[] values = arguments.resolveAll(messages, connection);
       List<Object> received = new ArrayList<>();
-      for (Object value : ReceivedEvents.valuesIn(Arrays.asList(values)).toList()) {
+      for (Object value : ReceivedEvents.payloadsOfArgument(Arrays.asList(values)).toList()) {
         // From another topic or broker, publishing forwards an event, and need not be a loop.
         boolean loops =
-            settings.declared().broker().isEmpty()
-                && arguments.isEventOf(messages.get(0).topic(), value);
+            settings.annotationValues().brokerBeanName().isEmpty()
+                && arguments.isEventDeclaredForTopic(messages.get(0).topic(), value);
         if (loops) {
           ReceivedEvents.remember(value);
         }
@@ -91,15 +91,15 @@ public final class Listener {
       }
       return received.isEmpty()
           ? method.invoke(values)
-          : ReceivedEvents.callWith(received, () -> method.invoke(values));
+          : ReceivedEvents.callWithReceivedEvents(received, () -> method.invoke(values));
     }
   }
 
   /** What is needed to turn methods into listeners. */
   public record Factory(
-      ListenerTexts texts,
+      ListenerTexts placeholderResolver,
       ListenerProperties properties,
-      Supplier<ListenerArguments.Sources> sources) {
+      Supplier<ListenerArguments.Sources> argumentSources) {
     /**
      * The listeners of these methods.
      *
@@ -111,14 +111,15 @@ public final class Listener {
       for (ListenerMethod method : methods) {
         Member member = createMember(method);
         sharing
-            .computeIfAbsent(member.settings.declared().subscriptionKey(), any -> new ArrayList<>())
+            .computeIfAbsent(
+                member.settings.annotationValues().subscriptionKey(), any -> new ArrayList<>())
             .add(member);
       }
       List<Listener> listeners = new ArrayList<>();
       for (List<Member> members : sharing.values()) {
         members.forEach(one -> requireSameFilters(one, members.get(0)));
         if (members.stream().allMatch(one -> takesSameMessages(one, members.get(0)))) {
-          checkCompeting(members);
+          rejectOrWarnOfCompetingMethods(members);
           members.forEach(one -> listeners.add(new Listener(List.of(one))));
         } else {
           listeners.add(new Listener(members));
@@ -128,10 +129,11 @@ public final class Listener {
     }
 
     private Member createMember(ListenerMethod method) {
-      ListenerArguments arguments = new ListenerArguments(method, sources.get());
+      ListenerArguments arguments = new ListenerArguments(method, argumentSources.get());
       Optional<String> eventTopic = arguments.eventTopic();
       ListenerSettings settings =
-          new ListenerSettings(ListenerSettings.Declared.of(method, texts, eventTopic), properties);
+          new ListenerSettings(
+              ListenerSettings.Declared.of(method, placeholderResolver, eventTopic), properties);
       if (!settings.hasInbox() && method.takesConnection()) {
         throw method.declarationError("it has a Connection, which only inbox = true provides");
       }
@@ -142,20 +144,23 @@ public final class Listener {
       }
       List<String> types =
           Arrays.stream(method.annotation().types())
-              .map(type -> texts.resolve(method, type))
+              .map(type -> placeholderResolver.resolveAnnotationValue(method, type))
               .toList();
-      arguments.declaredEvent().ifPresent(event -> requireDeclaredTypes(method, event, types));
+      arguments.declaredEvent().ifPresent(event -> requireTypesComeFromEvent(method, event, types));
       return new Member(
           method,
           settings,
           arguments,
           types,
           ListenerFilter.of(
-              method, settings.declared().filter(), texts.beans(), sources.get().values()));
+              method,
+              settings.annotationValues().filterBeanName(),
+              placeholderResolver.beans(),
+              argumentSources.get().values()));
     }
   }
 
-  private static void requireDeclaredTypes(
+  private static void requireTypesComeFromEvent(
       ListenerMethod method, DeclaredEvent event, List<String> types) {
     if (!types.isEmpty()) {
       throw method.declarationError(
@@ -169,23 +174,30 @@ public final class Listener {
     }
   }
 
-  /** A member acknowledges for the whole group what its filter does not pass. */
+  /**
+   * Methods of one group need the same filter and tags, since a consumer acknowledges filtered
+   * messages for the whole group.
+   */
   private static void requireSameFilters(Member member, Member first) {
-    if (!member.settings.declared().filter().equals(first.settings.declared().filter())) {
+    if (!member
+        .settings
+        .annotationValues()
+        .filterBeanName()
+        .equals(first.settings.annotationValues().filterBeanName())) {
       throw member.method.declarationError(
           "it shares group %s with %s, whose filter differs, so each would drop messages of the other: give each method its own group, or both the same filter"
-              .formatted(first.settings.declared().group(), first.method));
+              .formatted(first.settings.annotationValues().group(), first.method));
     }
     if (!member.settings.tags().equals(first.settings.tags())) {
       throw member.method.declarationError(
           "it shares group %s with %s, whose tags differ, so each would drop messages of the other: give each method its own group, or both the same tags"
-              .formatted(first.settings.declared().group(), first.method));
+              .formatted(first.settings.annotationValues().group(), first.method));
     }
   }
 
   /** Whether two methods take the same messages: then they are two members of their group. */
   private static boolean takesSameMessages(Member one, Member other) {
-    return one.types.equals(other.types)
+    return one.annotatedTypeNames.equals(other.annotatedTypeNames)
         && Objects.equals(one.arguments.valueType(), other.arguments.valueType());
   }
 
@@ -193,15 +205,16 @@ public final class Listener {
    * Different methods that take the same messages each get only some. That is intended for several
    * beans of one class, and for a method that is started in the place of another.
    */
-  private static void checkCompeting(List<Member> alike) {
-    List<Member> running = alike.stream().filter(one -> one.settings.isAutoStartup()).toList();
+  private static void rejectOrWarnOfCompetingMethods(List<Member> methodsForSameMessages) {
+    List<Member> running =
+        methodsForSameMessages.stream().filter(one -> one.settings.isAutoStartup()).toList();
     for (Member member : running) {
       ListenerMethod first = running.get(0).method;
       if (member.method.beanClass() != first.beanClass()
           || !member.method.declaredMethod().equals(first.declaredMethod())) {
         String why =
             "%s of group %s takes the same messages, so each method gets only some of them: give each its own group"
-                .formatted(first, member.settings.declared().group());
+                .formatted(first, member.settings.annotationValues().group());
         if (!member.arguments.possibleEvents().isEmpty()) {
           throw member.method.declarationError(why);
         }
@@ -210,22 +223,23 @@ public final class Listener {
     }
   }
 
-  private Listener(List<Member> members) {
-    Member first = members.get(0);
-    this.members = members;
+  private Listener(List<Member> listenerMethods) {
+    Member first = listenerMethods.get(0);
+    this.listenerMethods = listenerMethods;
     this.settings = first.settings;
-    boolean takesAll = members.size() == 1 && first.types.isEmpty();
-    this.routes = takesAll ? TypeRoutes.<Call>empty().otherwise(first) : buildRoutes(members);
+    boolean takesAll = listenerMethods.size() == 1 && first.annotatedTypeNames.isEmpty();
+    this.callsByMessageType =
+        takesAll ? TypeRoutes.<Call>empty().otherwise(first) : buildRoutes(listenerMethods);
     Type value = first.arguments.valueType();
-    this.loneTypes =
+    this.singleMethodTypeFilter =
         takesAll && value != null
             ? LoneMethodTypes.of(
                 first.method,
                 settings,
                 ResolvableType.forType(value).toClass(),
-                newSkipLogger(members))
+                newSkipLogger(listenerMethods))
             : Optional.empty();
-    if (takesAll && loneTypes.isEmpty() && settings.skipsUnknownTypes()) {
+    if (takesAll && singleMethodTypeFilter.isEmpty() && settings.skipsUnknownTypes()) {
       log.warn(
           "unknown-types=skip has no effect on {}: its parameters name no type, so it gets every"
               + " message. Add types = \"name\" to skip the others",
@@ -239,21 +253,21 @@ public final class Listener {
     Call skip =
         (messages, connection) -> {
           skipped.accept(messages.get(0));
-          return COMPLETED;
+          return COMPLETED_STAGE;
         };
     TypeRoutes<Call> routes = TypeRoutes.empty();
     routes = first.settings.skipsUnknownTypes() ? routes.otherwise(skip) : routes;
     Map<String, Member> taken = new HashMap<>();
     for (Member member : members) {
       requireSharableConsumer(member, first);
-      for (String type : typesOf(member)) {
+      for (String type : acceptedTypeNamesOf(member)) {
         Member other = taken.put(type, member);
         if (other != null) {
           throw member.method.declarationError(
               "%s of group %s also takes the type %s: give each method its own %s"
                   .formatted(
                       other.method,
-                      first.settings.declared().group(),
+                      first.settings.annotationValues().group(),
                       type,
                       member.arguments.possibleEvents().isEmpty() ? "types = …" : "group"));
         }
@@ -270,13 +284,13 @@ public final class Listener {
     return message -> {
       String type =
           message.type().map(name -> LogFormatUtils.formatValue(name, true)).orElse("(none)");
-      if (logged.size() < MAX_LOGGED_TYPES && logged.add(type)) {
+      if (logged.size() < MAX_LOGGED_SKIPPED_TYPES && logged.add(type)) {
         log.atLevel(declared ? Level.INFO : Level.WARN)
             .log(
                 "Group {} skips message {} of {}, since no method takes its type {}"
                     + " (unknown-types=skip). If one should, add that name to {}. Logged once for"
                     + " each type",
-                members.get(0).settings.declared().group(),
+                members.get(0).settings.annotationValues().group(),
                 UserText.escape(message.id()),
                 message.topic(),
                 type,
@@ -286,21 +300,21 @@ public final class Listener {
   }
 
   private static void requireSharableConsumer(Member member, Member first) {
-    ListenerSettings.Declared declared = member.settings.declared();
+    ListenerSettings.Declared declared = member.settings.annotationValues();
     if (member.arguments.takesBatches()) {
       throw member.method.declarationError(
           "the messages of group %s are dispatched by type, and a list could have several types: take one message, or use one method for all"
               .formatted(declared.group()));
     }
-    if (!declared.equals(first.settings.declared())) {
+    if (!declared.equals(first.settings.annotationValues())) {
       throw member.method.declarationError(
           "it shares the consumer of group %s with %s, so id, orderPerLane, deadLetters, concurrency and inbox must be the same on both"
               .formatted(declared.group(), first.method));
     }
   }
 
-  private static Set<String> typesOf(Member member) {
-    Set<String> names = new LinkedHashSet<>(member.types);
+  private static Set<String> acceptedTypeNamesOf(Member member) {
+    Set<String> names = new LinkedHashSet<>(member.annotatedTypeNames);
     member
         .arguments
         .declaredEvent()
@@ -311,7 +325,7 @@ public final class Listener {
           || type.getName().startsWith("java.")) {
         throw member.method.declarationError(
             "other methods of group %s read the same topic, and its parameters name no type of message: add types = \"name\", or types = \"*\" for all others"
-                .formatted(member.settings.declared().group()));
+                .formatted(member.settings.annotationValues().group()));
       }
       names.addAll(ListenerValues.classesByTypeName(type).keySet());
     }
@@ -323,13 +337,13 @@ public final class Listener {
   }
 
   public List<ListenerMethod> methods() {
-    return members.stream().map(Member::method).toList();
+    return listenerMethods.stream().map(Member::method).toList();
   }
 
   /** By method, the topic that the class of its value declares. */
   Map<ListenerMethod, String> eventTopics() {
     Map<ListenerMethod, String> topics = new LinkedHashMap<>();
-    members.forEach(
+    listenerMethods.forEach(
         one -> one.arguments.eventTopic().ifPresent(topic -> topics.put(one.method, topic)));
     return topics;
   }
@@ -342,10 +356,11 @@ public final class Listener {
     if (eventTopics().isEmpty() || settings.skipsUnknownTypes()) {
       return List.of();
     }
-    List<String> taken = members.stream().flatMap(one -> typesOf(one).stream()).toList();
-    return members.stream()
+    List<String> taken =
+        listenerMethods.stream().flatMap(one -> acceptedTypeNamesOf(one).stream()).toList();
+    return listenerMethods.stream()
         .flatMap(one -> one.arguments.possibleEvents().stream())
-        .flatMap(DeclaredEvent::siblings)
+        .flatMap(DeclaredEvent::siblingsOnSameTopic)
         .map(DeclaredEvent::typeName)
         .filter(type -> !taken.contains(type) && !taken.contains(ALL_OTHER_TYPES))
         .distinct()
@@ -353,17 +368,17 @@ public final class Listener {
   }
 
   Optional<Predicate<Received>> filter() {
-    return members.get(0).filter;
+    return listenerMethods.get(0).filter;
   }
 
   /** Whether the listener's method takes a list of messages. */
   boolean takesBatches() {
-    return members.get(0).arguments.takesBatches();
+    return listenerMethods.get(0).arguments.takesBatches();
   }
 
   /** Whether no method blocks, so that calls need no threads of their own. */
   boolean isAsynchronous() {
-    return members.stream().allMatch(one -> one.method.isAsynchronous());
+    return listenerMethods.stream().allMatch(one -> one.method.isAsynchronous());
   }
 
   /**
@@ -375,20 +390,24 @@ public final class Listener {
   }
 
   private List<Received> selectAcceptedMessages(List<Received> messages) {
-    return loneTypes.isPresent() ? loneTypes.get().selectAcceptedMessages(messages) : messages;
+    return singleMethodTypeFilter.isPresent()
+        ? singleMethodTypeFilter.get().selectAcceptedMessages(messages)
+        : messages;
   }
 
   private CompletionStage<?> dispatchByType(
       List<Received> selected, @Nullable Connection connection) throws Exception {
-    return selected.isEmpty() ? COMPLETED : routes.of(selected.get(0)).invoke(selected, connection);
+    return selected.isEmpty()
+        ? COMPLETED_STAGE
+        : callsByMessageType.of(selected.get(0)).invoke(selected, connection);
   }
 
   public String group() {
-    return settings().declared().group();
+    return settings().annotationValues().group();
   }
 
   /** Refuses a method with a JDBC connection, for an inbox in another kind of database. */
-  public void requireNoConnection() {
+  public void requireNoConnectionParameter() {
     for (ListenerMethod method : methods()) {
       if (method.takesConnection()) {
         throw method.declarationError(
@@ -407,7 +426,8 @@ public final class Listener {
         .get(0)
         .declarationError(
             "it has messages-per-transaction=%d, but %s, or set bowline.listeners[%s].messages-per-transaction=1"
-                .formatted(settings.messagesPerTransaction(), why, settings.declared().id()));
+                .formatted(
+                    settings.messagesPerTransaction(), why, settings.annotationValues().id()));
   }
 
   /** Calls the method for these messages, and waits for the end of its work. */
@@ -419,7 +439,9 @@ public final class Listener {
     } catch (Exception thrown) {
       throw takesBatches()
           ? BatchFailures.translate(
-              thrown, selected, settings.hasInbox() || members.get(0).method.isTransactional())
+              thrown,
+              selected,
+              settings.hasInbox() || listenerMethods.get(0).method.isTransactional())
           : thrown;
     }
   }

@@ -36,7 +36,7 @@ import org.springframework.messaging.handler.invocation.HandlerMethodArgumentRes
 /** What a listener method is called with. Every mistake in its parameters ends the start. */
 public final class ListenerArguments {
   /** Packages whose types only the clients of other listeners can provide. */
-  private static final List<String> FOREIGN_PACKAGES =
+  private static final List<String> UNSUPPORTED_PARAMETER_PACKAGES =
       List.of(
           "org.springframework.kafka.",
           "org.springframework.amqp.",
@@ -46,13 +46,13 @@ public final class ListenerArguments {
           "kotlin.coroutines.");
 
   /** Headers that Spring's containers add, and that no sender writes. */
-  private static final String FOREIGN_HEADERS =
+  private static final String SPRING_CONTAINER_HEADERS_REGEX =
       "amqp_.*|kafka_(received.*|offset|groupId|deliveryAttempt|acknowledgment|consumer|timestampType|data|nativeHeaders)";
 
   private final ListenerMethod method;
-  private final Sources sources;
+  private final Sources argumentSources;
   private final boolean takesBatches;
-  private final List<Argument> arguments = new ArrayList<>();
+  private final List<Argument> argumentResolvers = new ArrayList<>();
   private @Nullable Type valueType;
   private Optional<DeclaredEvent> declaredEvent = Optional.empty();
 
@@ -68,7 +68,7 @@ public final class ListenerArguments {
     public static Sources of(
         ListenerValues values,
         DerivedHeaders derived,
-        Stream<HandlerMethodArgumentResolver> own,
+        Stream<HandlerMethodArgumentResolver> applicationResolvers,
         ConfigurableBeanFactory beans) {
       ConversionService conversions =
           Objects.requireNonNullElseGet(
@@ -77,7 +77,7 @@ public final class ListenerArguments {
           Stream.of(
               new HeaderMethodArgumentResolver(conversions, beans),
               new HeadersMethodArgumentResolver());
-      return new Sources(values, derived, Stream.concat(own, headers).toList());
+      return new Sources(values, derived, Stream.concat(applicationResolvers, headers).toList());
     }
   }
 
@@ -91,9 +91,9 @@ public final class ListenerArguments {
    *
    * @throws IllegalStateException if it has a parameter that cannot be given
    */
-  ListenerArguments(ListenerMethod method, Sources sources) {
+  ListenerArguments(ListenerMethod method, Sources argumentSources) {
     this.method = method;
-    this.sources = sources;
+    this.argumentSources = argumentSources;
     MethodParameter[] declared = new AnnotatedMethod(method.declaredMethod()).getMethodParameters();
     MethodParameter[] parameters =
         Arrays.copyOf(declared, declared.length - (method.isSuspendFunction() ? 1 : 0));
@@ -104,7 +104,7 @@ public final class ListenerArguments {
     }
     for (MethodParameter parameter : parameters) {
       parameter.initParameterNameDiscovery(new DefaultParameterNameDiscoverer());
-      arguments.add(createArgument(parameter));
+      argumentResolvers.add(createArgumentResolver(parameter));
     }
   }
 
@@ -135,21 +135,21 @@ public final class ListenerArguments {
 
   /** The topic that the class of the method's value declares. */
   Optional<String> eventTopic() {
-    return declaredEvent.map(sources.values.events()::topicOf);
+    return declaredEvent.map(argumentSources.values.events()::registerAndGetTopic);
   }
 
   /** Whether publishing this value would send it to this topic. */
-  boolean isEventOf(String topic, Object argument) {
+  boolean isEventDeclaredForTopic(String topic, Object argument) {
     return DeclaredEvent.ifValid(argument.getClass())
-        .filter(one -> sources.values.events().resolveTopic(one).equals(topic))
+        .filter(one -> argumentSources.values.events().resolveTopic(one).equals(topic))
         .isPresent();
   }
 
   @Nullable Object[] resolveAll(List<Received> messages, @Nullable Connection connection)
       throws Exception {
-    @Nullable Object[] all = new Object[arguments.size()];
+    @Nullable Object[] all = new Object[argumentResolvers.size()];
     for (int i = 0; i < all.length; i++) {
-      all[i] = arguments.get(i).resolve(messages, connection);
+      all[i] = argumentResolvers.get(i).resolve(messages, connection);
     }
     return all;
   }
@@ -159,13 +159,13 @@ public final class ListenerArguments {
   }
 
   private @Nullable HandlerMethodArgumentResolver findResolver(MethodParameter parameter) {
-    return sources.resolvers.stream()
+    return argumentSources.resolvers.stream()
         .filter(one -> one.supportsParameter(parameter))
         .findFirst()
         .orElse(null);
   }
 
-  private Argument createArgument(MethodParameter parameter) {
+  private Argument createArgumentResolver(MethodParameter parameter) {
     if (parameter.getParameterType() == Connection.class) {
       return (messages, connection) -> connection;
     }
@@ -185,7 +185,7 @@ public final class ListenerArguments {
             GenericTypeResolver.resolveType(
                 parameter.getGenericParameterType(), method.beanClass()));
     Function<Received, @Nullable Object> one =
-        createElementReader(parameter, takesBatches ? type.getGeneric() : type);
+        createPerMessageReader(parameter, takesBatches ? type.getGeneric() : type);
     return takesBatches
         ? (messages, connection) -> messages.stream().map(one).toList()
         : (messages, connection) -> one.apply(messages.get(0));
@@ -194,31 +194,32 @@ public final class ListenerArguments {
   private Function<Received, Map<String, Object>> derivedHeadersFor(MethodParameter parameter) {
     Header header = parameter.getParameterAnnotation(Header.class);
     if (header == null) {
-      return sources.derivedHeaders::deriveAll;
+      return argumentSources.derivedHeaders::deriveAll;
     }
     String name = header.name().isEmpty() ? parameter.getParameterName() : header.name();
     if (name == null) {
       throw method.declarationError("a @Header has no name: name it, or compile with -parameters");
     }
-    if (name.matches(FOREIGN_HEADERS) && !DerivedHeaders.isDerived(name)) {
+    if (name.matches(SPRING_CONTAINER_HEADERS_REGEX) && !DerivedHeaders.isDerived(name)) {
       throw method.declarationError(
           "no message has the @Header %s: take the id, the attempt and the broker's properties from a parameter of type Received"
               .formatted(name));
     }
     Class<?> type = parameter.nestedIfOptional().getNestedParameterType();
-    return message -> sources.derivedHeaders.deriveHeader(name, type, message);
+    return message -> argumentSources.derivedHeaders.deriveHeader(name, type, message);
   }
 
   private @Nullable Object resolveWith(
       HandlerMethodArgumentResolver resolver,
       MethodParameter parameter,
       Received message,
-      Map<String, Object> derived)
+      Map<String, Object> derivedHeaders)
       throws Exception {
     try {
       return resolver.resolveArgument(
           parameter,
-          SpringMessages.of(message, sources.values.headers(message), derived, message.body()));
+          SpringMessages.of(
+              message, argumentSources.values.headers(message), derivedHeaders, message.body()));
     } catch (MessagingException | ConversionException failure) {
       Header header = parameter.getParameterAnnotation(Header.class);
       if (header == null) {
@@ -239,13 +240,13 @@ public final class ListenerArguments {
     }
   }
 
-  private Function<Received, @Nullable Object> createElementReader(
+  private Function<Received, @Nullable Object> createPerMessageReader(
       MethodParameter parameter, ResolvableType type) {
     Class<?> raw = type.toClass();
     if (raw == Received.class) {
       return message -> message;
     }
-    if (FOREIGN_PACKAGES.stream().anyMatch(raw.getName()::startsWith)) {
+    if (UNSUPPORTED_PARAMETER_PACKAGES.stream().anyMatch(raw.getName()::startsWith)) {
       throw method.declarationError(
           "Bowline cannot give it a %s: take the value, and a Received for key, headers and position. The message is acknowledged when the method returns"
               .formatted(raw.getName()));
@@ -258,8 +259,8 @@ public final class ListenerArguments {
     return message ->
         SpringMessages.of(
             message,
-            sources.values.headers(message),
-            sources.derivedHeaders.deriveAll(message),
+            argumentSources.values.headers(message),
+            argumentSources.derivedHeaders.deriveAll(message),
             Objects.requireNonNullElse(reader.apply(message), message.body()));
   }
 
@@ -280,7 +281,8 @@ public final class ListenerArguments {
     }
     valueType = type;
     declaredEvent = DeclaredEvent.of(ResolvableType.forType(type).toClass());
-    Function<Received, Object> reader = sources.values.createReader(method, parameter, type);
+    Function<Received, Object> reader =
+        argumentSources.values.createValidatingDecoder(method, parameter, type);
     boolean optional = payload != null && !payload.required();
     return message -> optional && message.body().length == 0 ? null : reader.apply(message);
   }

@@ -31,20 +31,20 @@ public record ListenerConsumers(
     Brokers brokers,
     ObjectProvider<ListenerInboxes> inboxes,
     ObjectProvider<RetryStore> retryStores,
-    ObjectProvider<ListenerStores> stores,
+    ObjectProvider<ListenerStores> gapAndAttemptStores,
     ObjectProvider<RequiredTables> tables,
     ObjectProvider<ConsumerCustomizer> customizers,
     ObjectProvider<HandlerInterceptor> interceptors,
     Environment environment,
-    TopicClaims claims) {
+    TopicClaims topicOverlapCheck) {
 
   /** The most topics of one pattern. */
   private static final int MAX_TOPICS_PER_PATTERN = 100;
 
   /** Checks new listeners, before any of them starts. */
   public void validateAndRegister(List<Listener> listeners) {
-    listeners.forEach(one -> requireStores(one.settings()));
-    listeners.forEach(this::claimTopics);
+    listeners.forEach(one -> requireGapAndAttemptStores(one.settings()));
+    listeners.forEach(this::registerTopicsRejectingOverlap);
     if (!listeners.isEmpty()) {
       new ListenerTopicRules(
               brokers.topics(),
@@ -54,7 +54,7 @@ public record ListenerConsumers(
     }
     listeners.stream()
         .filter(one -> one.settings().sharesTransactions())
-        .forEach(this::requireTransactionSharing);
+        .forEach(this::requireCanShareTransactions);
     List<Listener> withInbox = listeners.stream().filter(one -> one.settings().hasInbox()).toList();
     if (!withInbox.isEmpty()) {
       requireInboxes(withInbox.get(0)).validateAndRegister(withInbox);
@@ -69,20 +69,20 @@ public record ListenerConsumers(
     listeners.stream()
         .map(Listener::settings)
         .filter(ListenerSettings::hasStartPosition)
-        .map(ListenerSettings::declared)
+        .map(ListenerSettings::annotationValues)
         .filter(
             one ->
                 one.topics().names().stream()
-                    .anyMatch(topic -> brokers.startsAtOldest(topic, one.group())))
-        .forEach(IgnoredProperties::warnOfStart);
+                    .anyMatch(topic -> brokers.mayStartGroupAtOldest(topic, one.group())))
+        .forEach(IgnoredProperties::warnOfIgnoredStartPosition);
   }
 
-  private void claimTopics(Listener listener) {
-    ListenerSettings.Declared declared = listener.settings().declared();
+  private void registerTopicsRejectingOverlap(Listener listener) {
+    ListenerSettings.Declared declared = listener.settings().annotationValues();
     for (String topic : declared.topics().names()) {
-      claims.claim(listener, topic);
+      topicOverlapCheck.registerRejectingOverlap(listener, topic);
       if (declared.topics().queueOf(topic).isPresent()
-          && brokers.createsQueues(topic, declared.group())) {
+          && brokers.createsRabbitQueuesFor(topic, declared.group())) {
         throw listener
             .methods()
             .get(0)
@@ -93,10 +93,11 @@ public record ListenerConsumers(
     }
   }
 
-  private void requireStores(ListenerSettings listener) {
+  private void requireGapAndAttemptStores(ListenerSettings listener) {
     if (listener.storesGaps() || listener.storesAttempts()) {
-      String what = "The gap-store or attempt-store of listener " + listener.declared().id();
-      ListenerStores available = stores.getIfAvailable();
+      String what =
+          "The gap-store or attempt-store of listener " + listener.annotationValues().id();
+      ListenerStores available = gapAndAttemptStores.getIfAvailable();
       if (available == null) {
         throw new IllegalStateException(
             what
@@ -107,7 +108,7 @@ public record ListenerConsumers(
     }
   }
 
-  private void requireTransactionSharing(Listener listener) {
+  private void requireCanShareTransactions(Listener listener) {
     if (listener.takesBatches()) {
       throw listener.transactionSharingError(
           "it takes a List, whose size batch sets. Take one message");
@@ -123,9 +124,9 @@ public record ListenerConsumers(
     }
   }
 
-  private static void requireNoVersionGuard(ListenerMethod filtered) {
-    if (filtered.hasDependency(JdbcVersionGuard.class)) {
-      throw filtered.declarationError(
+  private static void requireNoVersionGuard(ListenerMethod filteredMethod) {
+    if (filteredMethod.beanDependsOn(JdbcVersionGuard.class)) {
+      throw filteredMethod.declarationError(
           "it has tags or a filter, but its bean has a version guard, which also awaits the"
               + " versions that are left out. Check Received.tag() or the value in the guard's"
               + " handler instead, or move the guard to another bean");
@@ -137,10 +138,10 @@ public record ListenerConsumers(
     ListenerRetryStore use = settings.retryStore();
     // A customizer may change the back-off; the builder then checks the result.
     if (customizers.stream().findAny().isEmpty()) {
-      use.requireEffective(settings.longestBackoff(), settings.parksKeys());
+      use.requireKeysCanEnterStore(settings.longestBackoff(), settings.parksKeys());
     }
     for (ListenerMethod method : listener.methods()) {
-      if (method.hasDependency(JdbcVersionGuard.class)) {
+      if (method.beanDependsOn(JdbcVersionGuard.class)) {
         throw method.declarationError(
             "%s gives it a retry store, but its bean has a version guard, which awaits messages that the store would queue behind the waiting one. Use inbox = true instead, move the guard to another bean, or %s"
                 .formatted(use.enablingProperty(), use.describeHowToDisable()));
@@ -160,9 +161,9 @@ public record ListenerConsumers(
           listener + " has @BowlineListener, and there is no broker: set bowline.address");
     }
     ListenerInboxes opener = listener.settings().hasInbox() ? requireInboxes(listener) : null;
-    List<String> needed = tablesOf(listener.settings(), opener);
+    List<String> needed = requiredTablesOf(listener.settings(), opener);
     tables.ifAvailable(required -> required.add(needed));
-    return brokers.start(
+    return brokers.startNowOrWhenReachable(
         "consumer of " + listener,
         () -> {
           tables.ifAvailable(required -> required.throwIfStillMissing(needed));
@@ -171,11 +172,11 @@ public record ListenerConsumers(
   }
 
   /** The retry store checks its tables itself. */
-  private static List<String> tablesOf(
-      ListenerSettings listener, @Nullable ListenerInboxes opener) {
+  private static List<String> requiredTablesOf(
+      ListenerSettings listener, @Nullable ListenerInboxes inboxFactory) {
     List<String> needed = new ArrayList<>();
-    if (opener != null) {
-      needed.addAll(opener.requiredTables());
+    if (inboxFactory != null) {
+      needed.addAll(inboxFactory.requiredTables());
     }
     if (listener.storesGaps()) {
       needed.add("bowline_gap_lane");
@@ -187,19 +188,20 @@ public record ListenerConsumers(
   }
 
   /** Stops these listeners at the end of the application, within the time that they have. */
-  public void stop(List<ListenerRun> runs) {
-    runs.stream()
+  public void stop(List<ListenerRun> listeners) {
+    listeners.stream()
         .map(run -> closeTimeoutOf(run.listener))
         .max(Comparator.naturalOrder())
         .ifPresent(
             longest ->
                 brokers
                     .shutdownTime()
-                    .stopListeners(longest, () -> AtOnce.close(runs, ListenerRun::stop)));
+                    .stopListeners(
+                        longest, () -> AtOnce.closeConcurrently(listeners, ListenerRun::stop)));
   }
 
   private Duration closeTimeoutOf(Listener listener) {
-    return listener.settings().closeTimeout(brokers.shutdownTime().callTimeout());
+    return listener.settings().closeTimeout(brokers.shutdownTime().listenerDrainTimeout());
   }
 
   private ListenerInboxes requireInboxes(Listener listener) {
@@ -214,16 +216,16 @@ public record ListenerConsumers(
     return opener;
   }
 
-  private RunningListener startListener(Listener listener, @Nullable ListenerInboxes opener) {
+  private RunningListener startListener(Listener listener, @Nullable ListenerInboxes inboxFactory) {
     ListenerSettings settings = listener.settings();
-    ListenerSettings.Declared declared = settings.declared();
-    Bowline broker = brokers.get(declared.broker());
+    ListenerSettings.Declared declared = settings.annotationValues();
+    Bowline broker = brokers.connectAndCreateTopics(declared.brokerBeanName());
     if (!declared.topics().queues().isEmpty()) {
-      brokers.declareQueues();
+      brokers.runSpringAmqpDeclarations();
     }
     Optional<Integer> concurrency =
-        opener == null ? settings.concurrency() : opener.concurrency(settings);
-    ListenerInboxes.Inbox inbox = opener == null ? null : opener.open(listener);
+        inboxFactory == null ? settings.concurrency() : inboxFactory.concurrency(settings);
+    ListenerInboxes.Inbox inbox = inboxFactory == null ? null : inboxFactory.open(listener);
     boolean limitsEachDatabase = inbox != null && inbox.messageHandler() instanceof RoutedInbox;
     Optional<SharedConcurrency> shared =
         concurrency
@@ -233,7 +235,7 @@ public record ListenerConsumers(
     RunningListener.Topics topics =
         new RunningListener.Topics() {
           @Override
-          public List<String> list() {
+          public List<String> listTopics() {
             return declared.topics().isPattern()
                 ? listMatchingTopics(broker, listener)
                 : declared.topics().names();
@@ -241,7 +243,7 @@ public record ListenerConsumers(
 
           @Override
           public ReliableConsumer startConsumer(String topic, boolean isNew) {
-            claims.claim(listener, topic);
+            topicOverlapCheck.registerRejectingOverlap(listener, topic);
             declared
                 .topics()
                 .queueOf(topic)
@@ -250,7 +252,7 @@ public record ListenerConsumers(
             settings.applyTo(builder, isNew);
             concurrency.ifPresent(builder::concurrency);
             shared.ifPresent(builder::concurrencySharedBy);
-            applyBeans(builder, listener);
+            applyStoresAndCustomizers(builder, listener);
             return startWithHandler(builder, listener, inbox);
           }
         };
@@ -258,7 +260,7 @@ public record ListenerConsumers(
   }
 
   private static List<String> listMatchingTopics(Bowline broker, Listener listener) {
-    String pattern = listener.settings().declared().topics().pattern();
+    String pattern = listener.settings().annotationValues().topics().pattern();
     String deadLetters = listener.settings().deadLetters().orElse("");
     List<String> found =
         broker.admin().topics().stream()
@@ -276,14 +278,14 @@ public record ListenerConsumers(
     return found;
   }
 
-  private void applyBeans(ConsumerBuilder builder, Listener listener) {
+  private void applyStoresAndCustomizers(ConsumerBuilder builder, Listener listener) {
     Boolean virtual = environment.getProperty("spring.threads.virtual.enabled", Boolean.class);
     if (virtual != null) {
       // Boot also needs Java 21.
       builder.virtualThreads(virtual && Runtime.version().feature() >= 21);
     }
     listener.filter().ifPresent(builder::filter);
-    stores.ifAvailable(
+    gapAndAttemptStores.ifAvailable(
         all ->
             all.applyTo(
                 builder, listener.settings().storesGaps(), listener.settings().storesAttempts()));
@@ -306,21 +308,21 @@ public record ListenerConsumers(
     }
     if (inbox != null) {
       return listener.takesBatches()
-          ? startBatches(builder, listener, inbox.batchHandler())
+          ? startBatchConsumer(builder, listener, inbox.batchHandler())
           : builder.start(inbox.messageHandler());
     }
     if (listener.takesBatches()) {
-      return startBatches(builder, listener, messages -> listener.handle(messages, null));
+      return startBatchConsumer(builder, listener, messages -> listener.handle(messages, null));
     }
     return listener.isAsynchronous()
         ? builder.startAsync(message -> listener.handleAsync(List.of(message), null))
         : builder.start(message -> listener.handle(List.of(message), null));
   }
 
-  private static ReliableConsumer startBatches(
+  private static ReliableConsumer startBatchConsumer(
       ConsumerBuilder builder, Listener listener, BatchHandler handler) {
     BowlineListener annotation = listener.methods().get(0).annotation();
-    return annotation.acrossKeys() || listener.settings().batchesLanes()
+    return annotation.acrossKeys() || listener.settings().batchesByLaneAcrossKeys()
         ? builder.startBatchesAcrossKeys(annotation.batch(), handler)
         : builder.startBatches(annotation.batch(), handler);
   }

@@ -20,24 +20,31 @@ final class ListenerFilter {
    */
   @SuppressWarnings("unchecked") // the predicate only gets the type that it declares
   static Optional<Predicate<Received>> of(
-      ListenerMethod method, String name, ConfigurableBeanFactory beans, ListenerValues values) {
-    if (name.isEmpty()) {
+      ListenerMethod method,
+      String beanName,
+      ConfigurableBeanFactory beans,
+      ListenerValues values) {
+    if (beanName.isEmpty()) {
       return Optional.empty();
     }
-    if (!beans.containsBean(name) || !(beans.getBean(name) instanceof Predicate<?> bean)) {
+    if (!beans.containsBean(beanName) || !(beans.getBean(beanName) instanceof Predicate<?> bean)) {
       throw method.declarationError(
           "its filter %s is no bean of type Predicate: declare one that is true for the messages to handle. A RecordFilterStrategy says the opposite"
-              .formatted(name));
+              .formatted(beanName));
     }
     ResolvableType tested = ResolvableType.forInstance(bean).as(Predicate.class).getGeneric();
     if (tested.resolve() == null) { // a lambda does not reveal its type argument
       tested =
-          beans.getMergedBeanDefinition(name).getResolvableType().as(Predicate.class).getGeneric();
+          beans
+              .getMergedBeanDefinition(beanName)
+              .getResolvableType()
+              .as(Predicate.class)
+              .getGeneric();
     }
     if (tested.toClass() == Object.class) {
       throw method.declarationError(
           "its filter %s does not say what it tests: declare it as Predicate<Received>, or as a Predicate of the value's class"
-              .formatted(name));
+              .formatted(beanName));
     }
     Function<Received, Object> reader =
         tested.toClass() == Received.class

@@ -30,7 +30,7 @@ public final class ListenerMethod {
   private static final String MONO_CLASS = "reactor.core.publisher.Mono";
 
   /** Packages whose annotations do nothing on a listener of Bowline. */
-  private static final List<String> FOREIGN_PACKAGES =
+  private static final List<String> INEFFECTIVE_ANNOTATION_PACKAGES =
       List.of("org.springframework.kafka.", "org.springframework.amqp.");
 
   private final Object bean;
@@ -56,8 +56,8 @@ public final class ListenerMethod {
           "it is final, and would run on the proxy of its bean, whose fields are null: remove"
               + " final");
     }
-    checkResult();
-    checkAnnotations();
+    requireSupportedReturnType();
+    rejectIneffectiveAnnotations();
     ReflectionUtils.makeAccessible(invocableMethod);
   }
 
@@ -74,13 +74,13 @@ public final class ListenerMethod {
   }
 
   /** Whether the class of its bean has a field or a constructor parameter of this type. */
-  boolean hasDependency(Class<?> type) {
+  boolean beanDependsOn(Class<?> type) {
     return ReflectionUtils.findField(beanClass, null, type) != null
         || Arrays.stream(ClassUtils.getUserClass(beanClass).getDeclaredConstructors())
             .anyMatch(constructor -> List.of(constructor.getParameterTypes()).contains(type));
   }
 
-  private void checkResult() {
+  private void requireSupportedReturnType() {
     if (isSuspendFunction() && !SuspendCall.returnsUnit(declaredMethod)) {
       throw declarationError(
           "it returns a value, which would be lost: give the suspend fun a body in braces, and no"
@@ -102,14 +102,14 @@ public final class ListenerMethod {
     }
   }
 
-  private void checkAnnotations() {
+  private void rejectIneffectiveAnnotations() {
     if (AnnotatedElementUtils.hasAnnotation(declaredMethod, SendTo.class)) {
       throw declarationError(
           "@SendTo is not supported: send from within the method, best by the outbox");
     }
     for (Annotation annotation : declaredMethod.getAnnotations()) {
       Class<?> type = annotation.annotationType();
-      if (isForeign(type) && !type.getSimpleName().matches(".*Listeners?")) {
+      if (isFromSpringKafkaOrAmqp(type) && !type.getSimpleName().matches(".*Listeners?")) {
         throw declarationError(
             "@%s would be ignored: remove it, and see deadLetters, types and bowline.listener.retry"
                 .formatted(type.getSimpleName()));
@@ -117,8 +117,8 @@ public final class ListenerMethod {
     }
   }
 
-  private static boolean isForeign(Class<?> type) {
-    return FOREIGN_PACKAGES.stream().anyMatch(type.getName()::startsWith);
+  private static boolean isFromSpringKafkaOrAmqp(Class<?> type) {
+    return INEFFECTIVE_ANNOTATION_PACKAGES.stream().anyMatch(type.getName()::startsWith);
   }
 
   BowlineListener annotation() {
@@ -181,7 +181,7 @@ public final class ListenerMethod {
     }
     Object result = invokeDirectly(arguments);
     if (!isAsynchronous()) {
-      return Listener.COMPLETED;
+      return Listener.COMPLETED_STAGE;
     }
     if (result == null) {
       throw new IllegalStateException(this + " returned null, so it is not known when it is done");

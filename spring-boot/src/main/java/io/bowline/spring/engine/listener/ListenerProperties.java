@@ -189,7 +189,7 @@ public record ListenerProperties(
   record Memory(@Nullable Integer messages, @Nullable DataSize bytes) {}
 
   /** Fails for a property of listeners that does not exist, such as a misspelt one. */
-  public static void requireKnown(Environment environment) {
+  public static void rejectUnknownProperties(Environment environment) {
     Binder binder = Binder.get(environment);
     BindHandler strict =
         new NoUnboundElementsBindHandler(BindHandler.DEFAULT, new UnboundElementsSourceFilter());
@@ -198,7 +198,7 @@ public record ListenerProperties(
   }
 
   /** The settings for this id only; null if it has none. */
-  @Nullable Settings own(String id) {
+  @Nullable Settings settingsForListener(String id) {
     return listeners.entrySet().stream()
         .filter(entry -> normalizeId(entry.getKey()).equals(normalizeId(id)))
         .map(Map.Entry::getValue)
@@ -207,7 +207,7 @@ public record ListenerProperties(
   }
 
   /** Fails for settings of an id that no listener has. */
-  public void requireUsed(Set<String> ids) {
+  public void rejectUnknownListenerIds(Set<String> ids) {
     for (String id : listeners.keySet()) {
       if (ids.stream().noneMatch(known -> normalizeId(known).equals(normalizeId(id)))) {
         throw new IllegalStateException(

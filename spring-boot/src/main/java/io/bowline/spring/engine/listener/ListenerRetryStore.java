@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 
 /** How one listener uses the retry store, by the properties {@code retry-store.*}. Immutable. */
 public final class ListenerRetryStore {
-  private static final String SHARED_PREFIX = "bowline.listener.retry-store";
+  private static final String ALL_LISTENERS_PROPERTY_PREFIX = "bowline.listener.retry-store";
 
   private final String listenerId;
-  private final Level listenerLevel;
-  private final Level sharedLevel;
+  private final Level perListenerProperties;
+  private final Level allListenersProperties;
 
   /** The properties below one prefix. */
   private record Level(String prefix, StoreUse use) {
@@ -59,11 +59,12 @@ public final class ListenerRetryStore {
       }
     }
 
-    void requireNoLimits(String why) {
+    void requireNoLimits(String whyLimitsAreIgnored) {
       if (use.maxKeys() != null || use.maxMessages() != null) {
         throw propertyError(
             use.maxKeys() != null ? "max-keys" : "max-messages",
-            "would be ignored, since %s: set %s.after, or remove it".formatted(why, prefix));
+            "would be ignored, since %s: set %s.after, or remove it"
+                .formatted(whyLimitsAreIgnored, prefix));
       }
     }
 
@@ -73,24 +74,25 @@ public final class ListenerRetryStore {
   }
 
   ListenerRetryStore(String listenerId, ListenerProperties properties) {
-    ListenerProperties.Settings ofId = properties.own(listenerId);
+    ListenerProperties.Settings ofId = properties.settingsForListener(listenerId);
     this.listenerId = listenerId;
-    this.listenerLevel = Level.of(listenerId, ofId == null ? null : ofId.retryStore());
-    this.sharedLevel = new Level(SHARED_PREFIX, properties.listener().retryStore());
+    this.perListenerProperties = Level.of(listenerId, ofId == null ? null : ofId.retryStore());
+    this.allListenersProperties =
+        new Level(ALL_LISTENERS_PROPERTY_PREFIX, properties.listener().retryStore());
   }
 
   /** Fails for values that are out of range or contradict each other, and for unused limits. */
   public static void requireValid(ListenerProperties properties) {
-    Level all = new Level(SHARED_PREFIX, properties.listener().retryStore());
+    Level all = new Level(ALL_LISTENERS_PROPERTY_PREFIX, properties.listener().retryStore());
     all.requireValid();
     List<ListenerRetryStore> named =
         properties.listeners().keySet().stream()
             .map(id -> new ListenerRetryStore(id, properties))
             .toList();
     for (ListenerRetryStore one : named) {
-      one.listenerLevel.requireValid();
+      one.perListenerProperties.requireValid();
       if (!one.isUsed()) {
-        one.listenerLevel.requireNoLimits("this listener has no retry store");
+        one.perListenerProperties.requireNoLimits("this listener has no retry store");
       }
     }
     if (all.mode().orElse(StoreMode.OFF) == StoreMode.OFF
@@ -99,17 +101,19 @@ public final class ListenerRetryStore {
     }
   }
 
-  private Level decidingLevel() {
-    return listenerLevel.mode().isPresent() ? listenerLevel : sharedLevel;
+  private Level propertiesThatDecideMode() {
+    return perListenerProperties.mode().isPresent()
+        ? perListenerProperties
+        : allListenersProperties;
   }
 
   private StoreMode effectiveMode() {
-    return decidingLevel().mode().orElse(StoreMode.OFF);
+    return propertiesThatDecideMode().mode().orElse(StoreMode.OFF);
   }
 
   private <T> Optional<T> resolveSetting(Function<StoreUse, @Nullable T> setting) {
-    T value = setting.apply(listenerLevel.use);
-    return Optional.ofNullable(value != null ? value : setting.apply(sharedLevel.use));
+    T value = setting.apply(perListenerProperties.use);
+    return Optional.ofNullable(value != null ? value : setting.apply(allListenersProperties.use));
   }
 
   /** Whether the listener needs a store. */
@@ -119,22 +123,25 @@ public final class ListenerRetryStore {
 
   /** The name of the property that gives the listener its store. */
   String enablingProperty() {
-    return decidingLevel().prefix + (decidingLevel().use.mode() == null ? ".after" : ".mode");
+    return propertiesThatDecideMode().prefix
+        + (propertiesThatDecideMode().use.mode() == null ? ".after" : ".mode");
   }
 
   /** Advice on how to turn the retry store off for this listener alone. */
   String describeHowToDisable() {
-    return listenerLevel.mode().isPresent()
+    return perListenerProperties.mode().isPresent()
         ? "remove " + enablingProperty()
-        : "set " + listenerLevel.prefix + ".mode=off";
+        : "set " + perListenerProperties.prefix + ".mode=off";
   }
 
   /** Fails if the store is on, and no key could ever enter it. */
-  void requireEffective(Duration longestBackoff, boolean parksKeys) {
+  void requireKeysCanEnterStore(Duration longestBackoff, boolean parksKeys) {
     if (effectiveMode() == StoreMode.ON
-        && requireStoreAfter().compareTo(longestBackoff) >= 0
+        && requireBackoffThreshold().compareTo(longestBackoff) >= 0
         && !parksKeys) {
-      throw (listenerLevel.use.after() != null ? listenerLevel : sharedLevel)
+      throw (perListenerProperties.use.after() != null
+              ? perListenerProperties
+              : allListenersProperties)
           .propertyError(
               "after",
               "has no effect on listener %s, since none of its back-offs is longer than %s. Shorten it, raise retry.max-backoff, set park-key=true, or %s"
@@ -142,20 +149,20 @@ public final class ListenerRetryStore {
     }
   }
 
-  private Duration requireStoreAfter() {
+  private Duration requireBackoffThreshold() {
     return resolveSetting(one -> one.after())
         .orElseThrow(
             () ->
-                decidingLevel()
+                propertiesThatDecideMode()
                     .propertyError(
                         "mode",
                         "is on, but listener %s has no time after which a back-off is stored: set %s.after, such as 5s"
-                            .formatted(listenerId, decidingLevel().prefix)));
+                            .formatted(listenerId, propertiesThatDecideMode().prefix)));
   }
 
   void applyTo(ConsumerBuilder builder, RetryStore store) {
     if (effectiveMode() == StoreMode.ON) {
-      builder.retryStore(store, requireStoreAfter());
+      builder.retryStore(store, requireBackoffThreshold());
     } else {
       builder.drainRetryStore(store);
     }

@@ -14,13 +14,14 @@ import org.springframework.core.env.Environment;
  * connection before that takes effect, so the listener would change the primary database.
  */
 final class ListenerRouting {
-  private static final String DS_ANNOTATION = "com.baomidou.dynamic.datasource.annotation.DS";
+  private static final String DYNAMIC_DATASOURCE_ANNOTATION =
+      "com.baomidou.dynamic.datasource.annotation.DS";
 
   private ListenerRouting() {}
 
   static void requirePrimaryDatabase(ListenerMethod method, Environment environment) {
     String primary = environment.getProperty("spring.datasource.dynamic.primary", "master");
-    String chosen = findChosenDatabase(method).orElse(primary);
+    String chosen = findAnnotatedDatabase(method).orElse(primary);
     if (!chosen.isEmpty() && !chosen.equals(primary)) {
       throw method.declarationError(
           "it has an inbox, whose transaction begins before @DS(\"%s\") takes effect, so its changes would go to the database %s. Remove @DS, and choose the database with BowlineDatabases.routeInboxes, or remove the inbox"
@@ -28,19 +29,20 @@ final class ListenerRouting {
     }
   }
 
-  static void requireNoOwnRouting(ListenerMethod method) {
-    if (findChosenDatabase(method).isPresent()) {
+  static void requireNoDataSourceAnnotation(ListenerMethod method) {
+    if (findAnnotatedDatabase(method).isPresent()) {
       throw method.declarationError(
           "it has an inbox, whose database BowlineDatabases.routeInboxes chooses, so its @DS would"
               + " be ignored. Remove @DS");
     }
   }
 
-  private static Optional<String> findChosenDatabase(ListenerMethod method) {
+  private static Optional<String> findAnnotatedDatabase(ListenerMethod method) {
     return Stream.<AnnotatedElement>of(method.declaredMethod(), method.beanClass())
         .map(
             element ->
-                MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY).get(DS_ANNOTATION))
+                MergedAnnotations.from(element, SearchStrategy.TYPE_HIERARCHY)
+                    .get(DYNAMIC_DATASOURCE_ANNOTATION))
         .filter(MergedAnnotation::isPresent)
         .map(annotation -> annotation.getString("value"))
         .findFirst();

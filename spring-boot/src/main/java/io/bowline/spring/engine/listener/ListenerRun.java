@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class ListenerRun {
   public final Listener listener;
   private final Supplier<LateStart<RunningListener>> starter;
-  private volatile @Nullable LateStart<RunningListener> currentStart;
+  private volatile @Nullable LateStart<RunningListener> runningOrPendingStart;
   private boolean startRequested;
   private @Nullable String pauseReason;
 
@@ -22,15 +22,15 @@ public final class ListenerRun {
   }
 
   public String id() {
-    return listener.settings().declared().id();
+    return listener.settings().annotationValues().id();
   }
 
   /**
    * The start of the listener, which may still wait for the broker; empty while the listener is
    * stopped.
    */
-  public Optional<LateStart<RunningListener>> currentStart() {
-    return Optional.ofNullable(currentStart);
+  public Optional<LateStart<RunningListener>> runningOrPendingStart() {
+    return Optional.ofNullable(runningOrPendingStart);
   }
 
   public List<ReliableConsumer> consumers() {
@@ -38,14 +38,14 @@ public final class ListenerRun {
   }
 
   private Optional<RunningListener> startedListener() {
-    return currentStart().flatMap(LateStart::started);
+    return runningOrPendingStart().flatMap(LateStart::startedResource);
   }
 
   /** Starts the listener; if it is paused, that is left to {@link #resume}. */
   public synchronized void start() {
-    startedListener().ifPresent(RunningListener::listNow);
-    if (currentStart == null && pauseReason == null) {
-      currentStart = starter.get();
+    startedListener().ifPresent(RunningListener::requestTopicRefresh);
+    if (runningOrPendingStart == null && pauseReason == null) {
+      runningOrPendingStart = starter.get();
     }
     startRequested = true;
   }
@@ -55,8 +55,8 @@ public final class ListenerRun {
     LateStart<RunningListener> stopped;
     synchronized (this) {
       startRequested = false;
-      stopped = currentStart;
-      currentStart = null;
+      stopped = runningOrPendingStart;
+      runningOrPendingStart = null;
     }
     if (stopped != null) {
       stopped.close(); // outside the lock, since a handler may pause its own listener
@@ -72,8 +72,8 @@ public final class ListenerRun {
         started.get().pause(reason);
         return;
       }
-      waiting = currentStart;
-      currentStart = null;
+      waiting = runningOrPendingStart;
+      runningOrPendingStart = null;
     }
     if (waiting != null) {
       waiting.close(); // a pending start would call the method once the broker is back

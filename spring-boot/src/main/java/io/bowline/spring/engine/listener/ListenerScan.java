@@ -36,7 +36,7 @@ public final class ListenerScan implements BeanPostProcessor {
       new ConcurrentHashMap<>();
 
   /** The beans with listeners that were created before the start. */
-  private final List<Created> earlyBeans = new CopyOnWriteArrayList<>();
+  private final List<Created> listenerBeansBeforeStart = new CopyOnWriteArrayList<>();
 
   private volatile @Nullable Consumer<List<ListenerMethod>> lateMethodsCallback;
 
@@ -51,7 +51,7 @@ public final class ListenerScan implements BeanPostProcessor {
     if (hasListeners(AopUtils.getTargetClass(bean)) && !ScopedProxyUtils.isScopedTarget(name)) {
       Consumer<List<ListenerMethod>> started = lateMethodsCallback;
       if (started == null) {
-        earlyBeans.add(new Created(name, bean));
+        listenerBeansBeforeStart.add(new Created(name, bean));
       } else {
         started.accept(methodsOf(bean));
       }
@@ -62,15 +62,15 @@ public final class ListenerScan implements BeanPostProcessor {
   /**
    * Creates the lazy beans with listeners, and returns the methods of all. Called once.
    *
-   * @param later gets the methods of each bean that is created from now on
+   * @param onLateMethods gets the methods of each bean that is created from now on
    * @throws IllegalStateException if a bean with listeners is no singleton and does not exist
    */
-  public List<ListenerMethod> findAllMethods(Consumer<List<ListenerMethod>> later) {
+  public List<ListenerMethod> findAllMethods(Consumer<List<ListenerMethod>> onLateMethods) {
     List<Object> found = new ArrayList<>();
     List<String> names = List.of(beans.getBeanNamesForType(Object.class, true, true));
     for (String name : names) {
       Class<?> type = ScopedProxyUtils.isScopedTarget(name) ? null : beans.getType(name, false);
-      if (type != null && mayHideListeners(name, type)) {
+      if (type != null && mayBeUndetectedLazyListener(name, type)) {
         beans.getBean(name); // this post-processor then sees its class
       }
       if (type == null || !hasListeners(ClassUtils.getUserClass(type))) {
@@ -78,19 +78,19 @@ public final class ListenerScan implements BeanPostProcessor {
       }
       if (beans.isSingleton(name)) {
         found.add(beans.getBean(name));
-      } else if (earlyBeans.stream().noneMatch(one -> one.name.equals(name))) {
+      } else if (listenerBeansBeforeStart.stream().noneMatch(one -> one.name.equals(name))) {
         throw new IllegalStateException(
             "Bean %s has @BowlineListener, which would never be called, since the bean is no singleton and nothing has created it. Make it a singleton"
                 .formatted(name));
       }
     }
-    for (Created one : earlyBeans) {
+    for (Created one : listenerBeansBeforeStart) {
       // Later post-processors may have put a proxy around what was seen here.
       boolean shared = names.contains(one.name) && beans.isSingleton(one.name);
       found.add(shared ? beans.getBean(one.name) : one.bean);
     }
-    lateMethodsCallback = later;
-    earlyBeans.clear();
+    lateMethodsCallback = onLateMethods;
+    listenerBeansBeforeStart.clear();
     Set<Object> distinct = Collections.newSetFromMap(new IdentityHashMap<>());
     return found.stream().filter(distinct::add).flatMap(bean -> methodsOf(bean).stream()).toList();
   }
@@ -99,7 +99,7 @@ public final class ListenerScan implements BeanPostProcessor {
    * Whether a {@code @Bean} method of the application declares less than the class of its bean, and
    * is lazy only because {@code spring.main.lazy-initialization} makes all beans so.
    */
-  private boolean mayHideListeners(String name, Class<?> type) {
+  private boolean mayBeUndetectedLazyListener(String name, Class<?> type) {
     if (beans.containsSingleton(name)
         || !beans.containsBeanDefinition(name)
         || !(beans.getBeanDefinition(name) instanceof AnnotatedBeanDefinition definition)) {

@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ListenerSettings {
   /** The highest {@code messages-per-transaction}. */
-  private static final int MAX_PER_TRANSACTION = 1_000;
+  private static final int MAX_MESSAGES_PER_TRANSACTION = 1_000;
 
-  private final Declared declared;
-  private final ListenerProperties.@Nullable Settings ownSettings;
-  private final ListenerProperties.Settings sharedSettings;
+  private final Declared annotationValues;
+  private final ListenerProperties.@Nullable Settings perListenerProperties;
+  private final ListenerProperties.Settings allListenersProperties;
   private final ListenerRetryStore retryStore;
 
   /** The Spring project that the service was ported from; null unless it is ported. */
@@ -44,10 +44,10 @@ public final class ListenerSettings {
    */
   record Declared(
       String id,
-      String broker,
+      String brokerBeanName,
       ListenerTopics topics,
       String group,
-      String filter,
+      String filterBeanName,
       Set<String> tags,
       String deadLetters,
       int concurrency,
@@ -59,7 +59,9 @@ public final class ListenerSettings {
       ListenerTopics topics = ListenerTopics.of(method, texts, eventTopic);
       String usual =
           topics.queues().isEmpty() ? "${spring.kafka.consumer.group-id:}" : topics.queues().get(0);
-      String group = texts.resolve(method, listener.group().isEmpty() ? usual : listener.group());
+      String group =
+          texts.resolveAnnotationValue(
+              method, listener.group().isEmpty() ? usual : listener.group());
       if (group.isBlank()) {
         throw method.declarationError(
             "its group is empty: set group, or spring.kafka.consumer.group-id");
@@ -67,17 +69,17 @@ public final class ListenerSettings {
       if (listener.concurrency() < 0 || listener.batch() < 1) {
         throw method.declarationError("its concurrency is negative, or its batch is less than 1");
       }
-      String id = texts.resolve(method, listener.id());
+      String id = texts.resolveAnnotationValue(method, listener.id());
       return new Declared(
           id.isEmpty() ? group : id,
-          texts.resolve(method, listener.broker()),
+          texts.resolveAnnotationValue(method, listener.broker()),
           topics,
           group,
-          texts.resolve(method, listener.filter()),
+          texts.resolveAnnotationValue(method, listener.filter()),
           Arrays.stream(listener.tags())
-              .map(tag -> texts.resolve(method, tag))
+              .map(tag -> texts.resolveAnnotationValue(method, tag))
               .collect(Collectors.toSet()),
-          texts.resolve(method, listener.deadLetters()),
+          texts.resolveAnnotationValue(method, listener.deadLetters()),
           listener.concurrency(),
           listener.inbox(),
           listener.orderPerLane());
@@ -85,20 +87,20 @@ public final class ListenerSettings {
 
     /** A key that is equal for methods that share the messages of a topic. */
     List<Object> subscriptionKey() {
-      return List.of(broker, topics, group);
+      return List.of(brokerBeanName, topics, group);
     }
   }
 
-  ListenerSettings(Declared declared, ListenerProperties properties) {
-    this.declared = declared;
-    this.ownSettings = properties.own(declared.id);
-    this.sharedSettings = properties.listener();
+  ListenerSettings(Declared annotationValues, ListenerProperties properties) {
+    this.annotationValues = annotationValues;
+    this.perListenerProperties = properties.settingsForListener(annotationValues.id);
+    this.allListenersProperties = properties.listener();
     this.portedFrom = properties.ported() ? properties.portedFrom() : null;
-    this.retryStore = new ListenerRetryStore(declared.id, properties);
+    this.retryStore = new ListenerRetryStore(annotationValues.id, properties);
   }
 
-  Declared declared() {
-    return declared;
+  Declared annotationValues() {
+    return annotationValues;
   }
 
   private <T> Optional<T> resolveSetting(
@@ -107,10 +109,10 @@ public final class ListenerSettings {
   }
 
   private <T> Optional<T> resolveSetting(
-      Function<ListenerProperties.Settings, @Nullable T> setting, @Nullable T annotated) {
-    T value = ownSettings == null ? null : setting.apply(ownSettings);
+      Function<ListenerProperties.Settings, @Nullable T> setting, @Nullable T annotationValue) {
+    T value = perListenerProperties == null ? null : setting.apply(perListenerProperties);
     if (value == null) {
-      value = annotated != null ? annotated : setting.apply(sharedSettings);
+      value = annotationValue != null ? annotationValue : setting.apply(allListenersProperties);
     }
     return Optional.ofNullable(value);
   }
@@ -122,10 +124,10 @@ public final class ListenerSettings {
   /**
    * How long running calls have when the listener is stopped: at least as long as in a rebalance.
    */
-  Duration closeTimeout(Duration usual) {
+  Duration closeTimeout(Duration defaultTimeout) {
     return resolveSetting(one -> one.leaveWithin())
-        .filter(set -> set.compareTo(usual) > 0)
-        .orElse(usual);
+        .filter(set -> set.compareTo(defaultTimeout) > 0)
+        .orElse(defaultTimeout);
   }
 
   /** Whether a new group is to start elsewhere than at the oldest message. */
@@ -140,11 +142,12 @@ public final class ListenerSettings {
    * listener's queue.
    */
   boolean mayReadForeignQueue() {
-    return !declared.topics.queues().isEmpty() || portedFrom == SpringProject.RABBITMQ;
+    return !annotationValues.topics.queues().isEmpty() || portedFrom == SpringProject.RABBITMQ;
   }
 
   boolean hasInbox() {
-    return resolveSetting(one -> one.inbox(), declared.inbox ? Boolean.TRUE : null).orElse(false);
+    return resolveSetting(one -> one.inbox(), annotationValues.inbox ? Boolean.TRUE : null)
+        .orElse(false);
   }
 
   /**
@@ -154,10 +157,10 @@ public final class ListenerSettings {
    */
   int messagesPerTransaction() {
     int most = resolveSetting(one -> one.messagesPerTransaction()).orElse(1);
-    if (most < 1 || most > MAX_PER_TRANSACTION) {
+    if (most < 1 || most > MAX_MESSAGES_PER_TRANSACTION) {
       throw new IllegalStateException(
           "messages-per-transaction of listener %s is %d: set it to a number from 1 to %d"
-              .formatted(declared.id, most, MAX_PER_TRANSACTION));
+              .formatted(annotationValues.id, most, MAX_MESSAGES_PER_TRANSACTION));
     }
     return most;
   }
@@ -167,16 +170,20 @@ public final class ListenerSettings {
   }
 
   /** Whether a lane runs one call at a time. Several threads of Spring AMQP share one queue. */
-  boolean ordersLanes() {
-    return resolveSetting(one -> one.orderPerLane(), declared.orderPerLane ? Boolean.TRUE : null)
+  boolean keepsOrderPerLane() {
+    return resolveSetting(
+            one -> one.orderPerLane(), annotationValues.orderPerLane ? Boolean.TRUE : null)
         .orElse(
             portedFrom == SpringProject.KAFKA
-                || (portedFrom != null && ownConcurrency().orElse(1) == 1));
+                || (portedFrom != null && configuredConcurrency().orElse(1) == 1));
   }
 
-  /** Whether a batch is a run of its lane, whatever the keys, as before the port. */
-  boolean batchesLanes() {
-    return portedFrom != null && ordersLanes();
+  /**
+   * Whether a batch has consecutive messages of one lane, whatever their keys, as it had with
+   * Spring Kafka or Spring AMQP.
+   */
+  boolean batchesByLaneAcrossKeys() {
+    return portedFrom != null && keepsOrderPerLane();
   }
 
   /**
@@ -184,13 +191,14 @@ public final class ListenerSettings {
    * was ported.
    */
   Optional<Integer> concurrency() {
-    return ownConcurrency()
-        .or(() -> portedFrom != null && ordersLanes() ? Optional.of(1) : Optional.empty());
+    return configuredConcurrency()
+        .or(() -> portedFrom != null && keepsOrderPerLane() ? Optional.of(1) : Optional.empty());
   }
 
-  private Optional<Integer> ownConcurrency() {
+  private Optional<Integer> configuredConcurrency() {
     return resolveSetting(
-        one -> one.concurrency(), declared.concurrency == 0 ? null : declared.concurrency);
+        one -> one.concurrency(),
+        annotationValues.concurrency == 0 ? null : annotationValues.concurrency);
   }
 
   /**
@@ -201,18 +209,20 @@ public final class ListenerSettings {
   TagFilter tags() {
     try {
       return resolveSetting(
-              one -> one.tags(), declared.tags.isEmpty() ? null : List.copyOf(declared.tags))
+              one -> one.tags(),
+              annotationValues.tags.isEmpty() ? null : List.copyOf(annotationValues.tags))
           .map(TagFilter::of)
           .orElse(TagFilter.ALL);
     } catch (IllegalArgumentException wrong) {
       throw new IllegalStateException(
-          "The tags of listener %s are wrong: %s".formatted(declared.id, wrong.getMessage()),
+          "The tags of listener %s are wrong: %s"
+              .formatted(annotationValues.id, wrong.getMessage()),
           wrong);
     }
   }
 
   /** Whether {@code unknown-types} is set, to either value. */
-  boolean decidesUnknownTypes() {
+  boolean hasUnknownTypesSetting() {
     return resolveSetting(one -> one.unknownTypes()).isPresent();
   }
 
@@ -249,18 +259,20 @@ public final class ListenerSettings {
   /**
    * Applies the listener's settings to a builder, except those of the retry store.
    *
-   * @param newTopic whether the topic appeared while the listener ran, so that all of it is read
+   * @param topicAppearedAfterStart whether the topic appeared while the listener ran, so that all
+   *     of it is read
    * @throws IllegalStateException if a value is out of range
    */
-  void applyTo(ConsumerBuilder builder, boolean newTopic) {
+  void applyTo(ConsumerBuilder builder, boolean topicAppearedAfterStart) {
     try {
       applyFailureHandling(builder);
-      if (!newTopic) {
-        resolveSetting(one -> one.from()).ifPresent(from -> applyStart(builder, from.strip()));
+      if (!topicAppearedAfterStart) {
+        resolveSetting(one -> one.from())
+            .ifPresent(from -> applyStartPosition(builder, from.strip()));
       }
       builder.tags(tags().patterns().toArray(String[]::new));
       concurrency().ifPresent(builder::concurrency);
-      if (ordersLanes()) {
+      if (keepsOrderPerLane()) {
         applyLaneOrder(builder);
       }
       resolveSetting(one -> one.idHeader()).ifPresent(builder::idHeader);
@@ -277,7 +289,7 @@ public final class ListenerSettings {
     } catch (IllegalArgumentException wrong) {
       throw new IllegalStateException(
           "A value in bowline.listener or bowline.listeners.%s is wrong: %s"
-              .formatted(declared.id, wrong.getMessage()),
+              .formatted(annotationValues.id, wrong.getMessage()),
           wrong);
     }
   }
@@ -294,7 +306,7 @@ public final class ListenerSettings {
     }
   }
 
-  private static void applyStart(ConsumerBuilder builder, String from) {
+  private static void applyStartPosition(ConsumerBuilder builder, String from) {
     try {
       if (from.equalsIgnoreCase("newest")) {
         builder.fromNewest();
@@ -311,7 +323,8 @@ public final class ListenerSettings {
 
   Optional<String> deadLetters() {
     return resolveSetting(
-            one -> one.deadLetters(), declared.deadLetters.isEmpty() ? null : declared.deadLetters)
+            one -> one.deadLetters(),
+            annotationValues.deadLetters.isEmpty() ? null : annotationValues.deadLetters)
         .filter(topic -> !topic.isEmpty());
   }
 
@@ -331,10 +344,10 @@ public final class ListenerSettings {
           resolveSetting(one -> one.retry().attempts()).isPresent(),
           resolveExceptionClasses(one -> one.fatal()));
     }
-    applyBreaker(builder);
+    applyCircuitBreaker(builder);
   }
 
-  private void applyBreaker(ConsumerBuilder builder) {
+  private void applyCircuitBreaker(ConsumerBuilder builder) {
     Optional<Integer> failures = resolveSetting(one -> one.circuitBreaker().failures());
     Optional<Duration> first = resolveSetting(one -> one.circuitBreaker().backoff());
     Optional<Duration> longest = resolveSetting(one -> one.circuitBreaker().maxBackoff());

@@ -8,14 +8,14 @@ public interface ListenerStores {
   /**
    * Fails if it cannot provide the stores of a listener.
    *
-   * @param what names them, as the subject of a sentence
-   * @param attempts whether the listener has an attempt store
+   * @param storesDescription names them, as the subject of a sentence
+   * @param needsAttemptStore whether the listener has an attempt store
    */
-  void requireAvailable(String what, boolean attempts);
+  void requireAvailable(String storesDescription, boolean needsAttemptStore);
 
   /**
    * Gives the builder the gap store and the attempt store, as far as the listener has asked for
    * them.
    */
-  void applyTo(ConsumerBuilder builder, boolean gaps, boolean attempts);
+  void applyTo(ConsumerBuilder builder, boolean needsGapStore, boolean needsAttemptStore);
 }

@@ -18,8 +18,8 @@ public record ListenerTexts(ConfigurableBeanFactory beans) {
    *
    * @throws IllegalStateException if a placeholder has no value, or an expression gives no text
    */
-  String resolve(ListenerMethod method, String text) {
-    Object value = evaluateText(method, text);
+  String resolveAnnotationValue(ListenerMethod method, String text) {
+    Object value = evaluatePlaceholdersAndSpel(method, text);
     if (value instanceof Iterable<?> || value.getClass().isArray()) {
       throw method.declarationError(
           text + " gives several values, which only topics and queues take");
@@ -28,10 +28,10 @@ public record ListenerTexts(ConfigurableBeanFactory beans) {
   }
 
   /** The distinct values of texts that may each give several. */
-  List<String> resolveAll(ListenerMethod method, String[] texts) {
+  List<String> resolveAnnotationValues(ListenerMethod method, String[] texts) {
     List<Object> all = new ArrayList<>();
     for (String text : texts) {
-      Object value = evaluateText(method, text);
+      Object value = evaluatePlaceholdersAndSpel(method, text);
       if (value instanceof Iterable<?> several) {
         several.forEach(all::add);
       } else {
@@ -46,7 +46,7 @@ public record ListenerTexts(ConfigurableBeanFactory beans) {
     return all.stream().map(one -> one.toString().strip()).distinct().toList();
   }
 
-  private Object evaluateText(ListenerMethod method, String text) {
+  private Object evaluatePlaceholdersAndSpel(ListenerMethod method, String text) {
     String filled = Objects.requireNonNullElse(beans.resolveEmbeddedValue(text), "");
     if (filled.contains("${")) {
       throw method.declarationError(

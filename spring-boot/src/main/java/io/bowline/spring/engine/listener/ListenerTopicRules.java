@@ -20,38 +20,39 @@ record ListenerTopicRules(
   private static final Logger log = LoggerFactory.getLogger(Listener.class);
 
   /** The usual names of dead-letter topics, for those that another service writes. */
-  private static final String DEAD_LETTER_NAME = "(?i).*[._-](dead|dlt|dlq)";
+  private static final String DEAD_LETTER_TOPIC_REGEX = "(?i).*[._-](dead|dlt|dlq)";
 
   void registerAndValidate(List<Listener> listeners) {
-    listeners.forEach(one -> addTopics(one.settings()));
+    listeners.forEach(one -> registerTopicsForCreation(one.settings()));
     for (Listener listener : listeners) {
       listener
           .eventTopics()
           .forEach(
               (method, topic) ->
-                  requireEventTopic(method, listener.settings().declared().topics(), topic));
+                  requireReadsEventTopic(
+                      method, listener.settings().annotationValues().topics(), topic));
       if (listener.settings().deadLetters().isEmpty()) {
-        checkWithoutDeadLetters(listener);
+        checkListenerLackingDeadLetters(listener);
       }
     }
   }
 
-  private void addTopics(ListenerSettings listener) {
-    ListenerSettings.Declared declared = listener.declared();
+  private void registerTopicsForCreation(ListenerSettings listener) {
+    ListenerSettings.Declared declared = listener.annotationValues();
     ListenerTopics topics = declared.topics();
     // Creating a group gives it a position, so a consumer that chooses one creates its group
     // itself.
     List<String> groups = listener.hasStartPosition() ? List.of() : List.of(declared.group());
     boolean mayChooseStart = hasCustomizer && listener.isAutoStartup();
-    serviceTopics.noteListener(topics.names(), listener.deadLetters());
-    if (topics.isPattern() || (!topics.queues().isEmpty() && !serviceTopics.isInMemory())) {
+    serviceTopics.recordListenerTopics(topics.names(), listener.deadLetters());
+    if (topics.isPattern() || (!topics.queues().isEmpty() && !serviceTopics.isBrokerInMemory())) {
       listener
           .deadLetters()
           .ifPresent(
               dead ->
-                  serviceTopics.add(
+                  serviceTopics.registerForCreation(
                       new TopicUse(
-                          declared.broker(),
+                          declared.brokerBeanName(),
                           new TopicSpec(dead, 1, List.of(TopicSpec.replayGroup(declared.group()))),
                           false)));
       return;
@@ -59,40 +60,47 @@ record ListenerTopicRules(
     for (String topic : topics.names()) {
       Optional<String> dead =
           listener.deadLetters().filter(one -> !one.equals(topic) && !one.isBlank());
-      serviceTopics.add(
+      serviceTopics.registerForCreation(
           new TopicUse(
-              declared.broker(),
+              declared.brokerBeanName(),
               new TopicSpec(topic, TopicSpec.DEFAULT_LANES, groups, dead),
               mayChooseStart));
     }
   }
 
-  private void requireEventTopic(ListenerMethod method, ListenerTopics read, String eventTopic) {
+  private void requireReadsEventTopic(
+      ListenerMethod method, ListenerTopics listenerTopics, String eventTopic) {
     boolean onlyQueues =
-        !read.queues().isEmpty()
-            && read.names().equals(read.queues()); // the queues' exchanges are not known
+        !listenerTopics.queues().isEmpty()
+            && listenerTopics
+                .names()
+                .equals(listenerTopics.queues()); // the queues' exchanges are not known
     boolean readsDeadLetters =
-        read.names().stream()
-            .anyMatch(one -> serviceTopics.holdsDeadLetters(one) || one.matches(DEAD_LETTER_NAME));
-    if (!onlyQueues && !readsDeadLetters && !read.includes(eventTopic)) {
+        listenerTopics.names().stream()
+            .anyMatch(
+                one ->
+                    serviceTopics.isDeadLetterTopic(one) || one.matches(DEAD_LETTER_TOPIC_REGEX));
+    if (!onlyQueues && !readsDeadLetters && !listenerTopics.includes(eventTopic)) {
       throw method.declarationError(
           "it reads %s, but the @BowlineEvent of its value has the topic %s: remove the topic from the listener, or take a Received. For a topic that differs by environment, put a placeholder into the event's topic"
-              .formatted(read.isPattern() ? read.pattern() : read.names(), eventTopic));
+              .formatted(
+                  listenerTopics.isPattern() ? listenerTopics.pattern() : listenerTopics.names(),
+                  eventTopic));
     }
   }
 
-  private void checkWithoutDeadLetters(Listener listener) {
+  private void checkListenerLackingDeadLetters(Listener listener) {
     ListenerSettings settings = listener.settings();
     List<String> unhandled = listener.unhandledTypes();
     if (!unhandled.isEmpty()) {
       String why =
           "its topic also has the types %s, which no method of group %s takes, and such a message would block its key: add a method, set deadLetters, or set bowline.listeners[%s].unknown-types=skip"
-              .formatted(unhandled, listener.group(), settings.declared().id());
+              .formatted(unhandled, listener.group(), settings.annotationValues().id());
       boolean selects =
           listener.filter().isPresent()
               || !settings.tags().passesAll()
               || settings.mayReadForeignQueue()
-              || serviceTopics.hasNamedQueues();
+              || serviceTopics.usesExistingRabbitQueues();
       if (!hasCustomizer && !hasInterceptor && !selects) {
         throw listener.methods().get(0).declarationError(why);
       }
@@ -103,8 +111,8 @@ record ListenerTopicRules(
     } else if (!hasCustomizer) {
       listener.eventTopics().values().stream()
           .distinct()
-          .filter(settings.declared().topics()::includes)
-          .flatMap(topic -> serviceTopics.listedDeadLetters(topic).stream())
+          .filter(settings.annotationValues().topics()::includes)
+          .flatMap(topic -> serviceTopics.configuredDeadLetterTopic(topic).stream())
           .forEach(
               dead ->
                   log.warn(

@@ -22,10 +22,10 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
   static ListenerTopics of(
       ListenerMethod method, ListenerTexts texts, Optional<String> eventTopic) {
     BowlineListener listener = method.annotation();
-    String topic = texts.resolve(method, listener.topic());
-    List<String> topics = texts.resolveAll(method, listener.topics());
-    List<String> queues = texts.resolveAll(method, listener.queues());
-    String pattern = texts.resolve(method, listener.topicPattern());
+    String topic = texts.resolveAnnotationValue(method, listener.topic());
+    List<String> topics = texts.resolveAnnotationValues(method, listener.topics());
+    List<String> queues = texts.resolveAnnotationValues(method, listener.queues());
+    String pattern = texts.resolveAnnotationValue(method, listener.topicPattern());
     boolean single = !topic.isBlank();
     long ways =
         Stream.of(single, !topics.isEmpty(), !pattern.isEmpty(), queues.size() > (single ? 1 : 0))

@@ -48,11 +48,13 @@ public final class ListenerTransactions {
   /** Compares what a listener asks for with what the manager of the inbox can do. */
   public interface TransactionCheck {
     /**
-     * The end of an error about {@code @Transactional}; null if it fits.
+     * Explains why the inbox cannot honour a listener's {@code @Transactional}, as the end of an
+     * error message; null if it can.
      *
-     * @param named null for the primary manager
+     * @param namedManager null for the primary manager
      */
-    @Nullable String findConflict(@Nullable TransactionManager named, Asked asked);
+    @Nullable String describeAttributeConflict(
+        @Nullable TransactionManager namedManager, Asked isolationAndTimeout);
   }
 
   public ListenerTransactions(BeanFactory beans) {
@@ -97,7 +99,7 @@ public final class ListenerTransactions {
     String conflict = findUnsupportedAttribute(declared);
     conflict =
         conflict == null
-            ? check.findConflict(resolveTransactionManager(method, declared), asked)
+            ? check.describeAttributeConflict(resolveTransactionManager(method, declared), asked)
             : conflict;
     if (conflict != null) {
       throw method.declarationError("it has an inbox, and its @Transactional " + conflict);

@@ -50,7 +50,7 @@ public record ListenerValues(
    *
    * @throws IllegalStateException if the application has nothing to decode or to validate it
    */
-  Function<Received, Object> createReader(
+  Function<Received, Object> createValidatingDecoder(
       ListenerMethod method, MethodParameter parameter, Type type) {
     Function<Received, Object> decoder = createDecoder(method, type);
     List<Annotation> annotations = new ArrayList<>(List.of(parameter.getParameterAnnotations()));
@@ -99,7 +99,7 @@ public record ListenerValues(
     events.register(declared);
     // Fails on an unset placeholder.
     DeclaredEvent.allInHierarchy(declared).forEach(events::resolveTopic);
-    DeclaredEvent.requireDistinctType(type);
+    DeclaredEvent.rejectAmbiguousGenericType(type);
     Codec<?> codec = values.of(type);
     Map<String, Codec<?>> subclasses = new HashMap<>();
     classesByTypeName(declared)
@@ -117,7 +117,7 @@ public record ListenerValues(
       return decoder;
     }
     return message -> {
-      events.requireClass(message, declared);
+      events.requireTypeNameMatchesClass(message, declared);
       Object event = decoder.apply(message);
       // Any codec may leave out the key, or return null or an empty event for a tombstone.
       if (event != null && message.type().isEmpty()) {
@@ -161,10 +161,10 @@ public record ListenerValues(
   }
 
   private static Object requireValid(
-      Received message, Object value, Validator validator, Object[] groups) {
+      Received message, Object value, Validator validator, Object[] validationGroups) {
     Errors errors = new BeanPropertyBindingResult(value, "value");
     if (validator instanceof SmartValidator smart) {
-      smart.validate(value, errors, groups);
+      smart.validate(value, errors, validationGroups);
     } else {
       validator.validate(value, errors);
     }

@@ -53,22 +53,22 @@ final class LoneMethodTypes {
    * Empty if the class of the method's value stands for no particular type, as a String or a tree
    * of JSON does.
    *
-   * @param skipped called for each message that is acknowledged without a call
+   * @param onSkipped called for each message that is acknowledged without a call
    */
   static Optional<LoneMethodTypes> of(
       ListenerMethod method,
       ListenerSettings settings,
-      Class<?> value,
-      Consumer<Received> skipped) {
+      Class<?> valueClass,
+      Consumer<Received> onSkipped) {
     boolean general =
-        value.isArray()
-            || value.isPrimitive()
-            || value.getName().startsWith("java.")
-            || Iterable.class.isAssignableFrom(value)
-            || (Modifier.isAbstract(value.getModifiers()) && !value.isSealed());
-    return general && DeclaredEvent.of(value).isEmpty()
+        valueClass.isArray()
+            || valueClass.isPrimitive()
+            || valueClass.getName().startsWith("java.")
+            || Iterable.class.isAssignableFrom(valueClass)
+            || (Modifier.isAbstract(valueClass.getModifiers()) && !valueClass.isSealed());
+    return general && DeclaredEvent.of(valueClass).isEmpty()
         ? Optional.empty()
-        : Optional.of(new LoneMethodTypes(method, settings, value, skipped));
+        : Optional.of(new LoneMethodTypes(method, settings, valueClass, onSkipped));
   }
 
   /**
@@ -78,12 +78,12 @@ final class LoneMethodTypes {
    */
   List<Received> selectAcceptedMessages(List<Received> messages) {
     if (messages.size() == 1) {
-      return admitByType(messages.get(0)) ? messages : List.of();
+      return acceptSkipOrRejectByType(messages.get(0)) ? messages : List.of();
     }
-    return messages.stream().filter(this::admitByType).toList();
+    return messages.stream().filter(this::acceptSkipOrRejectByType).toList();
   }
 
-  private boolean admitByType(Received message) {
+  private boolean acceptSkipOrRejectByType(Received message) {
     String type = message.type().orElse(null);
     if (type == null || isAcceptedType(type)) {
       return true;
@@ -93,7 +93,7 @@ final class LoneMethodTypes {
       return false;
     }
     String shown = UserText.truncateAndEscape(type, MAX_SHOWN_TYPE_LENGTH);
-    if (isDeclaredEvent || settings.decidesUnknownTypes()) {
+    if (isDeclaredEvent || settings.hasUnknownTypesSetting()) {
       throw new Unprocessable(
           "Message %s of %s has the type '%s', but %s takes %s, whose types are %s. Add a method for it, add the name to %s, or set unknown-types=skip"
               .formatted(

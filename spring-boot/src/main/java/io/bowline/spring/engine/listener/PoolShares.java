@@ -22,19 +22,20 @@ public final class PoolShares {
   private static final Logger log = LoggerFactory.getLogger(PoolShares.class);
 
   /** Assumed for a pool whose size Boot cannot read: HikariCP's default, 10 connections. */
-  private static final int DEFAULT_POOL_SIZE = 10;
+  private static final int ASSUMED_CONNECTION_POOL_SIZE = 10;
 
   /** Spring Boot 4 has this class in a module that a service need not have. */
   private static final String METADATA_PROVIDER_CLASS =
       "org.springframework.boot.jdbc.metadata.DataSourcePoolMetadataProvider";
 
-  private final OptionalInt poolSize;
+  private final OptionalInt connectionPoolSize;
   private final List<ListenerSettings> inboxListeners = new ArrayList<>();
 
   public PoolShares(DataSource database, BeanFactory beans) {
     boolean readable =
         ClassUtils.isPresent(METADATA_PROVIDER_CLASS, PoolShares.class.getClassLoader());
-    this.poolSize = readable ? Metadata.findPoolSize(database, beans) : OptionalInt.empty();
+    this.connectionPoolSize =
+        readable ? Metadata.findPoolSize(database, beans) : OptionalInt.empty();
   }
 
   /**
@@ -54,18 +55,18 @@ public final class PoolShares {
   }
 
   /** Adds listeners; logs a warning if all together can take every connection. */
-  synchronized void add(List<ListenerSettings> listeners) {
+  synchronized void registerInboxListeners(List<ListenerSettings> listeners) {
     inboxListeners.addAll(listeners);
     long taken = inboxListeners.stream().mapToLong(this::concurrency).sum();
-    if (poolSize.isPresent() && taken >= poolSize.getAsInt()) {
+    if (connectionPoolSize.isPresent() && taken >= connectionPoolSize.getAsInt()) {
       log.warn(
           "Listeners with an inbox can hold {} connections at once, and the pool has {}, so a"
               + " backlog blocks all other use of the database. Enlarge the pool, or lower their"
               + " concurrency: {}",
           taken,
-          poolSize.getAsInt(),
+          connectionPoolSize.getAsInt(),
           inboxListeners.stream()
-              .map(one -> one.declared().id() + "=" + concurrency(one))
+              .map(one -> one.annotationValues().id() + "=" + concurrency(one))
               .toList());
     }
   }
@@ -81,7 +82,7 @@ public final class PoolShares {
   private int connectionsPerListener() {
     long set = inboxListeners.stream().mapToLong(one -> one.concurrency().orElse(0)).sum();
     long others = inboxListeners.stream().filter(one -> one.concurrency().isEmpty()).count();
-    long share = (poolSize.orElse(DEFAULT_POOL_SIZE) / 2 - set) / others;
+    long share = (connectionPoolSize.orElse(ASSUMED_CONNECTION_POOL_SIZE) / 2 - set) / others;
     return (int) Math.max(1, Math.min(ConsumerBuilder.DEFAULT_CONCURRENCY, share));
   }
 }

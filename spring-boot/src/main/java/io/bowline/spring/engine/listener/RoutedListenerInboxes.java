@@ -13,16 +13,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Opens the inboxes of listeners in a service with several databases.
  *
- * @param single has the settings and checks that apply to each database
+ * @param singleDatabaseInboxes has the settings and checks that apply to each database
  * @param routing null if the application has not said which database a message belongs to
  */
 public record RoutedListenerInboxes(
-    JdbcListenerInboxes single, ServedDatabases databases, @Nullable InboxRouting routing)
+    JdbcListenerInboxes singleDatabaseInboxes,
+    ServedDatabases databases,
+    @Nullable InboxRouting routing)
     implements ListenerInboxes {
   @Override
   public void validateAndRegister(List<Listener> listeners) {
     for (Listener listener : listeners) {
-      listener.methods().forEach(ListenerRouting::requireNoOwnRouting);
+      listener.methods().forEach(ListenerRouting::requireNoDataSourceAnnotation);
       ListenerMethod method = listener.methods().get(0);
       if (routing == null) {
         throw method.declarationError(
@@ -34,14 +36,14 @@ public record RoutedListenerInboxes(
             "the messages of one transaction could belong to different databases. Take one message"
                 + " at a time, without messages-per-transaction");
       }
-      if (!(single.defaultTransactions() instanceof PlatformTransactions)) {
+      if (!(singleDatabaseInboxes.defaultTransactions() instanceof PlatformTransactions)) {
         throw method.declarationError(
             "the inboxes of several databases need Spring's transactions. Remove the bean of type"
                 + " ManagedTransactions");
       }
     }
-    single.admitTransactions(listeners);
-    databases.requireTables(single.requiredTables());
+    singleDatabaseInboxes.validateAndReserveConnections(listeners);
+    databases.addRequiredTables(singleDatabaseInboxes.requiredTables());
   }
 
   /** No table holds up the start of a listener, since each database is checked by itself. */
@@ -58,21 +60,21 @@ public record RoutedListenerInboxes(
 
   @Override
   public Optional<Integer> concurrency(ListenerSettings settings) {
-    return single.concurrency(settings);
+    return singleDatabaseInboxes.concurrency(settings);
   }
 
   @Override
   public Inbox open(Listener listener) {
     // For one topic the consumer keeps the limit, which a customizer may have changed.
     int maxCalls =
-        listener.settings().declared().topics().mayHaveSeveralTopics()
+        listener.settings().annotationValues().topics().mayHaveSeveralTopics()
             ? concurrency(listener.settings()).orElseThrow()
             : Integer.MAX_VALUE;
     RoutedInbox.Settings settings =
         new RoutedInbox.Settings(
-            (pool, check) -> single.configureInbox(listener, pool, check).open(),
+            (pool, check) -> singleDatabaseInboxes.configureInbox(listener, pool, check).open(),
             (message, connection) -> listener.handle(List.of(message), connection),
-            single.properties().remembers(),
+            singleDatabaseInboxes.properties().remembers(),
             maxCalls);
     RoutedInbox inbox =
         new RoutedInbox(databases, Objects.requireNonNull(routing), settings, System::nanoTime);

@@ -29,18 +29,18 @@ public final class RunningListener implements AutoCloseable {
   private final ListenerInboxes.@Nullable Inbox inbox;
   private final Duration closeTimeout;
   private final Map<String, ReliableConsumer> consumersByTopic = new ConcurrentSkipListMap<>();
-  private final Semaphore wakeUp = new Semaphore(0);
-  private final OncePerMinute warnings = new OncePerMinute();
-  private volatile List<String> failures = List.of();
+  private final Semaphore topicRefreshSignal = new Semaphore(0);
+  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private volatile List<String> topicSyncFailures = List.of();
   private volatile boolean closed;
   private boolean paused;
 
   /** The topics of a listener on its broker. */
   interface Topics {
-    List<String> list();
+    List<String> listTopics();
 
     /** Starts a consumer; a topic is new if it appeared after the listener's start. */
-    ReliableConsumer startConsumer(String topic, boolean isNew);
+    ReliableConsumer startConsumer(String topic, boolean appearedAfterStart);
   }
 
   private RunningListener(
@@ -62,33 +62,34 @@ public final class RunningListener implements AutoCloseable {
       Duration closeTimeout) {
     RunningListener running = new RunningListener(listener, topics, inbox, closeTimeout);
     try {
-      topics.list().forEach(topic -> running.startConsumerIfAbsent(topic, false));
+      topics.listTopics().forEach(topic -> running.startConsumerIfAbsent(topic, false));
     } catch (RuntimeException | Error failure) {
       running.close();
       throw failure;
     }
-    ListenerTopics named = listener.settings().declared().topics();
+    ListenerTopics named = listener.settings().annotationValues().topics();
     if (named.isPattern()) {
       if (running.consumersByTopic.isEmpty()) {
         log.info("Listener {} waits for topics that match {}", listener, named.pattern());
       }
-      new Thread(TracingAgent.suppressed(running::followPattern), "bowline-topics").start();
+      new Thread(TracingAgent.suppressed(running::syncMatchingTopicsUntilClosed), "bowline-topics")
+          .start();
     }
     return running;
   }
 
   /** Holds the lock, so that no consumer escapes a pause or the closing. */
-  private synchronized void startConsumerIfAbsent(String topic, boolean isNew) {
+  private synchronized void startConsumerIfAbsent(String topic, boolean appearedAfterStart) {
     if (!closed && !paused && !consumersByTopic.containsKey(topic)) {
-      consumersByTopic.put(topic, topics.startConsumer(topic, isNew));
+      consumersByTopic.put(topic, topics.startConsumer(topic, appearedAfterStart));
     }
   }
 
-  private void followPattern() {
+  private void syncMatchingTopicsUntilClosed() {
     try {
       while (true) {
-        if (wakeUp.tryAcquire(TOPIC_LISTING_INTERVAL.toSeconds(), TimeUnit.SECONDS)) {
-          wakeUp.drainPermits();
+        if (topicRefreshSignal.tryAcquire(TOPIC_LISTING_INTERVAL.toSeconds(), TimeUnit.SECONDS)) {
+          topicRefreshSignal.drainPermits();
         }
         if (closed) {
           return;
@@ -96,7 +97,7 @@ public final class RunningListener implements AutoCloseable {
         syncConsumersWithTopics();
       }
     } catch (InterruptedException interrupted) {
-      failures = List.of("the thread that lists its topics was interrupted");
+      topicSyncFailures = List.of("the thread that lists its topics was interrupted");
       Thread.currentThread().interrupt();
     }
   }
@@ -107,7 +108,7 @@ public final class RunningListener implements AutoCloseable {
         "list its topics",
         failed,
         () -> {
-          List<String> listed = topics.list();
+          List<String> listed = topics.listTopics();
           listed.forEach(
               topic ->
                   runRecordingFailure(
@@ -115,28 +116,28 @@ public final class RunningListener implements AutoCloseable {
           closeConsumers(
               consumersByTopic.keySet().stream().filter(topic -> !listed.contains(topic)).toList());
         });
-    failures = List.copyOf(failed);
+    topicSyncFailures = List.copyOf(failed);
   }
 
-  private void runRecordingFailure(String what, List<String> failed, Runnable step) {
+  private void runRecordingFailure(String action, List<String> failureMessages, Runnable step) {
     try {
       step.run();
     } catch (RuntimeException | Error failure) {
-      failed.add("cannot " + what + ": " + failure.getMessage());
-      if (!closed && warnings.allows("update")) {
-        log.warn("Listener {} cannot {}, and tries again", listener, what, failure);
+      failureMessages.add("cannot " + action + ": " + failure.getMessage());
+      if (!closed && warningLimiter.allows("update")) {
+        log.warn("Listener {} cannot {}, and tries again", listener, action, failure);
       }
     }
   }
 
   /** Ends the wait for the next listing of a pattern's topics. */
-  void listNow() {
-    wakeUp.release();
+  void requestTopicRefresh() {
+    topicRefreshSignal.release();
   }
 
   /** Why topics that match the listener's pattern may not be read. */
-  public List<String> failures() {
-    return failures;
+  public List<String> topicSyncFailures() {
+    return topicSyncFailures;
   }
 
   public List<ReliableConsumer> consumers() {
@@ -145,7 +146,7 @@ public final class RunningListener implements AutoCloseable {
 
   /** The name of its broker's bean; empty for the only one. */
   public String brokerBeanName() {
-    return listener.settings().declared().broker();
+    return listener.settings().annotationValues().brokerBeanName();
   }
 
   synchronized void pause(String reason) {
@@ -163,7 +164,7 @@ public final class RunningListener implements AutoCloseable {
     synchronized (this) {
       closed = true;
     }
-    wakeUp.release();
+    topicRefreshSignal.release();
     closeConsumers(List.copyOf(consumersByTopic.keySet()));
     if (inbox != null) {
       inbox.closeAction().run();
@@ -171,7 +172,7 @@ public final class RunningListener implements AutoCloseable {
   }
 
   private void closeConsumers(List<String> topicNames) {
-    AtOnce.close(
+    AtOnce.closeConcurrently(
         topicNames,
         topic ->
             Optional.ofNullable(consumersByTopic.remove(topic))

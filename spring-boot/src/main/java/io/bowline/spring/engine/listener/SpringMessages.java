@@ -17,8 +17,11 @@ final class SpringMessages {
    * BowlineListener#KEY}.
    */
   static Message<Object> of(
-      Received message, Map<String, String> headers, Map<String, Object> derived, Object payload) {
-    return new GenericMessage<>(payload, new SentHeaders(message, headers, derived));
+      Received message,
+      Map<String, String> headers,
+      Map<String, Object> derivedHeaders,
+      Object payload) {
+    return new GenericMessage<>(payload, new SentHeaders(message, headers, derivedHeaders));
   }
 
   /** Spring would replace a sender's headers {@code id} and {@code timestamp} with its own. */

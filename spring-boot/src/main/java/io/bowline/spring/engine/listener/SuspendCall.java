@@ -38,7 +38,7 @@ final class SuspendCall implements Continuation<Object> {
     all[arguments.length] = call;
     return IntrinsicsKt.getCOROUTINE_SUSPENDED().equals(method.invokeDirectly(all))
         ? call.completion
-        : Listener.COMPLETED;
+        : Listener.COMPLETED_STAGE;
   }
 
   @Override

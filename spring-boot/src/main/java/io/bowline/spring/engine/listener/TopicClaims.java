@@ -12,12 +12,12 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class TopicClaims {
   private final Map<List<String>, Listener> listenersBySubscription = new ConcurrentHashMap<>();
 
-  void claim(Listener listener, String topic) {
-    ListenerSettings.Declared declared = listener.settings().declared();
+  void registerRejectingOverlap(Listener listener, String topic) {
+    ListenerSettings.Declared declared = listener.settings().annotationValues();
     Listener first =
         listenersBySubscription.computeIfAbsent(
-            List.of(declared.broker(), topic, declared.group()), any -> listener);
-    if (!first.settings().declared().topics().equals(declared.topics())) {
+            List.of(declared.brokerBeanName(), topic, declared.group()), any -> listener);
+    if (!first.settings().annotationValues().topics().equals(declared.topics())) {
       throw listener
           .methods()
           .get(0)

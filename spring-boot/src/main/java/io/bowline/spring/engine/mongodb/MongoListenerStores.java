@@ -19,12 +19,12 @@ import org.springframework.transaction.TransactionManager;
 public record MongoListenerStores(
     SpringMongo database,
     Duration inboxRetention,
-    Duration timeout,
+    Duration transactionTimeout,
     ListenerTransactions transactions)
     implements ListenerInboxes, ListenerStores {
   @Override
   public void validateAndRegister(List<Listener> listeners) {
-    listeners.forEach(Listener::requireNoConnection);
+    listeners.forEach(Listener::requireNoConnectionParameter);
     listeners.forEach(this::createInbox);
   }
 
@@ -42,34 +42,36 @@ public record MongoListenerStores(
     Duration allowed =
         Duration.ofSeconds(
             transactions.attributesRequestedBy(listener, this::findConflict).timeoutSeconds());
-    return MongoInbox.in(database.client(), database.name(), listener.group())
+    return MongoInbox.in(database.client(), database.databaseName(), listener.group())
         .remembers(inboxRetention)
-        .transactions(database.inboxTransactions(Collections.max(List.of(allowed, timeout))));
+        .transactions(
+            database.inboxTransactions(Collections.max(List.of(allowed, transactionTimeout))));
   }
 
-  private @Nullable String findConflict(@Nullable TransactionManager named, Asked asked) {
-    if (asked.isolation() != Asked.DEFAULTS.isolation()) {
+  private @Nullable String findConflict(
+      @Nullable TransactionManager namedManager, Asked isolationAndTimeout) {
+    if (isolationAndTimeout.isolation() != Asked.DEFAULTS.isolation()) {
       return "has an isolation, which MongoDB cannot set: remove it";
     }
-    return named == null || database.isManagedBy(named)
+    return namedManager == null || database.isManagedBy(namedManager)
         ? null
         : ListenerTransactions.OTHER_MANAGER_MESSAGE;
   }
 
   @Override
-  public void requireAvailable(String what, boolean attempts) {
-    if (attempts) {
+  public void requireAvailable(String storesDescription, boolean needsAttemptStore) {
+    if (needsAttemptStore) {
       throw new IllegalStateException(
-          what
+          storesDescription
               + " cannot be set up: MongoDB has no attempt store. Remove attempt-store, or set"
               + " another store in a ConsumerCustomizer");
     }
   }
 
   @Override
-  public void applyTo(ConsumerBuilder builder, boolean gaps, boolean attempts) {
-    if (gaps) {
-      builder.gapStore(MongoGapStore.in(database.client(), database.name()));
+  public void applyTo(ConsumerBuilder builder, boolean needsGapStore, boolean needsAttemptStore) {
+    if (needsGapStore) {
+      builder.gapStore(MongoGapStore.in(database.client(), database.databaseName()));
     }
   }
 }

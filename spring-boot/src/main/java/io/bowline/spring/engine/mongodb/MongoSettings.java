@@ -65,9 +65,10 @@ public final class MongoSettings {
     return false;
   }
 
-  private static IllegalStateException sqlOnlyPropertyError(String property, String missing) {
+  private static IllegalStateException sqlOnlyPropertyError(
+      String property, String mongoLimitation) {
     return new IllegalStateException(
         "%s is set, but on MongoDB Bowline %s. Remove the property, or use a SQL database"
-            .formatted(property, missing));
+            .formatted(property, mongoLimitation));
   }
 }

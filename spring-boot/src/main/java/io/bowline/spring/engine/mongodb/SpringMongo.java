@@ -24,28 +24,28 @@ public final class SpringMongo {
   private final MongoClient client;
   private final MongoTransactionManager manager;
   private final MongoDatabaseFactory factory;
-  private final String name;
+  private final String databaseName;
 
   /** Spring Data has no public way to the session of its transaction. */
-  private final Method sessionOfHolder;
+  private final Method getSessionMethod;
 
-  private final Method setSessionOfHolder;
+  private final Method setSessionMethod;
 
   public SpringMongo(MongoTransactionManager manager) {
     this.manager = manager;
     this.factory = Objects.requireNonNull(manager.getDatabaseFactory());
     this.client = clientOf(factory);
-    this.name = factory.getMongoDatabase().getName();
+    this.databaseName = factory.getMongoDatabase().getName();
     try {
       Class<?> holder =
           Class.forName(
               "org.springframework.data.mongodb.MongoResourceHolder",
               false,
               MongoTransactionManager.class.getClassLoader());
-      sessionOfHolder = holder.getDeclaredMethod("getSession");
-      setSessionOfHolder = holder.getDeclaredMethod("setSession", ClientSession.class);
-      ReflectionUtils.makeAccessible(sessionOfHolder);
-      ReflectionUtils.makeAccessible(setSessionOfHolder);
+      getSessionMethod = holder.getDeclaredMethod("getSession");
+      setSessionMethod = holder.getDeclaredMethod("setSession", ClientSession.class);
+      ReflectionUtils.makeAccessible(getSessionMethod);
+      ReflectionUtils.makeAccessible(setSessionMethod);
     } catch (ReflectiveOperationException changed) {
       throw new IllegalStateException(
           "This version of Spring Data MongoDB is not supported, since Bowline cannot get the"
@@ -73,13 +73,13 @@ public final class SpringMongo {
     return client;
   }
 
-  public String name() {
-    return name;
+  public String databaseName() {
+    return databaseName;
   }
 
   /** Whether the object is the transaction manager of this database. */
-  boolean isManagedBy(Object other) {
-    return manager.equals(other);
+  boolean isManagedBy(Object transactionManager) {
+    return manager.equals(transactionManager);
   }
 
   /**
@@ -90,13 +90,13 @@ public final class SpringMongo {
   ClientSession currentSession() {
     Object holder = TransactionSynchronizationManager.getResource(factory);
     if (holder != null
-        && ReflectionUtils.invokeMethod(sessionOfHolder, holder) instanceof ClientSession session
+        && ReflectionUtils.invokeMethod(getSessionMethod, holder) instanceof ClientSession session
         && session.hasActiveTransaction()) {
       return session;
     }
     throw new IllegalStateException(
         "The current transaction is not one of MongoDB's database %s, so what is written there would not be part of it: use the MongoTransactionManager, by @Transactional(transactionManager = …)"
-            .formatted(name));
+            .formatted(databaseName));
   }
 
   /** Translates an exception of the driver to what {@code MongoTemplate} would throw. */
@@ -128,7 +128,7 @@ public final class SpringMongo {
                   + " propagate");
         }
         ReflectionUtils.invokeMethod(
-            setSessionOfHolder, TransactionSynchronizationManager.getResource(factory), committing);
+            setSessionMethod, TransactionSynchronizationManager.getResource(factory), committing);
       } catch (Throwable failure) {
         rollBack(status, failure);
         throw failure;

@@ -39,15 +39,18 @@ public final class AmqpFormat implements ValueFormat {
 
   @Override
   public Optional<Message> write(Object value, Message given) {
-    Message message = withOwnProperties(given);
+    Message message = copyHeadersToAmqpProperties(given);
     return converters
         .get()
         .flatMap(all -> all.write(value, message))
         .or(() -> writeTextOrBytes(value, message));
   }
 
-  /** The headers that a copy has from its original describe another body. */
-  private static Message withOwnProperties(Message given) {
+  /**
+   * Sets AMQP properties from the caller's headers. Headers that a copied message has from its
+   * original are left out, since they describe another body.
+   */
+  private static Message copyHeadersToAmqpProperties(Message given) {
     Map<String, String> own =
         given.raw().map(raw -> raw.rest(given.headers())).orElse(given.headers());
     Message message = given;
@@ -72,7 +75,9 @@ public final class AmqpFormat implements ValueFormat {
   @Override
   public Message addLegacyMetadata(Message json) {
     return withPropertyIfAbsent(
-        withOwnProperties(json), Codec.CONTENT_TYPE, json.headers().get(Codec.CONTENT_TYPE));
+        copyHeadersToAmqpProperties(json),
+        Codec.CONTENT_TYPE,
+        json.headers().get(Codec.CONTENT_TYPE));
   }
 
   @Override

@@ -47,8 +47,8 @@ public final class AmqpRejections {
         .anyMatch(cause -> types.stream().anyMatch(type -> type.isInstance(cause)));
   }
 
-  private static List<Class<? extends Throwable>> loadIfPresent(String... names) {
-    return Stream.of(names)
+  private static List<Class<? extends Throwable>> loadIfPresent(String... exceptionClassNames) {
+    return Stream.of(exceptionClassNames)
         .map(name -> "org.springframework.amqp." + name)
         .filter(name -> ClassUtils.isPresent(name, null))
         .<Class<? extends Throwable>>map(

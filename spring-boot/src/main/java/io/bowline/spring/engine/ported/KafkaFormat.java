@@ -35,13 +35,13 @@ final class KafkaFormat implements ValueFormat {
   /** Whether the service has said that no failure of its deserializer is retried. */
   private final boolean failuresArePermanent;
 
-  KafkaFormat(Translation translation, SerializerProperties own, SpringBeans beans) {
+  KafkaFormat(Translation translation, SerializerProperties bowlineSerializers, SpringBeans beans) {
     Map<String, String> producer = new HashMap<>(translation.producerSettings);
     Map<String, String> consumer = new HashMap<>(translation.consumerSettings);
-    producer.putAll(own.ofClient());
-    consumer.putAll(own.ofClient());
+    producer.putAll(bowlineSerializers.toKafkaClientSettings());
+    consumer.putAll(bowlineSerializers.toKafkaClientSettings());
 
-    this.failuresArePermanent = unwrapErrorHandling(consumer);
+    this.failuresArePermanent = unwrapErrorHandlingDeserializer(consumer);
     this.writer = createCodec(producer, "producer", "serializer", beans);
     this.reader = createCodec(consumer, "consumer", "deserializer", beans);
     this.readsBytes = consumer.getOrDefault("value.deserializer", "").contains("ByteArray");
@@ -53,8 +53,11 @@ final class KafkaFormat implements ValueFormat {
                     .map(bean -> new RecordConverter(bean)));
   }
 
-  /** Spring's wrapper returns null for every failure, also for a schema registry that is away. */
-  private static boolean unwrapErrorHandling(Map<String, String> settings) {
+  /**
+   * Replaces Spring's ErrorHandlingDeserializer by its delegate, since it returns null for every
+   * failure, even for an unreachable schema registry.
+   */
+  private static boolean unwrapErrorHandlingDeserializer(Map<String, String> settings) {
     String delegate = settings.get("spring.deserializer.value.delegate.class");
     if (delegate == null
         || !settings
@@ -90,19 +93,24 @@ final class KafkaFormat implements ValueFormat {
 
   /** Returns no codec for plain text and bytes, which need no further module. */
   private static @Nullable Codec<Object> createCodec(
-      Map<String, String> settings, String client, String kind, SpringBeans beans) {
-    String property = "spring.kafka.%s.value-%s".formatted(client, kind);
-    String named = settings.get("value." + kind);
+      Map<String, String> settings,
+      String producerOrConsumer,
+      String serializerOrDeserializer,
+      SpringBeans beans) {
+    String property =
+        "spring.kafka.%s.value-%s".formatted(producerOrConsumer, serializerOrDeserializer);
+    String named = settings.get("value." + serializerOrDeserializer);
     List<String> factories =
-        beans.applicationBeanNames("kafka.core." + StringUtils.capitalize(client) + "Factory");
+        beans.applicationBeanNames(
+            "kafka.core." + StringUtils.capitalize(producerOrConsumer) + "Factory");
     if (named == null && !factories.isEmpty()) {
       throw new IllegalStateException(
           "bowline.ported is true, and Bowline cannot see the settings of the bean %s. Write them under spring.kafka.%s, at least %s"
-              .formatted(factories.get(0), client, property));
+              .formatted(factories.get(0), producerOrConsumer, property));
     }
     return named != null && named.startsWith("org.apache.kafka.common.serialization.ByteArray")
         ? null
-        : NamedSerializer.of("value", kind, settings);
+        : NamedSerializer.of("value", serializerOrDeserializer, settings);
   }
 
   @Override

@@ -57,24 +57,24 @@ final class KafkaRules {
     this.translation = translation;
   }
 
-  void apply(String system) {
+  void translateBootProperties(String brokerKind) {
     Map<String, String> common = readAndCheckProperties("");
     translation.producerSettings.putAll(common);
     translation.consumerSettings.putAll(common);
-    translateProducer();
-    translateConsumer();
-    translateOffsetReset(system);
-    translateListener();
+    translateProducerProperties();
+    translateConsumerProperties();
+    translateOffsetReset(brokerKind);
+    translateListenerProperties();
   }
 
-  private Map<String, String> readAndCheckProperties(String level) {
-    Map<String, String> all = bootProperties.readMap(level + "properties");
+  private Map<String, String> readAndCheckProperties(String clientPrefix) {
+    Map<String, String> all = bootProperties.readMap(clientPrefix + "properties");
     all.forEach(
         (key, value) -> {
-          String property = bootProperties.fullName(level + "properties." + key);
+          String property = bootProperties.fullName(clientPrefix + "properties." + key);
           String instead = ADVICE_BY_REFUSED_SETTING.get(key);
           if (instead != null && !value.isBlank() && !value.equalsIgnoreCase("false")) {
-            translation.addRefusal(property, instead);
+            translation.addUnsupportedProperty(property, instead);
           } else if (FORWARDED_PRODUCER_SETTINGS.contains(key)
               || FORWARDED_CONSUMER_SETTINGS.contains(key)
               || key.matches("(spring|key|value|schema)\\..*|auto\\.offset\\.reset")) {
@@ -84,7 +84,7 @@ final class KafkaRules {
     return all;
   }
 
-  private void translateProducer() {
+  private void translateProducerProperties() {
     for (String name : List.of("key-serializer", "value-serializer", "compression-type")) {
       bootProperties
           .readText("producer." + name)
@@ -101,13 +101,15 @@ final class KafkaRules {
       bootProperties
           .readText(name)
           .ifPresent(
-              any -> translation.addRefusal(bootProperties.fullName(name), TRANSACTIONS_ADVICE));
+              any ->
+                  translation.addUnsupportedProperty(
+                      bootProperties.fullName(name), TRANSACTIONS_ADVICE));
     }
     translation.producerSettings.putAll(readAndCheckProperties("producer."));
     forwardToTransport(translation.producerSettings, FORWARDED_PRODUCER_SETTINGS);
   }
 
-  private void translateConsumer() {
+  private void translateConsumerProperties() {
     for (String name : List.of("key-deserializer", "value-deserializer", "auto-offset-reset")) {
       bootProperties
           .readText("consumer." + name)
@@ -143,14 +145,14 @@ final class KafkaRules {
       }
     } else if (!reset.equalsIgnoreCase("earliest")
         && !translation.isSetByApplication("listener.from")) {
-      translation.addRefusal(
+      translation.addUnsupportedProperty(
           bootProperties.fullName("consumer.auto-offset-reset"),
           "only earliest and latest are supported. Set bowline.listener.from to oldest, newest or a"
               + " time");
     }
   }
 
-  private void translateListener() {
+  private void translateListenerProperties() {
     bootProperties
         .readFlag("listener.auto-startup")
         .ifPresent(on -> translation.setDefault("listener.auto-startup", on));
@@ -159,14 +161,14 @@ final class KafkaRules {
         .ifPresent(threads -> translation.setDefault("listener.concurrency", threads));
     if (bootProperties.readFlag("retry.topic.enabled").orElse(false)
         && !translation.isSetByApplication("listener.retry.attempts")) {
-      translation.addRefusal(
+      translation.addUnsupportedProperty(
           bootProperties.fullName("retry.topic.enabled"),
           "Bowline reads no retry topics. Let them run empty, and set"
               + " bowline.listener.retry.attempts and bowline.listener.dead-letters");
     }
     if (bootProperties.readText("listener.type").filter("batch"::equalsIgnoreCase).isPresent()
         && maxPollRecords() < DEFAULT_BATCH_SIZE) {
-      translation.addRefusal(
+      translation.addUnsupportedProperty(
           bootProperties.fullName("consumer.max-poll-records"),
           "it would not limit a batch. Remove it, and write @BowlineListener(batch = %d)"
               .formatted(maxPollRecords()));

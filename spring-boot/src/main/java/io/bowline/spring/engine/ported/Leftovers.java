@@ -21,8 +21,9 @@ import org.springframework.core.env.Environment;
 public final class Leftovers {
   private static final Logger log = LoggerFactory.getLogger(Leftovers.class);
 
-  private static final String CONTAINER_REPLACEMENT = "bowline.listener";
-  private static final String ERROR_HANDLER_REPLACEMENT = "bowline.listener.retry and deadLetters";
+  private static final String CONTAINER_REPLACEMENT_ADVICE = "bowline.listener";
+  private static final String ERROR_HANDLER_REPLACEMENT_ADVICE =
+      "bowline.listener.retry and deadLetters";
 
   /** What takes the place of each type of bean. */
   private static final Map<String, String> REPLACEMENTS_BY_BEAN_TYPE =
@@ -43,21 +44,21 @@ public final class Leftovers {
               "spring.kafka.producer"),
           entry(
               "kafka.config.KafkaListenerContainerFactory",
-              CONTAINER_REPLACEMENT + " and a RecordMessageConverter bean"),
-          entry("kafka.config.ContainerCustomizer", CONTAINER_REPLACEMENT),
-          entry("kafka.listener.CommonErrorHandler", ERROR_HANDLER_REPLACEMENT),
-          entry("kafka.retrytopic.RetryTopicConfiguration", ERROR_HANDLER_REPLACEMENT),
+              CONTAINER_REPLACEMENT_ADVICE + " and a RecordMessageConverter bean"),
+          entry("kafka.config.ContainerCustomizer", CONTAINER_REPLACEMENT_ADVICE),
+          entry("kafka.listener.CommonErrorHandler", ERROR_HANDLER_REPLACEMENT_ADVICE),
+          entry("kafka.retrytopic.RetryTopicConfiguration", ERROR_HANDLER_REPLACEMENT_ADVICE),
           entry("kafka.listener.adapter.RecordFilterStrategy", "the annotation's filter"),
           entry("kafka.listener.RecordInterceptor", "a HandlerInterceptor"),
           entry("kafka.listener.BatchInterceptor", "a HandlerInterceptor"),
           entry("amqp.rabbit.connection.ConnectionFactory", "spring.rabbitmq"),
           entry(
               "amqp.rabbit.listener.RabbitListenerContainerFactory",
-              CONTAINER_REPLACEMENT + " and a MessageConverter bean"),
-          entry("amqp.rabbit.config.ContainerCustomizer", CONTAINER_REPLACEMENT),
+              CONTAINER_REPLACEMENT_ADVICE + " and a MessageConverter bean"),
+          entry("amqp.rabbit.config.ContainerCustomizer", CONTAINER_REPLACEMENT_ADVICE),
           entry("kafka.annotation.KafkaListenerConfigurer", "a converter bean and @Valid"),
           entry("amqp.rabbit.annotation.RabbitListenerConfigurer", "a converter bean and @Valid"),
-          entry("amqp.rabbit.retry.MessageRecoverer", ERROR_HANDLER_REPLACEMENT));
+          entry("amqp.rabbit.retry.MessageRecoverer", ERROR_HANDLER_REPLACEMENT_ADVICE));
 
   private Leftovers() {}
 
@@ -65,7 +66,7 @@ public final class Leftovers {
    * Logs unused properties and refuses beans without effect. Only names are logged, since a value
    * may be a secret.
    */
-  public static void check(
+  public static void checkUnusedSpringConfiguration(
       Translation translation, Environment environment, ConfigurableListableBeanFactory beans) {
     if (!translation.unusedProperties().isEmpty()) {
       log.info("Bowline's listeners and sender do not need {}", translation.unusedProperties());
@@ -75,17 +76,18 @@ public final class Leftovers {
             .bind("bowline.ignored-beans", Bindable.listOf(String.class))
             .orElse(List.of());
     translation
-        .project()
-        .ifPresent(project -> refuseBeans(project, ignored, new SpringBeans(beans)));
+        .portedFrom()
+        .ifPresent(project -> rejectIneffectiveBeans(project, ignored, new SpringBeans(beans)));
   }
 
-  private static void refuseBeans(SpringProject project, List<String> ignored, SpringBeans beans) {
+  private static void rejectIneffectiveBeans(
+      SpringProject project, List<String> ignoredBeanNames, SpringBeans beans) {
     Set<String> found = new TreeSet<>();
     REPLACEMENTS_BY_BEAN_TYPE.forEach(
         (type, instead) -> {
           if (type.contains("kafka.") == (project == SpringProject.KAFKA)) {
             beans.applicationBeanNames(type).stream()
-                .filter(name -> !ignored.contains(name))
+                .filter(name -> !ignoredBeanNames.contains(name))
                 .forEach(name -> found.add("- " + name + ": use " + instead));
           }
         });

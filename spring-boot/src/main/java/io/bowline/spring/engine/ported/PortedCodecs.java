@@ -27,25 +27,28 @@ import org.springframework.util.function.SingletonSupplier;
  * cover is JSON, by the application's mapper. Thread-safe.
  */
 public final class PortedCodecs implements ConvertsText, AutoCloseable {
-  private final ValueFormat format;
+  private final ValueFormat legacyValueFormat;
   private final ConfigurableListableBeanFactory beans;
 
   /** Whether the service is ported. */
   public static final class Wanted implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return SpringProject.isPorted(context.getEnvironment());
+      return SpringProject.isPortedFromSpringMessaging(context.getEnvironment());
     }
   }
 
   public PortedCodecs(
-      Translation translation, SerializerProperties own, ConfigurableListableBeanFactory beans) {
+      Translation translation,
+      SerializerProperties bowlineSerializers,
+      ConfigurableListableBeanFactory beans) {
     this.beans = beans;
     SpringBeans spring = new SpringBeans(beans);
-    boolean serializers = own.serializer() != null || own.deserializer() != null;
-    this.format =
-        serializers || translation.project().orElseThrow() == SpringProject.KAFKA
-            ? new KafkaFormat(translation, own, spring)
+    boolean serializers =
+        bowlineSerializers.serializer() != null || bowlineSerializers.deserializer() != null;
+    this.legacyValueFormat =
+        serializers || translation.portedFrom().orElseThrow() == SpringProject.KAFKA
+            ? new KafkaFormat(translation, bowlineSerializers, spring)
             : new AmqpFormat(spring);
   }
 
@@ -56,7 +59,7 @@ public final class PortedCodecs implements ConvertsText, AutoCloseable {
 
   @Override
   public void close() {
-    format.close();
+    legacyValueFormat.close();
   }
 
   @SuppressWarnings("unchecked") // the codec only gets values of this type
@@ -97,14 +100,15 @@ public final class PortedCodecs implements ConvertsText, AutoCloseable {
 
     @Override
     public Message write(Object value, Message message) {
-      return format
+      return legacyValueFormat
           .write(value, message)
-          .orElseGet(() -> format.addLegacyMetadata(message.body(value, jsonCodec.get())));
+          .orElseGet(
+              () -> legacyValueFormat.addLegacyMetadata(message.body(value, jsonCodec.get())));
     }
 
     @Override
     public Object decode(Received message) {
-      Object value = format.read(message, type);
+      Object value = legacyValueFormat.read(message, type);
       if (ClassUtils.isAssignableValue(rawClass, value)) {
         return value;
       }

@@ -17,43 +17,45 @@ final class RabbitRules {
   private final Translation translation;
 
   /** The prefix of the properties for the chosen kind of listener container. */
-  private final String containerPrefix;
+  private final String listenerPropertyPrefix;
 
   RabbitRules(BootProperties bootProperties, Translation translation) {
     this.bootProperties = bootProperties;
     this.translation = translation;
-    this.containerPrefix =
+    this.listenerPropertyPrefix =
         "listener."
             + BootProperties.normalizeName(
                 bootProperties.readText("listener.type").orElse("simple"))
             + ".";
   }
 
-  void apply() {
-    if (!containerPrefix.matches("listener.(simple|direct).")) {
-      translation.addRefusal(
+  void translateBootProperties() {
+    if (!listenerPropertyPrefix.matches("listener.(simple|direct).")) {
+      translation.addUnsupportedProperty(
           bootProperties.fullName("listener.type"),
           "Bowline reads classic and quorum queues, and no streams. Write simple, and give"
               + " listeners of streams their own container factory");
     }
     bootProperties
-        .readFlag(containerPrefix + "auto-startup")
+        .readFlag(listenerPropertyPrefix + "auto-startup")
         .ifPresent(on -> translation.setDefault("listener.auto-startup", on));
     for (String name : List.of("consumers-per-queue", "concurrency", "max-concurrency")) {
       readInteger(name)
           .ifPresent(threads -> translation.setDefault("listener.concurrency", threads));
     }
-    if (bootProperties.readFlag(containerPrefix + "consumer-batch-enabled").orElse(false)) {
-      translation.addRefusal(
-          bootProperties.fullName(containerPrefix + "consumer-batch-enabled"),
+    if (bootProperties.readFlag(listenerPropertyPrefix + "consumer-batch-enabled").orElse(false)) {
+      translation.addUnsupportedProperty(
+          bootProperties.fullName(listenerPropertyPrefix + "consumer-batch-enabled"),
           "remove it, and write @BowlineListener(batch = %d) on methods that take a List"
               .formatted(readInteger("batch-size").orElse(1)));
     }
     translatePrefetch();
-    if (!bootProperties.readFlag(containerPrefix + "default-requeue-rejected").orElse(true)) {
+    if (!bootProperties
+        .readFlag(listenerPropertyPrefix + "default-requeue-rejected")
+        .orElse(true)) {
       translation.setDefault("listener.retry.attempts", 1);
     }
-    if (bootProperties.readFlag(containerPrefix + "retry.enabled").orElse(false)) {
+    if (bootProperties.readFlag(listenerPropertyPrefix + "retry.enabled").orElse(false)) {
       translateRetries();
     }
   }
@@ -84,7 +86,9 @@ final class RabbitRules {
     Duration first = readDuration("retry.initial-interval", Duration.ofSeconds(1));
     Duration longest = readDuration("retry.max-interval", Duration.ofSeconds(10));
     boolean grows =
-        bootProperties.readValue(containerPrefix + "retry.multiplier", Double.class).orElse(1.0)
+        bootProperties
+                .readValue(listenerPropertyPrefix + "retry.multiplier", Double.class)
+                .orElse(1.0)
             > 1;
     if (!translation.isSetByApplication("listener.retry.backoff")) {
       first = Collections.min(List.of(first, longest));
@@ -94,11 +98,14 @@ final class RabbitRules {
   }
 
   private Optional<Integer> readInteger(String name) {
-    return bootProperties.readValue(containerPrefix + name, Integer.class);
+    return bootProperties.readValue(listenerPropertyPrefix + name, Integer.class);
   }
 
-  private Duration readDuration(String name, Duration usual) {
-    Duration time = bootProperties.readValue(containerPrefix + name, Duration.class).orElse(usual);
+  private Duration readDuration(String name, Duration defaultValue) {
+    Duration time =
+        bootProperties
+            .readValue(listenerPropertyPrefix + name, Duration.class)
+            .orElse(defaultValue);
     return time.isZero() ? Duration.ofMillis(1) : time;
   }
 }

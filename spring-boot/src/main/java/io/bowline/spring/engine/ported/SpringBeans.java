@@ -11,8 +11,8 @@ import org.springframework.util.ClassUtils;
 /** Finds beans of Spring Kafka and Spring AMQP, whose classes may be missing. */
 record SpringBeans(ConfigurableListableBeanFactory beans) {
   /** A class by its name below {@code org.springframework}. */
-  Optional<Class<?>> findClass(String name) {
-    String whole = "org.springframework." + name;
+  Optional<Class<?>> findClass(String relativeClassName) {
+    String whole = "org.springframework." + relativeClassName;
     ClassLoader classes = beans.getBeanClassLoader();
     return ClassUtils.isPresent(whole, classes)
         ? Optional.of(ClassUtils.resolveClassName(whole, classes))

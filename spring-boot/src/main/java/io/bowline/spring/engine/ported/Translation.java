@@ -27,7 +27,7 @@ import org.springframework.core.env.Environment;
  */
 public final class Translation {
   /** Relaxed names of what the connection and the annotation read for themselves. */
-  private static final Pattern READ_ELSEWHERE =
+  private static final Pattern PROPERTIES_READ_ELSEWHERE =
       Pattern.compile(
           "springkafka(producer|consumer|admin)?(properties)?"
               + "(bootstrapservers|security|ssl|sasl|jaas|clientdnslookup|configproviders).*"
@@ -35,9 +35,9 @@ public final class Translation {
               + "|springrabbitmq(host|port|addresses|virtualhost|username|password|ssl.*|dynamic)");
 
   private final Environment environment;
-  private final @Nullable SpringProject project;
-  private final Map<String, Object> defaults = new TreeMap<>();
-  private final List<String> refusals = new ArrayList<>();
+  private final @Nullable SpringProject portedFrom;
+  private final Map<String, Object> bowlinePropertyDefaults = new TreeMap<>();
+  private final List<String> unsupportedPropertyErrors = new ArrayList<>();
   private final Set<String> unusedProperties = new TreeSet<>();
 
   final Map<String, String> transportSettings = new TreeMap<>();
@@ -48,51 +48,51 @@ public final class Translation {
   /** What Boot would give Kafka's consumer, and so its deserializer. May hold secrets. */
   final Map<String, String> consumerSettings = new TreeMap<>();
 
-  private Translation(Environment environment, @Nullable SpringProject project) {
+  private Translation(Environment environment, @Nullable SpringProject portedFrom) {
     this.environment = environment;
-    this.project = project;
+    this.portedFrom = portedFrom;
   }
 
   /**
    * Translates Boot's properties, if the service is ported.
    *
-   * @param system the kind of broker; empty if it is unknown
+   * @param brokerKind the kind of broker; empty if it is unknown
    * @throws IllegalStateException with all properties that cannot be honoured
    */
-  public static Translation of(Environment environment, String system) {
-    SpringProject project = SpringProject.of(environment, system).orElse(null);
+  public static Translation of(Environment environment, String brokerKind) {
+    SpringProject project = SpringProject.of(environment, brokerKind).orElse(null);
     Translation all = new Translation(environment, project);
     if (project != null) {
-      all.translateProperties(project, system);
+      all.translateProperties(project, brokerKind);
     }
     return all;
   }
 
-  private void translateProperties(SpringProject from, String system) {
+  private void translateProperties(SpringProject from, String brokerKind) {
     BootProperties boot = from.properties(environment);
     setDefault("ported-from", from);
     setDefault("producer.order-per-lane", true);
     if (from == SpringProject.KAFKA) {
-      new KafkaRules(boot, this).apply(system);
+      new KafkaRules(boot, this).translateBootProperties(brokerKind);
     } else {
-      new RabbitRules(boot, this).apply();
+      new RabbitRules(boot, this).translateBootProperties();
     }
-    if (!refusals.isEmpty()) {
+    if (!unsupportedPropertyErrors.isEmpty()) {
       throw new IllegalStateException(
           "bowline.ported is true, and Bowline cannot honour these properties:\n"
-              + String.join("\n", refusals));
+              + String.join("\n", unsupportedPropertyErrors));
     }
-    if (!from.isFor(system)) {
+    if (!from.isForBrokerKind(brokerKind)) {
       transportSettings.clear();
     }
     unusedProperties.addAll(boot.unusedNames());
     unusedProperties.removeIf(
-        name -> READ_ELSEWHERE.matcher(BootProperties.normalizeName(name)).matches());
+        name -> PROPERTIES_READ_ELSEWHERE.matcher(BootProperties.normalizeName(name)).matches());
   }
 
   /** Sets the default of a property below {@code bowline}. */
   void setDefault(String name, Object value) {
-    defaults.put("bowline." + name, value);
+    bowlinePropertyDefaults.put("bowline." + name, value);
   }
 
   /** Whether the application has set a property below {@code bowline}. */
@@ -100,12 +100,12 @@ public final class Translation {
     return new BootProperties(environment, "bowline").readText(name).isPresent();
   }
 
-  void addRefusal(String property, String instead) {
-    refusals.add("- " + property + ": " + instead);
+  void addUnsupportedProperty(String property, String advice) {
+    unsupportedPropertyErrors.add("- " + property + ": " + advice);
   }
 
-  Optional<SpringProject> project() {
-    return Optional.ofNullable(project);
+  Optional<SpringProject> portedFrom() {
+    return Optional.ofNullable(portedFrom);
   }
 
   /** The names of Boot's properties that have no effect on Bowline. */
@@ -114,8 +114,8 @@ public final class Translation {
   }
 
   /** The format of keys, with Bowline's own properties above those of Boot. */
-  public KeyFormat createKeyFormat(KeyProperties own) {
-    return new KeyFormat(own, producerSettings, consumerSettings);
+  public KeyFormat createKeyFormat(KeyProperties keyProperties) {
+    return new KeyFormat(keyProperties, producerSettings, consumerSettings);
   }
 
   public Map<String, String> transportSettings() {
@@ -123,13 +123,14 @@ public final class Translation {
   }
 
   /** Bowline's properties with the translated defaults below them. */
-  public <T extends Record> T bindWithDefaults(String prefix, Class<T> type, T bound) {
-    if (project == null) {
-      return bound;
+  public <T extends Record> T bindWithDefaults(
+      String prefix, Class<T> type, T boundWithoutDefaults) {
+    if (portedFrom == null) {
+      return boundWithoutDefaults;
     }
     List<ConfigurationPropertySource> sources = new ArrayList<>();
     ConfigurationPropertySources.get(environment).forEach(sources::add);
-    sources.add(new MapConfigurationPropertySource(defaults));
+    sources.add(new MapConfigurationPropertySource(bowlinePropertyDefaults));
     return new Binder(sources, new PropertySourcesPlaceholdersResolver(environment))
         .bindOrCreate(prefix, type);
   }

@@ -27,21 +27,22 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * the thread of the transaction.
  */
 public final class AppendedMessages implements TransactionSynchronization, OutboxWriter.Appended {
-  private static final SQLExceptionTranslator TRANSLATOR = new SQLExceptionSubclassTranslator();
+  private static final SQLExceptionTranslator SQL_EXCEPTION_TRANSLATOR =
+      new SQLExceptionSubclassTranslator();
 
   /**
    * Several scheduled messages are verified at the commit, since one that is scheduled and then
    * cancelled proves nothing.
    */
-  private static final int MAX_VERIFIED_SCHEDULED = 4;
+  private static final int MAX_SCHEDULES_VERIFIED_AT_COMMIT = 4;
 
   private final JdbcOutbox outbox;
   private final Connection connection;
   private final Undoable<Appended> firstAppended = new Undoable<>();
-  private final Undoable<SQLException> failure = new Undoable<>();
+  private final Undoable<SQLException> failurePreventingCommit = new Undoable<>();
 
   /** By id, the due times of the first changed messages; empty for a cancelled one. */
-  private final Undoable<Map<String, Optional<Instant>>> dueTimes = new Undoable<>();
+  private final Undoable<Map<String, Optional<Instant>>> dueTimesById = new Undoable<>();
 
   private record Appended(Message message, String id) {}
 
@@ -50,9 +51,9 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
     private final IdentityHashMap<Object, T> valuesAtSavepoints = new IdentityHashMap<>(0);
     private @Nullable T value;
 
-    void setIfAbsent(T one) {
+    void setIfAbsent(T newValue) {
       if (value == null) {
-        value = one;
+        value = newValue;
       }
     }
 
@@ -73,7 +74,7 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
   }
 
   /** The appends to this outbox in the current transaction, which has this connection. */
-  public static AppendedMessages current(JdbcOutbox outbox, Connection connection) {
+  public static AppendedMessages ofCurrentTransaction(JdbcOutbox outbox, Connection connection) {
     return LateAppends.current()
         .map(
             late ->
@@ -98,27 +99,28 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
   }
 
   public void recordSchedule(String id, Instant due) {
-    expectDueTime(id, Optional.of(Instant.ofEpochMilli(ScheduledSends.dueMillis(due))));
+    expectDueTimeAtCommit(
+        id, Optional.of(Instant.ofEpochMilli(ScheduledSends.toDueEpochMillis(due))));
   }
 
   public void recordCancellation(String id) {
-    expectDueTime(id, Optional.empty());
+    expectDueTimeAtCommit(id, Optional.empty());
   }
 
-  private void expectDueTime(String id, Optional<Instant> due) {
+  private void expectDueTimeAtCommit(String id, Optional<Instant> due) {
     Map<String, Optional<Instant>> expected = new HashMap<>(expectedDueTimes());
-    if (expected.size() < MAX_VERIFIED_SCHEDULED || expected.containsKey(id)) {
+    if (expected.size() < MAX_SCHEDULES_VERIFIED_AT_COMMIT || expected.containsKey(id)) {
       expected.put(id, due);
-      dueTimes.value = expected;
+      dueTimesById.value = expected;
     }
   }
 
   private Map<String, Optional<Instant>> expectedDueTimes() {
-    return dueTimes.value == null ? Map.of() : dueTimes.value;
+    return dueTimesById.value == null ? Map.of() : dueTimesById.value;
   }
 
   public void recordFailure(SQLException thrown) {
-    failure.setIfAbsent(
+    failurePreventingCommit.setIfAbsent(
         new SQLTransactionRollbackException(
             "An append or a change of a scheduled message failed, but the exception was caught, so"
                 + " the change would be committed without its message. Let the exception propagate,"
@@ -128,45 +130,46 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
   }
 
   void preventCommit(String reason) {
-    failure.setIfAbsent(new SQLTransactionRollbackException(reason, "40000"));
+    failurePreventingCommit.setIfAbsent(new SQLTransactionRollbackException(reason, "40000"));
   }
 
   /** Whether the transaction has changed the outbox. */
   boolean hasWritten() {
-    return firstAppended.value != null || dueTimes.value != null;
+    return firstAppended.value != null || dueTimesById.value != null;
   }
 
   /** Committed rows prove nothing about the rest of the transaction, and a relay deletes them. */
-  void forgetCommitted() {
+  void stopVerifyingCommittedWrites() {
     firstAppended.value = null;
-    dueTimes.value = null;
+    dueTimesById.value = null;
   }
 
   void requireNoFailure() {
-    if (failure.value != null) {
-      throw translateException("Committing messages of outbox " + outbox.name(), failure.value);
+    if (failurePreventingCommit.value != null) {
+      throw translateException(
+          "Committing messages of outbox " + outbox.name(), failurePreventingCommit.value);
     }
   }
 
   @Override
   public void savepoint(Object savepoint) {
     firstAppended.onSavepoint(savepoint);
-    failure.onSavepoint(savepoint);
-    dueTimes.onSavepoint(savepoint);
+    failurePreventingCommit.onSavepoint(savepoint);
+    dueTimesById.onSavepoint(savepoint);
   }
 
   @Override
   public void savepointRollback(Object savepoint) {
     firstAppended.onRollbackTo(savepoint);
-    failure.onRollbackTo(savepoint);
-    dueTimes.onRollbackTo(savepoint);
+    failurePreventingCommit.onRollbackTo(savepoint);
+    dueTimesById.onRollbackTo(savepoint);
   }
 
   @Override
   public void beforeCommit(boolean readOnly) {
     requireNoFailure();
     try {
-      if (!PlatformTransactions.isInInbox()) {
+      if (!PlatformTransactions.isInInboxTransaction()) {
         verifyWritesStillExist();
       }
     } catch (SQLException refused) {
@@ -196,7 +199,7 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
   }
 
   public static DataAccessException translateException(String task, SQLException failure) {
-    DataAccessException known = TRANSLATOR.translate(task, null, failure);
+    DataAccessException known = SQL_EXCEPTION_TRANSLATOR.translate(task, null, failure);
     return known == null ? new UncategorizedSQLException(task, null, failure) : known;
   }
 }

@@ -15,20 +15,21 @@ public final class BowlineTables {
   private static final String H2_IN_MEMORY_PREFIX = "jdbc:h2:mem:";
 
   private final CreateTables creationMode;
-  private final List<String> features;
+  private final List<String> featuresToCreate;
 
-  public BowlineTables(CreateTables creationMode, List<String> features) {
-    this.features = features;
+  public BowlineTables(CreateTables creationMode, List<String> featuresToCreate) {
+    this.featuresToCreate = featuresToCreate;
 
     this.creationMode = creationMode;
   }
 
   /** Creates the tables in this database, if the settings ask for that. */
-  public void createIn(DataSource database) {
+  public void createIfConfigured(DataSource database) {
     if (creationMode == CreateTables.ALWAYS
         || (creationMode == CreateTables.EMBEDDED && isInMemory(database))) {
       JdbcSchema all = JdbcSchema.of(database);
-      (features.isEmpty() ? all : all.only(features.toArray(String[]::new))).create();
+      (featuresToCreate.isEmpty() ? all : all.only(featuresToCreate.toArray(String[]::new)))
+          .create();
     }
   }
 
@@ -43,7 +44,7 @@ public final class BowlineTables {
       log.debug("The database is away at the start", away);
       return false;
     } catch (IllegalStateException noTarget) {
-      if (DatabaseProperties.routes(database)) {
+      if (DatabaseProperties.isRoutingDataSource(database)) {
         return false;
       }
       throw noTarget;

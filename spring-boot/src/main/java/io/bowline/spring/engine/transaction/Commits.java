@@ -20,20 +20,21 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * append. Loaded only with Spring's JDBC. Thread-safe.
  */
 final class Commits implements TransactionExecutionListener {
-  private final Object manager;
+  private final Object transactionManager;
   private final @Nullable JpaCommits jpa;
   private final boolean immediateAppends;
-  private final BooleanSupplier appendsExplicitly;
+  private final BooleanSupplier serviceMayCallAppend;
 
   /** What a write has thrown inside Hibernate's commit, which wraps it in types of its own. */
-  private final Map<TransactionExecution, RuntimeException> writeFailures =
+  private final Map<TransactionExecution, RuntimeException> deferredAppendFailures =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  Commits(Object manager, boolean immediateAppends, BooleanSupplier appendsExplicitly) {
-    this.manager = manager;
-    this.jpa = TransactionEnds.HAS_JPA ? JpaCommits.of(manager) : null;
+  Commits(
+      Object transactionManager, boolean immediateAppends, BooleanSupplier serviceMayCallAppend) {
+    this.transactionManager = transactionManager;
+    this.jpa = TransactionEnds.HAS_JPA ? JpaCommits.of(transactionManager) : null;
     this.immediateAppends = immediateAppends;
-    this.appendsExplicitly = appendsExplicitly;
+    this.serviceMayCallAppend = serviceMayCallAppend;
   }
 
   /**
@@ -41,7 +42,7 @@ final class Commits implements TransactionExecutionListener {
    * JDBC.
    */
   @Nullable DataSource database() {
-    if (manager instanceof DataSourceTransactionManager jdbc) {
+    if (transactionManager instanceof DataSourceTransactionManager jdbc) {
       return jdbc.getDataSource();
     }
     return jpa == null ? null : jpa.database();
@@ -65,8 +66,9 @@ final class Commits implements TransactionExecutionListener {
    * Whether an append begins the deferral. Without JPA an explicit one does not, since the deferral
    * costs a round trip; see {@link ExplicitAppends}.
    */
-  boolean defersAppend(boolean published) {
-    return !immediateAppends && (isJpa() || (published && !appendsExplicitly.getAsBoolean()));
+  boolean shouldDeferAppendToCommit(boolean isPublishedEvent) {
+    return !immediateAppends
+        && (isJpa() || (isPublishedEvent && !serviceMayCallAppend.getAsBoolean()));
   }
 
   /** A JDBC manager finds a connection bound only if it is about to take over that of JPA. */
@@ -74,7 +76,7 @@ final class Commits implements TransactionExecutionListener {
   public void beforeBegin(TransactionExecution transaction) {
     if (TransactionEnds.HAS_JPA
         && transaction.isNewTransaction()
-        && manager instanceof DataSourceTransactionManager jdbc
+        && transactionManager instanceof DataSourceTransactionManager jdbc
         && TransactionSynchronizationManager.getResource(jdbc.getResourceFactory())
             instanceof ConnectionHolder holder
         && holder.getConnectionHandle() != null) {
@@ -99,7 +101,7 @@ final class Commits implements TransactionExecutionListener {
       return;
     }
     if (jpa != null && jpa.isHibernate()) {
-      jpa.runAfterLastWrite(() -> writeOrRecordFailure(appends));
+      jpa.runAfterLastWrite(() -> writeDeferredRecordingFailure(appends));
       return;
     }
     if (jpa != null && appends.hasDeferredMessages()) {
@@ -108,11 +110,11 @@ final class Commits implements TransactionExecutionListener {
     appends.writeDeferred();
   }
 
-  private void writeOrRecordFailure(LateAppends appends) {
+  private void writeDeferredRecordingFailure(LateAppends appends) {
     try {
       appends.writeDeferred();
     } catch (RuntimeException failure) {
-      writeFailures.put(appends.transaction, failure);
+      deferredAppendFailures.put(appends.transaction, failure);
       throw failure;
     }
   }
@@ -131,7 +133,7 @@ final class Commits implements TransactionExecutionListener {
 
   /** The transaction has ended, so this only replaces the exception that its caller gets. */
   private void throwRecordedFailure(TransactionExecution transaction) {
-    RuntimeException failure = writeFailures.remove(transaction);
+    RuntimeException failure = deferredAppendFailures.remove(transaction);
     if (failure != null) {
       throw failure;
     }

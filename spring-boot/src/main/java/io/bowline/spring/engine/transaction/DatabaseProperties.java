@@ -46,19 +46,19 @@ public record DatabaseProperties(
   /**
    * Fails if this data source may lead to several databases.
    *
-   * @param what cannot work then
-   * @param instead why, and what to write
+   * @param featureName cannot work then
+   * @param advice why, and what to write
    */
-  public void requireOne(DataSource database, String what, String instead) {
-    if (!routesToReplicas && routes(database)) {
+  public void requireSingleDatabase(DataSource database, String featureName, String advice) {
+    if (!routesToReplicas && isRoutingDataSource(database)) {
       throw new IllegalStateException(
           "%s cannot use a routing data source: %s. If it only chooses between one primary and its replicas, set bowline.database.routes-to-replicas=true"
-              .formatted(what, instead));
+              .formatted(featureName, advice));
     }
   }
 
   /** Whether a data source chooses its target by the calling thread, also behind proxies. */
-  static boolean routes(DataSource database) {
+  static boolean isRoutingDataSource(DataSource database) {
     try {
       return database.isWrapperFor(AbstractRoutingDataSource.class);
     } catch (SQLException | UnsupportedOperationException noWrapper) {

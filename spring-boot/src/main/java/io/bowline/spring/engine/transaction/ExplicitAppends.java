@@ -18,7 +18,7 @@ final class ExplicitAppends {
   private ExplicitAppends() {}
 
   /** Whether a bean of the application injects an outbox. An autowired test is no such bean. */
-  static boolean arePossibleIn(ConfigurableListableBeanFactory beans) {
+  static boolean anyBeanInjectsOutbox(ConfigurableListableBeanFactory beans) {
     return Stream.of(TransactionalOutbox.class, JdbcOutbox.class)
         .flatMap(type -> Stream.of(beans.getBeanNamesForType(type)))
         .flatMap(outbox -> Stream.of(beans.getDependentBeans(outbox)))

@@ -42,7 +42,8 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     this.immediateAppends = immediateAppends;
     this.outbox = outbox;
     this.database = SpringConnections.unwrapProxy(database);
-    this.connections = new SpringConnections(database, () -> JtaSources.isActive(manager));
+    this.connections =
+        new SpringConnections(database, () -> JtaSources.hasActiveJtaTransaction(manager));
   }
 
   @Override
@@ -51,7 +52,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   }
 
   @Override
-  public void appendPublished(Message event) {
+  public void appendPublishedEvent(Message event) {
     if (LateAppends.isInsideOtherTransaction(database)) {
       String reason =
           "An event for topic %s is not published, since the current transaction is not one of the database of outbox %s. It would be sent or dropped with the enclosing transaction. Publish it there, or append it to the TransactionalOutbox of the database that it belongs to"
@@ -68,12 +69,12 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     return append(messages, false);
   }
 
-  private List<String> append(List<Message> messages, boolean published) {
+  private List<String> append(List<Message> messages, boolean isPublishedEvent) {
     return changeInTransaction(
         "Appending to",
         (connection, appended) -> {
           LateAppends.current()
-              .ifPresent(late -> late.deferIfApplicable(database, connection, published));
+              .ifPresent(late -> late.deferIfApplicable(database, connection, isPublishedEvent));
           List<String> ids = outbox.append(connection, messages);
           if (!ids.isEmpty()) {
             appended.recordAppend(messages.get(0), ids.get(0));
@@ -121,9 +122,9 @@ public final class JdbcOutboxWriter implements OutboxWriter {
 
   @Override
   public void preventCommit(RuntimeException cause) {
-    Connection connection = connections.current();
+    Connection connection = connections.acquireTransactionConnection();
     try {
-      AppendedMessages.current(outbox, connection)
+      AppendedMessages.ofCurrentTransaction(outbox, connection)
           .recordFailure(new SQLDataException("Its message was refused", cause));
     } finally {
       connections.release(connection);
@@ -133,11 +134,11 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   private <T> T changeInTransaction(String operation, Change<T> change) {
     Optional<LateAppends> late = LateAppends.current();
     Optional<TakeoverGuard> guard =
-        TakeoverGuard.bind(
+        TakeoverGuard.bindToJpaTransaction(
             database, late.map(LateAppends::hasImmediateAppends).orElse(immediateAppends));
-    Connection connection = connections.current();
-    AppendedMessages appended = AppendedMessages.current(outbox, connection);
-    guard.ifPresent(bound -> bound.add(appended));
+    Connection connection = connections.acquireTransactionConnection();
+    AppendedMessages appended = AppendedMessages.ofCurrentTransaction(outbox, connection);
+    guard.ifPresent(bound -> bound.guardAppends(appended));
 
     try {
       return change.apply(connection, appended);

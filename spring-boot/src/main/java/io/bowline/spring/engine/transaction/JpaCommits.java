@@ -51,7 +51,7 @@ final class JpaCommits {
   /**
    * What the flush of a failed commit has thrown, such as the exception of an entity's callback.
    */
-  static RuntimeException unwrap(TransactionSystemException failure) {
+  static RuntimeException unwrapFlushFailure(TransactionSystemException failure) {
     return failure.getCause() instanceof RollbackException rollback
             && rollback.getCause() instanceof RuntimeException ofFlush
         ? ofFlush

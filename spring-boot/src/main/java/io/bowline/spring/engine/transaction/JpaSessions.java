@@ -22,7 +22,7 @@ final class JpaSessions {
   private JpaSessions() {}
 
   /** Detaches the entities of the current transaction, which must have been flushed. */
-  static void clear() {
+  static void detachAllEntities() {
     forEachEntityManager(
         entities -> {
           if (HAS_HIBERNATE) {
@@ -36,7 +36,7 @@ final class JpaSessions {
    * Keeps the sessions from using the second-level cache. It would keep a row that one message has
    * written and another has read, also after a rollback. Changes still invalidate its entries.
    */
-  static void bypassCache() {
+  static void bypassSecondLevelCache() {
     forEachEntityManager(
         entities -> {
           entities.setProperty("jakarta.persistence.cache.storeMode", CacheStoreMode.BYPASS);

@@ -26,7 +26,7 @@ public final class JtaSources {
   }
 
   /** Whether this is the manager of JTA, and the thread is known to have its transaction. */
-  public static boolean isActive(@Nullable PlatformTransactionManager manager) {
+  public static boolean hasActiveJtaTransaction(@Nullable PlatformTransactionManager manager) {
     if (!(manager instanceof JtaTransactionManager jta)) {
       return false;
     }

@@ -21,7 +21,8 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * so that the counters of keys are the last locks that it takes. For the thread of the transaction.
  */
 final class LateAppends implements TransactionSynchronization {
-  private static final ThreadLocal<@Nullable LateAppends> INNERMOST = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable LateAppends> INNERMOST_TRANSACTION_APPENDS =
+      new ThreadLocal<>();
 
   final TransactionExecution transaction;
 
@@ -31,30 +32,30 @@ final class LateAppends implements TransactionSynchronization {
    */
   final Map<JdbcOutbox, AppendedMessages> appendedByOutbox = new HashMap<>();
 
-  private final Commits commits;
+  private final Commits commitListener;
   private final @Nullable DataSource database;
   private final @Nullable ConnectionHandle connectionHandle;
-  private final @Nullable LateAppends enclosing = findInnermostOpen();
+  private final @Nullable LateAppends enclosingTransactionAppends = findInnermostOpen();
   private @Nullable DeferredAppends deferredAppends;
 
-  private Runnable lastCheck = () -> {};
+  private Runnable finalCheckBeforeCommit = () -> {};
   private boolean suspended;
   private boolean deferredWritten;
 
-  private LateAppends(TransactionExecution transaction, Commits commits) {
+  private LateAppends(TransactionExecution transaction, Commits commitListener) {
     this.transaction = transaction;
-    this.commits = commits;
-    this.database = commits.database();
-    this.connectionHandle = boundHandle(database);
+    this.commitListener = commitListener;
+    this.database = commitListener.database();
+    this.connectionHandle = threadBoundConnectionHandle(database);
   }
 
   /** Gives a transaction that has just begun its appends. */
   static void begin(TransactionExecution transaction, Commits commits) {
     LateAppends appends = new LateAppends(transaction, commits);
     TransactionSynchronizationManager.registerSynchronization(appends);
-    INNERMOST.set(appends);
+    INNERMOST_TRANSACTION_APPENDS.set(appends);
     if (commits.isJpa() && appends.database != null) {
-      TakeoverGuard.bind(appends.database, commits.hasImmediateAppends());
+      TakeoverGuard.bindToJpaTransaction(appends.database, commits.hasImmediateAppends());
     }
   }
 
@@ -64,25 +65,28 @@ final class LateAppends implements TransactionSynchronization {
   }
 
   private static @Nullable LateAppends findInnermostOpen() {
-    LateAppends found = INNERMOST.get();
+    LateAppends found = INNERMOST_TRANSACTION_APPENDS.get();
     while (found != null && found.transaction.isCompleted()) {
-      found = found.enclosing;
+      found = found.enclosingTransactionAppends;
     }
     return found;
   }
 
   /** Whether a transaction of something else has begun inside the open one of this database. */
   static boolean isInsideOtherTransaction(DataSource database) {
-    ConnectionHandle bound = boundHandle(database);
-    for (LateAppends one = findInnermostOpen(); one != null && bound != null; one = one.enclosing) {
+    ConnectionHandle bound = threadBoundConnectionHandle(database);
+    for (LateAppends one = findInnermostOpen();
+        one != null && bound != null;
+        one = one.enclosingTransactionAppends) {
       if (bound.equals(one.connectionHandle)) {
-        return one.suspended && !SpringConnections.isTakenOverFromJpa(database);
+        return one.suspended && !SpringConnections.isJdbcTransactionInsideJpa(database);
       }
     }
     return false;
   }
 
-  private static @Nullable ConnectionHandle boundHandle(@Nullable DataSource database) {
+  private static @Nullable ConnectionHandle threadBoundConnectionHandle(
+      @Nullable DataSource database) {
     return database != null
             && TransactionSynchronizationManager.getResource(database)
                 instanceof ConnectionHolder holder
@@ -91,15 +95,16 @@ final class LateAppends implements TransactionSynchronization {
   }
 
   boolean hasImmediateAppends() {
-    return commits.hasImmediateAppends();
+    return commitListener.hasImmediateAppends();
   }
 
   /** Defers this and all later appends, if the transaction is of their database. */
-  void deferIfApplicable(DataSource outboxDatabase, Connection connection, boolean published) {
+  void deferIfApplicable(
+      DataSource outboxDatabase, Connection connection, boolean isPublishedEvent) {
     if (deferredAppends == null
         && !deferredWritten
         && outboxDatabase.equals(database)
-        && commits.defersAppend(published)) {
+        && commitListener.shouldDeferAppendToCommit(isPublishedEvent)) {
       deferredAppends = new DeferredAppends(connection);
       deferredAppends.bindToThread();
     }
@@ -110,10 +115,10 @@ final class LateAppends implements TransactionSynchronization {
   }
 
   /** Has a check run after Hibernate's last write and the appends; false without Hibernate. */
-  boolean checkAfterHibernate(Runnable check) {
-    boolean possible = commits.isHibernate();
+  boolean tryScheduleCheckAfterFlush(Runnable check) {
+    boolean possible = commitListener.isHibernate();
     if (possible) {
-      lastCheck = check;
+      finalCheckBeforeCommit = check;
     }
     return possible;
   }
@@ -134,7 +139,7 @@ final class LateAppends implements TransactionSynchronization {
       throw AppendedMessages.translateException(
           "Writing the appended messages before the commit", failure);
     }
-    lastCheck.run();
+    finalCheckBeforeCommit.run();
   }
 
   @Override
@@ -162,7 +167,7 @@ final class LateAppends implements TransactionSynchronization {
   public void afterCompletion(int status) {
 
     unbindDeferred();
-    INNERMOST.set(enclosing);
+    INNERMOST_TRANSACTION_APPENDS.set(enclosingTransactionAppends);
   }
 
   private void unbindDeferred() {

@@ -74,8 +74,8 @@ public record OutboxProperties(
   }
 
   /** Fails for a service that expects the order of lanes from its outbox. */
-  public void requireOrder(boolean perLane) {
-    if (perLane && !parallelKeys) {
+  public void requireKeyOrderSuffices(boolean expectsOrderPerLane) {
+    if (expectsOrderPerLane && !parallelKeys) {
       throw new IllegalStateException(
           "bowline.ported or bowline.producer.order-per-lane keeps the order of all sends to a"
               + " lane, but the outbox keeps only the order of each key. Give messages that depend"

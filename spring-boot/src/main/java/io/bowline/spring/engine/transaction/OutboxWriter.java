@@ -19,7 +19,7 @@ public interface OutboxWriter {
   List<String> append(List<Message> messages);
 
   /** Appends the message of an event that was published through Spring. */
-  default void appendPublished(Message event) {
+  default void appendPublishedEvent(Message event) {
     append(List.of(event));
   }
 

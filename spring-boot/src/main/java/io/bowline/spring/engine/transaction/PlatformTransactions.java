@@ -27,7 +27,7 @@ public final class PlatformTransactions implements ManagedTransactions {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.spring.SpringTransactions");
 
   /** How long the start waits for a trial transaction: 5 s. */
-  private static final Duration TRIAL_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration STARTUP_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
   private final PlatformTransactionManager manager;
   private final DataSource database;
@@ -35,7 +35,7 @@ public final class PlatformTransactions implements ManagedTransactions {
   private final TransactionDefinition definition;
   private final TransactionStart transactionStart;
   private final Work connectionCheck;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
 
   private PlatformTransactions(
       PlatformTransactionManager manager,
@@ -45,7 +45,8 @@ public final class PlatformTransactions implements ManagedTransactions {
     this.connectionCheck = connectionCheck;
     this.manager = manager;
     this.database = SpringConnections.unwrapProxy(database);
-    this.connections = new SpringConnections(database, () -> JtaSources.isActive(manager));
+    this.connections =
+        new SpringConnections(database, () -> JtaSources.hasActiveJtaTransaction(manager));
     DefaultTransactionDefinition how = new DefaultTransactionDefinition(definition);
     if (isJta()) {
       how.setIsolationLevel(TransactionDefinition.ISOLATION_DEFAULT);
@@ -100,20 +101,21 @@ public final class PlatformTransactions implements ManagedTransactions {
    * Whether a trial shows that the manager's transactions do not include the data source. It shows
    * nothing while the database is down.
    */
-  public boolean excludesDatabase() {
+  public boolean probeIfManagerExcludesDatabase() {
     if (manager instanceof ResourceTransactionManager local
         && database.equals(local.getResourceFactory())) {
       return false;
     }
-    return Threads.checkWithin("bowline-transaction-check", TRIAL_TIMEOUT, this::tryTransaction)
+    return Threads.runCheckWithTimeout(
+            "bowline-transaction-check", STARTUP_CHECK_TIMEOUT, this::runTrialTransaction)
         .isPresent();
   }
 
   /** Returns the refusal of a transaction that does not include the data source. */
-  private Optional<SpringConnections.OtherTransaction> tryTransaction() {
+  private Optional<SpringConnections.OtherTransaction> runTrialTransaction() {
     TransactionStatus status = manager.getTransaction(null);
     try {
-      connections.release(connections.current());
+      connections.release(connections.acquireTransactionConnection());
       return Optional.empty();
     } catch (SpringConnections.OtherTransaction other) {
       return Optional.of(other);
@@ -128,9 +130,9 @@ public final class PlatformTransactions implements ManagedTransactions {
 
   /** The product name of the database; empty if it does not answer now. */
   public Optional<String> findDatabaseProduct() {
-    return Threads.checkWithin(
+    return Threads.runCheckWithTimeout(
         "bowline-database-check",
-        TRIAL_TIMEOUT,
+        STARTUP_CHECK_TIMEOUT,
         () -> Optional.of(SpringConnections.readProductName(database)));
   }
 
@@ -140,21 +142,21 @@ public final class PlatformTransactions implements ManagedTransactions {
   }
 
   @Override
-  public void run(Duration silence, Work work) throws Exception {
+  public void run(Duration networkTimeout, Work work) throws Exception {
     TransactionStatus status = transactionStart.begin(manager);
     try {
-      if (!status.isNewTransaction() && TransactionEnds.hasEnded()) {
+      if (!status.isNewTransaction() && TransactionEnds.hasCurrentTransactionEnded()) {
         throw new IllegalStateException(
             "The work of an outbox was not run, since " + TransactionEnds.ALREADY_ENDED_MESSAGE);
       }
-      Connection connection = connections.current();
+      Connection connection = connections.acquireTransactionConnection();
       try {
         connectionCheck.in(connection);
-        if (isOfInbox()) {
+        if (servesInbox()) {
           TransactionSynchronizationManager.registerSynchronization(
-              new InboxTransaction(status, connection, Math.toIntExact(silence.toMillis())));
+              new InboxTransaction(status, connection, Math.toIntExact(networkTimeout.toMillis())));
         }
-        transactionStart.run(connection, work);
+        transactionStart.runAtIsolationLevel(connection, work);
       } finally {
         connections.release(connection);
       }
@@ -167,7 +169,9 @@ public final class PlatformTransactions implements ManagedTransactions {
     } catch (CheckFailed failed) {
       throw failed.failure;
     } catch (TransactionSystemException failed) {
-      throw isOfInbox() && TransactionEnds.HAS_JPA ? JpaCommits.unwrap(failed) : failed;
+      throw servesInbox() && TransactionEnds.HAS_JPA
+          ? JpaCommits.unwrapFlushFailure(failed)
+          : failed;
     }
   }
 
@@ -176,17 +180,17 @@ public final class PlatformTransactions implements ManagedTransactions {
     return true;
   }
 
-  private boolean isOfInbox() {
+  private boolean servesInbox() {
     return definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
   }
 
   /** Whether the current transaction is that of an inbox, which is checked before its commit. */
-  public static boolean isInInbox() {
+  public static boolean isInInboxTransaction() {
     return currentInboxTransaction().isPresent();
   }
 
   /** The current transaction, which must be that of an inbox. */
-  static TransactionStatus statusOfInbox() {
+  static TransactionStatus currentInboxTransactionStatus() {
     return currentInboxTransaction().orElseThrow().status;
   }
 
@@ -199,7 +203,7 @@ public final class PlatformTransactions implements ManagedTransactions {
 
   @Override
   public void beforeCommit(Connection connection, Work check) throws Exception {
-    if (!isOfInbox()) {
+    if (!servesInbox()) {
       check.in(connection);
       return;
     }
@@ -211,7 +215,9 @@ public final class PlatformTransactions implements ManagedTransactions {
             throw new CheckFailed(failure);
           }
         };
-    if (LateAppends.current().filter(late -> late.checkAfterHibernate(unchecked)).isPresent()) {
+    if (LateAppends.current()
+        .filter(late -> late.tryScheduleCheckAfterFlush(unchecked))
+        .isPresent()) {
       return;
     }
     TransactionSynchronizationManager.registerSynchronization(
@@ -265,7 +271,8 @@ public final class PlatformTransactions implements ManagedTransactions {
    * before those, and by some modes of Hibernate with them, so this runs earlier too.
    */
   private abstract class LastUse implements TransactionSynchronization {
-    private final boolean runsBeforeCompletion = isJta() || transactionStart.isLevelRefused();
+    private final boolean runsBeforeCompletion =
+        isJta() || transactionStart.hasJpaRefusedIsolationLevel();
 
     abstract void run();
 
@@ -285,20 +292,20 @@ public final class PlatformTransactions implements ManagedTransactions {
   }
 
   /**
-   * Limits the silence of the network until the transaction has ended, its commit included, and
-   * notices work of a handler that is not part of it.
+   * Sets a network timeout on the connection until the transaction has ended, its commit included,
+   * and warns if the handler does work outside the transaction.
    */
   private final class InboxTransaction extends LastUse {
-    private static final int NOT_SET = -1;
+    private static final int NETWORK_TIMEOUT_UNSUPPORTED = -1;
 
     private final TransactionStatus status;
     private final Connection connection;
-    private final int previousTimeoutMillis;
+    private final int previousNetworkTimeoutMillis;
 
-    InboxTransaction(TransactionStatus status, Connection connection, int silenceMillis) {
+    InboxTransaction(TransactionStatus status, Connection connection, int networkTimeoutMillis) {
       this.status = status;
       this.connection = connection;
-      this.previousTimeoutMillis = swapNetworkTimeout(silenceMillis);
+      this.previousNetworkTimeoutMillis = swapNetworkTimeout(networkTimeoutMillis);
     }
 
     /**
@@ -312,13 +319,13 @@ public final class PlatformTransactions implements ManagedTransactions {
         return before;
       } catch (SQLException | AbstractMethodError notThere) {
         log.trace("The driver has no network timeout", notThere);
-        return NOT_SET;
+        return NETWORK_TIMEOUT_UNSUPPORTED;
       }
     }
 
     @Override
     public void suspend() {
-      if (warnings.allows("suspended")) {
+      if (warningLimiter.allows("suspended")) {
         log.warn(
             "A handler with an inbox calls something with REQUIRES_NEW or NOT_SUPPORTED: that is"
                 + " not part of the inbox's transaction, and happens again if the message is"
@@ -336,8 +343,8 @@ public final class PlatformTransactions implements ManagedTransactions {
     @Override
     void run() {
       try {
-        if (previousTimeoutMillis != NOT_SET && !connection.isClosed()) {
-          connection.setNetworkTimeout(Runnable::run, previousTimeoutMillis);
+        if (previousNetworkTimeoutMillis != NETWORK_TIMEOUT_UNSUPPORTED && !connection.isClosed()) {
+          connection.setNetworkTimeout(Runnable::run, previousNetworkTimeoutMillis);
         }
       } catch (SQLException | RuntimeException failure) {
         log.debug("A connection could not be given back as it was", failure);

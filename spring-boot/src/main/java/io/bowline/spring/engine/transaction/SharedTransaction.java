@@ -39,15 +39,15 @@ public final class SharedTransaction {
    */
   private static final ThreadLocal<@Nullable SharedTransaction> CURRENT = new ThreadLocal<>();
 
-  private final TransactionStatus status = PlatformTransactions.statusOfInbox();
-  private final MessageScope scope = MessageScope.current();
+  private final TransactionStatus status = PlatformTransactions.currentInboxTransactionStatus();
+  private final MessageScope messageScope = MessageScope.current();
 
   /** The callbacks that the current message has not registered. */
-  private final Set<TransactionSynchronization> earlierCallbacks =
+  private final Set<TransactionSynchronization> callbacksBeforeCurrentMessage =
       Collections.newSetFromMap(new IdentityHashMap<>());
 
   private SharedTransaction() {
-    earlierCallbacks.addAll(TransactionSynchronizationManager.getSynchronizations());
+    callbacksBeforeCurrentMessage.addAll(TransactionSynchronizationManager.getSynchronizations());
   }
 
   /** Calls the listener for each message, in the current transaction of an inbox. */
@@ -55,23 +55,24 @@ public final class SharedTransaction {
       throws Exception {
     SharedTransaction transaction = new SharedTransaction();
     if (messages.size() == 1) {
-      transaction.handleInScope(messages.get(0), listener);
+      transaction.handleInMessageScope(messages.get(0), listener);
       return;
     }
-    CommitBlock commits = CommitBlock.begin(connection);
+    CommitBlock commits = CommitBlock.blockCommits(connection);
     CURRENT.set(transaction);
     try {
       for (Received message : messages) {
         if (TransactionEnds.HAS_JPA) {
-          JpaSessions.bypassCache(); // each time, since JTA opens a session at its first use
+          JpaSessions
+              .bypassSecondLevelCache(); // each time, since JTA opens a session at its first use
         }
-        transaction.handleInScope(message, listener);
+        transaction.handleInMessageScope(message, listener);
         commits.verifyStillBlocking();
       }
     } finally {
       CURRENT.remove();
     }
-    commits.release();
+    commits.allowCommit();
   }
 
   /**
@@ -88,28 +89,28 @@ public final class SharedTransaction {
     }
   }
 
-  private void handleInScope(Received message, Handler listener) throws Exception {
-    scope.run(
+  private void handleInMessageScope(Received message, Handler listener) throws Exception {
+    messageScope.run(
         message,
         () -> {
           listener.handle(message);
-          finishMessage(message);
+          runPreCommitStepsFor(message);
         });
   }
 
-  private void finishMessage(Received message) {
+  private void runPreCommitStepsFor(Received message) {
     requireCommittable(message);
     for (TransactionSynchronization one : TransactionSynchronizationManager.getSynchronizations()) {
-      if (isEventCallback(one) && !earlierCallbacks.contains(one)) {
+      if (isEventCallback(one) && !callbacksBeforeCurrentMessage.contains(one)) {
         one.beforeCommit(false);
       }
     }
     requireCommittable(message);
     status.flush();
     if (TransactionEnds.HAS_JPA) {
-      JpaSessions.clear();
+      JpaSessions.detachAllEntities();
     }
-    bindCallbacksTo(message);
+    bindNewCallbacksTo(message);
   }
 
   /** The commit would fail too, but only after the listener has run for all later messages. */
@@ -124,24 +125,29 @@ public final class SharedTransaction {
     return callback.getClass().getPackageName().equals(EVENT_CALLBACK_PACKAGE);
   }
 
-  /** Spring can replace a callback only by replacing all. The outbox has one for all messages. */
-  private void bindCallbacksTo(Received message) {
+  /**
+   * Wraps the callbacks that this message has registered, so that they run in its scope. Spring can
+   * replace a callback only by replacing all. The outbox's callback serves all messages, and is not
+   * wrapped.
+   */
+  private void bindNewCallbacksTo(Received message) {
     List<TransactionSynchronization> all =
         new ArrayList<>(TransactionSynchronizationManager.getSynchronizations());
-    if (earlierCallbacks.containsAll(all)) {
+    if (callbacksBeforeCurrentMessage.containsAll(all)) {
       return;
     }
-    if (CURRENT.get() != null && all.stream().anyMatch(TransactionalCaches::isProxyOrCallback)) {
+    if (CURRENT.get() != null
+        && all.stream().anyMatch(TransactionalCaches::isCacheProxyOrCallback)) {
       throw new IllegalStateException( // the start missed this cache's manager
           "A listener with messages-per-transaction has changed a transaction-aware cache, from"
               + " which later messages would read old values. Remove the property");
     }
     all.replaceAll(
         one ->
-            earlierCallbacks.contains(one) || one instanceof AppendedMessages
+            callbacksBeforeCurrentMessage.contains(one) || one instanceof AppendedMessages
                 ? one
                 : new MessageCallback(message, one));
-    earlierCallbacks.addAll(all);
+    callbacksBeforeCurrentMessage.addAll(all);
     TransactionSynchronizationManager.clearSynchronization();
     TransactionSynchronizationManager.initSynchronization();
     all.forEach(TransactionSynchronizationManager::registerSynchronization);
@@ -194,20 +200,20 @@ public final class SharedTransaction {
     @Override
     public void beforeCommit(boolean readOnly) {
       if (!isEventCallback(callback)) {
-        runInScope(() -> callback.beforeCommit(readOnly));
+        runInMessageScope(() -> callback.beforeCommit(readOnly));
       }
     }
 
     @Override
     public void beforeCompletion() {
-      runInScope(callback::beforeCompletion);
+      runInMessageScope(callback::beforeCompletion);
     }
 
     /** After an exception, Spring would skip the callbacks of all later messages. */
     @Override
     public void afterCommit() {
       try {
-        runInScope(callback::afterCommit);
+        runInMessageScope(callback::afterCommit);
       } catch (RuntimeException | Error failure) {
         log.warn("The changes of {} are committed, but a callback then failed", message, failure);
       }
@@ -215,12 +221,12 @@ public final class SharedTransaction {
 
     @Override
     public void afterCompletion(int outcome) {
-      runInScope(() -> callback.afterCompletion(outcome));
+      runInMessageScope(() -> callback.afterCompletion(outcome));
     }
 
-    private void runInScope(Runnable step) {
+    private void runInMessageScope(Runnable step) {
       try {
-        scope.run(message, step::run);
+        messageScope.run(message, step::run);
       } catch (RuntimeException failure) {
         throw failure;
       } catch (Exception undeclared) { // Kotlin can throw checked exceptions undeclared

@@ -24,18 +24,18 @@ public final class SpringConnections {
    * Only a {@code ConnectionHolder} knows whether its transaction is active, and that method is not
    * public.
    */
-  private static final @Nullable Method IS_TRANSACTION_ACTIVE =
+  private static final @Nullable Method IS_TRANSACTION_ACTIVE_METHOD =
       ReflectionUtils.findMethod(ConnectionHolder.class, "isTransactionActive");
 
   static {
-    if (IS_TRANSACTION_ACTIVE != null) {
-      ReflectionUtils.makeAccessible(IS_TRANSACTION_ACTIVE);
+    if (IS_TRANSACTION_ACTIVE_METHOD != null) {
+      ReflectionUtils.makeAccessible(IS_TRANSACTION_ACTIVE_METHOD);
     }
   }
 
   private final DataSource database;
   private final BooleanSupplier inJta;
-  private final Enlistment enlistment = new Enlistment();
+  private final Enlistment jtaEnlistmentCheck = new Enlistment();
 
   /** The current transaction is not one of the data source. */
   static final class OtherTransaction extends IllegalStateException {
@@ -76,7 +76,7 @@ public final class SpringConnections {
    *
    * @throws IllegalStateException if the current transaction is not one of this database
    */
-  public Connection current() {
+  public Connection acquireTransactionConnection() {
     if (isLocalTransactionConnection(TransactionSynchronizationManager.getResource(database))) {
       return DataSourceUtils.getConnection(database);
     }
@@ -86,7 +86,7 @@ public final class SpringConnections {
       Connection connection = DataSourceUtils.getConnection(database);
       try {
         // That the pool has enlisted before says nothing in the transaction of another manager.
-        if ((inJta.getAsBoolean() ? enlistment : new Enlistment()).isEnlisted(connection)) {
+        if ((inJta.getAsBoolean() ? jtaEnlistmentCheck : new Enlistment()).isEnlisted(connection)) {
           return connection;
         }
       } catch (SQLException failure) {
@@ -110,12 +110,12 @@ public final class SpringConnections {
   /** Whether Spring took this connection for a transaction of another database. */
   private static boolean isHeldForOtherDatabase(ConnectionHolder holder) {
     return !isJpaHolder(holder)
-        && IS_TRANSACTION_ACTIVE != null
-        && Boolean.FALSE.equals(ReflectionUtils.invokeMethod(IS_TRANSACTION_ACTIVE, holder));
+        && IS_TRANSACTION_ACTIVE_METHOD != null
+        && Boolean.FALSE.equals(ReflectionUtils.invokeMethod(IS_TRANSACTION_ACTIVE_METHOD, holder));
   }
 
   /** Whether a JDBC manager has begun a transaction on the connection of one of JPA. */
-  static boolean isTakenOverFromJpa(DataSource database) {
+  static boolean isJdbcTransactionInsideJpa(DataSource database) {
     return TransactionSynchronizationManager.getResource(database)
             instanceof ConnectionHolder holder
         && isJpaHolder(holder)
@@ -155,12 +155,12 @@ public final class SpringConnections {
    * Reads from the unwrapped connection. A pool that saw the call would roll back, which undoes
    * settings that it has not committed.
    */
-  private static <T> T readMetadata(DataSource database, Question<T> question) throws SQLException {
+  private static <T> T readMetadata(DataSource database, Question<T> reader) throws SQLException {
     try (Connection pooled = database.getConnection()) {
       Connection target = DataSourceUtils.getTargetConnection(pooled);
       Connection own =
           target.isWrapperFor(Connection.class) ? target.unwrap(Connection.class) : target;
-      return question.readFrom(own.getMetaData());
+      return reader.readFrom(own.getMetaData());
     }
   }
 }

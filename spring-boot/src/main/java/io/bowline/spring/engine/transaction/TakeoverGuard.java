@@ -22,7 +22,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * the holder sees that for a manager that is no bean. For the thread of the transaction.
  */
 final class TakeoverGuard extends ConnectionHolder implements TransactionSynchronization {
-  private static final String TAKEOVER_REFUSED_MESSAGE =
+  private static final String JDBC_INSIDE_JPA_MESSAGE =
       "A JDBC transaction manager, such as that of ShedLock or Spring Batch, began a transaction"
           + " inside a JPA transaction that has appended to the outbox. It would commit the same"
           + " connection, and so separate changes from their messages. Nothing is stored. Give that"
@@ -42,7 +42,7 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
   private final Set<AppendedMessages> guardedAppends = new HashSet<>();
   private final ConnectionHolder jpaHolder;
-  private final boolean takeoverAllowed;
+  private final boolean jdbcManagerMayCommit;
 
   private boolean rolledBackByJdbc;
 
@@ -65,10 +65,10 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
     }
   }
 
-  private TakeoverGuard(ConnectionHolder jpaHolder, boolean takeoverAllowed) {
+  private TakeoverGuard(ConnectionHolder jpaHolder, boolean jdbcManagerMayCommit) {
     super(Objects.requireNonNull(jpaHolder.getConnectionHandle()));
     this.jpaHolder = jpaHolder;
-    this.takeoverAllowed = takeoverAllowed;
+    this.jdbcManagerMayCommit = jdbcManagerMayCommit;
     Date deadline = jpaHolder.getDeadline();
     if (deadline != null) {
       setTimeoutInMillis(deadline.toInstant().toEpochMilli() - System.currentTimeMillis());
@@ -79,28 +79,29 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
    * Replaces JPA's holder, unless that is done. JPA's manager unbinds it as it would its own. Empty
    * unless the current transaction of the database is one of JPA or Hibernate.
    *
-   * @param takeoverAllowed whether another manager may commit the appends
+   * @param jdbcManagerMayCommit whether another manager may commit the appends
    */
-  static Optional<TakeoverGuard> bind(DataSource database, boolean takeoverAllowed) {
+  static Optional<TakeoverGuard> bindToJpaTransaction(
+      DataSource database, boolean jdbcManagerMayCommit) {
     if (!(TransactionSynchronizationManager.getResource(database)
             instanceof ConnectionHolder holder)
         || holder.getConnectionHandle() == null
         || !SpringConnections.isJpaHolder(holder)
-        || SpringConnections.isTakenOverFromJpa(database)) {
+        || SpringConnections.isJdbcTransactionInsideJpa(database)) {
       return Optional.empty();
     }
     if (holder instanceof TakeoverGuard bound) {
       return Optional.of(bound);
     }
-    TakeoverGuard guard = new TakeoverGuard(holder, takeoverAllowed);
+    TakeoverGuard guard = new TakeoverGuard(holder, jdbcManagerMayCommit);
     TransactionSynchronizationManager.unbindResource(database);
     TransactionSynchronizationManager.bindResource(database, guard);
     return Optional.of(guard);
   }
 
   /** Guards these appends until the current transaction ends. */
-  void add(AppendedMessages messages) {
-    if (rolledBackByJdbc && !takeoverAllowed) {
+  void guardAppends(AppendedMessages messages) {
+    if (rolledBackByJdbc && !jdbcManagerMayCommit) {
       messages.preventCommit(ROLLBACK_BEFORE_APPEND_MESSAGE);
     }
     if (guardedAppends.add(messages)) {
@@ -108,7 +109,10 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
     }
   }
 
-  /** JPA's manager marks its own holder, and a JDBC manager must not commit after that. */
+  /**
+   * JPA's manager sets rollback-only on its original connection holder, and a JDBC manager must not
+   * commit after that.
+   */
   @Override
   public boolean isRollbackOnly() {
     return super.isRollbackOnly() || jpaHolder.isRollbackOnly();
@@ -131,10 +135,10 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
   @Override
   public void setSynchronizedWithTransaction(boolean takenOver) {
     if (takenOver
-        && !takeoverAllowed
+        && !jdbcManagerMayCommit
         && guardedAppends.stream().anyMatch(AppendedMessages::hasWritten)) {
-      guardedAppends.forEach(messages -> messages.preventCommit(TAKEOVER_REFUSED_MESSAGE));
-      throw new IllegalStateException(TAKEOVER_REFUSED_MESSAGE);
+      guardedAppends.forEach(messages -> messages.preventCommit(JDBC_INSIDE_JPA_MESSAGE));
+      throw new IllegalStateException(JDBC_INSIDE_JPA_MESSAGE);
     }
     super.setSynchronizedWithTransaction(takenOver);
   }
@@ -158,7 +162,7 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
     rolledBackByJdbc |= status != STATUS_COMMITTED;
     for (AppendedMessages messages : guardedAppends) {
       if (status == STATUS_COMMITTED) {
-        messages.forgetCommitted();
+        messages.stopVerifyingCommittedWrites();
       } else if (messages.hasWritten()) {
         messages.preventCommit(ROLLBACK_AFTER_APPEND_MESSAGE);
       }

@@ -40,7 +40,7 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
           "org.springframework.jdbc.datasource.ConnectionHolder",
           TransactionEnds.class.getClassLoader());
 
-  private static final ThreadLocal<@Nullable Begun> INNERMOST = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable Begun> INNERMOST_TRANSACTION = new ThreadLocal<>();
 
   private final boolean immediateAppends;
   private @Nullable BeanFactory beans;
@@ -54,13 +54,13 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
     this.beans = beans;
   }
 
-  private boolean mayAppendExplicitly() {
+  private boolean anyBeanInjectsOutbox() {
     return beans instanceof ConfigurableListableBeanFactory listable
-        && ExplicitAppends.arePossibleIn(listable);
+        && ExplicitAppends.anyBeanInjectsOutbox(listable);
   }
 
   /** Whether the thread is in a callback after the commit or rollback of its transaction. */
-  public static boolean hasEnded() {
+  public static boolean hasCurrentTransactionEnded() {
     Begun current = findInnermostOpen();
     // The check of Spring's synchronization also works for a manager that is no bean, but not
     // in all callbacks.
@@ -71,7 +71,7 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
 
   /** Skips completed transactions, since Spring calls no listener after some failures. */
   private static @Nullable Begun findInnermostOpen() {
-    Begun found = INNERMOST.get();
+    Begun found = INNERMOST_TRANSACTION.get();
     while (found != null && found.transaction.isCompleted()) {
       found = found.enclosing;
     }
@@ -88,7 +88,7 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
           new ArrayList<>(manager.getTransactionExecutionListeners());
       listeners.add(0, new Boundaries());
       if (HAS_JDBC) {
-        listeners.add(new Commits(manager, immediateAppends, this::mayAppendExplicitly));
+        listeners.add(new Commits(manager, immediateAppends, this::anyBeanInjectsOutbox));
       }
       manager.setTransactionExecutionListeners(listeners);
     }
@@ -102,7 +102,7 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
           && transaction.isNewTransaction()
           && TransactionSynchronizationManager.isSynchronizationActive()) {
         Begun begun = new Begun(transaction, findInnermostOpen());
-        INNERMOST.set(begun);
+        INNERMOST_TRANSACTION.set(begun);
         TransactionSynchronizationManager.registerSynchronization(begun);
       }
     }
@@ -121,7 +121,7 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
     private static void popTransaction(TransactionExecution transaction) {
       Begun current = findInnermostOpen();
       if (current != null && current.transaction == transaction) {
-        INNERMOST.set(current.enclosing);
+        INNERMOST_TRANSACTION.set(current.enclosing);
       }
     }
   }

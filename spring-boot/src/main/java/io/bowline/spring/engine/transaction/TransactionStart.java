@@ -27,20 +27,20 @@ public final class TransactionStart {
   private final DataSource database;
   private final TransactionDefinition requestedDefinition;
   private volatile @Nullable String databaseProduct;
-  private volatile boolean levelRefused;
+  private volatile boolean jpaRefusedIsolationLevel;
 
   public TransactionStart(DataSource database, TransactionDefinition requestedDefinition) {
     this.database = database;
     this.requestedDefinition = requestedDefinition;
   }
 
-  /** Begins a transaction, which {@link #run} must follow. */
+  /** Begins a transaction, which {@link #runAtIsolationLevel} must follow. */
   public TransactionStatus begin(PlatformTransactionManager manager) throws SQLException {
-    if (!isLevelSetByStatement()) {
+    if (!needsIsolationStatement()) {
       try {
         return manager.getTransaction(requestedDefinition);
       } catch (InvalidIsolationLevelException refused) {
-        levelRefused = true;
+        jpaRefusedIsolationLevel = true;
       }
     }
     DefaultTransactionDefinition withoutLevel =
@@ -50,8 +50,9 @@ public final class TransactionStart {
   }
 
   /** Runs the work, and sets what {@link #begin} has left out before its first query. */
-  public void run(Connection connection, ManagedTransactions.Work work) throws Exception {
-    if (!isLevelSetByStatement()) {
+  public void runAtIsolationLevel(Connection connection, ManagedTransactions.Work work)
+      throws Exception {
+    if (!needsIsolationStatement()) {
       work.in(connection);
       return;
     }
@@ -62,17 +63,17 @@ public final class TransactionStart {
     if (isPostgresql() && work instanceof LevelSettingWork own) {
       own.in(connection, Dialects.POSTGRESQL.isolationStatement(connection, isolationLevelSql()));
     } else {
-      setLevel(connection);
+      setIsolationByStatement(connection);
       work.in(connection);
     }
   }
 
   /** Whether JPA has refused a level, as it does if it releases the connection with the commit. */
-  boolean isLevelRefused() {
-    return levelRefused;
+  boolean hasJpaRefusedIsolationLevel() {
+    return jpaRefusedIsolationLevel;
   }
 
-  private void setLevel(Connection connection) throws SQLException {
+  private void setIsolationByStatement(Connection connection) throws SQLException {
     if (!"H2".equals(databaseProduct)) {
       try (Statement statement = connection.createStatement()) {
         statement.execute(
@@ -94,14 +95,14 @@ public final class TransactionStart {
     };
   }
 
-  private boolean isLevelSetByStatement() throws SQLException {
+  private boolean needsIsolationStatement() throws SQLException {
     if (requestedDefinition.getIsolationLevel() == TransactionDefinition.ISOLATION_DEFAULT) {
       return false;
     }
     if (databaseProduct == null) {
       databaseProduct = SpringConnections.readProductName(database);
     }
-    return levelRefused || isPostgresql();
+    return jpaRefusedIsolationLevel || isPostgresql();
   }
 
   private boolean isPostgresql() {

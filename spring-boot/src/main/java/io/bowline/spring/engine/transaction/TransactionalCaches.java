@@ -13,7 +13,8 @@ import org.springframework.util.ReflectionUtils;
  */
 public final class TransactionalCaches {
   /** The package is given by its name, since the application need not have this part of Spring. */
-  private static final String PACKAGE = "org.springframework.cache.transaction";
+  private static final String SPRING_CACHE_TRANSACTION_PACKAGE =
+      "org.springframework.cache.transaction";
 
   private TransactionalCaches() {}
 
@@ -26,14 +27,14 @@ public final class TransactionalCaches {
   private static boolean isTransactionAware(CacheManager caches) {
     Method getter = ClassUtils.getMethodIfAvailable(caches.getClass(), "isTransactionAware");
     if (getter == null) {
-      return isProxyOrCallback(caches);
+      return isCacheProxyOrCallback(caches);
     }
     ReflectionUtils.makeAccessible(getter);
     return Boolean.TRUE.equals(ReflectionUtils.invokeMethod(getter, caches));
   }
 
   /** Whether this is Spring's proxy for such caches, or a callback of one of them. */
-  static boolean isProxyOrCallback(Object part) {
-    return part.getClass().getPackageName().equals(PACKAGE);
+  static boolean isCacheProxyOrCallback(Object candidate) {
+    return candidate.getClass().getPackageName().equals(SPRING_CACHE_TRANSACTION_PACKAGE);
   }
 }

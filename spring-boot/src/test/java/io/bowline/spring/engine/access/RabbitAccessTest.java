@@ -77,7 +77,7 @@ final class RabbitAccessTest {
     assertEquals("amqps://mq", access.address());
     Path key = Path.of(access.properties().getOrDefault("ssl.key.store", "none"));
     assertThat(key).exists();
-    access.release().run();
+    access.cleanUpAfterClose().run();
     assertThat(key).doesNotExist();
   }
 }

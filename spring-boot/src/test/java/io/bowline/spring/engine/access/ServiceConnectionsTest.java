@@ -107,7 +107,7 @@ public final class ServiceConnectionsTest {
         .containsKeys("ssl.truststore.certificates", "ssl.keystore.key");
     BrokerAccess rabbit =
         new BootSettings().service(new SecuredRabbit(RABBIT.getAddresses(), bundle())).access();
-    rabbit.release().run();
+    rabbit.cleanUpAfterClose().run();
     assertEquals("amqps", rabbit.parseAddress().scheme());
     assertThat(rabbit.properties()).containsKeys("ssl.trust.store", "ssl.key.store");
   }

@@ -70,7 +70,7 @@ final class SpringKafkaTlsIT {
   }
 
   private static void connects(ApplicationContextRunner runner) {
-    runner.run(context -> assertTrue(context.getBean(BrokerConnection.class).isReached()));
+    runner.run(context -> assertTrue(context.getBean(BrokerConnection.class).hasEverConnected()));
   }
 
   @Test

@@ -11,7 +11,10 @@ import java.util.Random;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Feeds a parser with damaged variants of a valid input. A seed decides them all. */
+/**
+ * Feeds a parser with randomly damaged variants of a valid input. The same seed gives the same
+ * variants.
+ */
 public final class Mutations {
   private static final List<String> EXTREME_NUMBERS =
       List.of(
@@ -29,7 +32,7 @@ public final class Mutations {
   private static final String SEPARATORS = ";=,-%:/?@[]& \"'#\n";
 
   /** The largest numbers as an int, and as a variable-length long. */
-  private static final List<String> EXTREME_BYTES =
+  private static final List<String> EXTREME_BINARY_NUMBERS =
       List.of(
           "\177\377\377\377",
           "\377\377\377\377",
@@ -45,19 +48,19 @@ public final class Mutations {
     this.inputsPerCheck = Boolean.getBoolean("bowline.long") ? 10 * inputsPerCheck : inputsPerCheck;
   }
 
-  /** A property of one input. */
+  /** An assertion that must hold for every generated input. */
   public interface Check<T> {
     void verify(T input) throws Exception;
   }
 
-  /** Checks variants of a text. */
-  public void checkTextVariants(String valid, Check<String> check) {
-    checkInputs(() -> mutateText(valid, this::randomNumber), check);
+  /** Runs the check on randomly damaged variants of a valid text. */
+  public void checkTextVariants(String validInput, Check<String> check) {
+    checkInputs(() -> mutateText(validInput, this::randomSmallOrExtremeNumber), check);
   }
 
-  /** Checks variants of bytes. */
-  public void checkByteVariants(byte[] valid, Check<byte[]> check) {
-    String text = new String(valid, ISO_8859_1);
+  /** Runs the check on randomly damaged variants of a valid byte array. */
+  public void checkByteVariants(byte[] validInput, Check<byte[]> check) {
+    String text = new String(validInput, ISO_8859_1);
     HexFormat hex = HexFormat.of();
     checkInputs(
         () -> hex.formatHex(mutateText(text, this::randomBinaryNumber).getBytes(ISO_8859_1)),
@@ -77,11 +80,11 @@ public final class Mutations {
   }
 
   /** The result of a parser; empty if it refuses its input by one of these exceptions. */
-  public static <T> Optional<T> tryParse(Supplier<T> parser, Class<?>... refusals) {
+  public static <T> Optional<T> tryParse(Supplier<T> parser, Class<?>... expectedExceptionTypes) {
     try {
       return Optional.of(parser.get());
     } catch (RuntimeException failure) {
-      if (Stream.of(refusals).noneMatch(refusal -> refusal.isInstance(failure))) {
+      if (Stream.of(expectedExceptionTypes).noneMatch(refusal -> refusal.isInstance(failure))) {
         throw failure;
       }
       return Optional.empty();
@@ -89,7 +92,7 @@ public final class Mutations {
   }
 
   /** A small number, or sometimes an extreme one. */
-  public String randomNumber() {
+  public String randomSmallOrExtremeNumber() {
     return oneIn(4) ? pickRandom(EXTREME_NUMBERS) : Integer.toString(random.nextInt(12));
   }
 
@@ -99,15 +102,15 @@ public final class Mutations {
   }
 
   private String randomBinaryNumber() {
-    return oneIn(2) ? pickRandom(EXTREME_BYTES) : Character.toString(random.nextInt(12));
+    return oneIn(2) ? pickRandom(EXTREME_BINARY_NUMBERS) : Character.toString(random.nextInt(12));
   }
 
   private String pickRandom(List<String> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  private String mutateText(String valid, Supplier<String> numbers) {
-    StringBuilder text = new StringBuilder(valid);
+  private String mutateText(String validInput, Supplier<String> numbers) {
+    StringBuilder text = new StringBuilder(validInput);
     for (int left = 1 + random.nextInt(3); left > 0 && !text.isEmpty(); left--) {
       int at = random.nextInt(text.length());
       int end = Math.min(text.length(), at + random.nextInt(8));

@@ -40,8 +40,8 @@ public final class FaultProxy implements AutoCloseable {
   private volatile InetSocketAddress target;
   private final ServerSocket listener;
   private final Thread acceptor;
-  private final ProxyState state = new ProxyState();
-  private final Set<ProxyLink> links = ConcurrentHashMap.newKeySet();
+  private final ProxyState faultsAndCounters = new ProxyState();
+  private final Set<ProxyLink> openLinks = ConcurrentHashMap.newKeySet();
 
   private FaultProxy(int port, InetSocketAddress target) {
     this.target = target;
@@ -52,7 +52,7 @@ public final class FaultProxy implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("Listening on 127.0.0.1:" + port + " for " + target, e);
     }
-    acceptor = new Thread(this::acceptAll, "fault-proxy-" + listener.getLocalPort());
+    acceptor = new Thread(this::runAcceptLoop, "fault-proxy-" + listener.getLocalPort());
     acceptor.setDaemon(true);
     acceptor.start();
   }
@@ -68,8 +68,8 @@ public final class FaultProxy implements AutoCloseable {
    *
    * @throws UncheckedIOException if the port is in use
    */
-  public static FaultProxy on(int listen, String host, int port) {
-    return new FaultProxy(listen, new InetSocketAddress(host, port));
+  public static FaultProxy on(int listenPort, String host, int port) {
+    return new FaultProxy(listenPort, new InetSocketAddress(host, port));
   }
 
   /**
@@ -85,25 +85,25 @@ public final class FaultProxy implements AutoCloseable {
     return listener.getLocalPort();
   }
 
-  private void acceptAll() {
+  private void runAcceptLoop() {
     while (!listener.isClosed()) {
       try {
         onAccepted(listener.accept());
       } catch (IOException e) {
         if (!listener.isClosed()) {
-          state.recordFailure("accepting a connection: " + e);
+          faultsAndCounters.recordFailure("accepting a connection: " + e);
         }
       }
     }
   }
 
   private void onAccepted(Socket client) {
-    if (state.isRefusing() || links.size() >= MOST_CONNECTIONS) {
+    if (faultsAndCounters.isRefusingConnections() || openLinks.size() >= MOST_CONNECTIONS) {
       ProxyLink.closeWithReset(client);
       return;
     }
-    ProxyLink link = new ProxyLink(client, target, state, links::remove);
-    links.add(link);
+    ProxyLink link = new ProxyLink(client, target, faultsAndCounters, openLinks::remove);
+    openLinks.add(link);
     link.start();
     if (listener.isClosed()) { // a concurrent close may have missed this link
       link.cut();
@@ -112,7 +112,7 @@ public final class FaultProxy implements AutoCloseable {
 
   /** Ends all faults: forwards again without delay, and accepts connections. */
   public void forward() {
-    state.clearFaults();
+    faultsAndCounters.clearFaults();
   }
 
   /**
@@ -120,9 +120,9 @@ public final class FaultProxy implements AutoCloseable {
    * new connections.
    */
   public int cutAll() {
-    List<ProxyLink> present = List.copyOf(links);
+    List<ProxyLink> present = List.copyOf(openLinks);
     present.forEach(ProxyLink::cut);
-    state.keepAnswers();
+    faultsAndCounters.stopDroppingAnswers();
     return present.size();
   }
 
@@ -131,7 +131,7 @@ public final class FaultProxy implements AutoCloseable {
    * still forwarded. Dropped bytes are lost, so cut the connections afterwards.
    */
   public void dropAnswers() {
-    state.dropAnswers();
+    faultsAndCounters.dropAnswers();
   }
 
   /**
@@ -140,9 +140,9 @@ public final class FaultProxy implements AutoCloseable {
    * connections.
    */
   public int cutAfterRequests() {
-    List<ProxyLink> present = List.copyOf(links);
-    present.forEach(ProxyLink::cutAfterRequests);
-    state.keepAnswers();
+    List<ProxyLink> present = List.copyOf(openLinks);
+    present.forEach(ProxyLink::resetClientAndHalfCloseServer);
+    faultsAndCounters.stopDroppingAnswers();
     return present.size();
   }
 
@@ -153,11 +153,11 @@ public final class FaultProxy implements AutoCloseable {
    *
    * @throws AssertionError if fewer bytes were sent in time; the connections are cut all the same
    */
-  public void dropAnswersThenCut(long requestBytes, Duration within) {
-    long before = state.bytesStartedToServer();
+  public void dropAnswersThenCut(long requestBytes, Duration timeout) {
+    long before = faultsAndCounters.bytesToServerIncludingPending();
     dropAnswers();
     try {
-      awaitToServer(before + requestBytes, within);
+      awaitToServer(before + requestBytes, timeout);
     } finally {
       cutAfterRequests();
     }
@@ -168,7 +168,7 @@ public final class FaultProxy implements AutoCloseable {
    * when a cable is unplugged. Data sent in the meantime is forwarded after {@link #thaw}.
    */
   public void freeze() {
-    state.freeze();
+    faultsAndCounters.freeze();
   }
 
   /**
@@ -176,15 +176,15 @@ public final class FaultProxy implements AutoCloseable {
    * themselves.
    */
   public void freezePresent() {
-    links.forEach(ProxyLink::freeze);
+    openLinks.forEach(ProxyLink::freeze);
   }
 
   /**
    * Ends {@link #freeze} and {@link #freezePresent}, and forwards the data sent in the meantime.
    */
   public void thaw() {
-    links.forEach(ProxyLink::thaw);
-    state.thaw();
+    openLinks.forEach(ProxyLink::thaw);
+    faultsAndCounters.thaw();
   }
 
   /**
@@ -192,19 +192,19 @@ public final class FaultProxy implements AutoCloseable {
    * number.
    */
   public int cutFrozen() {
-    List<ProxyLink> frozen = links.stream().filter(ProxyLink::isFrozen).toList();
+    List<ProxyLink> frozen = openLinks.stream().filter(ProxyLink::isFrozen).toList();
     frozen.forEach(ProxyLink::cut);
     return frozen.size();
   }
 
   /** Resets new connections from now on. */
   public void refuseConnections() {
-    state.setRefusing(true);
+    faultsAndCounters.setRefusingConnections(true);
   }
 
   /** Accepts new connections again. */
   public void acceptConnections() {
-    state.setRefusing(false);
+    faultsAndCounters.setRefusingConnections(false);
   }
 
   /**
@@ -217,64 +217,67 @@ public final class FaultProxy implements AutoCloseable {
       throw new IllegalArgumentException(
           "bandwidth must be at least 0, but it was " + bytesPerSecond);
     }
-    state.setBandwidth(bytesPerSecond);
+    faultsAndCounters.setBandwidth(bytesPerSecond);
   }
 
   /** Delays each read of at most 64 KiB by this time, one after another; zero for no delay. */
-  public void latency(Duration eachWay) {
-    state.setLatency(eachWay);
+  public void latency(Duration delayPerDirection) {
+    faultsAndCounters.setLatency(delayPerDirection);
   }
 
   /** The number of connections accepted so far. */
   public long connections() {
-    return state.acceptedConnections();
+    return faultsAndCounters.acceptedConnections();
   }
 
   /** The number of open connections. */
   public int open() {
-    return links.size();
+    return openLinks.size();
   }
 
   /** The number of bytes forwarded to the server. */
   public long toServer() {
-    return state.bytesToServer();
+    return faultsAndCounters.bytesToServer();
   }
 
   /** The number of bytes forwarded to clients. */
   public long toClients() {
-    return state.bytesToClients();
+    return faultsAndCounters.bytesToClients();
   }
 
   /** The number of dropped bytes. */
   public long dropped() {
-    return state.droppedBytes();
+    return faultsAndCounters.droppedBytes();
   }
 
   /**
    * Waits until this many connections have been accepted; {@link AssertionError} if not in time.
    */
-  public void awaitConnections(long total, Duration within) {
-    state.await(total + " connections", () -> connections() >= total, within);
+  public void awaitConnections(long total, Duration timeout) {
+    faultsAndCounters.await(total + " connections", () -> connections() >= total, timeout);
   }
 
   /** Waits until at most this many connections are open. */
-  public void awaitOpenAtMost(int most, Duration within) {
-    state.await("at most " + most + " open", () -> open() <= most, within);
+  public void awaitOpenAtMost(int maxOpenConnections, Duration timeout) {
+    faultsAndCounters.await(
+        "at most " + maxOpenConnections + " open", () -> open() <= maxOpenConnections, timeout);
   }
 
   /** Waits until this many bytes in total have been forwarded to the server. */
-  public void awaitToServer(long total, Duration within) {
-    state.await(total + " bytes to the server", () -> toServer() >= total, within);
+  public void awaitToServer(long totalBytes, Duration timeout) {
+    faultsAndCounters.await(
+        totalBytes + " bytes to the server", () -> toServer() >= totalBytes, timeout);
   }
 
   /** Waits until this many bytes in total have been forwarded to clients. */
-  public void awaitToClients(long total, Duration within) {
-    state.await(total + " bytes to clients", () -> toClients() >= total, within);
+  public void awaitToClients(long totalBytes, Duration timeout) {
+    faultsAndCounters.await(
+        totalBytes + " bytes to clients", () -> toClients() >= totalBytes, timeout);
   }
 
   /** Waits until this many bytes in total have been dropped. */
-  public void awaitDropped(long total, Duration within) {
-    state.await(total + " dropped bytes", () -> dropped() >= total, within);
+  public void awaitDropped(long totalBytes, Duration timeout) {
+    faultsAndCounters.await(totalBytes + " dropped bytes", () -> dropped() >= totalBytes, timeout);
   }
 
   /**
@@ -303,7 +306,7 @@ public final class FaultProxy implements AutoCloseable {
         + ", "
         + open()
         + " open, "
-        + state
+        + faultsAndCounters
         + "]";
   }
 }

@@ -24,29 +24,32 @@ final class ProxyLink {
   private final Socket client;
   private final Socket server = new Socket();
   private final InetSocketAddress target;
-  private final ProxyState state;
+  private final ProxyState faultsAndCounters;
   private final Consumer<ProxyLink> onEnded;
-  private final AtomicInteger runningPumps = new AtomicInteger(2);
+  private final AtomicInteger runningForwarderThreads = new AtomicInteger(2);
   private volatile boolean frozen;
 
   /** Opens when the link is cut, which stops the forwarding. */
   private final CountDownLatch cutSignal = new CountDownLatch(1);
 
   ProxyLink(
-      Socket client, InetSocketAddress target, ProxyState state, Consumer<ProxyLink> onEnded) {
+      Socket client,
+      InetSocketAddress target,
+      ProxyState faultsAndCounters,
+      Consumer<ProxyLink> onEnded) {
     this.client = client;
     this.target = target;
-    this.state = state;
+    this.faultsAndCounters = faultsAndCounters;
     this.onEnded = onEnded;
   }
 
   void start() {
-    state.onConnected();
+    faultsAndCounters.onConnected();
     newDaemonThread("requests", this::connectAndForward).start();
   }
 
-  private Thread newDaemonThread(String what, Runnable work) {
-    Thread thread = new Thread(work, "fault-proxy-" + what);
+  private Thread newDaemonThread(String nameSuffix, Runnable work) {
+    Thread thread = new Thread(work, "fault-proxy-" + nameSuffix);
     thread.setDaemon(true);
     return thread;
   }
@@ -56,35 +59,36 @@ final class ProxyLink {
       client.setTcpNoDelay(true);
       server.setTcpNoDelay(true);
       // Connecting counts as the first packet, so it also waits while the proxy is frozen.
-      state.awaitPermissionToForward(this, Direction.TO_SERVER);
+      faultsAndCounters.awaitPermissionToForward(this, Direction.TO_SERVER);
       server.connect(
           new InetSocketAddress(target.getHostString(), target.getPort()),
           FaultProxy.CONNECT_TIMEOUT_MILLIS);
     } catch (IOException | InterruptedException unreachable) {
-      state.recordFailure("connecting to " + target + ": " + unreachable);
-      runningPumps.decrementAndGet(); // the thread for the responses will never start
+      faultsAndCounters.recordFailure("connecting to " + target + ": " + unreachable);
+      runningForwarderThreads.decrementAndGet(); // the thread for the responses will never start
       cut();
-      onPumpEnded();
+      onForwarderThreadEnded();
       return;
     }
-    newDaemonThread("answers", () -> pumpBytes(server, client, Direction.TO_CLIENT)).start();
-    pumpBytes(client, server, Direction.TO_SERVER);
+    newDaemonThread("answers", () -> forwardUntilClosed(server, client, Direction.TO_CLIENT))
+        .start();
+    forwardUntilClosed(client, server, Direction.TO_SERVER);
   }
 
-  private void pumpBytes(Socket from, Socket to, Direction direction) {
+  private void forwardUntilClosed(Socket from, Socket to, Direction direction) {
     try {
       InputStream in = from.getInputStream();
       OutputStream out = to.getOutputStream();
       byte[] buffer = new byte[BUFFER_BYTES];
       for (int read = readChunk(in, buffer); read >= 0; read = readChunk(in, buffer)) {
-        state.awaitBandwidth(this, direction, read);
-        if (state.awaitPermissionToForward(this, direction)) {
+        faultsAndCounters.awaitBandwidth(this, direction, read);
+        if (faultsAndCounters.awaitPermissionToForward(this, direction)) {
           forwardChunk(out, buffer, read, direction);
         } else if (direction == Direction.TO_CLIENT) {
-          state.addDroppedBytes(read);
+          faultsAndCounters.addDroppedBytes(read);
         }
       }
-      if (state.awaitPermissionToForward(this, direction)) {
+      if (faultsAndCounters.awaitPermissionToForward(this, direction)) {
         to.shutdownOutput();
       } else {
         cutUnlessAlreadyCut(); // a stream whose bytes were dropped must not end normally
@@ -95,23 +99,23 @@ final class ProxyLink {
       Thread.currentThread().interrupt();
       cut();
     } finally {
-      onPumpEnded();
+      onForwarderThreadEnded();
     }
   }
 
   private int readChunk(InputStream in, byte[] buffer) throws IOException {
-    return in.read(buffer, 0, state.maxReadBytes(buffer.length));
+    return in.read(buffer, 0, faultsAndCounters.maxReadBytes(buffer.length));
   }
 
   private void forwardChunk(OutputStream out, byte[] buffer, int bytes, Direction direction)
       throws IOException {
     boolean written = false;
-    state.onWriteStarted(direction, bytes);
+    faultsAndCounters.onWriteStarted(direction, bytes);
     try {
       out.write(buffer, 0, bytes);
       written = true;
     } finally {
-      state.onWriteEnded(direction, bytes, written);
+      faultsAndCounters.onWriteEnded(direction, bytes, written);
     }
   }
 
@@ -125,12 +129,12 @@ final class ProxyLink {
     }
   }
 
-  private void onPumpEnded() {
-    if (runningPumps.decrementAndGet() == 0) {
+  private void onForwarderThreadEnded() {
+    if (runningForwarderThreads.decrementAndGet() == 0) {
       closeWithReset(client);
       closeWithReset(server);
       onEnded.accept(this);
-      state.onLinkChanged();
+      faultsAndCounters.onLinkChanged();
     }
   }
 
@@ -142,34 +146,34 @@ final class ProxyLink {
     return cutSignal.getCount() == 0;
   }
 
-  /** Waits so long, or until this link is cut. */
-  void awaitCut(long nanos) throws InterruptedException {
-    var unused = cutSignal.await(nanos, TimeUnit.NANOSECONDS);
+  /** Sleeps for the given time, or until this link is cut. */
+  void sleepUnlessCut(long sleepNanos) throws InterruptedException {
+    var unused = cutSignal.await(sleepNanos, TimeUnit.NANOSECONDS);
   }
 
   void freeze() {
     frozen = true;
-    state.onLinkChanged();
+    faultsAndCounters.onLinkChanged();
   }
 
   void thaw() {
     frozen = false;
-    state.onLinkChanged();
+    faultsAndCounters.onLinkChanged();
   }
 
-  /** Resets both sides. */
+  /** Closes the connections to client and server with a TCP reset. */
   void cut() {
     cutSignal.countDown();
     closeWithReset(client);
     closeWithReset(server);
-    state.onLinkChanged();
+    faultsAndCounters.onLinkChanged();
   }
 
   /**
    * Resets the client's side; the server receives everything that was forwarded, and then a normal
    * end.
    */
-  void cutAfterRequests() {
+  void resetClientAndHalfCloseServer() {
     cutSignal.countDown();
     closeWithReset(client);
     try {
@@ -177,7 +181,7 @@ final class ProxyLink {
     } catch (IOException notConnected) {
       closeWithReset(server);
     }
-    state.onLinkChanged();
+    faultsAndCounters.onLinkChanged();
   }
 
   /** Closes a socket with a TCP reset. */

@@ -11,16 +11,19 @@ import java.util.function.BooleanSupplier;
 /** The present faults of a proxy, and its counts. Thread-safe. */
 final class ProxyState {
   /** A thread that wakes late by up to this time does not lower the bandwidth: 20 ms. */
-  private static final long SLACK_NANOS = 20_000_000;
+  private static final long LATE_WAKEUP_TOLERANCE_NANOS = 20_000_000;
 
   private boolean frozen;
   private boolean dropsAnswers;
   private boolean refusingConnections;
   private volatile long latencyNanos;
-  private long bytesPerSecond;
+  private long maxBytesPerSecond;
 
-  /** When the link has carried everything that it was given, in each direction. */
-  private final Map<Direction, Long> freeAtNanos = new EnumMap<>(Direction.class);
+  /**
+   * For each direction, the time at which all bytes read so far will have passed at the limited
+   * bandwidth.
+   */
+  private final Map<Direction, Long> bandwidthUsedUntilNanos = new EnumMap<>(Direction.class);
 
   private long acceptedConnections;
   private long bytesToServer;
@@ -42,41 +45,46 @@ final class ProxyState {
     dropsAnswers = true;
   }
 
-  synchronized void keepAnswers() {
+  synchronized void stopDroppingAnswers() {
     dropsAnswers = false;
   }
 
-  synchronized void setRefusing(boolean refuse) {
+  synchronized void setRefusingConnections(boolean refuse) {
     refusingConnections = refuse;
   }
 
-  synchronized void setLatency(Duration eachWay) {
-    latencyNanos = eachWay.toNanos();
+  synchronized void setLatency(Duration delayPerDirection) {
+    latencyNanos = delayPerDirection.toNanos();
   }
 
-  synchronized void setBandwidth(long bytes) {
-    bytesPerSecond = bytes;
-    freeAtNanos.clear();
+  synchronized void setBandwidth(long limitBytesPerSecond) {
+    maxBytesPerSecond = limitBytesPerSecond;
+    bandwidthUsedUntilNanos.clear();
     notifyAll();
   }
 
   /** The most bytes of one read, so that a limited link carries them evenly. */
-  synchronized int maxReadBytes(int buffer) {
-    long limit = bytesPerSecond;
-    return limit == 0 ? buffer : (int) Math.max(1, Math.min(buffer, limit / 50));
+  synchronized int maxReadBytes(int bufferBytes) {
+    long limit = maxBytesPerSecond;
+    return limit == 0 ? bufferBytes : (int) Math.max(1, Math.min(bufferBytes, limit / 50));
   }
 
-  /** Waits for as long as these bytes take, behind those of all connections. */
+  /**
+   * Waits until these bytes would have passed at the limited bandwidth, which all connections
+   * share.
+   */
   synchronized void awaitBandwidth(ProxyLink link, Direction direction, int bytes)
       throws InterruptedException {
-    if (bytesPerSecond == 0) {
+    if (maxBytesPerSecond == 0) {
       return;
     }
-    long earliest = System.nanoTime() - SLACK_NANOS;
-    long free = freeAtNanos.getOrDefault(direction, earliest + SLACK_NANOS);
-    long until = (free - earliest > 0 ? free : earliest) + bytes * 1_000_000_000L / bytesPerSecond;
-    freeAtNanos.put(direction, until);
-    while (until - System.nanoTime() > 0 && bytesPerSecond > 0 && !link.isCut()) {
+    long earliest = System.nanoTime() - LATE_WAKEUP_TOLERANCE_NANOS;
+    long free =
+        bandwidthUsedUntilNanos.getOrDefault(direction, earliest + LATE_WAKEUP_TOLERANCE_NANOS);
+    long until =
+        (free - earliest > 0 ? free : earliest) + bytes * 1_000_000_000L / maxBytesPerSecond;
+    bandwidthUsedUntilNanos.put(direction, until);
+    while (until - System.nanoTime() > 0 && maxBytesPerSecond > 0 && !link.isCut()) {
       TimeUnit.NANOSECONDS.timedWait(this, until - System.nanoTime());
     }
   }
@@ -86,11 +94,11 @@ final class ProxyState {
     dropsAnswers = false;
     refusingConnections = false;
     latencyNanos = 0;
-    bytesPerSecond = 0;
+    maxBytesPerSecond = 0;
     notifyAll();
   }
 
-  synchronized boolean isRefusing() {
+  synchronized boolean isRefusingConnections() {
     return refusingConnections;
   }
 
@@ -99,7 +107,7 @@ final class ProxyState {
       throws InterruptedException {
     // The delay does not wait on this monitor: each write of any link would wake all the others
     // that are delayed.
-    link.awaitCut(latencyNanos);
+    link.sleepUnlessCut(latencyNanos);
     return awaitThawAndPermission(link, direction);
   }
 
@@ -127,8 +135,8 @@ final class ProxyState {
     }
   }
 
-  synchronized void onWriteEnded(Direction direction, int bytes, boolean written) {
-    int forwarded = written ? bytes : 0;
+  synchronized void onWriteEnded(Direction direction, int bytes, boolean hasSucceeded) {
+    int forwarded = hasSucceeded ? bytes : 0;
     if (direction == Direction.TO_SERVER) {
       bytesBeingWrittenToServer -= bytes;
       bytesToServer += forwarded;
@@ -143,8 +151,8 @@ final class ProxyState {
     notifyAll();
   }
 
-  synchronized void recordFailure(String what) {
-    lastFailure = what;
+  synchronized void recordFailure(String description) {
+    lastFailure = description;
   }
 
   synchronized long acceptedConnections() {
@@ -159,7 +167,7 @@ final class ProxyState {
    * The bytes forwarded to the server, including writes that have not returned yet: the server may
    * have answered them already.
    */
-  synchronized long bytesStartedToServer() {
+  synchronized long bytesToServerIncludingPending() {
     return bytesToServer + bytesBeingWrittenToServer;
   }
 
@@ -171,19 +179,19 @@ final class ProxyState {
     return droppedBytes;
   }
 
-  synchronized void await(String what, BooleanSupplier holds, Duration within) {
-    long deadline = System.nanoTime() + within.toNanos();
+  synchronized void await(String description, BooleanSupplier condition, Duration timeout) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     try {
-      while (!holds.getAsBoolean()) {
+      while (!condition.getAsBoolean()) {
         long left = deadline - System.nanoTime();
         if (left <= 0) {
-          throw new AssertionError("Waited " + within + " for " + what + "; saw " + this);
+          throw new AssertionError("Waited " + timeout + " for " + description + "; saw " + this);
         }
         TimeUnit.NANOSECONDS.timedWait(this, Math.min(left, TimeUnit.SECONDS.toNanos(1)));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("Interrupted while waiting for " + what, e);
+      throw new AssertionError("Interrupted while waiting for " + description, e);
     }
   }
 

@@ -21,10 +21,10 @@ final class BrokerProgram {
       System.exit(2);
       return;
     }
-    printAddressAndWait(kind.get());
+    printAddressAndBlockForever(kind.get());
   }
 
-  static void printAddressAndWait(BrokerServer server) throws InterruptedException {
+  static void printAddressAndBlockForever(BrokerServer server) throws InterruptedException {
     System.err.println(
         server.origin() + " runs until it is stopped (Ctrl-C); then its data is gone");
     System.out.println(server.address());

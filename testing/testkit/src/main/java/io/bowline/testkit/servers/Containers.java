@@ -91,7 +91,7 @@ public final class Containers {
     try {
       String host = ContainersImages.ensureImageAndGetHost(image);
       ContainersServer server = recipe.apply(image, host);
-      server.create();
+      server.createAndStart();
       return Optional.of(server);
     } catch (RuntimeException e) {
       System.out.printf("[bowline] no container of %s: %s%n", image, firstLine(e));

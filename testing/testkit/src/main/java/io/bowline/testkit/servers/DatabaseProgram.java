@@ -10,6 +10,6 @@ final class DatabaseProgram {
       System.err.println("database takes no arguments: it starts PostgreSQL");
       System.exit(2);
     }
-    BrokerProgram.printAddressAndWait(LocalPostgres.startNew());
+    BrokerProgram.printAddressAndBlockForever(LocalPostgres.startNew());
   }
 }

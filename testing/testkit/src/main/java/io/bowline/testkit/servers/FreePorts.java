@@ -37,14 +37,14 @@ public final class FreePorts {
     return List.copyOf(taken);
   }
 
-  /** Returns a free port, and reserves {@code port - distance} too: RocketMQ uses both. */
-  public static synchronized int takeWithLower(int distance) {
-    int range = LAST_PORT - FIRST_PORT - distance;
+  /** Returns a free port, and reserves {@code port - lowerPortOffset} too: RocketMQ uses both. */
+  public static synchronized int takeWithLower(int lowerPortOffset) {
+    int range = LAST_PORT - FIRST_PORT - lowerPortOffset;
     int start = ThreadLocalRandom.current().nextInt(range);
     for (int tried = 0; tried < range; tried++) {
       int lower = FIRST_PORT + (start + tried) % range;
-      if (tryReserveBoth(lower, lower + distance)) {
-        return lower + distance;
+      if (tryReserveBoth(lower, lower + lowerPortOffset)) {
+        return lower + lowerPortOffset;
       }
     }
     throw new IllegalStateException(

@@ -52,9 +52,9 @@ public final class JavaCommand {
   }
 
   /** A copy with more options for the JVM, each without quotes. */
-  public JavaCommand options(List<String> more) {
+  public JavaCommand options(List<String> extraJvmOptions) {
     List<String> all = new ArrayList<>(options);
-    all.addAll(more);
+    all.addAll(extraJvmOptions);
     return new JavaCommand(classPath, mainClass, all, arguments);
   }
 
@@ -90,9 +90,9 @@ public final class JavaCommand {
     return buildCommand(List.of("@" + argumentFile));
   }
 
-  private List<String> buildCommand(List<String> forJvm) {
+  private List<String> buildCommand(List<String> jvmOptions) {
     List<String> words = new ArrayList<>(List.of(JAVA_EXECUTABLE));
-    words.addAll(forJvm);
+    words.addAll(jvmOptions);
     words.add(mainClass);
     words.addAll(arguments);
     return words;

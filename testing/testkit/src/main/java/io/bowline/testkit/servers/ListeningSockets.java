@@ -55,7 +55,9 @@ public final class ListeningSockets {
     // server's own user.
     List<InetSocketAddress> listening =
         readListeningSockets().stream()
-            .filter(each -> open.contains(each.file()) || each.address().getPort() == port)
+            .filter(
+                each ->
+                    open.contains(each.descriptorLinkTarget()) || each.address().getPort() == port)
             .map(Listening::address)
             .toList();
     assertTrue(
@@ -70,15 +72,15 @@ public final class ListeningSockets {
   /**
    * A listening socket.
    *
-   * @param file its name among the open files of a process
+   * @param descriptorLinkTarget its name among the open files of a process
    */
-  record Listening(InetSocketAddress address, String file) {}
+  record Listening(InetSocketAddress address, String descriptorLinkTarget) {}
 
   private static List<Listening> readListeningSockets() {
     List<Listening> all = new ArrayList<>();
     for (Path table : List.of(SOCKET_TABLES.resolve("tcp"), SOCKET_TABLES.resolve("tcp6"))) {
       try {
-        all.addAll(Files.exists(table) ? parseTable(Files.readAllLines(table)) : List.of());
+        all.addAll(Files.exists(table) ? parseProcNetTable(Files.readAllLines(table)) : List.of());
       } catch (IOException e) {
         throw new UncheckedIOException("Cannot read " + table, e);
       }
@@ -87,7 +89,7 @@ public final class ListeningSockets {
   }
 
   /** The listening sockets in the lines of a table; proc_net(5) describes the columns. */
-  static List<Listening> parseTable(List<String> table) {
+  static List<Listening> parseProcNetTable(List<String> table) {
     return table.stream()
         .map(line -> line.strip().split("\\s+", -1))
         .filter(columns -> columns[3].equals(TCP_STATE_LISTEN))

@@ -43,13 +43,13 @@ final class LocalDatabase extends LocalServer {
   /**
    * Starts a database on a free port; removes the folder if that fails.
    *
-   * @param prepare fills the folder for a server on the given port
+   * @param prepareForPort fills the folder for a server on the given port
    */
-  static LocalDatabase startIn(ServerFolder folder, IntFunction<Recipe> prepare) {
+  static LocalDatabase startIn(ServerFolder folder, IntFunction<Recipe> prepareForPort) {
     try {
       int port = FreePorts.take(1).get(0);
-      return startOrClose(
-          new LocalDatabase(folder, port, prepare.apply(port)), LocalDatabase::start);
+      return startOrCloseOnFailure(
+          new LocalDatabase(folder, port, prepareForPort.apply(port)), LocalDatabase::start);
     } catch (RuntimeException e) {
       folder.close();
       throw e;

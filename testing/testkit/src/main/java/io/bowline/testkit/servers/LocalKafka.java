@@ -30,7 +30,7 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
   private final Map<LocalKafkaListener, Integer> securedPorts =
       new EnumMap<>(LocalKafkaListener.class);
 
-  private LocalKafka(boolean secured, Map<String, String> further) {
+  private LocalKafka(boolean secured, Map<String, String> extraSettings) {
     List<Integer> ports = FreePorts.take(4);
     port = ports.get(0);
     int controller = ports.get(1);
@@ -41,7 +41,7 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
     listeners.add(Listener.plaintext("CONTROLLER", controller));
     // Kafka answers a client with the address that this listener advertises: the proxy's.
     listeners.add(new Listener("PROXIED", "PLAINTEXT", behindProxy, proxied));
-    Map<String, String> settings = new LinkedHashMap<>(LocalKafkaNode.replicationSettings(1));
+    Map<String, String> settings = new LinkedHashMap<>(LocalKafkaNode.internalTopicSettings(1));
     if (secured) {
       for (LocalKafkaListener listener : LocalKafkaListener.values()) {
         int at = FreePorts.take(1).get(0);
@@ -51,7 +51,7 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
       }
       settings.putAll(LocalKafkaListener.ACCESS_CONTROL_SETTINGS);
     }
-    settings.putAll(further);
+    settings.putAll(extraSettings);
     node = new LocalKafkaNode(1, "1@127.0.0.1:" + controller, listeners, settings);
     proxy = FaultProxy.on(proxied, "127.0.0.1", behindProxy);
   }
@@ -62,7 +62,7 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
    * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalKafka startNew() {
-    return startOrClose(new LocalKafka(false, Map.of()), LocalKafka::start);
+    return startOrCloseOnFailure(new LocalKafka(false, Map.of()), LocalKafka::start);
   }
 
   /**
@@ -82,7 +82,7 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
    * @throws IllegalStateException as {@link #startNew()}
    */
   public static LocalKafka startSecured(Map<String, String> settings) {
-    return startOrClose(new LocalKafka(true, settings), LocalKafka::start);
+    return startOrCloseOnFailure(new LocalKafka(true, settings), LocalKafka::start);
   }
 
   @Override

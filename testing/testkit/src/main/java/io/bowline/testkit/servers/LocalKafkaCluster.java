@@ -23,27 +23,28 @@ public final class LocalKafkaCluster implements AutoCloseable {
   public static final int NODES = 3;
 
   private final List<LocalKafkaNode> nodes = new ArrayList<>();
-  private final List<Integer> ports;
+  private final List<Integer> clientPorts;
 
   private final List<FaultProxy> proxies = new ArrayList<>();
 
-  private LocalKafkaCluster(Map<String, String> further, boolean proxied) {
-    ports = FreePorts.take(NODES);
+  private LocalKafkaCluster(Map<String, String> extraSettings, boolean proxied) {
+    clientPorts = FreePorts.take(NODES);
     List<Integer> controllers = FreePorts.take(NODES);
     List<String> voters = new ArrayList<>();
     for (int i = 0; i < NODES; i++) {
       voters.add((i + 1) + "@127.0.0.1:" + controllers.get(i));
     }
-    Map<String, String> settings = new LinkedHashMap<>(LocalKafkaNode.replicationSettings(NODES));
+    Map<String, String> settings = new LinkedHashMap<>(LocalKafkaNode.internalTopicSettings(NODES));
     settings.put("broker.session.timeout.ms", "2000");
-    // A follower that hangs leaves the in-sync replicas as soon as one that is gone.
+    // With this short lag time, a hanging follower leaves the in-sync replicas about as quickly
+    // as a killed one.
     settings.put("replica.lag.time.max.ms", "3000");
-    settings.putAll(further);
+    settings.putAll(extraSettings);
     for (int i = 0; i < NODES; i++) {
       List<Listener> listeners =
           new ArrayList<>(
               List.of(
-                  Listener.plaintext("PLAINTEXT", ports.get(i)),
+                  Listener.plaintext("PLAINTEXT", clientPorts.get(i)),
                   Listener.plaintext("CONTROLLER", controllers.get(i))));
       if (proxied) {
         int behind = FreePorts.take(1).get(0);
@@ -72,7 +73,7 @@ public final class LocalKafkaCluster implements AutoCloseable {
    * @throws IllegalStateException if the server is not built, or does not serve clients in time
    */
   public static LocalKafkaCluster startNew(Map<String, String> settings) {
-    return LocalServer.startOrClose(
+    return LocalServer.startOrCloseOnFailure(
         new LocalKafkaCluster(settings, false), LocalKafkaCluster::startAll);
   }
 
@@ -81,7 +82,7 @@ public final class LocalKafkaCluster implements AutoCloseable {
    * as {@link #startNew()}.
    */
   public static LocalKafkaCluster startBehindProxies() {
-    return LocalServer.startOrClose(
+    return LocalServer.startOrCloseOnFailure(
         new LocalKafkaCluster(Map.of(), true), LocalKafkaCluster::startAll);
   }
 
@@ -100,39 +101,39 @@ public final class LocalKafkaCluster implements AutoCloseable {
 
   /** The address of all three nodes for Bowline. */
   public String address() {
-    return (proxies.isEmpty() ? ports.stream() : proxies.stream().map(FaultProxy::port))
+    return (proxies.isEmpty() ? clientPorts.stream() : proxies.stream().map(FaultProxy::port))
         .map(port -> "127.0.0.1:" + port)
         .collect(Collectors.joining(",", "kafka://", ""));
   }
 
   /** Kills a node (SIGKILL), and returns once it has ended. */
-  public void kill(int id) {
-    nodeById(id).process().kill();
+  public void kill(int nodeId) {
+    nodeById(nodeId).process().kill();
   }
 
   /** Restarts a killed node with the same data; {@link #awaitReady} waits for it. */
-  public void start(int id) {
-    nodeById(id).start();
+  public void start(int nodeId) {
+    nodeById(nodeId).start();
   }
 
   /** Waits until a started node serves clients. At least two nodes must run. */
-  public void awaitReady(int id) {
-    nodeById(id).awaitReady();
+  public void awaitReady(int nodeId) {
+    nodeById(nodeId).awaitReady();
   }
 
   /** Pauses a node (SIGSTOP). */
-  public void pause(int id) {
-    nodeById(id).process().pause();
+  public void pause(int nodeId) {
+    nodeById(nodeId).process().pause();
   }
 
   /** Resumes a paused node (SIGCONT). */
-  public void resume(int id) {
-    nodeById(id).process().resume();
+  public void resume(int nodeId) {
+    nodeById(nodeId).process().resume();
   }
 
   /** Whether the node's process is running. */
-  public boolean runs(int id) {
-    return nodeById(id).process().isAlive();
+  public boolean runs(int nodeId) {
+    return nodeById(nodeId).process().isAlive();
   }
 
   private LocalKafkaNode nodeById(int id) {

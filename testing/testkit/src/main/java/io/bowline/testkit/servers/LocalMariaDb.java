@@ -39,9 +39,9 @@ public final class LocalMariaDb {
     if (mySql.isPresent()) {
       return LocalMySql.startDatabase(mySql.get(), settings);
     }
-    ServerRoot root = ServerRoot.fromEnvironment("mariadb").orElse(ServerRoot.MACHINE);
-    if (root.equals(ServerRoot.MACHINE) && !Files.isExecutable(SERVER_EXECUTABLE)) {
-      throw MissingServer.of("MariaDB", "scripts/databases");
+    ServerRoot root = ServerRoot.fromEnvironment("mariadb").orElse(ServerRoot.HOST_FILE_SYSTEM);
+    if (root.equals(ServerRoot.HOST_FILE_SYSTEM) && !Files.isExecutable(SERVER_EXECUTABLE)) {
+      throw MissingServer.failOrSkipException("MariaDB", "scripts/databases");
     }
     ServerFolder folder = root.newFolder("mariadb");
     return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, root, settings));
@@ -49,39 +49,44 @@ public final class LocalMariaDb {
 
   private static LocalDatabase.Recipe prepareFolder(
       ServerFolder folder, int port, ServerRoot root, String... settings) {
-    Path inside = root.toServerPath(folder.path());
-    folder.run("install", root.commandInRoot(installCommand(inside)), Patience.limit());
+    Path inside = root.toPathInsideChroot(folder.path());
+    folder.runAndGetOutput(
+        "install", root.withChrootIfNeeded(dataFolderInitCommand(inside)), Patience.limit());
     folder.write("init.sql", "CREATE DATABASE IF NOT EXISTS bowline;\n");
     return new LocalDatabase.Recipe(
         "MariaDB " + readVersion(folder, root),
         "jdbc:mariadb://127.0.0.1:%d/bowline?user=root&sslMode=disable",
-        root.commandInRoot(serverCommand(inside, port, settings)),
+        root.withChrootIfNeeded(serverCommand(inside, port, settings)),
         DatabaseProbe.MARIADB);
   }
 
-  /** Reads a line such as {@code mariadbd Ver 10.11.19-MariaDB-0+deb12u1 for …}. */
+  /**
+   * Runs the server with {@code --version}, and takes the number from a line such as {@code
+   * mariadbd Ver 10.11.19-MariaDB-0+deb12u1 for …}.
+   */
   private static String readVersion(ServerFolder folder, ServerRoot root) {
     String said =
-        folder.run(
+        folder.runAndGetOutput(
             "version",
-            root.commandInRoot(List.of(SERVER_EXECUTABLE.toString(), "--version")),
+            root.withChrootIfNeeded(List.of(SERVER_EXECUTABLE.toString(), "--version")),
             Patience.limit());
     return said.replaceFirst("(?s).*Ver\\s+([\\d.]+).*", "$1");
   }
 
-  private static List<String> installCommand(Path folder) {
+  private static List<String> dataFolderInitCommand(Path folder) {
     List<String> words = new ArrayList<>();
     words.addAll(
         List.of(
             "/usr/bin/mariadb-install-db",
             "--no-defaults",
             "--datadir=" + folder.resolve("data"),
-            // Not shared, since a start deletes all temporary tables there.
+            // Each server has its own temporary folder, since a start deletes all temporary
+            // tables there.
             "--tmpdir=" + folder,
             "--auth-root-authentication-method=normal",
             "--skip-test-db",
             "--skip-name-resolve"));
-    words.addAll(rootUserOption());
+    words.addAll(userOptionIfRunAsRoot());
     return words;
   }
 
@@ -102,12 +107,12 @@ public final class LocalMariaDb {
             "--max-connections=200",
             "--innodb-buffer-pool-size=64M",
             "--innodb-flush-log-at-trx-commit=2"));
-    words.addAll(rootUserOption());
+    words.addAll(userOptionIfRunAsRoot());
     words.addAll(List.of(settings)); // added last, so that they override the defaults
     return words;
   }
 
-  private static List<String> rootUserOption() {
+  private static List<String> userOptionIfRunAsRoot() {
     return "root".equals(System.getProperty("user.name")) ? List.of("--user=root") : List.of();
   }
 }

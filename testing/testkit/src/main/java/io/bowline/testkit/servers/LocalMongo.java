@@ -31,16 +31,16 @@ public final class LocalMongo implements BrokerServer {
   private static final String REPLICA_SET_NAME = "bowline";
 
   private final ServerFolder folder = ServerFolder.create("mongodb");
-  private final List<String> members = new ArrayList<>();
+  private final List<String> nodeAddresses = new ArrayList<>();
   private final List<ServerProcess> nodes = new ArrayList<>();
-  private final boolean replicated;
+  private final boolean isReplicaSet;
   private String version = "";
 
   /** The node that was killed or paused last. */
   private int faultedNodeIndex;
 
-  private LocalMongo(boolean replicated) {
-    this.replicated = replicated;
+  private LocalMongo(boolean isReplicaSet) {
+    this.isReplicaSet = isReplicaSet;
   }
 
   /** Whether this machine has the server. */
@@ -82,7 +82,7 @@ public final class LocalMongo implements BrokerServer {
       throw new IllegalArgumentException(
           "A replica set for tests has 1 or 3 nodes, but it was " + nodes);
     }
-    return LocalServer.startOrClose(new LocalMongo(true), set -> set.startNodes(nodes));
+    return LocalServer.startOrCloseOnFailure(new LocalMongo(true), set -> set.startNodes(nodes));
   }
 
   /**
@@ -91,36 +91,37 @@ public final class LocalMongo implements BrokerServer {
    * @throws IllegalStateException if MongoDB is not installed, or does not serve clients in time
    */
   public static LocalMongo startStandalone() {
-    return LocalServer.startOrClose(new LocalMongo(false), server -> server.startNodes(1));
+    return LocalServer.startOrCloseOnFailure(new LocalMongo(false), server -> server.startNodes(1));
   }
 
   private void startNodes(int count) {
     Path program =
-        findExecutable().orElseThrow(() -> MissingServer.of("MongoDB", "scripts/mongodb"));
+        findExecutable()
+            .orElseThrow(() -> MissingServer.failOrSkipException("MongoDB", "scripts/mongodb"));
     version =
         folder
-            .run("version", List.of(program.toString(), "--version"), Patience.limit())
+            .runAndGetOutput("version", List.of(program.toString(), "--version"), Patience.limit())
             .replaceFirst("(?s).*?version v([\\d.]+).*", "$1");
     for (int port : FreePorts.take(count)) {
-      members.add("127.0.0.1:" + port);
+      nodeAddresses.add("127.0.0.1:" + port);
       nodes.add(
           folder.newProcess(
               "node-" + port, prepareNodeCommand(program, port), ServerFolder.MINIMAL_ENVIRONMENT));
     }
     nodes.forEach(ServerProcess::start);
     for (int i = 0; i < count; i++) {
-      String member = members.get(i);
+      String member = nodeAddresses.get(i);
       nodes.get(i).awaitReady(() -> MongoCommands.isReachable(member), Patience.limit());
     }
-    if (replicated) {
+    if (isReplicaSet) {
       nodes.get(0).awaitReady(this::tryInitiateReplicaSet, Patience.limit());
-      awaitPrimary();
+      awaitPrimaryIndex();
     }
   }
 
   private boolean tryInitiateReplicaSet() {
-    MongoCommands.initiateReplicaSet(members.get(0), REPLICA_SET_NAME, members);
-    return members.stream().allMatch(MongoCommands::isMember);
+    MongoCommands.initiateReplicaSet(nodeAddresses.get(0), REPLICA_SET_NAME, nodeAddresses);
+    return nodeAddresses.stream().allMatch(MongoCommands::isPrimaryOrSecondary);
   }
 
   private List<String> prepareNodeCommand(Path program, int port) {
@@ -141,21 +142,22 @@ public final class LocalMongo implements BrokerServer {
                 "--nounixsocket"));
     words.addAll(List.of("--dbpath", data.toString(), "--wiredTigerCacheSizeGB", "0.5", "--quiet"));
     words.addAll(List.of("--setParameter", "diagnosticDataCollectionEnabled=false"));
-    if (replicated) {
+    if (isReplicaSet) {
       words.addAll(List.of("--replSet", REPLICA_SET_NAME, "--oplogSize", "1024"));
     }
     return words;
   }
 
   /** Waits until there is a primary, and returns its index. */
-  private int awaitPrimary() {
+  private int awaitPrimaryIndex() {
     AtomicInteger found = new AtomicInteger();
     Patience.until(
         "MongoDB has a primary",
         () -> {
           found.set(
               IntStream.range(0, nodes.size())
-                  .filter(i -> nodes.get(i).isAlive() && MongoCommands.isPrimary(members.get(i)))
+                  .filter(
+                      i -> nodes.get(i).isAlive() && MongoCommands.isPrimary(nodeAddresses.get(i)))
                   .findFirst()
                   .orElse(-1));
           return found.get() >= 0;
@@ -166,9 +168,9 @@ public final class LocalMongo implements BrokerServer {
   @Override
   public String address() {
     return "mongodb://"
-        + String.join(",", members)
+        + String.join(",", nodeAddresses)
         + "/bowline"
-        + (replicated ? "?replicaSet=" + REPLICA_SET_NAME : "");
+        + (isReplicaSet ? "?replicaSet=" + REPLICA_SET_NAME : "");
   }
 
   @Override
@@ -185,7 +187,7 @@ public final class LocalMongo implements BrokerServer {
 
   @Override
   public void kill() {
-    faultedNodeIndex = awaitPrimary();
+    faultedNodeIndex = awaitPrimaryIndex();
     nodes.get(faultedNodeIndex).kill();
   }
 
@@ -194,13 +196,15 @@ public final class LocalMongo implements BrokerServer {
     nodes.get(faultedNodeIndex).start();
     nodes
         .get(faultedNodeIndex)
-        .awaitReady(() -> MongoCommands.isMember(members.get(faultedNodeIndex)), Patience.limit());
-    awaitPrimary();
+        .awaitReady(
+            () -> MongoCommands.isPrimaryOrSecondary(nodeAddresses.get(faultedNodeIndex)),
+            Patience.limit());
+    awaitPrimaryIndex();
   }
 
   @Override
   public void pause() {
-    faultedNodeIndex = awaitPrimary();
+    faultedNodeIndex = awaitPrimaryIndex();
     nodes.get(faultedNodeIndex).pause();
   }
 

@@ -13,7 +13,7 @@ final class LocalMySql {
   private static final String SERVER_EXECUTABLE = "/usr/sbin/mysqld";
 
   /** With this option, data survives a kill but not a power failure. */
-  private static final String NO_WAIT_FOR_DISK = "--innodb-flush-method=nosync";
+  private static final String NO_FSYNC_OPTION = "--innodb-flush-method=nosync";
 
   private LocalMySql() {}
 
@@ -24,10 +24,10 @@ final class LocalMySql {
 
   private static LocalDatabase.Recipe prepareFolder(
       ServerFolder folder, int port, ServerRoot root, String... settings) {
-    String inside = root.toServerPath(folder.path()).toString();
-    folder.run(
+    String inside = root.toPathInsideChroot(folder.path()).toString();
+    folder.runAndGetOutput(
         "install",
-        root.commandInRoot(
+        root.withChrootIfNeeded(
             List.of(
                 SERVER_EXECUTABLE,
                 "--no-defaults",
@@ -35,7 +35,7 @@ final class LocalMySql {
                 "--user=root",
                 "--datadir=" + inside + "/data",
                 "--tmpdir=" + inside,
-                NO_WAIT_FOR_DISK)),
+                NO_FSYNC_OPTION)),
         Patience.limit());
     // Without name resolution, the account root@localhost does not match a client at 127.0.0.1.
     folder.write(
@@ -46,15 +46,15 @@ final class LocalMySql {
         GRANT ALL ON *.* TO root@'127.0.0.1' WITH GRANT OPTION;
         """);
     String said =
-        folder.run(
+        folder.runAndGetOutput(
             "version",
-            root.commandInRoot(List.of(SERVER_EXECUTABLE, "--version")),
+            root.withChrootIfNeeded(List.of(SERVER_EXECUTABLE, "--version")),
             Patience.limit());
     return new LocalDatabase.Recipe(
         "MySQL " + said.replaceFirst("(?s).*Ver\\s+([\\d.]+).*", "$1"),
         "jdbc:mysql://127.0.0.1:%d/bowline?user=root&sslMode=DISABLED"
             + "&allowPublicKeyRetrieval=true",
-        root.commandInRoot(serverCommand(inside, port, settings)),
+        root.withChrootIfNeeded(serverCommand(inside, port, settings)),
         DatabaseProbe.MARIADB);
   }
 
@@ -78,7 +78,7 @@ final class LocalMySql {
             "--max-connections=200",
             "--innodb-buffer-pool-size=64M",
             "--sync-binlog=0",
-            NO_WAIT_FOR_DISK));
+            NO_FSYNC_OPTION));
     words.addAll(List.of(settings)); // added last, so that they override the defaults
     return words;
   }

@@ -15,8 +15,11 @@ import java.util.List;
 public final class LocalPgBouncer {
   private static final Path PROGRAM = Path.of("/usr/sbin/pgbouncer");
 
-  /** Sessions are used in turn, so that a client which relies on keeping its own soon fails. */
-  private static final String CONFIGURATION =
+  /**
+   * PgBouncer's configuration. It uses server sessions round-robin, so that a client which relies
+   * on keeping one session soon fails.
+   */
+  private static final String CONFIG_FILE_TEMPLATE =
       """
       [databases]
       * = host=127.0.0.1 port=%d user=postgres
@@ -45,20 +48,23 @@ public final class LocalPgBouncer {
   public static BrokerServer startNew(BrokerServer postgres, String... settings) {
     int target = LocalPostgres.endpoint(postgres).getPort();
     if (!Files.isExecutable(PROGRAM)) {
-      throw MissingServer.of("PgBouncer", "scripts/databases");
+      throw MissingServer.failOrSkipException("PgBouncer", "scripts/databases");
     }
     ServerFolder folder = ServerFolder.create("pgbouncer");
     return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, target, settings));
   }
 
   private static LocalDatabase.Recipe prepareFolder(
-      ServerFolder folder, int port, int target, String... settings) {
+      ServerFolder folder, int port, int postgresPort, String... settings) {
     // PgBouncer refuses root.
-    String user = LocalPostgres.isRoot() ? "user = postgres\n" : "";
+    String user = LocalPostgres.isRunningAsRoot() ? "user = postgres\n" : "";
     Path file =
         folder.write(
             "pgbouncer.ini",
-            CONFIGURATION.formatted(target, port) + user + String.join("\n", settings) + "\n");
+            CONFIG_FILE_TEMPLATE.formatted(postgresPort, port)
+                + user
+                + String.join("\n", settings)
+                + "\n");
     return new LocalDatabase.Recipe(
         "PgBouncer in transaction mode",
         "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres&prepareThreshold=0",

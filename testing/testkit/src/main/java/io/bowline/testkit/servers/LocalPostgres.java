@@ -44,9 +44,11 @@ public final class LocalPostgres {
   }
 
   /** Starts a server whose data folder is filled by this command. */
-  static LocalDatabase startDatabase(Function<Path, List<String>> fill, String... settings) {
+  static LocalDatabase startDatabase(
+      Function<Path, List<String>> dataFolderInitCommand, String... settings) {
     ServerFolder folder = ServerFolder.create("postgres");
-    return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, fill, settings));
+    return LocalDatabase.startIn(
+        folder, port -> prepareFolder(folder, port, dataFolderInitCommand, settings));
   }
 
   static Path installationFolder() {
@@ -55,7 +57,7 @@ public final class LocalPostgres {
       return Path.of(chosen).toAbsolutePath();
     }
     return findNewestInstallation()
-        .orElseThrow(() -> MissingServer.of("PostgreSQL", "scripts/databases"));
+        .orElseThrow(() -> MissingServer.failOrSkipException("PostgreSQL", "scripts/databases"));
   }
 
   /**
@@ -72,10 +74,14 @@ public final class LocalPostgres {
   }
 
   private static LocalDatabase.Recipe prepareFolder(
-      ServerFolder folder, int port, Function<Path, List<String>> fill, String... settings) {
+      ServerFolder folder,
+      int port,
+      Function<Path, List<String>> dataFolderInitCommand,
+      String... settings) {
     Path installed = installationFolder();
     Path data = createDataFolder(folder);
-    folder.run("initdb", asServerUser(fill.apply(data)), Patience.limit());
+    folder.runAndGetOutput(
+        "initdb", asServerUser(dataFolderInitCommand.apply(data)), Patience.limit());
     return new LocalDatabase.Recipe(
         "PostgreSQL " + installed.getFileName(),
         "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres",
@@ -83,7 +89,7 @@ public final class LocalPostgres {
         DatabaseProbe.POSTGRES);
   }
 
-  /** The programs of the newest version. */
+  /** Finds the installation folder of the newest PostgreSQL version on this machine. */
   private static Optional<Path> findNewestInstallation() {
     if (!Files.isDirectory(VERSIONS_FOLDER)) {
       return Optional.empty();
@@ -111,8 +117,8 @@ public final class LocalPostgres {
     try {
       Files.createDirectory(
           data, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
-      if (isRoot()) {
-        folder.allowTraversalByOthers();
+      if (isRunningAsRoot()) {
+        folder.allowTraversalByOtherUsers();
         Files.setOwner(
             data,
             data.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("postgres"));
@@ -123,7 +129,7 @@ public final class LocalPostgres {
     }
   }
 
-  static boolean isRoot() {
+  static boolean isRunningAsRoot() {
     return "root".equals(System.getProperty("user.name"));
   }
 
@@ -133,7 +139,7 @@ public final class LocalPostgres {
    */
   static List<String> asServerUser(List<String> command) {
     List<String> words = new ArrayList<>();
-    if (isRoot()) {
+    if (isRunningAsRoot()) {
       words.addAll(
           List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups", "--"));
     }
@@ -141,9 +147,9 @@ public final class LocalPostgres {
     return words;
   }
 
-  private static List<String> initdbCommand(Path installed, Path data) {
+  private static List<String> initdbCommand(Path installation, Path data) {
     return List.of(
-        installed.resolve("bin/initdb").toString(),
+        installation.resolve("bin/initdb").toString(),
         "-D",
         data.toString(),
         "-A",
@@ -156,9 +162,9 @@ public final class LocalPostgres {
   }
 
   private static List<String> serverCommand(
-      Path installed, Path data, int port, String... settings) {
+      Path installation, Path data, int port, String... settings) {
     List<String> words = new ArrayList<>();
-    words.addAll(List.of(installed.resolve("bin/postgres").toString(), "-D", data.toString()));
+    words.addAll(List.of(installation.resolve("bin/postgres").toString(), "-D", data.toString()));
     words.addAll(List.of("-p", "" + port));
     List<String> all = new ArrayList<>();
     all.add("listen_addresses=127.0.0.1");

@@ -15,11 +15,11 @@ import java.util.List;
  */
 public final class LocalPostgresReplica implements AutoCloseable {
   private final LocalDatabase server;
-  private final FaultProxy replication;
+  private final FaultProxy replicationProxy;
 
-  private LocalPostgresReplica(LocalDatabase server, FaultProxy replication) {
+  private LocalPostgresReplica(LocalDatabase server, FaultProxy replicationProxy) {
     this.server = server;
-    this.replication = replication;
+    this.replicationProxy = replicationProxy;
   }
 
   /**
@@ -67,7 +67,7 @@ public final class LocalPostgresReplica implements AutoCloseable {
    * The link to the primary. Freeze it to let the replica lag, so that a promotion loses commits.
    */
   public FaultProxy replication() {
-    return replication;
+    return replicationProxy;
   }
 
   /**
@@ -84,13 +84,13 @@ public final class LocalPostgresReplica implements AutoCloseable {
             "promote",
             "--pgdata=" + folder.path().resolve("data"),
             "--timeout=" + Patience.limit().toSeconds());
-    folder.run("promote", LocalPostgres.asServerUser(command), Patience.limit());
+    folder.runAndGetOutput("promote", LocalPostgres.asServerUser(command), Patience.limit());
   }
 
   /** Ends the replica and deletes its data. The primary keeps running. */
   @Override
   public void close() {
     server.close();
-    replication.close();
+    replicationProxy.close();
   }
 }

@@ -23,11 +23,11 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
   private final ServerProcess server;
   private final RabbitHealth health;
   private final FaultProxy proxy;
-  private final boolean tls;
+  private final boolean hasTlsListener;
 
   private LocalRabbit(LocalRabbitInstallation installation, LocalRabbitSetup setup) {
     version = installation.version();
-    tls = setup.hasTls();
+    hasTlsListener = setup.hasTls();
     folder = installation.root().newFolder("rabbitmq");
     node = new LocalRabbitNode(installation.root(), folder, setup);
     server = node.server();
@@ -56,12 +56,12 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
    * @throws IllegalStateException if there is none, or if it does not serve clients in time
    */
   public static LocalRabbit startOldest() {
-    return startNew(LocalRabbitInstallation.ofMachine(), LocalRabbitSetup.plain());
+    return startNew(LocalRabbitInstallation.findSystemPackage(), LocalRabbitSetup.plain());
   }
 
   private static LocalRabbit startNew(
       Optional<LocalRabbitInstallation> installation, LocalRabbitSetup setup) {
-    return startOrClose(
+    return startOrCloseOnFailure(
         new LocalRabbit(
             installation.orElseThrow(LocalRabbitInstallation::notInstalledError), setup),
         rabbit -> {
@@ -70,7 +70,10 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
         });
   }
 
-  /** {@code rabbitmq://guest:guest@127.0.0.1:<port>?management=http://127.0.0.1:<port>}. */
+  /**
+   * Returns the node's address, in the form {@code
+   * rabbitmq://guest:guest@127.0.0.1:<port>?management=http://127.0.0.1:<port>}.
+   */
   @Override
   public String address() {
     return addressWithPort(node.amqpPort());
@@ -93,7 +96,7 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
    * @throws IllegalStateException if it was started without {@link LocalRabbitSetup#tls}
    */
   public String tlsAddress() {
-    if (!tls) {
+    if (!hasTlsListener) {
       throw new IllegalStateException("This node was started without a listener for TLS");
     }
     return "amqps://127.0.0.1:" + node.tlsPort();
@@ -104,8 +107,8 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
    *
    * @throws IllegalStateException if it fails, with its output
    */
-  public void control(String... order) {
-    node.runRabbitmqctl(order);
+  public void control(String... rabbitmqctlArguments) {
+    node.runRabbitmqctl(rabbitmqctlArguments);
   }
 
   /** The address of the management API, for the user guest with the password guest. */

@@ -23,7 +23,7 @@ public final class LocalRabbitCluster implements AutoCloseable {
 
   private final List<ServerFolder> folders = new ArrayList<>();
   private final List<LocalRabbitNode> nodes = new ArrayList<>();
-  private final List<RabbitHealth> health = new ArrayList<>();
+  private final List<RabbitHealth> nodeHealthChecks = new ArrayList<>();
   private final String version;
 
   private LocalRabbitCluster(LocalRabbitInstallation installation) {
@@ -39,7 +39,7 @@ public final class LocalRabbitCluster implements AutoCloseable {
       folders.add(folder);
       LocalRabbitNode node = new LocalRabbitNode(installation.root(), folder, setup, peer);
       nodes.add(node);
-      health.add(new RabbitHealth(node.managementUri(), node.amqpPort()));
+      nodeHealthChecks.add(new RabbitHealth(node.managementUri(), node.amqpPort()));
     }
   }
 
@@ -66,7 +66,7 @@ public final class LocalRabbitCluster implements AutoCloseable {
   public static LocalRabbitCluster startNewest() {
     LocalRabbitInstallation installation =
         LocalRabbitInstallation.newest().orElseThrow(LocalRabbitInstallation::notInstalledError);
-    return LocalServer.startOrClose(
+    return LocalServer.startOrCloseOnFailure(
         new LocalRabbitCluster(installation), LocalRabbitCluster::startAll);
   }
 
@@ -91,36 +91,36 @@ public final class LocalRabbitCluster implements AutoCloseable {
   }
 
   /** The name of a node in the cluster. */
-  public String name(int id) {
-    return "bowline" + id + "@localhost";
+  public String name(int nodeId) {
+    return "bowline" + nodeId + "@localhost";
   }
 
   /** Kills a node (SIGKILL), and returns once it has ended. */
-  public void kill(int id) {
-    nodeById(id).server().kill();
+  public void kill(int nodeId) {
+    nodeById(nodeId).server().kill();
   }
 
   /** Restarts a killed node with the same data; {@link #awaitReady} waits for it. */
-  public void start(int id) {
-    nodeById(id).server().start();
+  public void start(int nodeId) {
+    nodeById(nodeId).server().start();
   }
 
   /** Waits until a started node serves clients and is connected to the other two. */
-  public void awaitReady(int id) {
-    RabbitHealth one = health.get(id - 1);
-    nodeById(id)
+  public void awaitReady(int nodeId) {
+    RabbitHealth one = nodeHealthChecks.get(nodeId - 1);
+    nodeById(nodeId)
         .server()
         .awaitReady(() -> one.isServing() && one.countRunningNodes() == NODES, Patience.limit());
   }
 
   /** Pauses a node (SIGSTOP). */
-  public void pause(int id) {
-    nodeById(id).server().pause();
+  public void pause(int nodeId) {
+    nodeById(nodeId).server().pause();
   }
 
   /** Resumes a paused node (SIGCONT). */
-  public void resume(int id) {
-    nodeById(id).server().resume();
+  public void resume(int nodeId) {
+    nodeById(nodeId).server().resume();
   }
 
   private LocalRabbitNode nodeById(int id) {

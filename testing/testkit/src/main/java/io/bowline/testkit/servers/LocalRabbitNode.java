@@ -27,10 +27,11 @@ final class LocalRabbitNode {
       "-kernel inet_dist_use_interface {127,0,0,1}";
 
   /**
-   * Limits the log of quorum queues, which is also kept in memory. With the default limit the node
-   * would exceed its memory and raise its alarm, which blocks publishers.
+   * The base of rabbitmq.conf. It limits the log of quorum queues, which is also kept in memory.
+   * With the default limit the node would exceed its memory and raise its alarm, which blocks
+   * publishers.
    */
-  private static final String SETTINGS =
+  private static final String CONFIG_FILE_TEMPLATE =
       """
       listeners.tcp.1 = 127.0.0.1:%d
       management.tcp.ip = 127.0.0.1
@@ -56,11 +57,11 @@ final class LocalRabbitNode {
   private final ServerFolder folder;
   private final int amqpPort;
   private final int managementPort;
-  private final int distributionPort;
-  private final Peer self;
+  private final int erlangDistributionPort;
+  private final Peer erlangIdentity;
   private final int tlsPort;
   private final ServerProcess server;
-  private final ServerProcess epmd;
+  private final ServerProcess erlangPortMapper;
 
   /** Identifies the nodes of a cluster: each has its own name, and all use one epmd. */
   record Peer(String name, int epmdPort) {
@@ -75,27 +76,28 @@ final class LocalRabbitNode {
     this(root, folder, setup, new Peer("bowline", FreePorts.take(1).get(0)));
   }
 
-  LocalRabbitNode(ServerRoot root, ServerFolder folder, LocalRabbitSetup setup, Peer self) {
+  LocalRabbitNode(
+      ServerRoot root, ServerFolder folder, LocalRabbitSetup setup, Peer erlangIdentity) {
     this.root = root;
     this.folder = folder;
-    this.self = self;
+    this.erlangIdentity = erlangIdentity;
     List<Integer> ports = FreePorts.take(4);
     amqpPort = ports.get(0);
     managementPort = ports.get(1);
-    distributionPort = ports.get(2);
+    erlangDistributionPort = ports.get(2);
     tlsPort = ports.get(3);
-    writeFiles(setup);
+    writeConfigFiles(setup);
     // The folder ends its processes in this order; a node without its epmd would start another.
     server =
         folder.newProcess(
             "rabbitmq",
-            root.commandInRoot(List.of("/usr/lib/rabbitmq/bin/rabbitmq-server")),
+            root.withChrootIfNeeded(List.of("/usr/lib/rabbitmq/bin/rabbitmq-server")),
             nodeEnvironment());
-    epmd =
+    erlangPortMapper =
         folder.newProcess(
             "epmd",
-            root.commandInRoot(
-                List.of("epmd", "-port", "" + self.epmdPort, "-address", "127.0.0.1")),
+            root.withChrootIfNeeded(
+                List.of("epmd", "-port", "" + erlangIdentity.epmdPort, "-address", "127.0.0.1")),
             shellEnvironment());
   }
 
@@ -117,13 +119,14 @@ final class LocalRabbitNode {
 
   /** Starts an epmd, because otherwise the node would start one that outlives it. */
   void startEpmd() {
-    epmd.start();
-    epmd.awaitReady(this::isEpmdListening, Patience.limit());
+    erlangPortMapper.start();
+    erlangPortMapper.awaitReady(this::isEpmdListening, Patience.limit());
   }
 
   private boolean isEpmdListening() {
     try (Socket socket = new Socket()) {
-      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), self.epmdPort));
+      socket.connect(
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), erlangIdentity.epmdPort));
       return true;
     } catch (IOException notYet) {
       return false;
@@ -132,18 +135,19 @@ final class LocalRabbitNode {
 
   /** Runs rabbitmqctl for this node; its output is in the folder's {@code control.log}. */
   void runRabbitmqctl(String... arguments) {
-    List<String> words = new ArrayList<>(List.of(RABBITMQCTL, "-n", self.erlangNodeName()));
+    List<String> words =
+        new ArrayList<>(List.of(RABBITMQCTL, "-n", erlangIdentity.erlangNodeName()));
     words.addAll(List.of(arguments));
     ServerProcess control =
-        folder.newProcess("control", root.commandInRoot(words), nodeEnvironment());
+        folder.newProcess("control", root.withChrootIfNeeded(words), nodeEnvironment());
     control.start();
-    control.awaitEnd(Patience.limit());
+    control.awaitSuccessAndGetOutput(Patience.limit());
   }
 
-  private void writeFiles(LocalRabbitSetup setup) {
+  private void writeConfigFiles(LocalRabbitSetup setup) {
     folder.write("env.conf", "");
     folder.write("enabled_plugins", setup.formatPlugins());
-    setup.writeFiles(folder);
+    setup.copyTlsFiles(folder);
     String tls =
         setup.hasTls()
             ? TLS_SETTINGS.formatted(
@@ -154,7 +158,7 @@ final class LocalRabbitNode {
             : "";
     folder.write(
         "rabbitmq.conf",
-        SETTINGS.formatted(amqpPort, managementPort) + tls + setup.formatSettings());
+        CONFIG_FILE_TEMPLATE.formatted(amqpPort, managementPort) + tls + setup.formatSettings());
     Path cookie = folder.write(".erlang.cookie", "BOWLINE");
     try {
       // Erlang refuses a cookie that others may read.
@@ -168,7 +172,7 @@ final class LocalRabbitNode {
     Map<String, String> all = new HashMap<>(shellEnvironment());
     // Exec instead of fork: the process we started is then the server itself.
     all.put("RUNNING_UNDER_SYSTEMD", "true");
-    all.put("RABBITMQ_NODENAME", self.erlangNodeName());
+    all.put("RABBITMQ_NODENAME", erlangIdentity.erlangNodeName());
     all.put("RABBITMQ_BASE", pathSeenByServer("."));
     all.put("RABBITMQ_CONF_ENV_FILE", pathSeenByServer("env.conf"));
     all.put("RABBITMQ_CONFIG_FILE", pathSeenByServer("rabbitmq.conf"));
@@ -182,8 +186,8 @@ final class LocalRabbitNode {
     all.put("RABBITMQ_NODE_IP_ADDRESS", "127.0.0.1");
     all.put("RABBITMQ_NODE_PORT", "" + amqpPort);
     // The default distribution port is the AMQP port + 20000, which may be in use.
-    all.put("RABBITMQ_DIST_PORT", "" + distributionPort);
-    all.put("ERL_EPMD_PORT", "" + self.epmdPort);
+    all.put("RABBITMQ_DIST_PORT", "" + erlangDistributionPort);
+    all.put("ERL_EPMD_PORT", "" + erlangIdentity.epmdPort);
     all.put("ERL_EPMD_ADDRESS", "127.0.0.1");
     // While it runs, rabbitmqctl is an Erlang node with a port of its own.
     all.put("RABBITMQ_CTL_ERL_ARGS", ERLANG_LOOPBACK_OPTION);
@@ -200,6 +204,6 @@ final class LocalRabbitNode {
   }
 
   private String pathSeenByServer(String file) {
-    return root.toServerPath(folder.path().resolve(file).normalize()).toString();
+    return root.toPathInsideChroot(folder.path().resolve(file).normalize()).toString();
   }
 }

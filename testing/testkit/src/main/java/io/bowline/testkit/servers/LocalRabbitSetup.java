@@ -19,15 +19,18 @@ import java.util.Map;
 public final class LocalRabbitSetup {
   private final List<String> settings;
   private final List<String> plugins;
-  private final Map<String, Path> files;
-  private final boolean tls;
+  private final Map<String, Path> tlsFilesByName;
+  private final boolean hasTlsListener;
 
   private LocalRabbitSetup(
-      List<String> settings, List<String> plugins, Map<String, Path> files, boolean tls) {
+      List<String> settings,
+      List<String> plugins,
+      Map<String, Path> tlsFilesByName,
+      boolean hasTlsListener) {
     this.settings = List.copyOf(settings);
     this.plugins = List.copyOf(plugins);
-    this.files = Map.copyOf(files);
-    this.tls = tls;
+    this.tlsFilesByName = Map.copyOf(tlsFilesByName);
+    this.hasTlsListener = hasTlsListener;
   }
 
   /** The default: one listener without TLS, and the user guest. */
@@ -37,7 +40,8 @@ public final class LocalRabbitSetup {
 
   /** Adds a line to rabbitmq.conf. */
   public LocalRabbitSetup setting(String line) {
-    return new LocalRabbitSetup(withElement(settings, line), plugins, files, tls);
+    return new LocalRabbitSetup(
+        withElement(settings, line), plugins, tlsFilesByName, hasTlsListener);
   }
 
   /**
@@ -45,7 +49,7 @@ public final class LocalRabbitSetup {
    * 127.0.0.2, for which the certificate is not valid.
    */
   public LocalRabbitSetup tls(TestCertificates.Identity identity) {
-    Map<String, Path> more = new LinkedHashMap<>(files);
+    Map<String, Path> more = new LinkedHashMap<>(tlsFilesByName);
     more.put("server.pem", identity.certificate());
     more.put("server.key", identity.key());
     more.put("ca.pem", TestCertificates.get().authority());
@@ -67,17 +71,18 @@ public final class LocalRabbitSetup {
 
   /** Enables a plugin that comes with RabbitMQ. */
   public LocalRabbitSetup plugin(String name) {
-    return new LocalRabbitSetup(settings, withElement(plugins, name), files, tls);
+    return new LocalRabbitSetup(
+        settings, withElement(plugins, name), tlsFilesByName, hasTlsListener);
   }
 
-  private static List<String> withElement(List<String> some, String another) {
-    List<String> more = new ArrayList<>(some);
-    more.add(another);
+  private static List<String> withElement(List<String> list, String element) {
+    List<String> more = new ArrayList<>(list);
+    more.add(element);
     return more;
   }
 
   boolean hasTls() {
-    return tls;
+    return hasTlsListener;
   }
 
   /** The content of enabled_plugins. */
@@ -91,8 +96,8 @@ public final class LocalRabbitSetup {
   }
 
   /** Copies the files to the folder of the configuration, where the node can read them. */
-  void writeFiles(ServerFolder folder) {
-    files.forEach(
+  void copyTlsFiles(ServerFolder folder) {
+    tlsFilesByName.forEach(
         (name, file) -> {
           try {
             folder.write(name, Files.readString(file));
@@ -104,6 +109,6 @@ public final class LocalRabbitSetup {
 
   @Override
   public String toString() {
-    return "LocalRabbitSetup[tls=" + tls + ", plugins=" + plugins + "]";
+    return "LocalRabbitSetup[tls=" + hasTlsListener + ", plugins=" + plugins + "]";
   }
 }

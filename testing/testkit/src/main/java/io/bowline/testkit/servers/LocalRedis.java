@@ -42,44 +42,53 @@ public final class LocalRedis {
 
   /**
    * Starts a single sentinel that can replace a Redis by its replica, at {@code
-   * redis-sentinel://127.0.0.1:<port>#<name>}.
+   * redis-sentinel://127.0.0.1:<port>#<masterName>}.
    *
-   * @param name the name of the Redis, for clients of the sentinel
-   * @param port the port of the Redis, which is replaced when it has not answered for a second
+   * @param masterName the name of the Redis, for clients of the sentinel
+   * @param masterPort the port of the Redis, which is replaced when it has not answered for a
+   *     second
    * @throws IllegalStateException if Redis is not installed, or does not serve clients in time
    */
-  public static BrokerServer startSentinel(String name, int port) {
-    return startSentinel(name, port, 1, Duration.ofSeconds(1));
+  public static BrokerServer startSentinel(String masterName, int masterPort) {
+    return startSentinel(masterName, masterPort, 1, Duration.ofSeconds(1));
   }
 
-  static BrokerServer startSentinel(String name, int port, int quorum, Duration downAfter) {
-    String address = "redis-sentinel://127.0.0.1:%d#" + name;
+  static BrokerServer startSentinel(
+      String masterName, int masterPort, int quorum, Duration downAfter) {
+    String address = "redis-sentinel://127.0.0.1:%d#" + masterName;
     return startProcess(
         "Redis Sentinel",
         address,
-        (folder, own) -> prepareSentinelCommand(folder, own, name, port, quorum, downAfter));
+        (folder, own) ->
+            prepareSentinelCommand(folder, own, masterName, masterPort, quorum, downAfter));
   }
 
   private static LocalDatabase startProcess(
-      String what, String address, BiFunction<ServerFolder, Integer, List<String>> command) {
+      String productName,
+      String addressFormat,
+      BiFunction<ServerFolder, Integer, List<String>> command) {
     if (!Files.isExecutable(SERVER_EXECUTABLE)) {
-      throw MissingServer.of("Redis", "scripts/databases");
+      throw MissingServer.failOrSkipException("Redis", "scripts/databases");
     }
     ServerFolder folder = ServerFolder.create("redis");
     return LocalDatabase.startIn(
         folder,
         port ->
             new LocalDatabase.Recipe(
-                what + " " + readVersion(folder),
-                address,
+                productName + " " + readVersion(folder),
+                addressFormat,
                 command.apply(folder, port),
                 DatabaseProbe.REDIS));
   }
 
-  /** Reads a line such as {@code Redis server v=7.0.15 sha=…}. */
+  /**
+   * Runs the server with {@code --version}, and takes the number from a line such as {@code Redis
+   * server v=7.0.15 sha=…}.
+   */
   private static String readVersion(ServerFolder folder) {
     String said =
-        folder.run("version", List.of(SERVER_EXECUTABLE.toString(), "--version"), Patience.limit());
+        folder.runAndGetOutput(
+            "version", List.of(SERVER_EXECUTABLE.toString(), "--version"), Patience.limit());
     return said.replaceFirst("(?s).*v=([\\d.]+).*", "$1");
   }
 
@@ -94,7 +103,12 @@ public final class LocalRedis {
 
   /** A sentinel writes its state into its settings file, so each one gets a copy. */
   private static List<String> prepareSentinelCommand(
-      ServerFolder folder, int port, String name, int watched, int quorum, Duration downAfter) {
+      ServerFolder folder,
+      int port,
+      String masterName,
+      int masterPort,
+      int quorum,
+      Duration downAfter) {
     String settings =
         """
         port %2$d
@@ -107,7 +121,8 @@ public final class LocalRedis {
     Path file =
         folder.write(
             "sentinel.conf",
-            settings.formatted(name, port, watched, folder.path(), quorum, downAfter.toMillis()));
+            settings.formatted(
+                masterName, port, masterPort, folder.path(), quorum, downAfter.toMillis()));
     return List.of(SERVER_EXECUTABLE.toString(), file.toString(), "--sentinel");
   }
 }

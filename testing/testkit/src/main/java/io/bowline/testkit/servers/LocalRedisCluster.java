@@ -24,12 +24,14 @@ public final class LocalRedisCluster implements AutoCloseable {
   /** The number of shards; their numbers start at 0. */
   public static final int SHARDS = 3;
 
-  private static final int SLOTS = 16_384;
+  private static final int HASH_SLOT_COUNT = 16_384;
 
   private final RedisNodes processes = new RedisNodes();
 
-  /** The primaries, then their replicas. */
-  private final List<BrokerServer> nodes = new ArrayList<>();
+  /**
+   * All nodes of the cluster: first the primary of each shard, then the replicas in the same order.
+   */
+  private final List<BrokerServer> primariesThenReplicas = new ArrayList<>();
 
   private LocalRedisCluster() {}
 
@@ -40,33 +42,36 @@ public final class LocalRedisCluster implements AutoCloseable {
    * @throws IllegalStateException if Redis is not installed, or does not serve clients in time
    */
   public static LocalRedisCluster startNew() {
-    return LocalServer.startOrClose(new LocalRedisCluster(), LocalRedisCluster::startAll);
+    return LocalServer.startOrCloseOnFailure(new LocalRedisCluster(), LocalRedisCluster::startAll);
   }
 
   private void startAll() {
     for (int bus : FreePorts.take(2 * SHARDS)) {
       BrokerServer node = processes.start("--cluster-enabled", "yes", "--cluster-port", "" + bus);
-      repeatUntilAnswerHas(node, "CLUSTER SET-CONFIG-EPOCH " + (nodes.size() + 1), "+OK");
-      int shard = nodes.size();
+      repeatUntilAnswerHas(
+          node, "CLUSTER SET-CONFIG-EPOCH " + (primariesThenReplicas.size() + 1), "+OK");
+      int shard = primariesThenReplicas.size();
       if (shard < SHARDS) {
         repeatUntilAnswerHas(
             node,
             "CLUSTER ADDSLOTSRANGE " + firstSlot(shard) + " " + (firstSlot(shard + 1) - 1),
             "+OK");
       }
-      nodes.forEach(
+      primariesThenReplicas.forEach(
           other ->
               repeatUntilAnswerHas(
                   other, "CLUSTER MEET 127.0.0.1 " + port(node) + " " + bus, "+OK"));
-      nodes.add(node);
+      primariesThenReplicas.add(node);
     }
     failOverAfter(Patience.limit());
     List<String> ids =
-        nodes.subList(0, SHARDS).stream().map(node -> sendCommand(node, "CLUSTER MYID")).toList();
+        primariesThenReplicas.subList(0, SHARDS).stream()
+            .map(node -> sendCommand(node, "CLUSTER MYID"))
+            .toList();
     for (int shard = 0; shard < SHARDS; shard++) {
       repeatUntilAnswerHas(replica(shard), "CLUSTER REPLICATE " + ids.get(shard), "+OK");
     }
-    for (BrokerServer node : nodes) {
+    for (BrokerServer node : primariesThenReplicas) {
       repeatUntilAnswerHas(node, "CLUSTER INFO", "cluster_state:ok");
       ids.forEach(id -> repeatUntilAnswerHas(node, "CLUSTER NODES", "slave " + id));
     }
@@ -74,27 +79,27 @@ public final class LocalRedisCluster implements AutoCloseable {
   }
 
   private static int firstSlot(int shard) {
-    return Math.floorDiv(SLOTS * shard + SHARDS - 1, SHARDS);
+    return Math.floorDiv(HASH_SLOT_COUNT * shard + SHARDS - 1, SHARDS);
   }
 
   /** The shard that has a slot, from 0 to 16,383. */
   public static int shardOf(int slot) {
-    return Objects.checkIndex(slot, SLOTS) * SHARDS / SLOTS;
+    return Objects.checkIndex(slot, HASH_SLOT_COUNT) * SHARDS / HASH_SLOT_COUNT;
   }
 
   /** The address of all nodes for Bowline: {@code redis://127.0.0.1:<port>,127.0.0.1:<port>,…}. */
   public String address() {
-    return "redis://" + RedisNodes.hosts(nodes);
+    return "redis://" + RedisNodes.formatHostsAndPorts(primariesThenReplicas);
   }
 
   /** The node that a shard has as its primary at the start, or since the last {@link #promote}. */
   public BrokerServer primary(int shard) {
-    return nodes.get(Objects.checkIndex(shard, SHARDS));
+    return primariesThenReplicas.get(Objects.checkIndex(shard, SHARDS));
   }
 
-  /** The other node of a shard. */
+  /** Returns the node of a shard that is not its {@link #primary}. */
   public BrokerServer replica(int shard) {
-    return nodes.get(SHARDS + Objects.checkIndex(shard, SHARDS));
+    return primariesThenReplicas.get(SHARDS + Objects.checkIndex(shard, SHARDS));
   }
 
   /** Waits until the replica of a shard has all that its primary has confirmed so far. */
@@ -105,15 +110,15 @@ public final class LocalRedisCluster implements AutoCloseable {
   /** Makes the replica of a shard its primary at once, whether or not the old primary runs. */
   public void promote(int shard) {
     repeatUntilAnswerHas(replica(shard), "CLUSTER FAILOVER TAKEOVER", "+OK");
-    Collections.swap(nodes, shard, SHARDS + shard);
+    Collections.swap(primariesThenReplicas, shard, SHARDS + shard);
   }
 
   /** Lets the cluster itself replace a primary that is silent for this long. All nodes must run. */
-  public void failOverAfter(Duration silence) {
-    nodes.forEach(
+  public void failOverAfter(Duration nodeTimeout) {
+    primariesThenReplicas.forEach(
         node ->
             repeatUntilAnswerHas(
-                node, "CONFIG SET cluster-node-timeout " + silence.toMillis(), "+OK"));
+                node, "CONFIG SET cluster-node-timeout " + nodeTimeout.toMillis(), "+OK"));
   }
 
   /** Ends the nodes and deletes their data. */

@@ -21,7 +21,7 @@ public final class LocalRedisSentinels implements AutoCloseable {
   private static final String MASTER_NAME = "bowline";
 
   private final RedisNodes processes = new RedisNodes();
-  private final List<BrokerServer> servers = new ArrayList<>();
+  private final List<BrokerServer> primaryAndReplica = new ArrayList<>();
   private final List<BrokerServer> sentinels = new ArrayList<>();
 
   private LocalRedisSentinels() {}
@@ -34,16 +34,17 @@ public final class LocalRedisSentinels implements AutoCloseable {
    * @throws IllegalStateException if Redis is not installed, or does not serve clients in time
    */
   public static LocalRedisSentinels startNew() {
-    return LocalServer.startOrClose(new LocalRedisSentinels(), LocalRedisSentinels::startAll);
+    return LocalServer.startOrCloseOnFailure(
+        new LocalRedisSentinels(), LocalRedisSentinels::startAll);
   }
 
   private void startAll() {
-    servers.add(processes.start());
-    servers.add(processes.start("--replicaof", "127.0.0.1", "" + port(primary())));
+    primaryAndReplica.add(processes.start());
+    primaryAndReplica.add(processes.start("--replicaof", "127.0.0.1", "" + port(primary())));
     awaitReplicated();
     for (int i = 0; i < SENTINEL_COUNT; i++) {
       sentinels.add(
-          processes.add(
+          processes.registerForClosing(
               LocalRedis.startSentinel(MASTER_NAME, port(primary()), 2, Patience.limit())));
     }
     sentinels.forEach(
@@ -52,17 +53,17 @@ public final class LocalRedisSentinels implements AutoCloseable {
 
   /** The address for Bowline: {@code redis-sentinel://127.0.0.1:<port>,…#bowline}. */
   public String address() {
-    return "redis-sentinel://" + RedisNodes.hosts(sentinels) + "#" + MASTER_NAME;
+    return "redis-sentinel://" + RedisNodes.formatHostsAndPorts(sentinels) + "#" + MASTER_NAME;
   }
 
   /** The server that is the primary at the start, or since the last {@link #promote}. */
   public BrokerServer primary() {
-    return servers.get(0);
+    return primaryAndReplica.get(0);
   }
 
   /** The server that is not the {@link #primary}. */
   public BrokerServer replica() {
-    return servers.get(1);
+    return primaryAndReplica.get(1);
   }
 
   /** The sentinels, in the order of the address. */
@@ -78,15 +79,15 @@ public final class LocalRedisSentinels implements AutoCloseable {
   /** Fails over as an operator does, and waits until all sentinels name the new primary. */
   public void promote() {
     repeatUntilAnswerHas(sentinels.get(0), "SENTINEL FAILOVER " + MASTER_NAME, "+OK");
-    Collections.swap(servers, 0, 1);
+    Collections.swap(primaryAndReplica, 0, 1);
     sentinels.forEach(
         one -> repeatUntilAnswerHas(one, "INFO sentinel", ":" + port(primary()) + ","));
   }
 
   /** Lets the sentinels, which must all run, replace a primary that is silent for this long. */
-  public void failOverAfter(Duration silence) {
+  public void failOverAfter(Duration downAfter) {
     String command =
-        "SENTINEL SET " + MASTER_NAME + " down-after-milliseconds " + silence.toMillis();
+        "SENTINEL SET " + MASTER_NAME + " down-after-milliseconds " + downAfter.toMillis();
     sentinels.forEach(one -> repeatUntilAnswerHas(one, command, "+OK"));
   }
 

@@ -107,7 +107,10 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
       storePathBrokerIdentity=%2$s/store/brokerIdentity
       """;
 
-  /** In cluster mode a proxy returns routes with the address that the client used. */
+  /**
+   * The template of rmq-proxy.json. With it, a proxy in cluster mode returns routes with the
+   * address that the client used.
+   */
   private static final String PROXY_CONFIG =
       """
       {
@@ -143,7 +146,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     version = classpath.version("rocketmq-broker");
     ports = Ports.reserve();
     List<String> options = new ArrayList<>(jvmOptions(folder));
-    options.add(setup.tlsOption());
+    options.add(setup.tlsModeJvmOption());
     if (setup.hasController()) {
       // Avoids long log entries.
       options.add("--add-opens=java.base/java.lang=ALL-UNNAMED");
@@ -159,7 +162,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
             environment(folder));
   }
 
-  /** The arguments of a JVM in this folder. */
+  /** Returns the JVM options of a RocketMQ process that keeps its files in this folder. */
   static List<String> jvmOptions(ServerFolder folder) {
     List<String> options = new ArrayList<>(JVM_OPTIONS);
     options.add("-Duser.home=" + folder.path());
@@ -173,18 +176,19 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
 
   /** The broker.conf of a replica of this broker. */
   String replicaConfig(Path home) {
-    return memberConfig(
+    return additionalBrokerConfig(
         home,
         setup.hasController()
-            ? CONTROLLED_BROKER_CONFIG.formatted(ports.controller(), home) + setup.brokerLines()
+            ? CONTROLLED_BROKER_CONFIG.formatted(ports.controller(), home)
+                + setup.formatBrokerSettings()
             : "brokerId=1\nbrokerRole=SLAVE\n");
   }
 
   /** The broker.conf of one more member of this cluster, with these lines. */
-  String memberConfig(Path home, String lines) {
+  String additionalBrokerConfig(Path home, String extraConfigLines) {
     int port = FreePorts.takeWithLower(2);
     int replication = FreePorts.take(1).get(0);
-    return BROKER_CONFIG.formatted(ports.namesrv(), port, replication, home) + lines;
+    return BROKER_CONFIG.formatted(ports.namesrv(), port, replication, home) + extraConfigLines;
   }
 
   /**
@@ -199,12 +203,13 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
   /** Starts a new broker with this configuration. Throws as {@link #startNew()}. */
   public static LocalRocket startNew(LocalRocketSetup setup) {
     ServerClasspath classpath = ServerClasspath.of("rocketmq");
-    return startOrClose(
+    return startOrCloseOnFailure(
         new LocalRocket(classpath, ServerFolder.create("rocketmq"), setup), LocalRocket::start);
   }
 
   /**
-   * {@code rocketmq://127.0.0.1:<port of the proxy>?namesrv=127.0.0.1:<port>}, never with a user.
+   * Returns the broker's address, never with a user: {@code rocketmq://127.0.0.1:<port of the
+   * proxy>?namesrv=127.0.0.1:<port>}.
    */
   @Override
   public String address() {
@@ -234,7 +239,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
    */
   @Override
   public Optional<Proxied> proxied() {
-    if (proxied == null && setup.isCluster()) {
+    if (proxied == null && setup.isProxyInClusterMode()) {
       FaultProxy proxy = FaultProxy.to("127.0.0.1", ports.grpc());
       proxied = new Proxied(address(proxy.port()), proxy);
     }
@@ -262,11 +267,11 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
         "broker.conf",
         BROKER_CONFIG.formatted(ports.namesrv(), ports.broker(), ports.replication(), home)
             + controlled
-            + setup.brokerLines());
+            + setup.formatBrokerSettings());
     folder.write(
         "rmq-proxy.json",
         PROXY_CONFIG.formatted(
-            ports.namesrv(), ports.grpc(), ports.remoting(), setup.proxyLines()));
+            ports.namesrv(), ports.grpc(), ports.remoting(), setup.formatProxySettings()));
     server.start();
     server.awaitReady(() -> server.hasLogged("READY\n"), Patience.limit());
   }

@@ -26,25 +26,27 @@ public final class LocalRocketCluster implements BrokerServer {
 
   private final LocalRocket firstMaster;
   private final ServerFolder folder = ServerFolder.create("rocketmq-master");
-  private final String secondConfig;
+  private final String secondMasterConfig;
   private final ServerProcess secondMaster;
   private final ServerProcess proxy;
 
   private LocalRocketCluster(LocalRocket firstMaster) {
     this.firstMaster = firstMaster;
-    secondConfig =
-        firstMaster.memberConfig(folder.path(), SETUP.brokerLines() + "brokerName=broker-b\n");
-    secondMaster = newPartProcess(folder, "master", "broker.conf");
-    proxy = newPartProcess(firstMaster.folder(), "proxy", "rmq-proxy.json");
+    secondMasterConfig =
+        firstMaster.additionalBrokerConfig(
+            folder.path(), SETUP.formatBrokerSettings() + "brokerName=broker-b\n");
+    secondMaster = newMasterOrProxyProcess(folder, "master", "broker.conf");
+    proxy = newMasterOrProxyProcess(firstMaster.folder(), "proxy", "rmq-proxy.json");
   }
 
-  private static ServerProcess newPartProcess(ServerFolder home, String kind, String config) {
+  private static ServerProcess newMasterOrProxyProcess(
+      ServerFolder home, String kind, String configFileName) {
     List<String> options = new ArrayList<>(LocalRocket.jvmOptions(home));
-    options.add(SETUP.tlsOption());
+    options.add(SETUP.tlsModeJvmOption());
     return home.newProcess(
         "rocketmq-" + kind,
         ServerClasspath.of("rocketmq")
-            .javaCommand(home, options, MAIN_CLASS, List.of(kind, config)),
+            .javaCommand(home, options, MAIN_CLASS, List.of(kind, configFileName)),
         LocalRocket.environment(home));
   }
 
@@ -55,7 +57,8 @@ public final class LocalRocketCluster implements BrokerServer {
    */
   public static LocalRocketCluster startNew() {
     LocalRocket first = LocalRocket.startNew(SETUP);
-    return LocalServer.startOrClose(new LocalRocketCluster(first), LocalRocketCluster::start);
+    return LocalServer.startOrCloseOnFailure(
+        new LocalRocketCluster(first), LocalRocketCluster::start);
   }
 
   @Override
@@ -100,7 +103,7 @@ public final class LocalRocketCluster implements BrokerServer {
       firstMaster.start();
     }
     if (!secondMaster.isAlive()) {
-      folder.write("broker.conf", secondConfig); // a running broker overwrites this file
+      folder.write("broker.conf", secondMasterConfig); // a running broker overwrites this file
       secondMaster.start();
     }
     if (!proxy.isAlive()) {

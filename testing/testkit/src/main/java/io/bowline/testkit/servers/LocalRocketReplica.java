@@ -45,21 +45,22 @@ public final class LocalRocketReplica implements AutoCloseable {
    * Starts the master of another broker, which creates groups automatically, as brokers do by
    * default. Throws as {@link #of}.
    */
-  public static LocalRocketReplica another(LocalRocket cluster, String name) {
-    String lines = "brokerName=" + name + "\nautoCreateSubscriptionGroup=true\n";
-    return startWithConfig(home -> cluster.memberConfig(home, lines));
+  public static LocalRocketReplica another(LocalRocket cluster, String brokerName) {
+    String lines = "brokerName=" + brokerName + "\nautoCreateSubscriptionGroup=true\n";
+    return startWithConfig(home -> cluster.additionalBrokerConfig(home, lines));
   }
 
   /** Starts a replica of {@link #another}. Throws as {@link #of}. */
-  public static LocalRocketReplica ofAnother(LocalRocket cluster, String name) {
-    String lines = "brokerName=" + name + "\nbrokerId=1\nbrokerRole=SLAVE\n";
-    return startWithConfig(home -> cluster.memberConfig(home, lines));
+  public static LocalRocketReplica ofAnother(LocalRocket cluster, String brokerName) {
+    String lines = "brokerName=" + brokerName + "\nbrokerId=1\nbrokerRole=SLAVE\n";
+    return startWithConfig(home -> cluster.additionalBrokerConfig(home, lines));
   }
 
-  private static LocalRocketReplica startWithConfig(Function<Path, String> config) {
+  private static LocalRocketReplica startWithConfig(Function<Path, String> configForFolder) {
     ServerFolder folder = ServerFolder.create("rocketmq-replica");
-    return LocalServer.startOrClose(
-        new LocalRocketReplica(folder, config.apply(folder.path())), LocalRocketReplica::start);
+    return LocalServer.startOrCloseOnFailure(
+        new LocalRocketReplica(folder, configForFolder.apply(folder.path())),
+        LocalRocketReplica::start);
   }
 
   /** Restarts this broker after {@link #kill}, with the same data. */

@@ -26,18 +26,18 @@ public final class LocalRocketSetup {
 
   private final Map<String, String> brokerSettings;
   private final Map<String, String> proxySettings;
-  private final Set<Part> parts;
-  private final List<String> superUser;
+  private final Set<Part> deploymentOptions;
+  private final List<String> superUserNameAndPassword;
 
   private LocalRocketSetup(
       Map<String, String> brokerSettings,
       Map<String, String> proxySettings,
-      Set<Part> parts,
-      List<String> superUser) {
+      Set<Part> deploymentOptions,
+      List<String> superUserNameAndPassword) {
     this.brokerSettings = brokerSettings;
     this.proxySettings = proxySettings;
-    this.parts = parts;
-    this.superUser = superUser;
+    this.deploymentOptions = deploymentOptions;
+    this.superUserNameAndPassword = superUserNameAndPassword;
   }
 
   /** The default: no access control and no TLS. */
@@ -48,7 +48,10 @@ public final class LocalRocketSetup {
   /** Sets a value in broker.conf. */
   public LocalRocketSetup broker(String name, String value) {
     return new LocalRocketSetup(
-        withEntry(brokerSettings, name, value), proxySettings, parts, superUser);
+        withEntry(brokerSettings, name, value),
+        proxySettings,
+        deploymentOptions,
+        superUserNameAndPassword);
   }
 
   /** Sets a text in rmq-proxy.json. */
@@ -63,7 +66,10 @@ public final class LocalRocketSetup {
 
   private LocalRocketSetup withProxyJson(String name, String json) {
     return new LocalRocketSetup(
-        brokerSettings, withEntry(proxySettings, name, json), parts, superUser);
+        brokerSettings,
+        withEntry(proxySettings, name, json),
+        deploymentOptions,
+        superUserNameAndPassword);
   }
 
   /**
@@ -73,7 +79,7 @@ public final class LocalRocketSetup {
    * has no rights when it starts.
    */
   public LocalRocketSetup cluster() {
-    return withPart(Part.CLUSTER);
+    return withDeploymentOption(Part.CLUSTER);
   }
 
   /**
@@ -81,18 +87,19 @@ public final class LocalRocketSetup {
    * LocalRocket#controller} needs this, and a {@link LocalRocketReplica} can then become master.
    */
   public LocalRocketSetup controller() {
-    return withPart(Part.CONTROLLER);
+    return withDeploymentOption(Part.CONTROLLER);
   }
 
   /** Leaves the start of the proxy to a {@link LocalRocketCluster}. */
   LocalRocketSetup separateProxy() {
-    return cluster().withPart(Part.SEPARATE_PROXY);
+    return cluster().withDeploymentOption(Part.SEPARATE_PROXY);
   }
 
-  private LocalRocketSetup withPart(Part part) {
+  private LocalRocketSetup withDeploymentOption(Part part) {
     Set<Part> all = EnumSet.of(part);
-    all.addAll(parts);
-    return new LocalRocketSetup(brokerSettings, proxySettings, Set.copyOf(all), superUser);
+    all.addAll(deploymentOptions);
+    return new LocalRocketSetup(
+        brokerSettings, proxySettings, Set.copyOf(all), superUserNameAndPassword);
   }
 
   /**
@@ -123,7 +130,7 @@ public final class LocalRocketSetup {
             .broker("innerClientAuthenticationCredentials", inner)
             .proxy("innerClientAuthenticationCredentials", inner);
     return new LocalRocketSetup(
-        asked.brokerSettings, asked.proxySettings, parts, List.of(name, password));
+        asked.brokerSettings, asked.proxySettings, deploymentOptions, List.of(name, password));
   }
 
   /** Sets the certificate of the proxy's port, which still accepts clients without TLS. */
@@ -144,27 +151,27 @@ public final class LocalRocketSetup {
    * Disables TLS unless a test needs it, because each port would create a certificate, which takes
    * seconds.
    */
-  String tlsOption() {
+  String tlsModeJvmOption() {
     return "-Dtls.server.mode="
         + (proxySettings.containsKey("tlsCertPath") ? "permissive" : "disabled");
   }
 
-  boolean isCluster() {
-    return parts.contains(Part.CLUSTER);
+  boolean isProxyInClusterMode() {
+    return deploymentOptions.contains(Part.CLUSTER);
   }
 
   boolean hasController() {
-    return parts.contains(Part.CONTROLLER);
+    return deploymentOptions.contains(Part.CONTROLLER);
   }
 
-  String brokerLines() {
+  String formatBrokerSettings() {
     StringBuilder lines = new StringBuilder();
     brokerSettings.forEach(
         (name, value) -> lines.append(name).append('=').append(value).append('\n'));
     return lines.toString();
   }
 
-  String proxyLines() {
+  String formatProxySettings() {
     StringBuilder lines = new StringBuilder();
     proxySettings.forEach(
         (name, value) -> lines.append(",\n  \"").append(name).append("\": ").append(value));
@@ -173,15 +180,17 @@ public final class LocalRocketSetup {
 
   /** The launcher's arguments after the broker's address. */
   List<String> launcherArguments() {
-    String inside = isCluster() ? "cluster" : "local";
-    String mode = parts.contains(Part.SEPARATE_PROXY) ? "none" : inside;
-    return superUser.isEmpty() ? List.of(mode) : List.of(mode, superUser.get(0), superUser.get(1));
+    String inside = isProxyInClusterMode() ? "cluster" : "local";
+    String mode = deploymentOptions.contains(Part.SEPARATE_PROXY) ? "none" : inside;
+    return superUserNameAndPassword.isEmpty()
+        ? List.of(mode)
+        : List.of(mode, superUserNameAndPassword.get(0), superUserNameAndPassword.get(1));
   }
 
   @Override
   public String toString() {
     return "LocalRocketSetup["
-        + new TreeSet<>(parts)
+        + new TreeSet<>(deploymentOptions)
         + ", broker="
         + new TreeSet<>(brokerSettings.keySet())
         + ", proxy="

@@ -29,7 +29,7 @@ abstract class LocalServer implements BrokerServer {
   }
 
   /** Runs the first start of a server or cluster, and closes it if that fails. */
-  static <S extends AutoCloseable> S startOrClose(S server, Consumer<S> start) {
+  static <S extends AutoCloseable> S startOrCloseOnFailure(S server, Consumer<S> start) {
     try {
       start.accept(server);
       return server;

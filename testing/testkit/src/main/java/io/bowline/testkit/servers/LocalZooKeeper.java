@@ -17,7 +17,7 @@ public final class LocalZooKeeper {
 
   private static final String MAIN_CLASS = "org.apache.zookeeper.server.ZooKeeperServerMain";
 
-  private static final String SETTINGS =
+  private static final String CONFIG_FILE_TEMPLATE =
       """
       clientPort=%d
       clientPortAddress=127.0.0.1
@@ -49,7 +49,8 @@ public final class LocalZooKeeper {
   private static LocalDatabase.Recipe prepareFolder(
       ServerFolder folder, int port, ServerClasspath classpath) {
     String data = folder.path().resolve("data").toString();
-    String settings = folder.write("zoo.cfg", SETTINGS.formatted(port, data)).toString();
+    String settings =
+        folder.write("zoo.cfg", CONFIG_FILE_TEMPLATE.formatted(port, data)).toString();
     return new LocalDatabase.Recipe(
         "ZooKeeper " + classpath.version("zookeeper"),
         "zookeeper://127.0.0.1:%d",

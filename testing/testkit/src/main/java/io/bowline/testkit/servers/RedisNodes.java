@@ -24,10 +24,10 @@ final class RedisNodes implements AutoCloseable {
   BrokerServer start(String... settings) {
     List<String> all = new ArrayList<>(List.of("--repl-diskless-sync-delay", "0"));
     all.addAll(List.of(settings));
-    return add(LocalRedis.startNew(all.toArray(String[]::new)));
+    return registerForClosing(LocalRedis.startNew(all.toArray(String[]::new)));
   }
 
-  BrokerServer add(BrokerServer node) {
+  BrokerServer registerForClosing(BrokerServer node) {
     startedNodes.add(node);
     return node;
   }
@@ -36,7 +36,7 @@ final class RedisNodes implements AutoCloseable {
     return URI.create(node.address()).getPort();
   }
 
-  static String hosts(List<BrokerServer> nodes) {
+  static String formatHostsAndPorts(List<BrokerServer> nodes) {
     return nodes.stream().map(node -> "127.0.0.1:" + port(node)).collect(Collectors.joining(","));
   }
 

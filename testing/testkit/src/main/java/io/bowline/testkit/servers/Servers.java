@@ -44,7 +44,7 @@ public final class Servers {
    * @throws IllegalStateException that says what to do, if none can be started
    */
   public static BrokerServer kafka() {
-    return KAFKA.get();
+    return KAFKA.getOrStart();
   }
 
   /**
@@ -53,7 +53,7 @@ public final class Servers {
    * @throws IllegalStateException that says what to do, if none can be started
    */
   public static BrokerServer rabbitmq() {
-    return RABBITMQ.get();
+    return RABBITMQ.getOrStart();
   }
 
   /**
@@ -62,7 +62,7 @@ public final class Servers {
    * @throws IllegalStateException that says what to do, if none can be started
    */
   public static BrokerServer rocketmq() {
-    return ROCKETMQ.get();
+    return ROCKETMQ.getOrStart();
   }
 
   /**
@@ -72,7 +72,7 @@ public final class Servers {
    * @throws IllegalStateException that says what to do, if none can be started
    */
   public static BrokerServer postgres() {
-    return POSTGRES.get();
+    return POSTGRES.getOrStart();
   }
 
   /**
@@ -82,7 +82,7 @@ public final class Servers {
    * @throws IllegalStateException that says what to do, if none can be started
    */
   public static BrokerServer mariaDb() {
-    return MARIADB.get();
+    return MARIADB.getOrStart();
   }
 
   /**
@@ -92,7 +92,7 @@ public final class Servers {
    * @throws IllegalStateException that says what to do, if none can be started
    */
   public static BrokerServer mongoDb() {
-    return MONGODB.get();
+    return MONGODB.getOrStart();
   }
 
   /**
@@ -101,7 +101,7 @@ public final class Servers {
    * @throws IllegalStateException that says what to do, if none can be started
    */
   public static BrokerServer redis() {
-    return REDIS.get();
+    return REDIS.getOrStart();
   }
 
   /**
@@ -110,6 +110,6 @@ public final class Servers {
    * @throws IllegalStateException that says what to do, if none can be started
    */
   public static BrokerServer zooKeeper() {
-    return ZOOKEEPER.get();
+    return ZOOKEEPER.getOrStart();
   }
 }

@@ -23,7 +23,7 @@ public final class Signals {
     if (!sendSignal("STOP", pid)) {
       return false;
     }
-    Patience.until("process " + pid + " is stopped", () -> isStopped(pid));
+    Patience.until("process " + pid + " is stopped", () -> areAllThreadsSuspended(pid));
     return true;
   }
 
@@ -54,7 +54,7 @@ public final class Signals {
    * Whether no thread of a process runs, by Linux's list of threads. On other systems the signal is
    * trusted.
    */
-  private static boolean isStopped(long pid) {
+  private static boolean areAllThreadsSuspended(long pid) {
     try (DirectoryStream<Path> threads =
         Files.newDirectoryStream(Path.of("/proc/" + pid, "task"))) {
       for (Path thread : threads) {
@@ -72,9 +72,9 @@ public final class Signals {
    * Whether a thread still runs. One that has just ended counts as stopped, and says nothing about
    * the others.
    */
-  private static boolean isRunning(Path thread) {
+  private static boolean isRunning(Path procTaskFolder) {
     try {
-      String status = Files.readString(thread.resolve("stat"));
+      String status = Files.readString(procTaskFolder.resolve("stat"));
       return "TtZX".indexOf(status.charAt(status.lastIndexOf(')') + 2)) < 0;
     } catch (IOException ended) {
       return false;

@@ -22,13 +22,13 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * One key fails for long while nothing else does. The other lanes must finish, memory must stay
- * bounded, and health must be DEGRADED, never STUCK.
+ * A simulated scenario in which one key keeps failing while nothing else does. The other lanes must
+ * finish, memory must stay bounded, and health must be DEGRADED, never STUCK.
  */
 final class FailingKey {
   private static final String FAILING_KEY = "failing";
   private static final int FAILING_LANE = Lanes.of(FAILING_KEY, SimulatedSystem.LANES);
-  private static final String PRODUCER = "beside-failing";
+  private static final String PRODUCER_NAME = "beside-failing";
   private static final Duration STUCK_AFTER = Duration.ofSeconds(4);
   private static final Duration STEP_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofMillis(500);
@@ -40,11 +40,11 @@ final class FailingKey {
   private final VirtualTime time;
 
   /** About how many messages a member can hold, by its limit of messages or of bytes. */
-  private final int memberCapacity;
+  private final int messagesFittingInMemory;
 
-  private final int maxMessages;
-  private final long maxBytes;
-  private final int maxSpan;
+  private final int maxMessagesInMemory;
+  private final long maxBytesInMemory;
+  private final int maxUnacknowledgedOffsetSpan;
 
   /** Whether the key has more messages than a member can hold; otherwise it has one. */
   private final boolean keyFillsMemory;
@@ -62,27 +62,29 @@ final class FailingKey {
   FailingKey(SimulatedSystem system) {
     this.system = system;
     this.time = system.time;
-    memberCapacity = 2 * SimulatedSystem.LANES + time.random().nextInt(40);
+    messagesFittingInMemory = 2 * SimulatedSystem.LANES + time.random().nextInt(40);
     boolean byBytes = time.chance(0.3);
-    maxMessages = byBytes ? 1_000 : memberCapacity;
-    maxBytes = byBytes ? (long) memberCapacity * PADDING_HEADER_VALUE.length() : 1 << 20;
-    maxSpan = time.chance(0.3) ? 2 + time.random().nextInt(memberCapacity / 3) : 1_000;
+    maxMessagesInMemory = byBytes ? 1_000 : messagesFittingInMemory;
+    maxBytesInMemory =
+        byBytes ? (long) messagesFittingInMemory * PADDING_HEADER_VALUE.length() : 1 << 20;
+    maxUnacknowledgedOffsetSpan =
+        time.chance(0.3) ? 2 + time.random().nextInt(messagesFittingInMemory / 3) : 1_000;
     keyFillsMemory = time.chance(0.8);
   }
 
   void runEpisode() {
     system.ledger.recordEpisode("failing keys");
-    system.broker.setMaxHeldBytes(maxBytes);
+    system.broker.setMaxUnsettledBytesPerMember(maxBytesInMemory);
     for (int count = 1 + time.random().nextInt(2), i = 0; i < count; i++) {
       startService("patient" + i, this::runConsumer);
     }
-    startService(PRODUCER, this::runProducer);
-    system.schedule(HEALTH_CHECK_INTERVAL, this::watchHealth);
+    startService(PRODUCER_NAME, this::runProducer);
+    system.schedule(HEALTH_CHECK_INTERVAL, this::checkNotStuckPeriodically);
     if (expectEventually(
         () -> allSent && pendingIdsOfOtherLanes.isEmpty(),
         "the other lanes finish while a key fails")) {
       time.runUntil(() -> false, STUCK_AFTER.multipliedBy(2));
-      checkHealth();
+      checkHealthShowsFailingKey();
     }
     keyIsFailing = false;
     expectEventually(system::isDrained, "all is processed when the key works again");
@@ -91,12 +93,12 @@ final class FailingKey {
     expectEventually(() -> runningServices == 0, "all are closed after the failing key");
   }
 
-  private boolean expectEventually(BooleanSupplier holds, String what) {
-    return system.expectEventually(holds, STEP_TIMEOUT, what);
+  private boolean expectEventually(BooleanSupplier condition, String description) {
+    return system.expectEventually(condition, STEP_TIMEOUT, description);
   }
 
   private interface Service {
-    void run(Connected broker, SimulatedMachine on);
+    void run(Connected broker, SimulatedMachine machine);
   }
 
   private void startService(String name, Service service) {
@@ -112,43 +114,43 @@ final class FailingKey {
         name);
   }
 
-  private void runConsumer(Connected broker, SimulatedMachine on) {
+  private void runConsumer(Connected broker, SimulatedMachine machine) {
     try (ReliableConsumer member =
         new ConsumerBuilder(broker, SimulatedBroker.TOPIC, "group")
             .concurrency(1 + time.random().nextInt(5))
-            .maxInMemory(maxMessages, maxBytes)
-            .maxSpan(maxSpan)
+            .maxInMemory(maxMessagesInMemory, maxBytesInMemory)
+            .maxSpan(maxUnacknowledgedOffsetSpan)
             .stuckAfter(STUCK_AFTER)
             .leaveWithin(Duration.ofMillis(500))
             .retry(
                 Retry.forever()
                     .backoff(time.randomDurationUpTo(8_000).plusMillis(50), Duration.ofSeconds(10)))
-            .start(message -> handleMessage(message, on))) {
+            .start(message -> handleMessage(message, machine))) {
       members.add(member);
       time.await(() -> episodeEnded, Duration.ofDays(1));
     }
   }
 
-  private void handleMessage(Received message, SimulatedMachine on) {
-    on.checkAlive();
+  private void handleMessage(Received message, SimulatedMachine machine) {
+    machine.throwIfCrashed();
     if (time.chance(0.3)) {
-      on.passTime(time.randomDurationUpTo(20));
+      machine.sleepInVirtualTime(time.randomDurationUpTo(20));
     }
     if (keyIsFailing && message.key().filter(FAILING_KEY::equals).isPresent()) {
       throw new IllegalStateException("fails for long, on purpose");
     }
-    system.ledger.recordEffect(message.id(), on.name);
+    system.ledger.recordEffect(message.id(), machine.name);
     pendingIdsOfOtherLanes.remove(message.id());
   }
 
-  private void runProducer(Connected broker, SimulatedMachine on) {
+  private void runProducer(Connected broker, SimulatedMachine machine) {
     Keys keys = new Keys(time);
-    try (ReliableProducer producer = new ProducerBuilder(broker, PRODUCER).open()) {
-      for (int i = 0; i < (keyFillsMemory ? memberCapacity + 5 : 1); i++) {
+    try (ReliableProducer producer = new ProducerBuilder(broker, PRODUCER_NAME).open()) {
+      for (int i = 0; i < (keyFillsMemory ? messagesFittingInMemory + 5 : 1); i++) {
         sendAndRecord(producer, FAILING_KEY);
       }
-      on.passTime(time.randomDurationUpTo(2_000));
-      for (int i = 0; i < 2 * memberCapacity; i++) {
+      machine.sleepInVirtualTime(time.randomDurationUpTo(2_000));
+      for (int i = 0; i < 2 * messagesFittingInMemory; i++) {
         sendAndRecord(producer, keyFillsMemory && time.chance(0.1) ? FAILING_KEY : keys.next());
       }
       time.await(() -> completedSends == sentCount, Duration.ofDays(1));
@@ -157,9 +159,9 @@ final class FailingKey {
   }
 
   private void sendAndRecord(ReliableProducer producer, String key) {
-    String id = PRODUCER + "-" + ++sentCount;
+    String id = PRODUCER_NAME + "-" + ++sentCount;
     system.ledger.recordSent(
-        id, new Ledger.Sent(PRODUCER, key, lastNumberByKey.merge(key, 1, Integer::sum)));
+        id, new Ledger.Sent(PRODUCER_NAME, key, lastNumberByKey.merge(key, 1, Integer::sum)));
     if (Lanes.of(key, SimulatedSystem.LANES) != FAILING_LANE) {
       pendingIdsOfOtherLanes.add(id);
     }
@@ -182,25 +184,25 @@ final class FailingKey {
     return members.stream().map(ReliableConsumer::health).toList();
   }
 
-  private void watchHealth() {
+  private void checkNotStuckPeriodically() {
     List<Health> all = healthOfMembers();
     if (all.stream().anyMatch(one -> one.status() == Status.STUCK)) {
       system.ledger.recordViolation("health is STUCK for a back-off: " + all);
     } else if (!episodeEnded) {
-      system.schedule(HEALTH_CHECK_INTERVAL, this::watchHealth);
+      system.schedule(HEALTH_CHECK_INTERVAL, this::checkNotStuckPeriodically);
     }
   }
 
-  private void checkHealth() {
+  private void checkHealthShowsFailingKey() {
     List<Health> all = healthOfMembers();
     if (areAllUp()) {
       system.ledger.recordViolation("health is UP while a key stands still");
-    } else if (keyFillsMemory && all.stream().noneMatch(FailingKey::namesKeyAndLane)) {
+    } else if (keyFillsMemory && all.stream().noneMatch(FailingKey::mentionsFailingKeyAndLane)) {
       system.ledger.recordViolation("health does not name the key that its lane waits for: " + all);
     }
   }
 
-  private static boolean namesKeyAndLane(Health health) {
+  private static boolean mentionsFailingKeyAndLane(Health health) {
     return health.reasons().stream()
         .anyMatch(
             one -> one.contains("'" + FAILING_KEY + "'") && one.contains("lane " + FAILING_LANE));

@@ -8,9 +8,9 @@ final class FaultRates {
   private static final int SLOWDOWN_FACTOR = 30;
 
   private final VirtualTime time;
-  private final boolean failsOnlyByCuts;
+  private final boolean sendsFailOnlyByDisconnect;
   private final double sendFaultProbability;
-  private final int latencyMillis;
+  private final int normalMaxLatencyMillis;
   private long slowUntilNanos;
   private boolean faultsEnded;
 
@@ -26,23 +26,25 @@ final class FaultRates {
 
   FaultRates(VirtualTime time) {
     this.time = time;
-    failsOnlyByCuts = time.chance(0.3);
+    sendsFailOnlyByDisconnect = time.chance(0.3);
     sendFaultProbability = time.random().nextDouble() * 0.5;
-    latencyMillis = 1 + time.random().nextInt(20);
+    normalMaxLatencyMillis = 1 + time.random().nextInt(20);
   }
 
   /** Whether sends never fail individually, but only with their connection. */
-  boolean failsOnlyByCuts() {
-    return failsOnlyByCuts;
+  boolean sendsFailOnlyByDisconnect() {
+    return sendsFailOnlyByDisconnect;
   }
 
-  int latencyMillis() {
-    return time.nowNanos() < slowUntilNanos ? SLOWDOWN_FACTOR * latencyMillis : latencyMillis;
+  int currentMaxLatencyMillis() {
+    return time.nowNanos() < slowUntilNanos
+        ? SLOWDOWN_FACTOR * normalMaxLatencyMillis
+        : normalMaxLatencyMillis;
   }
 
   /** Makes sends and their answers slow for this time. */
-  void slowDown(Duration span) {
-    slowUntilNanos = time.nowNanos() + span.toNanos();
+  void slowDown(Duration duration) {
+    slowUntilNanos = time.nowNanos() + duration.toNanos();
   }
 
   void endFaults() {
@@ -53,8 +55,8 @@ final class FaultRates {
     return faultsEnded;
   }
 
-  Fate drawSendFate() {
-    if (faultsEnded || failsOnlyByCuts || !time.chance(sendFaultProbability)) {
+  Fate randomSendFate() {
+    if (faultsEnded || sendsFailOnlyByDisconnect || !time.chance(sendFaultProbability)) {
       return Fate.STORED;
     }
     Fate[] fates = Fate.values();

@@ -30,7 +30,7 @@ final class Fiber {
   private @Nullable Thread thread;
   private boolean started;
   private @Nullable BooleanSupplier wakeCondition;
-  private long waitNumber;
+  private long currentWaitId;
   private boolean wakeScheduled;
 
   /** Ends the thread of a crashed machine. */
@@ -57,7 +57,7 @@ final class Fiber {
     }
     try {
       if (!yieldSignal.tryAcquire(Patience.limit().toSeconds(), TimeUnit.SECONDS)) {
-        throw stuckFailure();
+        throw blockedOutsideSimulationFailure();
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
@@ -65,7 +65,7 @@ final class Fiber {
     }
   }
 
-  private IllegalStateException stuckFailure() {
+  private IllegalStateException blockedOutsideSimulationFailure() {
     IllegalStateException stuck =
         new IllegalStateException(
             "A simulated thread of "
@@ -99,27 +99,30 @@ final class Fiber {
   void suspend() {
     yieldSignal.release();
     resumeSignal.acquireUninterruptibly();
-    machine.checkAlive();
+    machine.throwIfCrashed();
   }
 
-  /** Begins to wait; returns the number of this wait. */
+  /**
+   * Records the condition on which this fiber starts to wait, and returns an id that distinguishes
+   * this wait from earlier ones.
+   */
   long beginWait(BooleanSupplier condition) {
     wakeCondition = condition;
     wakeScheduled = false;
-    return ++waitNumber;
+    return ++currentWaitId;
   }
 
-  boolean isInWait(long wait) {
-    return waitNumber == wait;
+  boolean isCurrentWait(long waitId) {
+    return currentWaitId == waitId;
   }
 
   boolean canWake() {
     return !wakeScheduled && wakeCondition != null && wakeCondition.getAsBoolean();
   }
 
-  /** Marks the current wait as over, and returns its number. */
-  long markWoken() {
+  /** Records that a wake-up of this fiber is scheduled, and returns the id of its current wait. */
+  long markWakeScheduled() {
     wakeScheduled = true;
-    return waitNumber;
+    return currentWaitId;
   }
 }

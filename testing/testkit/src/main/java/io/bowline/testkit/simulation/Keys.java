@@ -3,14 +3,14 @@ package io.bowline.testkit.simulation;
 
 /** The keys of a producer's messages: evenly spread, skewed or in runs, as the seed decides. */
 final class Keys {
-  private static final int FEW_KEYS = 4;
-  private static final int MANY_KEYS = 16;
-  private static final int MAX_RUN_LENGTH = 40;
+  private static final int EVEN_DISTRIBUTION_KEY_COUNT = 4;
+  private static final int UNEVEN_DISTRIBUTION_KEY_COUNT = 16;
+  private static final int MAX_CONSECUTIVE_REPEATS = 40;
 
   private final VirtualTime time;
-  private final Shape shape;
-  private int currentRunKey;
-  private int remainingInRun;
+  private final Shape distribution;
+  private int repeatedKeyIndex;
+  private int remainingRepeats;
 
   private enum Shape {
     EVEN,
@@ -20,26 +20,26 @@ final class Keys {
 
   Keys(VirtualTime time) {
     this.time = time;
-    this.shape = Shape.values()[time.random().nextInt(Shape.values().length)];
+    this.distribution = Shape.values()[time.random().nextInt(Shape.values().length)];
   }
 
   String next() {
     int number =
-        switch (shape) {
-          case EVEN -> time.random().nextInt(FEW_KEYS);
+        switch (distribution) {
+          case EVEN -> time.random().nextInt(EVEN_DISTRIBUTION_KEY_COUNT);
           // About Zipf's law: key n has a share proportional to 1 / n.
-          case SKEWED -> (int) Math.pow(MANY_KEYS, time.random().nextDouble());
-          case RUNS -> nextKeyInRun();
+          case SKEWED -> (int) Math.pow(UNEVEN_DISTRIBUTION_KEY_COUNT, time.random().nextDouble());
+          case RUNS -> nextRepeatedKeyIndex();
         };
     return "k" + number;
   }
 
-  private int nextKeyInRun() {
-    if (remainingInRun == 0) {
-      currentRunKey = time.random().nextInt(MANY_KEYS);
-      remainingInRun = 1 + time.random().nextInt(MAX_RUN_LENGTH);
+  private int nextRepeatedKeyIndex() {
+    if (remainingRepeats == 0) {
+      repeatedKeyIndex = time.random().nextInt(UNEVEN_DISTRIBUTION_KEY_COUNT);
+      remainingRepeats = 1 + time.random().nextInt(MAX_CONSECUTIVE_REPEATS);
     }
-    remainingInRun--;
-    return currentRunKey;
+    remainingRepeats--;
+    return repeatedKeyIndex;
   }
 }

@@ -28,26 +28,26 @@ final class Ledger {
   private final Set<String> idsNeedingNoEffect = new HashSet<>();
   private final Set<String> crashedProducers = new HashSet<>();
   private final Map<String, Integer> episodeCounts = new TreeMap<>();
-  private Consumer<Outgoing> storeListener = message -> {};
-  private int firstEffectCount;
-  private int repetitionCount;
-  private boolean hasLateCopies;
+  private Consumer<Outgoing> messageStoredListener = message -> {};
+  private int distinctHandledCount;
+  private int duplicateEffectCount;
+  private boolean hasCopyStoredAfterOutcome;
 
-  /** A message: the {@code number}-th of its key and producer, from 1. */
+  /** The record of one sent message. The messages of each key and producer are numbered from 1. */
   static final class Sent {
     final String producer;
     final @Nullable String key;
-    final int number;
+    final int numberWithinKey;
     @Nullable Outcome outcome;
     boolean inBatch;
     int outcomeCount;
     int effectCount;
-    int firstEffectRank;
+    int firstHandledOrder;
 
-    Sent(String producer, @Nullable String key, int number) {
+    Sent(String producer, @Nullable String key, int numberWithinKey) {
       this.producer = producer;
       this.key = key;
-      this.number = number;
+      this.numberWithinKey = numberWithinKey;
     }
   }
 
@@ -55,29 +55,35 @@ final class Ledger {
     this.time = time;
   }
 
-  void logEvent(String who, String what) {
-    events.add(time.nowNanos() / 1_000 + " us " + who + " " + what);
+  void logEvent(String actor, String description) {
+    events.add(time.nowNanos() / 1_000 + " us " + actor + " " + description);
   }
 
-  void recordViolation(String what) {
-    logEvent("WRONG:", what);
-    violations.add(what);
+  void recordViolation(String description) {
+    logEvent("WRONG:", description);
+    violations.add(description);
   }
 
   boolean hasViolations() {
     return !violations.isEmpty();
   }
 
-  /** Records that an episode of this kind begins. */
+  /**
+   * Records the start of a closing scenario of the simulation, such as a failing key or a slow
+   * broker.
+   */
   void recordEpisode(String kind) {
     logEvent("the simulation", "continues with one of the " + kind);
     episodeCounts.merge(kind, 1, Integer::sum);
   }
 
-  /** A consumer reported lost messages, although none is lost. */
-  void onGapReported(String who, Gap gap, boolean hasStore) {
-    String what = who + " reports a gap: " + gap;
-    if (hasStore || !hasLateCopies) {
+  /**
+   * Records a reported gap as a violation, since no message is lost. It is only logged if the
+   * consumer has no gap store and the broker stored a copy late.
+   */
+  void onGapReported(String consumerName, Gap gap, boolean hasGapStore) {
+    String what = consumerName + " reports a gap: " + gap;
+    if (hasGapStore || !hasCopyStoredAfterOutcome) {
       recordViolation(what);
     } else {
       logEvent(
@@ -86,11 +92,13 @@ final class Ledger {
   }
 
   void recordSent(String id, Sent message) {
-    logEvent(message.producer, "sends " + id + " key " + message.key + " number " + message.number);
+    logEvent(
+        message.producer,
+        "sends " + id + " key " + message.key + " number " + message.numberWithinKey);
     sentById.put(id, message);
   }
 
-  void markInBatch(String id) {
+  void recordSentInBatch(String id) {
     requireSent(id).inBatch = true;
   }
 
@@ -112,15 +120,16 @@ final class Ledger {
     return message;
   }
 
-  void setStoreListener(Consumer<Outgoing> listener) {
-    storeListener = listener;
+  void setMessageStoredListener(Consumer<Outgoing> listener) {
+    messageStoredListener = listener;
   }
 
-  void recordStored(Outgoing message, boolean answered) {
-    storeListener.accept(message);
+  void recordStored(Outgoing message, boolean isSendAnswered) {
+    messageStoredListener.accept(message);
     Sent of = sentById.get(message.messageId());
-    // A batch shows its outcomes only with the last one.
-    hasLateCopies |= of != null && (of.outcome != null || (of.inBatch && answered));
+    // The outcomes of a batch are only recorded once its last send has ended.
+    hasCopyStoredAfterOutcome |=
+        of != null && (of.outcome != null || (of.inBatch && isSendAnswered));
     if (message.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC)) {
       deadLetteredIds.add(message.messageId());
     } else {
@@ -133,10 +142,10 @@ final class Ledger {
     Sent message = requireSent(id);
     message.effectCount++;
     if (message.effectCount == 1) {
-      firstEffectCount++;
-      message.firstEffectRank = firstEffectCount;
+      distinctHandledCount++;
+      message.firstHandledOrder = distinctHandledCount;
     } else {
-      repetitionCount++;
+      duplicateEffectCount++;
     }
   }
 
@@ -159,8 +168,8 @@ final class Ledger {
    * Checks the outcome and effects of every message, and the order of each key, at the end of a
    * simulation.
    */
-  void audit() {
-    sentById.forEach(this::auditMessage);
+  void checkGuarantees() {
+    sentById.forEach(this::checkOutcomeAndEffects);
     Map<String, TreeMap<Integer, Sent>> chains = new TreeMap<>();
     for (Map.Entry<String, Sent> one : sentById.entrySet()) {
       Sent message = one.getValue();
@@ -169,13 +178,13 @@ final class Ledger {
       if (message.key != null && message.effectCount > 0 && counts) {
         chains
             .computeIfAbsent(message.producer + " key " + message.key, all -> new TreeMap<>())
-            .put(message.number, message);
+            .put(message.numberWithinKey, message);
       }
     }
-    chains.forEach(this::auditOrder);
+    chains.forEach(this::checkKeyOrder);
   }
 
-  private void auditMessage(String id, Sent message) {
+  private void checkOutcomeAndEffects(String id, Sent message) {
     boolean crashed = message.outcomeCount == 0;
     boolean processed = message.effectCount > 0 || deadLetteredIds.contains(id);
     if (message.outcome == Outcome.CONFIRMED && !processed) {
@@ -189,13 +198,14 @@ final class Ledger {
     }
   }
 
-  private void auditOrder(String chain, Map<Integer, Sent> messages) {
+  private void checkKeyOrder(String producerAndKey, Map<Integer, Sent> messages) {
     int before = 0;
     for (Sent message : messages.values()) {
-      if (message.firstEffectRank < before) {
-        recordViolation(chain + " number " + message.number + " came before an earlier one");
+      if (message.firstHandledOrder < before) {
+        recordViolation(
+            producerAndKey + " number " + message.numberWithinKey + " came before an earlier one");
       }
-      before = Math.max(before, message.firstEffectRank);
+      before = Math.max(before, message.firstHandledOrder);
     }
   }
 
@@ -217,8 +227,8 @@ final class Ledger {
           (int) sentById.values().stream().filter(one -> one.outcome == outcome).count());
     }
     counts.put("sent", sentById.size());
-    counts.put("effects", firstEffectCount);
-    counts.put("repetitions", repetitionCount);
+    counts.put("effects", distinctHandledCount);
+    counts.put("repetitions", duplicateEffectCount);
     counts.put("dead letters", deadLetteredIds.size());
     return new SimulationResult(seed, events, violations, counts);
   }

@@ -29,14 +29,14 @@ final class SimulatedBroker {
   private final Map<String, List<Lane>> lanesByTopic = new TreeMap<>();
   private final List<SimulatedSubscription> members = new ArrayList<>();
   private IsolationFlaw isolationFlaw = IsolationFlaw.NONE;
-  private long maxHeldBytes = Long.MAX_VALUE;
+  private long maxUnsettledBytesPerMember = Long.MAX_VALUE;
   private boolean down;
 
   /** Whether the broker confirms messages of {@link #TOPIC} and loses them. */
   boolean losesMessages;
 
   /** The last growth of {@link #TOPIC}; null if it cannot grow. */
-  private @Nullable Growth growth;
+  private @Nullable Growth latestLaneGrowth;
 
   /** One lane, and the messages that the group has not accepted. */
   static final class Lane {
@@ -53,7 +53,7 @@ final class SimulatedBroker {
   static final class Kept {
     final long offset;
     final Outgoing message;
-    int attempts;
+    int deliveryCount;
 
     /** The member that holds this message; null if none does. */
     @Nullable SimulatedSubscription holder;
@@ -64,7 +64,7 @@ final class SimulatedBroker {
     }
 
     /** The bytes of body, key and headers. */
-    int size() {
+    int sizeInBytes() {
       String key = message.key();
       int size = message.body().length + (key == null ? 0 : key.length());
       for (Map.Entry<String, String> header : message.headers().entrySet()) {
@@ -97,23 +97,26 @@ final class SimulatedBroker {
     return lanes;
   }
 
-  Optional<Growth> growth() {
-    return Optional.ofNullable(growth);
+  Optional<Growth> latestLaneGrowth() {
+    return Optional.ofNullable(latestLaneGrowth);
   }
 
   /** Stores the state of a growth, and adds the lanes that are missing. */
   void advanceGrowth(Growth next) {
-    growth = next;
+    latestLaneGrowth = next;
     List<Lane> lanes = lanes(TOPIC);
     while (lanes.size() < next.to()) {
       lanes.add(new Lane(lanes.size()));
     }
   }
 
-  /** The fence that this record is, if the group must still wait there. */
-  Optional<Fence> closedFence(Kept kept) {
-    return Optional.ofNullable(kept.message.headers().get(Watermark.HEADER))
-        .flatMap(mark -> Fence.read(mark, kept.message.lane()))
+  /**
+   * Returns the fence that this record carries, if the group must still wait at it because earlier
+   * messages of the parent lane are not accepted yet.
+   */
+  Optional<Fence> fenceAwaitingParentLane(Kept storedMessage) {
+    return Optional.ofNullable(storedMessage.message.headers().get(Watermark.HEADER))
+        .flatMap(mark -> Fence.read(mark, storedMessage.message.lane()))
         .filter(
             fence ->
                 lanes(TOPIC).get(fence.parent()).unacceptedByOffset.keySet().stream()
@@ -125,12 +128,12 @@ final class SimulatedBroker {
   }
 
   /** Gives the broker this flaw from now on. */
-  void setIsolationFlaw(IsolationFlaw acquired) {
-    isolationFlaw = acquired;
+  void setIsolationFlaw(IsolationFlaw newFlaw) {
+    isolationFlaw = newFlaw;
   }
 
-  boolean hasFlaw(IsolationFlaw asked) {
-    return isolationFlaw == asked;
+  boolean hasFlaw(IsolationFlaw candidate) {
+    return isolationFlaw == candidate;
   }
 
   SimulatedMachine machine() {
@@ -144,12 +147,12 @@ final class SimulatedBroker {
   /**
    * Stores a message at the end of its lane.
    *
-   * @param answered whether its attempt has an answer already
+   * @param isSendAnswered whether its attempt has an answer already
    */
-  void store(Outgoing message, boolean answered) {
+  void store(Outgoing message, boolean isSendAnswered) {
     Lane lane = lanes(message.topic()).get(message.lane());
     long offset = lane.nextOffset++;
-    ledger.recordStored(message, answered);
+    ledger.recordStored(message, isSendAnswered);
     ledger.logEvent(
         "broker", "stores " + message.messageId() + " at " + message.lane() + "/" + offset);
     if (message.topic().equals(TOPIC)) {
@@ -162,11 +165,11 @@ final class SimulatedBroker {
   }
 
   /** The group has accepted a message. */
-  void onAccepted(Lane lane, Kept kept, SimulatedMachine by) {
-    lane.unacceptedByOffset.remove(kept.offset);
+  void onAccepted(Lane lane, Kept storedMessage, SimulatedMachine memberMachine) {
+    lane.unacceptedByOffset.remove(storedMessage.offset);
     // Watermarks reach no handler.
-    if (!kept.message.headers().containsKey(Watermark.HEADER)) {
-      ledger.onAccepted(kept.message.messageId(), by.name);
+    if (!storedMessage.message.headers().containsKey(Watermark.HEADER)) {
+      ledger.onAccepted(storedMessage.message.messageId(), memberMachine.name);
     }
   }
 
@@ -180,17 +183,17 @@ final class SimulatedBroker {
   }
 
   /** Sets how many bytes of unsettled deliveries a member may hold from now on. */
-  void setMaxHeldBytes(long most) {
-    maxHeldBytes = most;
+  void setMaxUnsettledBytesPerMember(long maxBytes) {
+    maxUnsettledBytesPerMember = maxBytes;
   }
 
-  long maxHeldBytes() {
-    return maxHeldBytes;
+  long maxUnsettledBytesPerMember() {
+    return maxUnsettledBytesPerMember;
   }
 
-  void checkAtMost(String what, long count, long most) {
-    if (count > most) {
-      ledger.recordViolation(what + ": " + count + ", more than " + most);
+  void recordViolationIfAbove(String description, long count, long limit) {
+    if (count > limit) {
+      ledger.recordViolation(description + ": " + count + ", more than " + limit);
     }
   }
 
@@ -207,10 +210,10 @@ final class SimulatedBroker {
   }
 
   /** Whether a lane is free for this member. */
-  boolean canTakeLane(SimulatedSubscription asking, int lane) {
+  boolean canTakeLane(SimulatedSubscription member, int lane) {
     boolean held =
-        members.stream().anyMatch(other -> other != asking && other.heldLanes().contains(lane));
-    return isIntendedOwner(asking, lane) && !held;
+        members.stream().anyMatch(other -> other != member && other.assignedLanes().contains(lane));
+    return isIntendedOwner(member, lane) && !held;
   }
 
   /** Removes a member, as if its lease had expired; the member learns it at its next poll. */
@@ -239,26 +242,26 @@ final class SimulatedBroker {
   /** Makes the subscription of one member unusable. */
   void breakRandomSubscription() {
     if (!members.isEmpty()) {
-      members.get(time.random().nextInt(members.size())).markBroken();
+      members.get(time.random().nextInt(members.size())).failAllFuturePolls();
     }
   }
 
-  void dropMembersOf(SimulatedMachine gone) {
+  void dropMembersOf(SimulatedMachine endedMachine) {
     for (SimulatedSubscription member : List.copyOf(members)) {
-      if (member.machine() == gone) {
+      if (member.machine() == endedMachine) {
         dropMember(member);
       }
     }
   }
 
   /** Stops for a while: sends in flight are cut and members removed; stored messages are kept. */
-  void restart(Duration pause) {
-    ledger.logEvent("broker", "goes down for " + pause);
+  void restart(Duration downtime) {
+    ledger.logEvent("broker", "goes down for " + downtime);
     down = true;
     List.copyOf(members).forEach(this::dropMember);
     time.schedule(
         machine,
-        pause,
+        downtime,
         () -> {
           down = false;
           ledger.logEvent("broker", "is up");

@@ -40,21 +40,21 @@ final class SimulatedConsumer {
     fresh.start(() -> joinWithRetries(fresh, client), name);
   }
 
-  private void joinWithRetries(SimulatedMachine on, SimulatedTransport client) {
-    Handling handling = new Handling(on);
+  private void joinWithRetries(SimulatedMachine process, SimulatedTransport client) {
+    Handling handling = new Handling(process);
     while (consumer == null) {
       try {
-        consumer = consumerBuilder(on, client).start(handling::handle);
+        consumer = consumerBuilder(process, client).start(handling::handle);
       } catch (TransportException unreachable) {
-        on.passTime(system.time.randomDurationUpTo(500));
+        process.sleepInVirtualTime(system.time.randomDurationUpTo(500));
       }
     }
   }
 
-  private ConsumerBuilder consumerBuilder(SimulatedMachine on, SimulatedTransport client) {
+  private ConsumerBuilder consumerBuilder(SimulatedMachine process, SimulatedTransport client) {
     ConsumerBuilder builder =
         new ConsumerBuilder(
-                system.toConnected(system.plan.members().apply(client), on),
+                system.toConnected(system.settings.members().apply(client), process),
                 SimulatedBroker.TOPIC,
                 "group")
             .concurrency(concurrency)
@@ -62,27 +62,28 @@ final class SimulatedConsumer {
             .leaveWithin(Duration.ofMillis(500))
             .retry(Retry.attempts(4).backoff(Duration.ofMillis(10), Duration.ofMillis(500)))
             .deadLetters(SimulatedBroker.DEAD_LETTER_TOPIC)
-            .onGap(gap -> system.ledger.onGapReported(on.name, gap, system.gapStore != null));
+            .onGap(gap -> system.ledger.onGapReported(process.name, gap, system.gapStore != null));
     return system.gapStore == null ? builder : builder.gapStore(system.gapStore);
   }
 
   /** The handler of one process: sometimes slow, sometimes failing, before or after its effect. */
   private final class Handling {
-    private final SimulatedMachine on;
+    private final SimulatedMachine process;
     private final Set<String> keysInProgress = new HashSet<>();
     private int runningHandlers;
 
-    Handling(SimulatedMachine on) {
-      this.on = on;
+    Handling(SimulatedMachine process) {
+      this.process = process;
     }
 
     void handle(Received message) {
-      on.checkAlive();
+      process.throwIfCrashed();
       String key = message.key().orElse(null);
       runningHandlers++;
-      system.broker.checkAtMost(on.name + " runs handlers", runningHandlers, concurrency);
+      system.broker.recordViolationIfAbove(
+          process.name + " runs handlers", runningHandlers, concurrency);
       if (key != null && !keysInProgress.add(key)) {
-        system.ledger.recordViolation(on.name + " runs two handlers of key " + key);
+        system.ledger.recordViolation(process.name + " runs two handlers of key " + key);
       }
       try {
         simulateWork(message);
@@ -94,9 +95,10 @@ final class SimulatedConsumer {
 
     private void simulateWork(Received message) {
       VirtualTime time = system.time;
-      system.ledger.logEvent(on.name, "begins " + message.id() + ", attempt " + message.attempt());
+      system.ledger.logEvent(
+          process.name, "begins " + message.id() + ", attempt " + message.attempt());
       if (time.chance(0.6)) {
-        on.passTime(time.randomDurationUpTo(time.chance(0.05) ? 2_000 : 30));
+        process.sleepInVirtualTime(time.randomDurationUpTo(time.chance(0.05) ? 2_000 : 30));
       }
       if (!system.faultRates.haveFaultsEnded() && time.chance(0.1)) {
         throw new IllegalStateException("failed before its effect, on purpose");
@@ -104,9 +106,9 @@ final class SimulatedConsumer {
       if (message.id().hashCode() % 23 == 0) {
         throw new Unprocessable("never succeeds, on purpose");
       }
-      system.ledger.recordEffect(message.id(), on.name);
+      system.ledger.recordEffect(message.id(), process.name);
       if (time.chance(0.2)) {
-        on.passTime(time.randomDurationUpTo(20));
+        process.sleepInVirtualTime(time.randomDurationUpTo(20));
       }
       if (!system.faultRates.haveFaultsEnded() && time.chance(0.05)) {
         throw new IllegalStateException("failed after its effect, on purpose");
@@ -133,7 +135,7 @@ final class SimulatedConsumer {
     }
   }
 
-  /** Leaves in order, and another process starts. */
+  /** Closes the consumer gracefully, and starts a new process after a random delay. */
   void restart() {
     leaveGroup(() -> system.schedule(system.time.randomDurationUpTo(500), this::start));
   }
@@ -145,7 +147,7 @@ final class SimulatedConsumer {
     leaveGroup(() -> closed = true);
   }
 
-  private void leaveGroup(Runnable then) {
+  private void leaveGroup(Runnable afterClose) {
     SimulatedMachine now = machine;
     ReliableConsumer member = consumer;
     if (now != null && member != null && now.alive) {
@@ -154,7 +156,7 @@ final class SimulatedConsumer {
       now.start(
           () -> {
             system.ledger.logEvent(now.name, "closes: " + member.close(longest));
-            then.run();
+            afterClose.run();
           },
           name);
     }

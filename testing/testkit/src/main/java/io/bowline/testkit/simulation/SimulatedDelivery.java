@@ -10,13 +10,13 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedDelivery implements Delivery {
   final Kept storedMessage;
   private final int attempt;
-  private final int size;
+  private final int sizeInBytes;
   boolean settled;
 
-  SimulatedDelivery(Kept storedMessage, int attempt, int size) {
+  SimulatedDelivery(Kept storedMessage, int attempt, int sizeInBytes) {
     this.storedMessage = storedMessage;
     this.attempt = attempt;
-    this.size = size;
+    this.sizeInBytes = sizeInBytes;
   }
 
   @Override
@@ -46,7 +46,7 @@ final class SimulatedDelivery implements Delivery {
 
   @Override
   public int size() {
-    return size;
+    return sizeInBytes;
   }
 
   @Override

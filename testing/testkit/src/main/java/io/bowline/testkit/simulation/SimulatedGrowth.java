@@ -29,7 +29,7 @@ record SimulatedGrowth(SimulatedBroker broker, Transport client) implements Grow
 
   @Override
   public Optional<Growth> growth(String topic) {
-    return broker.growth().filter(any -> topic.equals(SimulatedBroker.TOPIC));
+    return broker.latestLaneGrowth().filter(any -> topic.equals(SimulatedBroker.TOPIC));
   }
 
   @Override

@@ -45,7 +45,7 @@ final class SimulatedMachine implements Machine {
    * Ends the calling thread if this machine has crashed, so that a crashed process has no further
    * effect.
    */
-  void checkAlive() {
+  void throwIfCrashed() {
     if (!alive) {
       throw new Fiber.Crash();
     }
@@ -56,8 +56,8 @@ final class SimulatedMachine implements Machine {
   }
 
   /** Suspends the calling fiber for this span of virtual time. */
-  void passTime(Duration span) {
-    time.await(() -> false, span);
+  void sleepInVirtualTime(Duration duration) {
+    time.await(() -> false, duration);
   }
 
   @Override
@@ -77,8 +77,8 @@ final class SimulatedMachine implements Machine {
 
   @Override
   public ThreadPoolExecutor pool(
-      int threads, ThreadFactory factory, RejectedExecutionHandler late) {
-    return new SimulatedPool(this, threads, late);
+      int threads, ThreadFactory factory, RejectedExecutionHandler afterShutdownPolicy) {
+    return new SimulatedPool(this, threads, afterShutdownPolicy);
   }
 
   @Override
@@ -87,20 +87,20 @@ final class SimulatedMachine implements Machine {
   }
 
   @Override
-  public <T> @Nullable T poll(BlockingQueue<T> queue, Duration longest) {
-    time.await(() -> !queue.isEmpty(), longest);
+  public <T> @Nullable T poll(BlockingQueue<T> queue, Duration timeout) {
+    time.await(() -> !queue.isEmpty(), timeout);
     return queue.poll();
   }
 
   @Override
-  public boolean await(CountDownLatch latch, Duration longest) {
-    return time.await(() -> latch.getCount() == 0, longest);
+  public boolean await(CountDownLatch latch, Duration timeout) {
+    return time.await(() -> latch.getCount() == 0, timeout);
   }
 
   @Override
-  public <T> T get(CompletableFuture<T> future, Duration longest)
+  public <T> T get(CompletableFuture<T> future, Duration timeout)
       throws InterruptedException, ExecutionException, TimeoutException {
-    if (!time.await(future::isDone, longest)) {
+    if (!time.await(future::isDone, timeout)) {
       throw new TimeoutException();
     }
     return future.get();

@@ -9,20 +9,24 @@ import java.util.concurrent.RejectedExecutionHandler;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** A pool of simulated threads. It only shares the type with the real pool. */
+/**
+ * A pool of simulated threads. It extends ThreadPoolExecutor only to have that type, and uses none
+ * of its threads.
+ */
 final class SimulatedPool extends ThreadPoolExecutor {
   private final SimulatedMachine machine;
-  private final int threads;
+  private final int maxThreads;
   private final boolean dropsTasksAfterShutdown;
   private final Queue<Runnable> queue = new ArrayDeque<>();
   private int runningTasks;
   private boolean shutdown;
 
-  SimulatedPool(SimulatedMachine machine, int threads, RejectedExecutionHandler late) {
-    super(threads, threads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
+  SimulatedPool(
+      SimulatedMachine machine, int maxThreads, RejectedExecutionHandler afterShutdownPolicy) {
+    super(maxThreads, maxThreads, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>());
     this.machine = machine;
-    this.threads = threads;
-    this.dropsTasksAfterShutdown = late instanceof ThreadPoolExecutor.DiscardPolicy;
+    this.maxThreads = maxThreads;
+    this.dropsTasksAfterShutdown = afterShutdownPolicy instanceof ThreadPoolExecutor.DiscardPolicy;
   }
 
   @Override
@@ -36,7 +40,7 @@ final class SimulatedPool extends ThreadPoolExecutor {
   }
 
   private void startNextTask() {
-    Runnable task = runningTasks < threads ? queue.poll() : null;
+    Runnable task = runningTasks < maxThreads ? queue.poll() : null;
     if (task != null) {
       runningTasks++;
       machine.start(() -> runThenStartNext(task), machine.name);

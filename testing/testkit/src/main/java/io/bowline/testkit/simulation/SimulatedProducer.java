@@ -23,7 +23,7 @@ final class SimulatedProducer {
   private final SimulatedSystem system;
   private final Keys keys;
   private final int windowMessages;
-  private final Duration deadline;
+  private final Duration extraSendDeadline;
   private int messagesLeft;
   private int startCount;
   private int sentByCurrentProcess;
@@ -39,7 +39,7 @@ final class SimulatedProducer {
     this.messagesLeft = messages;
     this.keys = new Keys(system.time);
     this.windowMessages = 4 + system.time.random().nextInt(60);
-    this.deadline = system.time.randomDurationUpTo(10_000);
+    this.extraSendDeadline = system.time.randomDurationUpTo(10_000);
   }
 
   void start() {
@@ -49,14 +49,17 @@ final class SimulatedProducer {
     sentByCurrentProcess = 0;
     ReliableProducer opened =
         system
-            .plan
+            .settings
             .producers()
             .apply(
                 producerBuilder(client, fresh)
                     .window(windowMessages, 1 << 20)
                     .maxBlock(Duration.ZERO)
-                    .deadline(Duration.ofSeconds(2).plus(deadline))
-                    .order(system.faultRates.failsOnlyByCuts() ? Order.PIPELINED : Order.STRICT)
+                    .deadline(Duration.ofSeconds(2).plus(extraSendDeadline))
+                    .order(
+                        system.faultRates.sendsFailOnlyByDisconnect()
+                            ? Order.PIPELINED
+                            : Order.STRICT)
                     .retry(Retry.forever().backoff(Duration.ofMillis(10), Duration.ofSeconds(1)))
                     .open());
     machine = fresh;
@@ -65,51 +68,53 @@ final class SimulatedProducer {
     fresh.start(() -> sendRemaining(fresh, client, opened), name);
   }
 
-  private ProducerBuilder producerBuilder(SimulatedTransport client, SimulatedMachine fresh) {
-    ProducerBuilder builder = new ProducerBuilder(system.toConnected(client, fresh), name);
+  private ProducerBuilder producerBuilder(SimulatedTransport client, SimulatedMachine process) {
+    ProducerBuilder builder = new ProducerBuilder(system.toConnected(client, process), name);
     return system.time.chance(0.5)
         ? builder.watermarks(system.time.randomDurationUpTo(500).plusMillis(10))
         : builder;
   }
 
   private void sendRemaining(
-      SimulatedMachine on, SimulatedTransport client, ReliableProducer through) {
-    on.passTime(system.time.randomDurationUpTo(20));
+      SimulatedMachine process, SimulatedTransport client, ReliableProducer sender) {
+    process.sleepInVirtualTime(system.time.randomDurationUpTo(20));
     while (messagesLeft > 0) {
       if (system.time.chance(0.05)) {
-        sendBatch(on.name, through);
+        sendBatch(process.name, sender);
       } else {
-        sendOne(on.name, through);
+        sendOne(process.name, sender);
       }
       int most = windowMessages + SimulatedSystem.LANES; // with a watermark for each lane
-      system.broker.checkAtMost(on.name + " has sends in flight", client.inFlightCount(), most);
+      system.broker.recordViolationIfAbove(
+          process.name + " has sends in flight", client.inFlightCount(), most);
       if (system.time.chance(0.7)) {
-        on.passTime(system.time.randomDurationUpTo(system.time.chance(0.1) ? 2_000 : 20));
+        process.sleepInVirtualTime(
+            system.time.randomDurationUpTo(system.time.chance(0.1) ? 2_000 : 20));
       }
     }
   }
 
-  private void sendOne(String from, ReliableProducer through) {
-    Message message = nextMessage(from);
+  private void sendOne(String processName, ReliableProducer sender) {
+    Message message = nextMessage(processName);
     String id = message.id().orElseThrow();
     var unused =
-        through
+        sender
             .send(message)
             .whenComplete(
                 (receipt, failure) -> system.ledger.recordOutcome(id, toOutcome(failure)));
   }
 
   /** Sends a batch, which may be larger than the window. */
-  private void sendBatch(String from, ReliableProducer through) {
+  private void sendBatch(String processName, ReliableProducer sender) {
     List<Message> batch = new ArrayList<>();
     for (int size = Math.min(messagesLeft, 1 + system.time.random().nextInt(16));
         size > 0;
         size--) {
-      batch.add(nextMessage(from));
+      batch.add(nextMessage(processName));
     }
-    batch.forEach(message -> system.ledger.markInBatch(message.id().orElseThrow()));
+    batch.forEach(message -> system.ledger.recordSentInBatch(message.id().orElseThrow()));
     var unused =
-        through.sendAll(batch).thenAccept(result -> recordOutcomes(batch, result.results()));
+        sender.sendAll(batch).thenAccept(result -> recordOutcomes(batch, result.results()));
   }
 
   private void recordOutcomes(List<Message> batch, List<SendResult> results) {
@@ -118,12 +123,12 @@ final class SimulatedProducer {
     }
   }
 
-  private Message nextMessage(String from) {
+  private Message nextMessage(String processName) {
     messagesLeft--;
     String key = system.time.chance(0.1) ? null : keys.next();
     int number = key == null ? 0 : lastNumberByKey.merge(key, 1, Integer::sum);
-    String id = from + "-" + ++sentByCurrentProcess;
-    system.ledger.recordSent(id, new Ledger.Sent(from, key, number));
+    String id = processName + "-" + ++sentByCurrentProcess;
+    system.ledger.recordSent(id, new Ledger.Sent(processName, key, number));
     Message message = Message.to(SimulatedBroker.TOPIC).id(id).text("work");
     return key == null ? message : message.key(key);
   }
@@ -135,7 +140,7 @@ final class SimulatedProducer {
     return failure instanceof SendException known ? known.outcome() : Outcome.UNKNOWN;
   }
 
-  boolean isDone() {
+  boolean hasSentAllMessages() {
     return messagesLeft == 0;
   }
 
@@ -169,12 +174,12 @@ final class SimulatedProducer {
     }
   }
 
-  private void closeAndCheckReport(SimulatedMachine now, ReliableProducer through) {
-    SendReport report = through.close(Duration.ofSeconds(1));
+  private void closeAndCheckReport(SimulatedMachine process, ReliableProducer sender) {
+    SendReport report = sender.close(Duration.ofSeconds(1));
     long reported = report.confirmed() + report.rejected() + report.unknown();
     if (reported != sentByCurrentProcess) {
       system.ledger.recordViolation(
-          now.name + " sent " + sentByCurrentProcess + ", but reported " + reported);
+          process.name + " sent " + sentByCurrentProcess + ", but reported " + reported);
     }
     closed = true;
   }

@@ -30,10 +30,10 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   private final SimulatedMachine machine;
   private final SubscriptionSpec spec;
   private final LaneListener listener;
-  private final Set<Integer> heldLanes = new TreeSet<>();
+  private final Set<Integer> assignedLanes = new TreeSet<>();
   private final List<SimulatedDelivery> pendingAccepts = new ArrayList<>();
   private int unsettledCount;
-  private int nextLane;
+  private int nextRoundRobinLane;
   private boolean broken;
   private boolean closed;
 
@@ -49,12 +49,12 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   }
 
   /** Makes every poll of this subscription fail from now on. */
-  void markBroken() {
+  void failAllFuturePolls() {
     broken = true;
   }
 
-  Set<Integer> heldLanes() {
-    return heldLanes;
+  Set<Integer> assignedLanes() {
+    return assignedLanes;
   }
 
   SimulatedMachine machine() {
@@ -62,49 +62,54 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   }
 
   @Override
-  public List<Delivery> poll(int max, Duration timeout) {
-    return poll(max, lane -> max, timeout);
+  public List<Delivery> poll(int maxDeliveries, Duration timeout) {
+    return poll(maxDeliveries, lane -> maxDeliveries, timeout);
   }
 
   @Override
-  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
-    machine.checkAlive();
+  public List<Delivery> poll(int maxDeliveries, IntUnaryOperator capacityOfLane, Duration timeout) {
+    machine.throwIfCrashed();
     if (broken) {
       throw new TransportException(Verdict.UNKNOWN, "The subscription is broken on purpose");
     }
     flushAccepts();
-    reportLanes();
+    rebalanceAndNotifyListener();
     IntUnaryOperator kept =
-        broker.hasFlaw(IsolationFlaw.IGNORES_THE_ROOM_OF_A_LANE) ? lane -> max : room;
+        broker.hasFlaw(IsolationFlaw.IGNORES_THE_ROOM_OF_A_LANE)
+            ? lane -> maxDeliveries
+            : capacityOfLane;
     boolean hangs = broker.hasFlaw(IsolationFlaw.POLLS_LONG_WHILE_UNSETTLED) && unsettledCount > 0;
     machine
         .time()
-        .await(() -> max > 0 && canPollReturn(kept), hangs ? timeout.plusSeconds(6) : timeout);
-    reportLanes();
+        .await(
+            () -> maxDeliveries > 0 && canPollReturn(kept),
+            hangs ? timeout.plusSeconds(6) : timeout);
+    rebalanceAndNotifyListener();
     boolean reads = !broker.isDown() && broker.isMember(this);
-    List<Delivery> taken = reads ? takeRoundRobin(max, kept) : List.of();
+    List<Delivery> taken = reads ? takeRoundRobin(maxDeliveries, kept) : List.of();
     flushAccepts();
     return taken;
   }
 
-  private boolean canPollReturn(IntUnaryOperator room) {
+  private boolean canPollReturn(IntUnaryOperator capacityOfLane) {
     return !broker.isDown()
         && (!broker.isMember(this)
-            || heldLanes.stream()
-                .anyMatch(lane -> room.applyAsInt(lane) > 0 && hasDeliverable(lane)));
+            || assignedLanes.stream()
+                .anyMatch(lane -> capacityOfLane.applyAsInt(lane) > 0 && hasDeliverable(lane)));
   }
 
   private boolean hasDeliverable(int lane) {
     for (Kept kept : brokerLane(lane).unacceptedByOffset.values()) {
       if (kept.holder == null) {
-        return kept.offset < endOfSpan(lane) && broker.closedFence(kept).isEmpty();
+        return kept.offset < firstOffsetBeyondMaxSpan(lane)
+            && broker.fenceAwaitingParentLane(kept).isEmpty();
       }
     }
     return false;
   }
 
   /** The first offset that is too far beyond the oldest unaccepted message. */
-  private long endOfSpan(int lane) {
+  private long firstOffsetBeyondMaxSpan(int lane) {
     Iterator<Long> offsets = brokerLane(lane).unacceptedByOffset.keySet().iterator();
     return offsets.hasNext() ? offsets.next() + spec.maxSpan() : Long.MAX_VALUE;
   }
@@ -114,71 +119,76 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   }
 
   /** Takes one message of each lane in turn, as far as each has room. */
-  private List<Delivery> takeRoundRobin(int max, IntUnaryOperator room) {
+  private List<Delivery> takeRoundRobin(int maxDeliveries, IntUnaryOperator capacityOfLane) {
     int extra = broker.flaw() == BrokerFlaw.HANDS_OUT_TOO_MANY ? spec.maxUnsettled() : 0;
     int lanes = laneCount();
     Deque<Deque<Kept>> turns = new ArrayDeque<>();
     for (int i = 0; i < lanes; i++) {
-      int lane = (nextLane + i) % lanes;
-      if (heldLanes.contains(lane)) {
-        turns.add(availableMessages(lane, (long) room.applyAsInt(lane) + extra));
+      int lane = (nextRoundRobinLane + i) % lanes;
+      if (assignedLanes.contains(lane)) {
+        turns.add(availableMessages(lane, (long) capacityOfLane.applyAsInt(lane) + extra));
       }
     }
     List<Delivery> taken = new ArrayList<>();
-    while (!turns.isEmpty() && taken.size() - extra < max) {
+    while (!turns.isEmpty() && taken.size() - extra < maxDeliveries) {
       Deque<Kept> next = turns.remove();
       Kept kept = next.poll();
       if (kept != null) {
         kept.holder = this;
-        kept.attempts++;
+        kept.deliveryCount++;
         int size =
             broker.hasFlaw(IsolationFlaw.COUNTS_ONLY_BODIES)
                 ? kept.message.body().length
-                : kept.size();
-        taken.add(new SimulatedDelivery(kept, kept.attempts, size));
-        nextLane = kept.message.lane() + 1;
+                : kept.sizeInBytes();
+        taken.add(new SimulatedDelivery(kept, kept.deliveryCount, size));
+        nextRoundRobinLane = kept.message.lane() + 1;
         turns.add(next);
       }
     }
     unsettledCount += taken.size();
-    broker.checkAtMost(machine + " holds deliveries", unsettledCount, spec.maxUnsettled());
+    broker.recordViolationIfAbove(
+        machine + " holds deliveries", unsettledCount, spec.maxUnsettled());
     if (!taken.isEmpty()) {
-      checkBytes();
+      checkUnsettledBytesLimit();
     }
     return taken;
   }
 
-  /** Sizes are unknown before a poll, so each lane may exceed the limit by one message. */
-  private void checkBytes() {
+  /**
+   * Records a violation if this member holds too many bytes of unsettled messages. Sizes are
+   * unknown before a poll, so each lane may exceed the limit by one message.
+   */
+  private void checkUnsettledBytesLimit() {
     IntSummaryStatistics sizes =
-        heldLanes.stream()
+        assignedLanes.stream()
             .flatMap(lane -> brokerLane(lane).unacceptedByOffset.values().stream())
             .filter(kept -> kept.holder == this)
-            .mapToInt(Kept::size)
+            .mapToInt(Kept::sizeInBytes)
             .summaryStatistics();
-    long bytes = sizes.getSum() - (long) heldLanes.size() * sizes.getMax();
-    broker.checkAtMost(machine + " holds bytes", bytes, broker.maxHeldBytes());
+    long bytes = sizes.getSum() - (long) assignedLanes.size() * sizes.getMax();
+    broker.recordViolationIfAbove(
+        machine + " holds bytes", bytes, broker.maxUnsettledBytesPerMember());
   }
 
   /** The next messages of a lane that no member holds. */
-  private Deque<Kept> availableMessages(int lane, long most) {
+  private Deque<Kept> availableMessages(int lane, long maxMessages) {
     Collection<Kept> waiting = brokerLane(lane).unacceptedByOffset.values();
     if (broker.flaw() == BrokerFlaw.HANDS_OUT_OF_ORDER) {
       List<Kept> reversed = new ArrayList<>(waiting);
       Collections.reverse(reversed);
       waiting = reversed;
     }
-    long end = endOfSpan(lane);
+    long end = firstOffsetBeyondMaxSpan(lane);
     return new ArrayDeque<>(
         waiting.stream()
             .filter(kept -> kept.holder == null && kept.offset < end)
-            .takeWhile(kept -> broker.closedFence(kept).isEmpty())
-            .limit(most)
+            .takeWhile(kept -> broker.fenceAwaitingParentLane(kept).isEmpty())
+            .limit(maxMessages)
             .toList());
   }
 
   /** Reports lost lanes, releases lanes that belong to others, and takes new ones. */
-  private void reportLanes() {
+  private void rebalanceAndNotifyListener() {
     if (broker.isDown()) {
       return;
     }
@@ -186,7 +196,7 @@ final class SimulatedSubscription implements Subscription, LanePausing {
       loseAllLanes();
       broker.addMember(this);
     }
-    Set<Integer> leaving = new TreeSet<>(heldLanes);
+    Set<Integer> leaving = new TreeSet<>(assignedLanes);
     leaving.removeIf(lane -> broker.isIntendedOwner(this, lane));
     if (!leaving.isEmpty()) {
       listener.revoking(leaving);
@@ -198,19 +208,19 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     }
     Set<Integer> fresh = new TreeSet<>();
     for (Lane lane : broker.lanes(spec.topic())) {
-      if (!heldLanes.contains(lane.number) && broker.canTakeLane(this, lane.number)) {
+      if (!assignedLanes.contains(lane.number) && broker.canTakeLane(this, lane.number)) {
         fresh.add(lane.number);
       }
     }
     if (!fresh.isEmpty()) {
-      heldLanes.addAll(fresh);
+      assignedLanes.addAll(fresh);
       listener.assigned(fresh);
     }
   }
 
   private void loseAllLanes() {
-    Set<Integer> lost = new TreeSet<>(heldLanes);
-    heldLanes.clear();
+    Set<Integer> lost = new TreeSet<>(assignedLanes);
+    assignedLanes.clear();
     pendingAccepts.clear();
     unsettledCount = 0;
     if (!lost.isEmpty()) {
@@ -218,22 +228,22 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     }
   }
 
-  private void releaseLanes(Set<Integer> leaving) {
-    for (int number : leaving) {
+  private void releaseLanes(Set<Integer> revokedLanes) {
+    for (int number : revokedLanes) {
       for (Kept kept : brokerLane(number).unacceptedByOffset.values()) {
         unsettledCount -= kept.holder == this ? 1 : 0;
       }
       broker.releaseHeldMessages(brokerLane(number), this);
-      heldLanes.remove(number);
+      assignedLanes.remove(number);
     }
   }
 
   private boolean canSettle(SimulatedDelivery delivery) {
     return !closed
         && broker.isMember(this)
-        && heldLanes.contains(delivery.lane())
+        && assignedLanes.contains(delivery.lane())
         && delivery.storedMessage.holder == this
-        && delivery.storedMessage.attempts == delivery.attempt()
+        && delivery.storedMessage.deliveryCount == delivery.attempt()
         && !delivery.settled;
   }
 
@@ -272,7 +282,8 @@ final class SimulatedSubscription implements Subscription, LanePausing {
 
   @Override
   public Optional<String> laneLimit(int lane) {
-    boolean reached = brokerLane(lane).nextOffset > endOfSpan(lane) && !hasDeliverable(lane);
+    boolean reached =
+        brokerLane(lane).nextOffset > firstOffsetBeyondMaxSpan(lane) && !hasDeliverable(lane);
     return reached && !broker.hasFlaw(IsolationFlaw.HIDES_THE_LIMIT_OF_A_LANE)
         ? Optional.of("its span of " + spec.maxSpan() + " messages is used up")
         : Optional.empty();
@@ -290,19 +301,19 @@ final class SimulatedSubscription implements Subscription, LanePausing {
 
   @Override
   public void close() {
-    machine.checkAlive();
+    machine.throwIfCrashed();
     if (closed) {
       return;
     }
-    if (broker.isMember(this) && !heldLanes.isEmpty()) {
-      listener.revoking(new TreeSet<>(heldLanes));
+    if (broker.isMember(this) && !assignedLanes.isEmpty()) {
+      listener.revoking(new TreeSet<>(assignedLanes));
       flushAccepts();
     } else {
       loseAllLanes();
     }
     closed = true;
     broker.dropMember(this);
-    heldLanes.clear();
+    assignedLanes.clear();
   }
 
   @Override

@@ -23,7 +23,7 @@ final class SimulatedSystem {
   private static final Duration PHASE_TIMEOUT = Duration.ofMinutes(10);
 
   /** How long the simulation waits for messages that the broker stores late. */
-  private static final Duration LATE_STORE_WAIT = Duration.ofSeconds(5);
+  private static final Duration WAIT_FOR_LATE_STORED_MESSAGES = Duration.ofSeconds(5);
 
   private static final TransportConfig CONFIG =
       TransportConfig.of(BrokerAddress.parse("memory://simulation"))
@@ -33,7 +33,7 @@ final class SimulatedSystem {
   final Ledger ledger;
   final FaultRates faultRates;
   final SimulatedBroker broker;
-  final Simulation plan;
+  final Simulation settings;
 
   /** The gap store of the group; null in about half of the simulations. */
   final @Nullable GapStore gapStore;
@@ -43,13 +43,13 @@ final class SimulatedSystem {
   private final List<SimulatedProducer> producers = new ArrayList<>();
   private final List<SimulatedConsumer> consumers = new ArrayList<>();
 
-  SimulatedSystem(Simulation plan) {
-    this.plan = plan;
-    time = new VirtualTime(plan.seed());
+  SimulatedSystem(Simulation settings) {
+    this.settings = settings;
+    time = new VirtualTime(settings.seed());
     ledger = new Ledger(time);
     faultRates = new FaultRates(time);
     simulatorMachine = newMachine("the simulation");
-    broker = new SimulatedBroker(time, simulatorMachine, ledger, plan.flaw());
+    broker = new SimulatedBroker(time, simulatorMachine, ledger, settings.flaw());
     broker.createTopic(SimulatedBroker.TOPIC, LANES);
     broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);
     gapStore = time.chance(0.5) ? new InMemoryGapStore() : null;
@@ -70,13 +70,13 @@ final class SimulatedSystem {
     return made;
   }
 
-  Connected toConnected(Transport seen, SimulatedMachine machine) {
-    return new Connected(seen, CONFIG, opened -> {}).machine(machine);
+  Connected toConnected(Transport transport, SimulatedMachine machine) {
+    return new Connected(transport, CONFIG, opened -> {}).machine(machine);
   }
 
   /** Runs a task that does not belong to a machine. */
-  void schedule(Duration delay, Runnable what) {
-    time.schedule(simulatorMachine, delay, what);
+  void schedule(Duration delay, Runnable task) {
+    time.schedule(simulatorMachine, delay, task);
   }
 
   SimulationResult run() {
@@ -87,31 +87,31 @@ final class SimulatedSystem {
   SimulationResult run(IsolationFlaw flaw) {
     producers.forEach(one -> schedule(time.randomDurationUpTo(100), one::start));
     consumers.forEach(one -> schedule(time.randomDurationUpTo(100), one::start));
-    schedule(time.randomDurationUpTo(500), this::injectRandomFault);
+    schedule(time.randomDurationUpTo(500), this::injectFaultAndScheduleNext);
     expectEventually(this::isAllSent, "the producers send all they have");
     faultRates.endFaults();
     ledger.logEvent("the simulation", "is calm");
     expectEventually(this::isDrained, "all is processed");
-    time.runUntil(() -> false, LATE_STORE_WAIT);
+    time.runUntil(() -> false, WAIT_FOR_LATE_STORED_MESSAGES);
     expectEventually(this::isDrained, "all that came late is processed");
     producers.forEach(SimulatedProducer::close);
     consumers.forEach(SimulatedConsumer::close);
-    expectEventually(this::isClosed, "all are closed");
+    expectEventually(this::areAllClientsClosed, "all are closed");
     if (!ledger.hasViolations()) {
       broker.setIsolationFlaw(flaw);
-      runRandomEpisode();
+      runRandomClosingScenario();
     }
-    return finish();
+    return checkGuaranteesAndStop();
   }
 
   /** Checks the ledger, and ends all simulated threads. */
-  SimulationResult finish() {
-    ledger.audit();
+  SimulationResult checkGuaranteesAndStop() {
+    ledger.checkGuarantees();
     machines.forEach(time::crash); // so that no thread is left behind
-    return ledger.toResult(plan.seed());
+    return ledger.toResult(settings.seed());
   }
 
-  private void runRandomEpisode() {
+  private void runRandomClosingScenario() {
     // A crash during a restart starts two processes, of which only the later one was closed.
     for (SimulatedMachine machine : machines) {
       if (machine != simulatorMachine) {
@@ -126,37 +126,37 @@ final class SimulatedSystem {
     }
   }
 
-  private void expectEventually(BooleanSupplier holds, String what) {
-    expectEventually(holds, PHASE_TIMEOUT, what);
+  private void expectEventually(BooleanSupplier condition, String description) {
+    expectEventually(condition, PHASE_TIMEOUT, description);
   }
 
   /**
    * Runs the simulation until the condition is true. If that takes too long, it records a violation
    * and returns false.
    */
-  boolean expectEventually(BooleanSupplier holds, Duration timeout, String what) {
-    boolean held = time.runUntil(holds, timeout);
+  boolean expectEventually(BooleanSupplier condition, Duration timeout, String description) {
+    boolean held = time.runUntil(condition, timeout);
     if (!held) {
       ledger.recordViolation(
-          "it does not come about that " + what + ", " + broker.unacceptedCount() + " left");
+          "it does not come about that " + description + ", " + broker.unacceptedCount() + " left");
     }
     return held;
   }
 
   private boolean isAllSent() {
-    return producers.stream().allMatch(SimulatedProducer::isDone);
+    return producers.stream().allMatch(SimulatedProducer::hasSentAllMessages);
   }
 
   boolean isDrained() {
     return broker.unacceptedCount() == 0 && ledger.haveAllSendsEnded();
   }
 
-  private boolean isClosed() {
+  private boolean areAllClientsClosed() {
     return producers.stream().allMatch(SimulatedProducer::isClosed)
         && consumers.stream().allMatch(SimulatedConsumer::isClosed);
   }
 
-  private void injectRandomFault() {
+  private void injectFaultAndScheduleNext() {
     if (faultRates.haveFaultsEnded()) {
       return;
     }
@@ -179,6 +179,6 @@ final class SimulatedSystem {
         broker.restart(time.randomDurationUpTo(1_500));
       }
     }
-    schedule(time.randomDurationUpTo(800), this::injectRandomFault);
+    schedule(time.randomDurationUpTo(800), this::injectFaultAndScheduleNext);
   }
 }

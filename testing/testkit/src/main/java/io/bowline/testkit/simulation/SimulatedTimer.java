@@ -44,14 +44,14 @@ final class SimulatedTimer extends AbstractExecutorService implements ScheduledE
     return scheduled;
   }
 
-  private void scheduleOnce(Scheduled scheduled, long nanos, Runnable task) {
+  private void scheduleOnce(Scheduled scheduled, long delayNanos, Runnable task) {
     Runnable unlessOver =
         () -> {
           if (!shutdown && !scheduled.isCancelled()) {
             task.run();
           }
         };
-    machine.time().schedule(machine, Duration.ofNanos(nanos), unlessOver);
+    machine.time().schedule(machine, Duration.ofNanos(delayNanos), unlessOver);
   }
 
   @Override
@@ -66,15 +66,15 @@ final class SimulatedTimer extends AbstractExecutorService implements ScheduledE
 
   @Override
   public ScheduledFuture<?> scheduleAtFixedRate(
-      Runnable task, long initial, long period, TimeUnit unit) {
-    return scheduleWithFixedDelay(task, initial, period, unit);
+      Runnable task, long initialDelay, long period, TimeUnit unit) {
+    return scheduleWithFixedDelay(task, initialDelay, period, unit);
   }
 
   @Override
   public ScheduledFuture<?> scheduleWithFixedDelay(
-      Runnable task, long initial, long delay, TimeUnit unit) {
+      Runnable task, long initialDelay, long delay, TimeUnit unit) {
     Scheduled scheduled = new Scheduled();
-    scheduleRepeating(scheduled, unit.toNanos(initial), unit.toNanos(delay), task);
+    scheduleRepeating(scheduled, unit.toNanos(initialDelay), unit.toNanos(delay), task);
     return scheduled;
   }
 

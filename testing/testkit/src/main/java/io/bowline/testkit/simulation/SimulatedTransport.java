@@ -33,13 +33,13 @@ final class SimulatedTransport implements Transport {
   private final List<Sending> inFlight = new ArrayList<>();
 
   private boolean refusesSomeSends;
-  private boolean isolated;
-  private Predicate<Outgoing> refusedAtOnce = message -> false;
+  private boolean cutOffFromBroker;
+  private Predicate<Outgoing> immediateRefusalFilter = message -> false;
 
   private static final class Sending {
     final Outgoing message;
     final CompletableFuture<Receipt> answer = new CompletableFuture<>();
-    boolean arrived;
+    boolean hasReachedBroker;
 
     Sending(Outgoing message) {
       this.message = message;
@@ -55,7 +55,7 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public int lanes(String topic) {
-    machine.passTime(time.randomDurationUpTo(3));
+    machine.sleepInVirtualTime(time.randomDurationUpTo(3));
     if (isBrokerUnreachable()) {
       throw new TransportException(Verdict.UNKNOWN, "The broker is down");
     }
@@ -64,14 +64,15 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public CompletableFuture<Receipt> send(Outgoing message) {
-    machine.checkAlive();
-    if (refusedAtOnce.test(message)) {
+    machine.throwIfCrashed();
+    if (immediateRefusalFilter.test(message)) {
       return CompletableFuture.failedFuture(TransportException.ofMessage("It is too large", null));
     }
     Sending sending = new Sending(message);
     inFlight.add(sending);
     String lane = message.topic() + "/" + message.lane();
-    long arrival = time.nowNanos() + time.randomDurationUpTo(faultRates.latencyMillis()).toNanos();
+    long arrival =
+        time.nowNanos() + time.randomDurationUpTo(faultRates.currentMaxLatencyMillis()).toNanos();
     arrival = Math.max(arrival, lastArrivalNanosByLane.getOrDefault(lane, 0L) + 1);
     lastArrivalNanosByLane.put(lane, arrival);
     Duration delay = Duration.ofNanos(arrival - time.nowNanos());
@@ -84,7 +85,7 @@ final class SimulatedTransport implements Transport {
     if (sending.answer.isDone()) {
       return; // the connection was cut meanwhile, which lost or stored the message
     }
-    if (isBrokerUnreachable() && faultRates.failsOnlyByCuts()) {
+    if (isBrokerUnreachable() && faultRates.sendsFailOnlyByDisconnect()) {
       cutConnection();
       return;
     }
@@ -96,27 +97,27 @@ final class SimulatedTransport implements Transport {
       refuseAndFailLaterSends(sending);
       return;
     }
-    sending.arrived = true;
-    applyFate(faultRates.drawSendFate(), sending);
+    sending.hasReachedBroker = true;
+    applyFate(faultRates.randomSendFate(), sending);
   }
 
   /**
    * Makes this transport keep the strictest order and refuse some sends, provided that sends
    * otherwise fail only with their connection.
    */
-  void enableRefusals() {
-    refusesSomeSends = faultRates.failsOnlyByCuts();
+  void enableOrderPreservingRefusals() {
+    refusesSomeSends = faultRates.sendsFailOnlyByDisconnect();
   }
 
   /** Refuses these messages at once, as a client does with one that is too large. */
-  void refuseAtOnce(Predicate<Outgoing> which) {
-    refusedAtOnce = which;
+  void refuseAtOnce(Predicate<Outgoing> messageFilter) {
+    immediateRefusalFilter = messageFilter;
   }
 
   private void refuseAndFailLaterSends(Sending sending) {
     List<Sending> later =
         inFlight.stream()
-            .filter(one -> !one.arrived && one.message.lane() == sending.message.lane())
+            .filter(one -> !one.hasReachedBroker && one.message.lane() == sending.message.lane())
             .toList();
     later.forEach(one -> failNow(one, one == sending ? Verdict.REFUSED : Verdict.NOT_STORED));
   }
@@ -164,7 +165,7 @@ final class SimulatedTransport implements Transport {
     Receipt receipt = new Receipt(message.messageId(), message.topic(), message.lane(), position);
     time.schedule(
         machine,
-        time.randomDurationUpTo(faultRates.latencyMillis()),
+        time.randomDurationUpTo(faultRates.currentMaxLatencyMillis()),
         () -> {
           inFlight.remove(sending);
           sending.answer.complete(receipt);
@@ -185,7 +186,7 @@ final class SimulatedTransport implements Transport {
     List<Sending> cut = List.copyOf(inFlight);
     int stored = cut.isEmpty() ? 0 : time.random().nextInt(cut.size() + 1);
     for (int i = 0; i < cut.size(); i++) {
-      if (i < stored && !cut.get(i).arrived && !isBrokerUnreachable()) {
+      if (i < stored && !cut.get(i).hasReachedBroker && !isBrokerUnreachable()) {
         storeAtBroker(cut.get(i));
       }
     }
@@ -193,12 +194,12 @@ final class SimulatedTransport implements Transport {
   }
 
   /** Sets whether the sends and lookups of this client fail, while other clients work. */
-  void setIsolated(boolean fromBroker) {
-    isolated = fromBroker;
+  void setCutOffFromBroker(boolean isCutOff) {
+    cutOffFromBroker = isCutOff;
   }
 
   private boolean isBrokerUnreachable() {
-    return isolated || broker.isDown();
+    return cutOffFromBroker || broker.isDown();
   }
 
   int inFlightCount() {
@@ -217,16 +218,16 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public boolean keepsPipelinedOrder() {
-    return faultRates.failsOnlyByCuts();
+    return faultRates.sendsFailOnlyByDisconnect();
   }
 
   @Override
-  public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
-    machine.passTime(time.randomDurationUpTo(3));
+  public Subscription subscribe(SubscriptionSpec spec, LaneListener laneListener) {
+    machine.sleepInVirtualTime(time.randomDurationUpTo(3));
     if (broker.isDown()) {
       throw new TransportException(Verdict.UNKNOWN, "The broker is down");
     }
-    SimulatedSubscription member = new SimulatedSubscription(broker, machine, spec, lanes);
+    SimulatedSubscription member = new SimulatedSubscription(broker, machine, spec, laneListener);
     broker.addMember(member);
     return member;
   }
@@ -234,7 +235,7 @@ final class SimulatedTransport implements Transport {
   @Override
   public <C> Optional<C> capability(Class<C> type) {
     return type == Growable.class
-        ? broker.growth().map(any -> type.cast(new SimulatedGrowth(broker, this)))
+        ? broker.latestLaneGrowth().map(any -> type.cast(new SimulatedGrowth(broker, this)))
         : Optional.empty();
   }
 
@@ -245,7 +246,7 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public void close() {
-    machine.checkAlive();
+    machine.throwIfCrashed();
     broker.dropMembersOf(machine);
   }
 }

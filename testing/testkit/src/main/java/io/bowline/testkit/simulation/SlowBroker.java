@@ -115,7 +115,7 @@ final class SlowBroker implements Transport {
   }
 
   @Override
-  public Subscription subscribe(SubscriptionSpec spec, LaneListener lanes) {
+  public Subscription subscribe(SubscriptionSpec spec, LaneListener laneListener) {
     throw new UnsupportedOperationException("The burst to a slow broker is not read");
   }
 

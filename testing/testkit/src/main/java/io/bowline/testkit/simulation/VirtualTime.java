@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class VirtualTime {
   /** The longest time for a thread to start or continue: 200 µs. */
-  private static final int MAX_SWITCH_NANOS = 200_000;
+  private static final int MAX_THREAD_SWITCH_NANOS = 200_000;
 
   private final Random random;
-  private final PriorityQueue<Event> events =
+  private final PriorityQueue<Event> scheduledEvents =
       new PriorityQueue<>(
-          Comparator.comparingLong(Event::dueNanos).thenComparingLong(Event::number));
+          Comparator.comparingLong(Event::dueNanos).thenComparingLong(Event::schedulingOrder));
   private final List<Fiber> waitingFibers = new ArrayList<>();
 
   /** The events that have become due on each frozen machine. */
@@ -35,7 +35,8 @@ final class VirtualTime {
   private long nowNanos;
   private long nextEventNumber;
 
-  private record Event(long dueNanos, long number, SimulatedMachine machine, Runnable task) {}
+  private record Event(
+      long dueNanos, long schedulingOrder, SimulatedMachine machine, Runnable task) {}
 
   VirtualTime(long seed) {
     // Random's first number is nearly the same for neighbouring seeds, so the seed is mixed.
@@ -43,7 +44,7 @@ final class VirtualTime {
   }
 
   /** Whether the caller is a simulated thread, and not a task of a timer. */
-  boolean canWait() {
+  boolean isCalledOnFiber() {
     return runningFiber != null;
   }
 
@@ -56,8 +57,8 @@ final class VirtualTime {
   }
 
   /** A random duration up to this many milliseconds. */
-  Duration randomDurationUpTo(int millis) {
-    return Duration.ofNanos((long) (random.nextDouble() * millis * 1_000_000));
+  Duration randomDurationUpTo(int maxMillis) {
+    return Duration.ofNanos((long) (random.nextDouble() * maxMillis * 1_000_000));
   }
 
   /** Randomly returns true with this probability. */
@@ -69,44 +70,44 @@ final class VirtualTime {
    * Runs a task after a delay, unless its machine has crashed by then. The task must never wait.
    */
   void schedule(SimulatedMachine machine, Duration delay, Runnable task) {
-    events.add(
+    scheduledEvents.add(
         new Event(nowNanos + Math.max(0, delay.toNanos()), nextEventNumber++, machine, task));
   }
 
   /** Starts a simulated thread on a machine. */
   void startFiber(SimulatedMachine machine, Runnable work) {
-    schedule(machine, randomSwitchDelay(), () -> resumeFiber(new Fiber(machine, work)));
+    schedule(machine, randomThreadSwitchDelay(), () -> resumeFiber(new Fiber(machine, work)));
   }
 
-  private Duration randomSwitchDelay() {
-    return Duration.ofNanos(random.nextInt(MAX_SWITCH_NANOS));
+  private Duration randomThreadSwitchDelay() {
+    return Duration.ofNanos(random.nextInt(MAX_THREAD_SWITCH_NANOS));
   }
 
   /**
    * Lets other threads run until the condition is true, at most this long; returns whether it is.
    * Called on a fiber.
    */
-  boolean await(BooleanSupplier until, Duration longest) {
+  boolean await(BooleanSupplier condition, Duration timeout) {
     Fiber me = runningFiber;
     if (me == null) {
       throw new IllegalStateException("What is no fiber cannot wait");
     }
-    me.machine.checkAlive();
-    if (until.getAsBoolean()) {
+    me.machine.throwIfCrashed();
+    if (condition.getAsBoolean()) {
       return true;
     }
-    long wait = me.beginWait(until);
+    long wait = me.beginWait(condition);
     waitingFibers.add(me);
-    if (longest.compareTo(Duration.ofDays(1)) < 0) {
-      schedule(me.machine, longest, () -> wakeIfStillWaiting(me, wait));
+    if (timeout.compareTo(Duration.ofDays(1)) < 0) {
+      schedule(me.machine, timeout, () -> wakeIfStillWaiting(me, wait));
     }
     runningFiber = null;
     me.suspend();
-    return until.getAsBoolean();
+    return condition.getAsBoolean();
   }
 
-  private void wakeIfStillWaiting(Fiber fiber, long wait) {
-    if (fiber.isInWait(wait) && waitingFibers.remove(fiber)) {
+  private void wakeIfStillWaiting(Fiber fiber, long waitId) {
+    if (fiber.isCurrentWait(waitId) && waitingFibers.remove(fiber)) {
       resumeFiber(fiber);
     }
   }
@@ -137,7 +138,7 @@ final class VirtualTime {
   void thaw(SimulatedMachine machine) {
     List<Event> due = dueEventsByFrozenMachine.remove(machine);
     if (due != null) {
-      due.forEach(event -> schedule(machine, randomSwitchDelay(), event.task));
+      due.forEach(event -> schedule(machine, randomThreadSwitchDelay(), event.task));
     }
   }
 
@@ -154,32 +155,32 @@ final class VirtualTime {
    * Continues until the condition is true, at most this long; returns whether it is. Not called on
    * a fiber.
    */
-  boolean runUntil(BooleanSupplier until, Duration longest) {
-    long end = nowNanos + longest.toNanos();
-    while (!until.getAsBoolean()) {
-      Event next = events.peek();
+  boolean runUntil(BooleanSupplier condition, Duration timeout) {
+    long end = nowNanos + timeout.toNanos();
+    while (!condition.getAsBoolean()) {
+      Event next = scheduledEvents.peek();
       if (next == null || next.dueNanos > end) {
         nowNanos = end;
         return false;
       }
-      events.remove();
+      scheduledEvents.remove();
       nowNanos = next.dueNanos;
       List<Event> held = dueEventsByFrozenMachine.get(next.machine);
       if (held != null) {
         held.add(next);
       } else if (next.machine.alive) {
         next.task.run();
-        wakeRunnable();
+        scheduleWakeOfReadyFibers();
       }
     }
     return true;
   }
 
-  private void wakeRunnable() {
+  private void scheduleWakeOfReadyFibers() {
     for (Fiber fiber : waitingFibers) {
       if (fiber.canWake()) {
-        long wait = fiber.markWoken();
-        schedule(fiber.machine, randomSwitchDelay(), () -> wakeIfStillWaiting(fiber, wait));
+        long wait = fiber.markWakeScheduled();
+        schedule(fiber.machine, randomThreadSwitchDelay(), () -> wakeIfStillWaiting(fiber, wait));
       }
     }
   }

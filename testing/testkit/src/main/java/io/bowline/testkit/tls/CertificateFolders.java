@@ -33,12 +33,12 @@ final class CertificateFolders {
 
   private CertificateFolders() {}
 
-  /** New or kept certificates, in a folder that is deleted when the JVM ends. */
+  /** Creates certificates, or copies cached ones, in a folder that is deleted when the JVM ends. */
   static TestCertificates createForThisJvm() {
     try {
       Path folder = Files.createTempDirectory("bowline-certificates-");
       Runtime.getRuntime()
-          .addShutdownHook(new Thread(() -> deleteAtTheEnd(folder), "bowline-certificates"));
+          .addShutdownHook(new Thread(() -> deleteOrWarn(folder), "bowline-certificates"));
       // A broker that runs as another user reads here.
       folder.toFile().setExecutable(true, false);
       folder.toFile().setReadable(true, false);
@@ -58,18 +58,19 @@ final class CertificateFolders {
    * Copies the certificates that are kept in a folder; creates them first if they are missing or
    * old.
    */
-  static void copyFromCache(Path parent, Path to) throws IOException, GeneralSecurityException {
-    Files.createDirectories(parent);
-    Path kept = parent.resolve(CACHE_FOLDER_NAME);
+  static void copyFromCache(Path cacheParentFolder, Path to)
+      throws IOException, GeneralSecurityException {
+    Files.createDirectories(cacheParentFolder);
+    Path kept = cacheParentFolder.resolve(CACHE_FOLDER_NAME);
     try (FileChannel file =
             FileChannel.open(
-                parent.resolve(CACHE_FOLDER_NAME + ".lock"),
+                cacheParentFolder.resolve(CACHE_FOLDER_NAME + ".lock"),
                 StandardOpenOption.CREATE,
                 StandardOpenOption.WRITE);
         FileLock lock = file.lock()) {
       if (!lock.isValid() || !isFresh(kept)) {
         Folders.delete(kept);
-        Path made = Files.createTempDirectory(parent, CACHE_FOLDER_NAME + "-");
+        Path made = Files.createTempDirectory(cacheParentFolder, CACHE_FOLDER_NAME + "-");
         CertificateMaker.makeIn(made);
         // The move is atomic, so a JVM that is killed meanwhile leaves nothing under this name.
         Files.move(made, kept, StandardCopyOption.ATOMIC_MOVE);
@@ -78,8 +79,8 @@ final class CertificateFolders {
     }
   }
 
-  private static boolean isFresh(Path kept) throws IOException {
-    Path last = kept.resolve(PASSWORD_FILE);
+  private static boolean isFresh(Path cacheFolder) throws IOException {
+    Path last = cacheFolder.resolve(PASSWORD_FILE);
     return Files.exists(last)
         && Files.getLastModifiedTime(last).toInstant().isAfter(Instant.now().minus(MAX_CACHE_AGE));
   }
@@ -92,7 +93,7 @@ final class CertificateFolders {
     }
   }
 
-  private static void deleteAtTheEnd(Path folder) {
+  private static void deleteOrWarn(Path folder) {
     try {
       Folders.delete(folder);
     } catch (UncheckedIOException e) {

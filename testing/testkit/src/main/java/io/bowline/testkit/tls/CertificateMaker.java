@@ -35,7 +35,7 @@ final class CertificateMaker {
     this.password = randomPassword();
   }
 
-  /** Creates everything in an existing empty folder. */
+  /** Creates all keys, certificates and trust stores in an existing empty folder. */
   static void makeIn(Path folder) throws IOException, GeneralSecurityException {
     CertificateMaker maker = new CertificateMaker(folder);
     maker.makeKeys();
@@ -74,7 +74,8 @@ final class CertificateMaker {
         "client", "CN=" + TestCertificates.CLIENT_NAME, "-signer", "ca", "-validity", "30");
   }
 
-  private void generateKeyPair(String alias, String name, String... options) throws IOException {
+  private void generateKeyPair(String alias, String distinguishedName, String... options)
+      throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -93,7 +94,7 @@ final class CertificateMaker {
                 "-alias",
                 alias,
                 "-dname",
-                name));
+                distinguishedName));
     command.addAll(Arrays.asList(options));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put(PASSWORD_VARIABLE, password);
@@ -113,19 +114,19 @@ final class CertificateMaker {
       made.load(in, password.toCharArray());
     }
     for (String alias : List.of("server", "untrusted", "expired", "client")) {
-      writeIdentity(alias, made);
+      exportKeyAndCertificate(alias, made);
     }
     Certificate authority = made.getCertificate("ca");
     Files.writeString(folder.resolve("ca.pem"), toPem("CERTIFICATE", authority.getEncoded()));
-    writeTrust("trust.p12", authority);
-    writeTrust("other-trust.p12", made.getCertificate("other"));
+    writeTrustStore("trust.p12", authority);
+    writeTrustStore("other-trust.p12", made.getCertificate("other"));
     Files.delete(combinedKeyStore);
   }
 
-  private void writeIdentity(String alias, KeyStore made)
+  private void exportKeyAndCertificate(String alias, KeyStore sourceKeyStore)
       throws IOException, GeneralSecurityException {
-    Key key = made.getKey(alias, password.toCharArray());
-    Certificate[] chain = made.getCertificateChain(alias);
+    Key key = sourceKeyStore.getKey(alias, password.toCharArray());
+    Certificate[] chain = sourceKeyStore.getCertificateChain(alias);
     KeyStore store = emptyKeyStore();
     store.setKeyEntry(alias, key, password.toCharArray(), chain);
     writeKeyStore(alias + ".p12", store);
@@ -137,7 +138,7 @@ final class CertificateMaker {
     Files.writeString(folder.resolve(alias + ".key"), toPem("PRIVATE KEY", key.getEncoded()));
   }
 
-  private void writeTrust(String file, Certificate authority)
+  private void writeTrustStore(String file, Certificate authority)
       throws IOException, GeneralSecurityException {
     KeyStore store = emptyKeyStore();
     store.setCertificateEntry("authority", authority);

@@ -96,7 +96,7 @@ public final class TestCertificates {
         folder.resolve(name + ".key"));
   }
 
-  /** Contains the folder, never the password. */
+  /** Describes the certificates by their folder, and never shows the password. */
   @Override
   public String toString() {
     return "TestCertificates[" + folder + "]";

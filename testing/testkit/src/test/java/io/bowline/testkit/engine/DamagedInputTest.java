@@ -194,7 +194,7 @@ class DamagedInputTest {
   }
 
   private long anyLong() {
-    return new BigInteger(mutations.randomNumber()).longValue();
+    return new BigInteger(mutations.randomSmallOrExtremeNumber()).longValue();
   }
 
   private static void restoreAndContinue(ChainState state) {
@@ -212,14 +212,17 @@ class DamagedInputTest {
   private String stampOrWatermark() {
     StringBuilder text =
         new StringBuilder(
-            "1;i=a;s=s;e=1;k=" + mutations.randomNumber() + ";l=0;n=" + mutations.randomNumber());
+            "1;i=a;s=s;e=1;k="
+                + mutations.randomSmallOrExtremeNumber()
+                + ";l=0;n="
+                + mutations.randomSmallOrExtremeNumber());
     for (String field : List.of("u", "o", "x", "w")) {
       if (mutations.oneIn(7)) {
-        text.append(';').append(field).append('=').append(mutations.randomNumber());
-        text.append("xw".contains(field) ? "-" + mutations.randomNumber() : "");
+        text.append(';').append(field).append('=').append(mutations.randomSmallOrExtremeNumber());
+        text.append("xw".contains(field) ? "-" + mutations.randomSmallOrExtremeNumber() : "");
       }
     }
-    return text + (mutations.oneIn(5) ? ";t=5;a=" + mutations.randomNumber() : "");
+    return text + (mutations.oneIn(5) ? ";t=5;a=" + mutations.randomSmallOrExtremeNumber() : "");
   }
 
   /** Processes the messages, with a restart from the saved state after every second one. */

@@ -35,7 +35,7 @@ class ListeningSocketsTest {
             new Listening(new InetSocketAddress("0.0.0.0", 8081), "socket:[12]"),
             new Listening(new InetSocketAddress(loopback, 8082), "socket:[14]"),
             new Listening(new InetSocketAddress("::", 8083), "socket:[15]")),
-        ListeningSockets.parseTable(table.lines().toList()));
+        ListeningSockets.parseProcNetTable(table.lines().toList()));
   }
 
   @Test

@@ -44,8 +44,8 @@ class LocalRabbitIT {
 
     Optional<LocalRabbitInstallation> installation() {
       return this == NEWEST
-          ? LocalRabbitInstallation.inFolder(LocalRabbitInstallation.folder())
-          : LocalRabbitInstallation.ofMachine();
+          ? LocalRabbitInstallation.inFolder(LocalRabbitInstallation.rabbit4InstallFolder())
+          : LocalRabbitInstallation.findSystemPackage();
     }
   }
 

@@ -72,7 +72,8 @@ class ServerProcessIT {
     try (ServerFolder folder = ServerFolder.create("test")) {
       ServerProcess process = sh(folder, "exec cat /proc/self/stat");
       process.start();
-      List<String> stat = List.of(process.awaitEnd(Patience.limit()).split(" ", -1));
+      List<String> stat =
+          List.of(process.awaitSuccessAndGetOutput(Patience.limit()).split(" ", -1));
       String parent = stat.get(3);
       String session = stat.get(5);
       assertEquals(parent, session);

@@ -39,7 +39,7 @@ final class BlockedRelayTest {
             method,
             (values, original) -> {
               if (hangs) {
-                machine.passTime(Duration.ofHours(1));
+                machine.sleepInVirtualTime(Duration.ofHours(1));
               }
               return original.call();
             });

@@ -80,7 +80,7 @@ final class CombinationGroup {
     time = scenario.time;
     ledger = scenario.ledger;
     partner = scenario.partner;
-    ledger.setStoreListener(this::noteCopy);
+    ledger.setMessageStoredListener(this::noteCopy);
     RetryStore store = new InMemoryRetryStore(scenario.broker.machine().clock());
     stored = store.keys(SimulatedBroker.TOPIC, NAME);
     RetryQueues queues = store.queues(SimulatedBroker.TOPIC, NAME);
@@ -297,7 +297,7 @@ final class CombinationGroup {
 
     private void handle(List<Received> messages) throws Exception {
       begin(messages);
-      machine.passTime(partner.latency());
+      machine.sleepInVirtualTime(partner.latency());
       end(messages);
     }
 
@@ -319,7 +319,7 @@ final class CombinationGroup {
     }
 
     private void begin(List<Received> messages) {
-      machine.checkAlive();
+      machine.throwIfCrashed();
       ledger.logEvent(machine.name, "begins " + messages.stream().map(Received::id).toList());
       if (consumer != null && consumer.isPaused()) {
         ledger.recordViolation("a call starts during a pause");

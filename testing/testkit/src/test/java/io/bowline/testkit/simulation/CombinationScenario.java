@@ -395,7 +395,9 @@ final class CombinationScenario {
     sendBurst(10, 10);
     runOn(
         shop,
-        () -> new Seals(growable, shop).writeFinal(SimulatedBroker.TOPIC, growth, ofMinutes(1)));
+        () ->
+            new Seals(growable, shop)
+                .writeFinalSealsAndFences(SimulatedBroker.TOPIC, growth, ofMinutes(1)));
     broker.advanceGrowth(new Growth(2, 4, Growth.State.DONE));
     pass(time.randomDurationUpTo(2_000));
     failing.forEach(job -> job.failure = null);

@@ -188,12 +188,12 @@ final class FaultyRetryStore {
      * @param danger the probability of a fault just then: chance alone would miss the short races
      */
     private void travel(double danger) {
-      member.checkAlive();
+      member.throwIfCrashed();
       boolean hit = scenario.mishap(danger);
       if (hit) {
         scenario.later(Duration.ZERO, () -> scenario.disturb(member));
       }
-      member.passTime(time.randomDurationUpTo(hit || scenario.mishap(0.03) ? 1_500 : 5));
+      member.sleepInVirtualTime(time.randomDurationUpTo(hit || scenario.mishap(0.03) ? 1_500 : 5));
     }
 
     @Override

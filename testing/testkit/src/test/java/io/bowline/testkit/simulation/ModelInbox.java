@@ -38,7 +38,7 @@ final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, N
 
   @Override
   public void handle(List<Received> messages) throws Exception {
-    CurrentCall.announceHandler(this, this);
+    CurrentCall.registerDeduplicatingHandler(this, this);
     probe();
     if (guard) {
       requireNumberOfSender(messages.get(0));
@@ -82,7 +82,7 @@ final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, N
   }
 
   @Override
-  public boolean canExplain(Standstill standstill) {
+  public boolean couldOutageExplain(Standstill standstill) {
     return true;
   }
 }

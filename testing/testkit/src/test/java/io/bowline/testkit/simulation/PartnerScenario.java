@@ -39,7 +39,7 @@ final class PartnerScenario {
       ledger.recordSent("" + i, new Ledger.Sent("shop", "k" + i, i));
       broker.store(new Outgoing("" + i, SimulatedBroker.TOPIC, 0, "k" + i, Map.of(), body), false);
     }
-    ledger.setStoreListener(letter -> deadLetters += letter.key() == null ? 0 : 1);
+    ledger.setMessageStoredListener(letter -> deadLetters += letter.key() == null ? 0 : 1);
   }
 
   private SimulatedMachine createMachine(String name) {
@@ -79,7 +79,7 @@ final class PartnerScenario {
   }
 
   private void callPartner(Predicate<Duration> accepts) throws ConnectException {
-    service.passTime(time.randomDurationUpTo(200));
+    service.sleepInVirtualTime(time.randomDurationUpTo(200));
     if (!accepts.test(Duration.ofNanos(time.nowNanos()))) {
       throw new ConnectException("on purpose");
     }

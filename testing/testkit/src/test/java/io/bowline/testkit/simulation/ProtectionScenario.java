@@ -124,7 +124,7 @@ final class ProtectionScenario {
     network = new FaultRates(time);
     network.endFaults();
     ledger = new Ledger(time);
-    ledger.setStoreListener(
+    ledger.setMessageStoredListener(
         message -> {
           if (message.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC)) {
             deadLettered(Integer.parseInt(message.messageId()));
@@ -188,7 +188,7 @@ final class ProtectionScenario {
       String key = "k" + i % traffic.keys;
       ledger.recordSent("" + i, new Ledger.Sent("shop", key, i));
       var unused = producer.send(Message.to(SimulatedBroker.TOPIC).id("" + i).key(key));
-      shop.passTime(traffic.pause);
+      shop.sleepInVirtualTime(traffic.pause);
     }
   }
 
@@ -225,7 +225,7 @@ final class ProtectionScenario {
     if (++running > 1 && has(Protection.SHARED_CONCURRENCY)) {
       ledger.recordViolation("two calls share one permit");
     }
-    service.passTime(time.randomDurationUpTo(10));
+    service.sleepInVirtualTime(time.randomDurationUpTo(10));
     running--;
     boolean bad = messages.stream().anyMatch(message -> traffic.bad.contains(number(message)));
     if (bad && traffic.trouble == Trouble.BUG) {

@@ -87,7 +87,7 @@ final class RelayScenario {
     time = system.time;
     outbox = new InMemoryOutboxStore("trades", system.newMachine("the database").clock());
     writer = new OutboxWriter(system, outbox);
-    system.ledger.setStoreListener(this::recordStored);
+    system.ledger.setMessageStoredListener(this::recordStored);
   }
 
   private void recordStored(Outgoing message) {
@@ -116,7 +116,7 @@ final class RelayScenario {
         () -> instances.stream().allMatch(RelayScenario::isUp), LONGEST, "all relays are UP");
     List.copyOf(instances).forEach(this::close);
     system.expectEventually(instances::isEmpty, LONGEST, "all relays are closed");
-    return system.finish();
+    return system.checkGuaranteesAndStop();
   }
 
   /** Without other faults, so that delays, copies and calls can be judged. */
@@ -169,7 +169,7 @@ final class RelayScenario {
 
   private void isolate(Instance one, boolean fromBroker, boolean isolated) {
     if (fromBroker) {
-      one.client.setIsolated(isolated);
+      one.client.setCutOffFromBroker(isolated);
     } else if (isolated) {
       withoutStore.add(one.machine);
     } else {
@@ -196,7 +196,7 @@ final class RelayScenario {
   private void start() {
     SimulatedMachine machine = system.newMachine("relay#" + ++started);
     SimulatedTransport client = new SimulatedTransport(system.broker, machine, system.faultRates);
-    client.enableRefusals();
+    client.enableOrderPreservingRefusals();
     client.refuseAtOnce(message -> writer.isUnacceptable(message.messageId()));
     Connected connected = new Connected(identified(client), CONFIG, opened -> {}).machine(machine);
     ProducerBuilder producer =
@@ -242,7 +242,7 @@ final class RelayScenario {
                   freeze(
                       machine,
                       Duration.ofNanos(Math.max(0, left)).plus(time.randomDurationUpTo(100)));
-                  machine.passTime(Duration.ofMillis(1));
+                  machine.sleepInVirtualTime(Duration.ofMillis(1));
                 }
               }
             });
@@ -343,16 +343,16 @@ final class RelayScenario {
   }
 
   private void travel(SimulatedMachine machine, String call) {
-    machine.checkAlive();
+    machine.throwIfCrashed();
     if (withoutStore.contains(machine)) {
       throw new IllegalStateException("The store cannot be reached");
     }
     if (system.faultRates.haveFaultsEnded()) {
       return;
     }
-    if (time.canWait()) {
+    if (time.isCalledOnFiber()) {
       boolean slow = time.chance(0.02) || (call.equals("beat") && isSlow(machine));
-      machine.passTime(time.randomDurationUpTo(slow ? 3_000 : 10));
+      machine.sleepInVirtualTime(time.randomDurationUpTo(slow ? 3_000 : 10));
     }
     if (time.chance(0.02)) {
       throw new IllegalStateException("The connection to the store was lost");
@@ -374,8 +374,9 @@ final class RelayScenario {
       case 1 -> freeze(one.machine, time.randomDurationUpTo(5_000));
       case 5 -> move();
       case 7 -> {
-        one.client.setIsolated(true);
-        system.schedule(time.randomDurationUpTo(12_000), () -> one.client.setIsolated(false));
+        one.client.setCutOffFromBroker(true);
+        system.schedule(
+            time.randomDurationUpTo(12_000), () -> one.client.setCutOffFromBroker(false));
       }
       case 3 -> writer.rewindIds();
       case 4 ->

@@ -119,7 +119,7 @@ final class RetryBroker {
 
       @Override
       public CompletableFuture<Receipt> send(Outgoing letter) {
-        machine.checkAlive();
+        machine.throwIfCrashed();
         CompletableFuture<Receipt> answer = new CompletableFuture<>();
         time.schedule(machine, time.randomDurationUpTo(20), () -> deadLetter(letter, answer));
         return answer;
@@ -127,7 +127,7 @@ final class RetryBroker {
 
       @Override
       public Subscription subscribe(SubscriptionSpec spec, LaneListener listener) {
-        machine.checkAlive();
+        machine.throwIfCrashed();
         Member member = new Member(machine, listener);
         members.add(member);
         return member;
@@ -223,7 +223,8 @@ final class RetryBroker {
       boolean endsTurn = !holdsLanesAlone() && !accepted.isEmpty();
       commit();
       if (endsTurn) {
-        machine.passTime(time.randomDurationUpTo(1)); // or no other member would get the next turn
+        machine.sleepInVirtualTime(
+            time.randomDurationUpTo(1)); // or no other member would get the next turn
       }
       if (rebalance()) {
         return List.of(); // the room of the lanes has changed
@@ -273,7 +274,7 @@ final class RetryBroker {
       Set<Integer> before = new TreeSet<>(assigned);
       if (!members.contains(this)) {
         if (holdsLanesAlone() && !before.isEmpty()) {
-          machine.passTime(
+          machine.sleepInVirtualTime(
               time.randomDurationUpTo(time.chance(0.5) ? 3_000 : 1)); // its other threads go on
           listener.lost(before);
           assigned.clear();
@@ -321,7 +322,7 @@ final class RetryBroker {
     }
 
     private void commit() {
-      machine.checkAlive();
+      machine.throwIfCrashed();
       for (Copy copy : accepted) {
         Kept kept = find(machine, copy);
         if (kept != null) {
@@ -338,7 +339,7 @@ final class RetryBroker {
 
     @Override
     public boolean accept(Delivery delivery) {
-      machine.checkAlive();
+      machine.throwIfCrashed();
       Copy copy = ((Delivered) delivery).copy;
       ledger.note(machine, "acknowledges " + copy);
       ledger.acknowledged(copy.sent());
@@ -358,7 +359,7 @@ final class RetryBroker {
 
     @Override
     public void close() {
-      machine.checkAlive();
+      machine.throwIfCrashed();
       revoke(new TreeSet<>(assigned));
       members.remove(this);
     }

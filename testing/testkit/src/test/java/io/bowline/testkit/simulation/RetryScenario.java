@@ -342,7 +342,7 @@ final class RetryScenario {
         try {
           consumer = join(builder);
         } catch (FaultyRetryStore.Failure unreachable) {
-          machine.passTime(time.randomDurationUpTo(500));
+          machine.sleepInVirtualTime(time.randomDurationUpTo(500));
         }
       }
       time.await(() -> leaving, Duration.ofDays(1));
@@ -377,7 +377,7 @@ final class RetryScenario {
     }
 
     private void handle(List<Received> messages) {
-      machine.checkAlive();
+      machine.throwIfCrashed();
       boolean stored = !messages.get(0).text().equals(SENT);
       List<Copy> copies = messages.stream().map(one -> ledger.copy(one.headers())).toList();
       List<Call> calls = copies.stream().map(copy -> call(copy, stored)).toList();
@@ -388,13 +388,13 @@ final class RetryScenario {
       ledger.count(Seen.DRAINING_MEMBER_RUNS_A_KEY, stored && drains);
       ledger.began(calls);
       try {
-        machine.passTime(time.randomDurationUpTo(mishap(0.05) ? 2_000 : 30));
+        machine.sleepInVirtualTime(time.randomDurationUpTo(mishap(0.05) ? 2_000 : 30));
         ledger.count(
             Seen.PAUSE_DURING_A_STORED_CALL, stored && consumer != null && consumer.isPaused());
         messages.forEach(message -> failAsPlanned(message, stored));
         if (stored && mishap(0.2)) { // it may meet the removal of the last row
           send(copies.get(0).sent().key);
-          machine.passTime(time.randomDurationUpTo(5));
+          machine.sleepInVirtualTime(time.randomDurationUpTo(5));
         }
         ledger.note(machine, "has done " + copies);
         calls.forEach(ledger::succeeded);

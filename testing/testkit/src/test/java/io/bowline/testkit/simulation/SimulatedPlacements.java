@@ -22,7 +22,7 @@ final class SimulatedPlacements implements PlacementStore {
   }
 
   @Override
-  public boolean replace(@Nullable Placement expected, Placement next) {
+  public boolean compareAndSet(@Nullable Placement expected, Placement next) {
     boolean unchanged = Objects.equals(placement, expected);
     placement = unchanged ? next : placement;
     return unchanged;
@@ -31,6 +31,6 @@ final class SimulatedPlacements implements PlacementStore {
   /** Changes the state as a move does; false if there is no record, or it is in that state. */
   boolean change(Placement.State next) {
     Placement now = placement;
-    return now != null && now.state() != next && replace(now, now.withState(next, null));
+    return now != null && now.state() != next && compareAndSet(now, now.withState(next, null));
   }
 }

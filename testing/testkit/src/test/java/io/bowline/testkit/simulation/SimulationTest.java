@@ -112,7 +112,7 @@ final class SimulationTest {
   }
 
   private static boolean hasOnlyCuts(long seed) {
-    return new FaultRates(new VirtualTime(seed)).failsOnlyByCuts();
+    return new FaultRates(new VirtualTime(seed)).sendsFailOnlyByDisconnect();
   }
 
   @Test

@@ -34,8 +34,11 @@ final class Group {
     assignFreeLanes();
   }
 
-  /** Whether the group has finished everything that a fence names. */
-  boolean isFenceOpen(Fence fence) {
+  /**
+   * Whether the group has accepted all messages of a fence's parent lane up to the fence's
+   * position.
+   */
+  boolean hasFinishedParentLaneUpTo(Fence fence) {
     return !lanes.get(fence.parent()).hasUnacceptedUpTo(fence.position());
   }
 
@@ -49,12 +52,14 @@ final class Group {
   }
 
   /** Removes members as if they had crashed; their unsettled messages can be delivered at once. */
-  void removeMembers(Predicate<Membership> which) {
+  void removeMembers(Predicate<Membership> filter) {
     for (Membership member : List.copyOf(members)) {
-      if (which.test(member)) {
+      if (filter.test(member)) {
         member.removed = true;
         members.remove(member);
-        lanes.stream().filter(lane -> lane.owner == member).forEach(GroupLane::releaseFromOwner);
+        lanes.stream()
+            .filter(lane -> lane.owner == member)
+            .forEach(GroupLane::unassignAndRequeueDeliveries);
       }
     }
     assignFreeLanes();
@@ -73,10 +78,10 @@ final class Group {
     return leaving;
   }
 
-  void revokeLanes(Membership member, Set<Integer> leaving) {
-    for (int lane : leaving) {
+  void revokeLanes(Membership member, Set<Integer> revokedLanes) {
+    for (int lane : revokedLanes) {
       if (lanes.get(lane).owner == member) {
-        lanes.get(lane).releaseFromOwner();
+        lanes.get(lane).unassignAndRequeueDeliveries();
       }
     }
     assignFreeLanes();

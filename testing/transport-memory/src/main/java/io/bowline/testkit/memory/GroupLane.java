@@ -23,13 +23,14 @@ final class GroupLane {
   static final class Pending {
     final StoredMessage stored;
     int attempts;
-    @Nullable Membership holder;
-    final @Nullable Fence fence;
+    @Nullable Membership deliveredTo;
+    final @Nullable Fence laneGrowthFence;
 
     Pending(StoredMessage stored) {
       this.stored = stored;
       String mark = stored.message().headers().get(Watermark.HEADER);
-      fence = mark == null ? null : Fence.read(mark, stored.message().lane()).orElse(null);
+      laneGrowthFence =
+          mark == null ? null : Fence.read(mark, stored.message().lane()).orElse(null);
     }
   }
 
@@ -52,8 +53,9 @@ final class GroupLane {
   }
 
   /** The fence that is the next record to deliver, if any. */
-  Optional<Fence> nextFence() {
-    return Optional.ofNullable(deliverableByOffset.firstEntry()).map(next -> next.getValue().fence);
+  Optional<Fence> fenceAtHeadOfLane() {
+    return Optional.ofNullable(deliverableByOffset.firstEntry())
+        .map(next -> next.getValue().laneGrowthFence);
   }
 
   void removeMessage(long offset) {
@@ -78,30 +80,30 @@ final class GroupLane {
   }
 
   /** Delivers the oldest available message; null if there is none, or it is a closed fence. */
-  @Nullable MemoryDelivery deliverNext(Membership member, Predicate<Fence> open) {
-    if (deliverableByOffset.isEmpty() || !nextFence().map(open::test).orElse(true)) {
+  @Nullable MemoryDelivery deliverNext(Membership member, Predicate<Fence> isFenceOpen) {
+    if (deliverableByOffset.isEmpty() || !fenceAtHeadOfLane().map(isFenceOpen::test).orElse(true)) {
       return null;
     }
     Pending next = deliverableByOffset.pollFirstEntry().getValue();
-    next.holder = member;
+    next.deliveredTo = member;
     next.attempts++;
     return new MemoryDelivery(next.stored, next.attempts, member);
   }
 
   /** Whether the member still holds this delivery. */
-  boolean isStillHeld(MemoryDelivery delivery) {
+  boolean isStillHeldByMember(MemoryDelivery delivery) {
     Pending held = unacceptedByOffset.get(delivery.offset());
     return held != null
-        && held.holder == delivery.member()
+        && held.deliveredTo == delivery.member()
         && held.attempts == delivery.attempt()
         && owner == delivery.member();
   }
 
   /** Releases all deliveries of an owner that has gone. */
-  void releaseFromOwner() {
+  void unassignAndRequeueDeliveries() {
     for (Pending held : unacceptedByOffset.values()) {
-      if (held.holder != null) {
-        held.holder = null;
+      if (held.deliveredTo != null) {
+        held.deliveredTo = null;
         deliverableByOffset.put(held.stored.offset(), held);
       }
     }

@@ -62,8 +62,8 @@ public final class InMemoryBroker {
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition stateChanged = lock.newCondition();
   private final Map<String, Topic> topics = new TreeMap<>();
-  private final Intake intake = new Intake(this);
-  private long changeCount;
+  private final Intake sendProcessor = new Intake(this);
+  private long stateChangeCount;
   private boolean paused;
   private boolean killed;
 
@@ -105,7 +105,7 @@ public final class InMemoryBroker {
         () -> {
           killed = true;
           paused = false;
-          intake.cutConnections();
+          sendProcessor.cutConnections();
           removeMembers(member -> true);
         });
   }
@@ -120,16 +120,16 @@ public final class InMemoryBroker {
    * failed before the message arrived.
    */
   public void failNext(int sends, Verdict verdict) {
-    changeAndSignal(() -> intake.failNext(sends, verdict));
+    changeAndSignal(() -> sendProcessor.failNext(sends, verdict));
   }
 
   /**
    * Fails the sends that match as {@link Verdict#NOT_STORED}, like an offline topic or lane, until
    * the next call: {@code failMatching(message -> false)} ends it.
    */
-  public void failMatching(Predicate<Outgoing> which) {
-    Objects.requireNonNull(which, "which");
-    changeAndSignal(() -> intake.failMatching(which));
+  public void failMatching(Predicate<Outgoing> filter) {
+    Objects.requireNonNull(filter, "which");
+    changeAndSignal(() -> sendProcessor.failMatching(filter));
   }
 
   /**
@@ -137,25 +137,25 @@ public final class InMemoryBroker {
    * confirm.
    */
   public void cutAfterStoring(int sends) {
-    changeAndSignal(() -> intake.cutAfterStoring(sends));
+    changeAndSignal(() -> sendProcessor.storeNextWithoutConfirm(sends));
   }
 
   /** Refuses messages with more than this many bytes of body and headers. */
-  public void limitMessages(int bytes) {
-    changeAndSignal(() -> intake.limitMessages(bytes));
+  public void limitMessages(int maxMessageBytes) {
+    changeAndSignal(() -> sendProcessor.limitMessageSize(maxMessageBytes));
   }
 
   /** Deletes stored messages, so that no group receives them any more. */
-  public int lose(String topic, Predicate<Outgoing> which) {
-    return withLock(() -> requireTopic(topic).deleteMatching(which));
+  public int lose(String topic, Predicate<Outgoing> filter) {
+    return withLock(() -> requireTopic(topic).deleteMatching(filter));
   }
 
   /**
    * Adds lanes until a topic has this many, as a broker's own tool would: unlike {@code
    * admin().grow}, without regard to the order of keys.
    */
-  public void addLanes(String topic, int lanes) {
-    changeAndSignal(() -> requireTopic(topic).growToLanes(lanes));
+  public void addLanes(String topic, int totalLanes) {
+    changeAndSignal(() -> requireTopic(topic).growToLanes(totalLanes));
   }
 
   /**
@@ -203,8 +203,8 @@ public final class InMemoryBroker {
     return address();
   }
 
-  Intake intake() {
-    return intake;
+  Intake sendProcessor() {
+    return sendProcessor;
   }
 
   /** Whether the broker answers. Guarded by the lock. */
@@ -242,10 +242,10 @@ public final class InMemoryBroker {
     topics.put(topic, new Topic(lanes));
   }
 
-  void removeMembers(Predicate<Membership> which) {
+  void removeMembers(Predicate<Membership> filter) {
     topics
         .values()
-        .forEach(topic -> topic.groups.values().forEach(group -> group.removeMembers(which)));
+        .forEach(topic -> topic.groups.values().forEach(group -> group.removeMembers(filter)));
   }
 
   <T> T withLock(Supplier<T> work) {
@@ -262,7 +262,7 @@ public final class InMemoryBroker {
     lock.lock();
     try {
       work.run();
-      changeCount++;
+      stateChangeCount++;
       stateChanged.signalAll();
     } finally {
       lock.unlock();
@@ -270,10 +270,10 @@ public final class InMemoryBroker {
   }
 
   /** Waits for a change, at most this long. The caller holds the lock. */
-  void awaitChange(long nanos) throws InterruptedException {
-    long before = changeCount;
-    long left = nanos;
-    while (changeCount == before && left > 0) {
+  void awaitChange(long timeoutNanos) throws InterruptedException {
+    long before = stateChangeCount;
+    long left = timeoutNanos;
+    while (stateChangeCount == before && left > 0) {
       left = stateChanged.awaitNanos(left);
     }
   }
@@ -296,13 +296,18 @@ public final class InMemoryBroker {
   }
 
   /** Runs an operation that must be answered within the connect timeout. */
-  <T> T runWhenReachable(Duration timeout, String what, Supplier<T> work) {
+  <T> T runWhenReachable(Duration timeout, String description, Supplier<T> work) {
     return withLock(
         () -> {
           if (!awaitReachable(timeout)) {
             throw new TransportException(
                 Verdict.UNKNOWN,
-                what + ": no answer from " + address() + " within " + timeout + "; is it running?");
+                description
+                    + ": no answer from "
+                    + address()
+                    + " within "
+                    + timeout
+                    + "; is it running?");
           }
           return work.get();
         });

@@ -32,7 +32,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
    *
    * @param leaseEndNanos the end of the lease, by {@link System#nanoTime}
    */
-  private record Row(String token, boolean done, long leaseEndNanos) {
+  private record Row(String claimToken, boolean done, long leaseEndNanos) {
     boolean isExpiredClaim() {
       return !done && leaseEndNanos - System.nanoTime() <= 0;
     }
@@ -49,8 +49,8 @@ public final class InMemoryDedupeStore implements DedupeStore {
   }
 
   /** A store that shares this data, with another lease. */
-  public InMemoryDedupeStore lease(Duration other) {
-    return new InMemoryDedupeStore(rows, other);
+  public InMemoryDedupeStore lease(Duration leaseDuration) {
+    return new InMemoryDedupeStore(rows, leaseDuration);
   }
 
   @Override
@@ -97,7 +97,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
   }
 
   private static boolean belongsToClaim(@Nullable Row row, Claim claim) {
-    return row != null && row.token.equals(claim.token());
+    return row != null && row.claimToken.equals(claim.token());
   }
 
   @Override

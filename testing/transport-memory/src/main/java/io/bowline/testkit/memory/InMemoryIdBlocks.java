@@ -13,7 +13,7 @@ public final class InMemoryIdBlocks implements IdBlocks {
   public InMemoryIdBlocks() {}
 
   @Override
-  public IdBlock reserve(int most) {
-    return new IdBlock(nextNumber.getAndAdd(most), most);
+  public IdBlock reserve(int maxNumbers) {
+    return new IdBlock(nextNumber.getAndAdd(maxNumbers), maxNumbers);
   }
 }

@@ -29,7 +29,7 @@ public final class InMemoryKeySequences implements KeySequences {
    * @throws IllegalStateException if there would be more than {@link #MOST} keys
    */
   @Override
-  public synchronized List<Long> next(String source, List<SequenceKey> keys, Duration longest) {
+  public synchronized List<Long> next(String source, List<SequenceKey> keys, Duration timeout) {
     if (lastNumberByKey.size() + keys.size() > MOST) {
       throw new IllegalStateException(
           "%,d keys are counted in memory, and no more can be: use a store"

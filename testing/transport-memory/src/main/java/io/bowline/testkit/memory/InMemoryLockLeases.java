@@ -17,30 +17,31 @@ public final class InMemoryLockLeases implements LockLeases {
    *
    * @param freeAtNanos its expiry, in nanoseconds of the steady clock
    */
-  private record Row(String owner, long token, long freeAtNanos) {}
+  private record Row(String owner, long fencingToken, long freeAtNanos) {}
 
   /** Creates an empty store. */
   public InMemoryLockLeases() {}
 
   @Override
-  public synchronized Optional<LockLease> take(String name, String owner, Duration length) {
+  public synchronized Optional<LockLease> take(String name, String owner, Duration leaseDuration) {
     Row row = locksByName.get(name);
     if (row != null && row.freeAtNanos - System.nanoTime() > 0) {
       return Optional.empty();
     }
-    long token = row == null ? 1 : row.token + 1;
-    locksByName.put(name, new Row(owner, token, System.nanoTime() + length.toNanos()));
+    long token = row == null ? 1 : row.fencingToken + 1;
+    locksByName.put(name, new Row(owner, token, System.nanoTime() + leaseDuration.toNanos()));
     return Optional.of(new LockLease(name, owner, token));
   }
 
   @Override
-  public synchronized boolean renew(LockLease lease, Duration length) {
+  public synchronized boolean renew(LockLease lease, Duration leaseDuration) {
     Row row = locksByName.get(lease.name());
     if (row == null || !row.owner.equals(lease.owner())) {
       return false;
     }
     locksByName.put(
-        lease.name(), new Row(row.owner, row.token, System.nanoTime() + length.toNanos()));
+        lease.name(),
+        new Row(row.owner, row.fencingToken, System.nanoTime() + leaseDuration.toNanos()));
     return true;
   }
 
@@ -48,7 +49,7 @@ public final class InMemoryLockLeases implements LockLeases {
   public synchronized void giveBack(LockLease lease) {
     Row row = locksByName.get(lease.name());
     if (row != null && row.owner.equals(lease.owner())) {
-      locksByName.put(lease.name(), new Row("", row.token, System.nanoTime()));
+      locksByName.put(lease.name(), new Row("", row.fencingToken, System.nanoTime()));
     }
   }
 }

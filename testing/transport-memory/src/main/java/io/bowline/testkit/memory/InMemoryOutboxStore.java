@@ -46,8 +46,11 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
 
   private static final int LANE_COUNT = 8;
 
-  /** Releases fill the outbox up to this many messages, and then only with other topics. */
-  private static final int RELEASE_BACKLOG_LIMIT = 10_000;
+  /**
+   * Due scheduled messages are released until this many messages wait in the outbox. Beyond that,
+   * only those of topics with a low backlog are released.
+   */
+  private static final int MAX_BACKLOG_FOR_SCHEDULED_RELEASE = 10_000;
 
   private final String name;
   private final Clock clock;
@@ -56,12 +59,12 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   private final Map<String, Long> expiryNanosByRelay = new HashMap<>();
   private final Map<Integer, Lent> leasesByLane = new HashMap<>();
   private final Map<String, Parked> parkedByToken = new LinkedHashMap<>();
-  private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> relayWakeCallbacks = ConcurrentHashMap.newKeySet();
 
   /** The scheduled messages by id, in the order of scheduling. */
   private final Map<String, Planned> scheduledById = new LinkedHashMap<>();
 
-  private long lastId;
+  private long lastAssignedRowId;
 
   /** A scheduled message, with times in milliseconds since 1970. */
   private record Planned(Message message, long dueMillis, long scheduledAtMillis) {
@@ -89,8 +92,8 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   private record Lent(LaneLease lease, long expiryNanos) {
-    boolean isExpired(long now) {
-      return expiryNanos - now <= 0;
+    boolean isExpired(long nowNanos) {
+      return expiryNanos - nowNanos <= 0;
     }
   }
 
@@ -123,7 +126,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       }
       messages.forEach(this::addRow);
     }
-    notifyListeners();
+    wakeRelays();
   }
 
   /**
@@ -138,9 +141,9 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
           != null) {
         throw new IllegalArgumentException("A message waits under id " + id);
       }
-      lastId = Math.max(lastId, id);
+      lastAssignedRowId = Math.max(lastAssignedRowId, id);
     }
-    notifyListeners();
+    wakeRelays();
   }
 
   /**
@@ -161,8 +164,9 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   private void addRow(Message message) {
-    lastId++;
-    rowsById.put(lastId, new Waiting(new OutboxRow(lastId, 0, message), nowNanos()));
+    lastAssignedRowId++;
+    rowsById.put(
+        lastAssignedRowId, new Waiting(new OutboxRow(lastAssignedRowId, 0, message), nowNanos()));
   }
 
   /**
@@ -175,7 +179,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public void schedule(Message message, Instant due) {
     String id = Names.requireNonBlank("message id", message.id().orElse(""));
     ScheduledSends.checkSize(message.topic(), message.headers(), message.body());
-    Planned planned = new Planned(message, ScheduledSends.dueMillis(due), clock.millis());
+    Planned planned = new Planned(message, ScheduledSends.toDueEpochMillis(due), clock.millis());
     synchronized (lock) {
       if (scheduledById.size() == MOST) {
         throw new IllegalStateException("%,d messages are scheduled in memory".formatted(MOST));
@@ -194,7 +198,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
    */
   public boolean reschedule(String id, Instant due) {
     Names.requireNonBlank("message id", id);
-    long millis = ScheduledSends.dueMillis(due);
+    long millis = ScheduledSends.toDueEpochMillis(due);
     long now = clock.millis();
     synchronized (lock) {
       return scheduledById.computeIfPresent(
@@ -216,16 +220,16 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   /** The scheduled messages that are due first, at most this many. */
-  public List<Scheduled> scheduled(int most) {
+  public List<Scheduled> scheduled(int maxMessages) {
     synchronized (lock) {
-      return messagesDueBy(Long.MAX_VALUE).limit(most).map(Planned::toScheduled).toList();
+      return messagesDueBy(Long.MAX_VALUE).limit(maxMessages).map(Planned::toScheduled).toList();
     }
   }
 
   /** The scheduled messages that are due by this time, in the order of release. */
-  private Stream<Planned> messagesDueBy(long time) {
+  private Stream<Planned> messagesDueBy(long timeMillis) {
     return scheduledById.values().stream()
-        .filter(one -> one.dueMillis <= time)
+        .filter(one -> one.dueMillis <= timeMillis)
         .sorted(Comparator.comparingLong(Planned::dueMillis));
   }
 
@@ -247,9 +251,11 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public int releaseDue() {
     long now = clock.millis();
     synchronized (lock) {
-      long room = Math.min(RELEASE_BACKLOG_LIMIT - unparkedRows().count(), MOST - rowsById.size());
+      long room =
+          Math.min(
+              MAX_BACKLOG_FOR_SCHEDULED_RELEASE - unparkedRows().count(), MOST - rowsById.size());
       List<Planned> due =
-          room > 0 ? messagesDueBy(now).limit(room).toList() : dueOfOtherTopics(now);
+          room > 0 ? messagesDueBy(now).limit(room).toList() : dueOfLowBacklogTopics(now);
       for (Planned one : due) {
         addRow(one.message);
         scheduledById.remove(one.message.id().orElseThrow());
@@ -263,24 +269,24 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   /** The due messages of the topics that do not fill the outbox. */
-  private List<Planned> dueOfOtherTopics(long now) {
+  private List<Planned> dueOfLowBacklogTopics(long nowMillis) {
     TopicBacklogs backlogs =
         TopicBacklogs.of(
             unparkedRows()
                 .collect(
                     Collectors.groupingBy(one -> one.row.message().topic(), Collectors.counting())),
-            RELEASE_BACKLOG_LIMIT,
-            TopicBacklogs.releaseCeiling(MOST) - rowsById.size());
-    return messagesDueBy(now)
-        .filter(one -> !backlogs.topics().contains(one.message.topic()))
+            MAX_BACKLOG_FOR_SCHEDULED_RELEASE,
+            TopicBacklogs.pendingLimitForReleases(MOST) - rowsById.size());
+    return messagesDueBy(nowMillis)
+        .filter(one -> !backlogs.excludedTopics().contains(one.message.topic()))
         .limit(backlogs.releasableCount())
         .toList();
   }
 
   @Override
-  public long countScheduled(long most) {
+  public long countScheduled(long maxCount) {
     synchronized (lock) {
-      return Math.min(most, scheduledById.size());
+      return Math.min(maxCount, scheduledById.size());
     }
   }
 
@@ -291,8 +297,8 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  private void notifyListeners() {
-    listeners.forEach(Runnable::run);
+  private void wakeRelays() {
+    relayWakeCallbacks.forEach(Runnable::run);
   }
 
   @Override
@@ -327,7 +333,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   @Override
-  public boolean isUnchanged(String relay, Standing known) {
+  public boolean isUnchanged(String relay, Standing lastStanding) {
     synchronized (lock) {
       long now = nowNanos();
       expiryNanosByRelay.values().removeIf(end -> end - now <= 0);
@@ -338,18 +344,18 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
               .toList();
       List<LaneLease> mine = leased.stream().filter(one -> one.relay().equals(relay)).toList();
       return expiryNanosByRelay.containsKey(relay)
-          && known.equals(
+          && lastStanding.equals(
               new Standing(mine, expiryNanosByRelay.size(), LANE_COUNT - leased.size()));
     }
   }
 
   @Override
-  public List<LaneLease> take(String relay, int most, Duration lease) {
+  public List<LaneLease> take(String relay, int maxLanes, Duration lease) {
     synchronized (lock) {
       List<LaneLease> taken = new ArrayList<>();
       for (Map.Entry<Integer, Lent> one : leasesByLane.entrySet()) {
         Lent lent = one.getValue();
-        if (taken.size() < most && lent.isExpired(nowNanos())) {
+        if (taken.size() < maxLanes && lent.isExpired(nowNanos())) {
           LaneLease fresh = new LaneLease(one.getKey(), relay, lent.lease.epoch() + 1);
           one.setValue(new Lent(fresh, nowNanos() + lease.toNanos()));
           taken.add(fresh);
@@ -402,18 +408,18 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   @Override
-  public List<OutboxRow> read(LaneLease lease, int most, long bytes) {
-    return readExcept(lease, Set.of(), 0, most, bytes);
+  public List<OutboxRow> read(LaneLease lease, int maxRows, long maxBytes) {
+    return readExcept(lease, Set.of(), 0, maxRows, maxBytes);
   }
 
   @Override
   public Map<LaneLease, List<OutboxRow>> readAfter(
-      Map<LaneLease, Long> positions, int most, long bytes) {
+      Map<LaneLease, Long> positions, int maxRowsPerLane, long maxBytes) {
     Map<LaneLease, List<OutboxRow>> first = new LinkedHashMap<>();
-    long left = bytes;
+    long left = maxBytes;
     for (Map.Entry<LaneLease, Long> lane : positions.entrySet()) {
       List<OutboxRow> read =
-          readExcept(lane.getKey(), Set.of(), lane.getValue(), most, Math.max(1, left));
+          readExcept(lane.getKey(), Set.of(), lane.getValue(), maxRowsPerLane, Math.max(1, left));
       if (!read.isEmpty()) {
         first.put(lane.getKey(), left > 0 ? read : List.of());
       }
@@ -423,9 +429,9 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   @Override
-  public long sumOfIds(LaneLease lease, long last) {
+  public long sumOfIds(LaneLease lease, long lastRowId) {
     synchronized (lock) {
-      return rowsById.headMap(last, true).values().stream()
+      return rowsById.headMap(lastRowId, true).values().stream()
           .filter(one -> one.lane() == lease.lane() && !parkedByToken.containsKey(one.keyDigest()))
           .mapToLong(one -> one.row.id())
           .sum();
@@ -441,20 +447,20 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
 
   @Override
   public List<OutboxRow> readExcept(
-      LaneLease lease, Set<SequenceKey> keys, long after, int most, long bytes) {
+      LaneLease lease, Set<SequenceKey> excludedKeys, long afterRowId, int maxRows, long maxBytes) {
     synchronized (lock) {
       List<OutboxRow> read = new ArrayList<>();
       if (!isHeld(lease)) {
         return read;
       }
       long size = 0;
-      for (Waiting one : rowsById.tailMap(after, false).values()) {
-        if (size >= bytes || read.size() >= most) {
+      for (Waiting one : rowsById.tailMap(afterRowId, false).values()) {
+        if (size >= maxBytes || read.size() >= maxRows) {
           break;
         }
         if (one.lane() == lease.lane()
             && !parkedByToken.containsKey(one.keyDigest())
-            && !containsKeyOf(keys, one.row.message())) {
+            && !containsKeyOf(excludedKeys, one.row.message())) {
           read.add(one.row);
           size += one.row.message().body().length;
         }
@@ -464,21 +470,22 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   @Override
-  public boolean finish(LaneLease lease, List<Long> ids) {
+  public boolean finish(LaneLease lease, List<Long> confirmedRowIds) {
     synchronized (lock) {
       boolean held = isHeld(lease);
       if (held) {
-        ids.forEach(rowsById::remove);
+        confirmedRowIds.forEach(rowsById::remove);
       }
       return held;
     }
   }
 
   @Override
-  public Set<LaneLease> finishMessages(Map<LaneLease, Map<Long, String>> confirmed) {
+  public Set<LaneLease> finishMessages(
+      Map<LaneLease, Map<Long, String>> confirmedMessageIdsByRowId) {
     synchronized (lock) {
       Map<LaneLease, List<Long>> unchanged = new LinkedHashMap<>();
-      confirmed.forEach(
+      confirmedMessageIdsByRowId.forEach(
           (lease, messages) ->
               unchanged.put(
                   lease,
@@ -512,9 +519,9 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   @Override
-  public List<Parked> parked(int most) {
+  public List<Parked> parked(int maxKeys) {
     synchronized (lock) {
-      return parkedByToken.values().stream().limit(most).toList();
+      return parkedByToken.values().stream().limit(maxKeys).toList();
     }
   }
 
@@ -525,17 +532,17 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
         return false;
       }
     }
-    notifyListeners();
+    wakeRelays();
     return true;
   }
 
   @Override
-  public List<OutboxRow> parkedRows(String token, int most, long bytes) {
+  public List<OutboxRow> parkedRows(String token, int maxRows, long maxBytes) {
     synchronized (lock) {
       List<OutboxRow> first = new ArrayList<>();
       long size = 0;
       for (Waiting one : rowsById.values()) {
-        if (one.keyDigest.equals(token) && first.size() < most && size < bytes) {
+        if (one.keyDigest.equals(token) && first.size() < maxRows && size < maxBytes) {
           first.add(one.row);
           size += one.row.message().body().length;
         }
@@ -545,20 +552,20 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   @Override
-  public boolean correct(String token, Message corrected, String who) {
+  public boolean correct(String token, Message corrected, String operatorName) {
     String id = Names.requireNonBlank("message id", corrected.id().orElse(""));
     return Waiting.keyDigestOf(corrected).equals(token)
-        && replaceParkedMessage(token, id, corrected, who);
+        && replaceOrDropAndUnpark(token, id, corrected, operatorName);
   }
 
   @Override
-  public boolean drop(String token, String messageId, String who) {
-    return replaceParkedMessage(token, messageId, null, who);
+  public boolean drop(String token, String messageId, String operatorName) {
+    return replaceOrDropAndUnpark(token, messageId, null, operatorName);
   }
 
   /** Replaces a refused message, or deletes it if the replacement is null, and unparks its key. */
-  private boolean replaceParkedMessage(
-      String token, String id, @Nullable Message replacement, String who) {
+  private boolean replaceOrDropAndUnpark(
+      String token, String id, @Nullable Message replacement, String operatorName) {
     synchronized (lock) {
       Parked key = parkedByToken.get(token);
       Optional<Waiting> refused =
@@ -579,8 +586,9 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       parkedByToken.remove(token);
     }
     String verb = replacement == null ? "dropped" : "corrected";
-    ChangeLog.record(who, Instant.now(), "%s message %s of outbox %s".formatted(verb, id, name));
-    notifyListeners();
+    ChangeLog.logOperatorAction(
+        operatorName, Instant.now(), "%s message %s of outbox %s".formatted(verb, id, name));
+    wakeRelays();
     return true;
   }
 
@@ -599,9 +607,9 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   @Override
-  public Listening listen(Runnable woken) {
-    Runnable own = () -> woken.run(); // a separate object for each relay
-    listeners.add(own);
-    return () -> listeners.remove(own);
+  public Listening listen(Runnable wakeRelay) {
+    Runnable own = () -> wakeRelay.run(); // a separate object for each relay
+    relayWakeCallbacks.add(own);
+    return () -> relayWakeCallbacks.remove(own);
   }
 }

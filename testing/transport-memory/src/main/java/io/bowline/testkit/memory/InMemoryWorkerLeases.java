@@ -17,9 +17,9 @@ public final class InMemoryWorkerLeases implements WorkerLeases {
    * A leased worker id.
    *
    * @param freeAtNanos its expiry, in nanoseconds of the steady clock
-   * @param usedUpTo the last time at which it may have been used
+   * @param lastUsedIdTimestamp the last time at which it may have been used
    */
-  private record Row(String owner, long freeAtNanos, long usedUpTo) {}
+  private record Row(String owner, long freeAtNanos, long lastUsedIdTimestamp) {}
 
   /** Creates an empty store. */
   public InMemoryWorkerLeases() {}
@@ -30,7 +30,7 @@ public final class InMemoryWorkerLeases implements WorkerLeases {
     for (int worker = range.first(); worker <= range.last(); worker++) {
       Row row = leasesByWorker.get(worker);
       if (row == null
-          || (row.freeAtNanos - System.nanoTime() <= 0 && row.usedUpTo < terms.from())) {
+          || (row.freeAtNanos - System.nanoTime() <= 0 && row.lastUsedIdTimestamp < terms.from())) {
         leasesByWorker.put(worker, new Row(owner, coolDownEndNanos(terms), terms.upTo()));
         return Optional.of(new WorkerLease(worker, owner));
       }
@@ -55,7 +55,10 @@ public final class InMemoryWorkerLeases implements WorkerLeases {
     leasesByWorker.computeIfPresent(
         lease.worker(),
         (worker, row) ->
-            new Row(row.owner, coolDownEndNanos(terms), Math.max(row.usedUpTo, terms.upTo())));
+            new Row(
+                row.owner,
+                coolDownEndNanos(terms),
+                Math.max(row.lastUsedIdTimestamp, terms.upTo())));
     return true;
   }
 

@@ -35,8 +35,8 @@ final class Intake {
   private OptionalInt maxMessageBytes = OptionalInt.empty();
   private int sendsToFail;
   private Verdict injectedVerdict = Verdict.UNKNOWN;
-  private int sendsToCutAfterStoring;
-  private Predicate<Outgoing> offlineFilter = message -> false;
+  private int sendsToStoreWithoutConfirm;
+  private Predicate<Outgoing> messagesToFailAsOffline = message -> false;
 
   Intake(InMemoryBroker broker) {
     this.broker = broker;
@@ -64,21 +64,21 @@ final class Intake {
     injectedVerdict = verdict;
   }
 
-  void failMatching(Predicate<Outgoing> which) {
-    offlineFilter = which;
+  void failMatching(Predicate<Outgoing> filter) {
+    messagesToFailAsOffline = filter;
   }
 
-  void cutAfterStoring(int sends) {
-    sendsToCutAfterStoring = sends;
+  void storeNextWithoutConfirm(int sends) {
+    sendsToStoreWithoutConfirm = sends;
   }
 
-  void limitMessages(int bytes) {
+  void limitMessageSize(int bytes) {
     maxMessageBytes = OptionalInt.of(bytes);
   }
 
-  CompletableFuture<Receipt> send(MemoryTransport from, Outgoing message, Duration timeout) {
+  CompletableFuture<Receipt> send(MemoryTransport sender, Outgoing message, Duration timeout) {
     long sentTo = broker.withLock(() -> connectionGeneration);
-    Sending sending = new Sending(message, from, sentTo, new CompletableFuture<>());
+    Sending sending = new Sending(message, sender, sentTo, new CompletableFuture<>());
     Future<?> timer =
         TIMEOUT_SCHEDULER.schedule(
             () -> sending.fail(Verdict.UNKNOWN, "no confirm within " + timeout),
@@ -93,14 +93,14 @@ final class Intake {
     return sending.result();
   }
 
-  private void processSend(Sending sending, Future<?> timer) {
-    Runnable answer = broker.withLock(() -> storeUnlessFaulted(sending));
-    timer.cancel(false);
+  private void processSend(Sending sending, Future<?> confirmTimeoutTask) {
+    Runnable answer = broker.withLock(() -> tryStoreAndPrepareAnswer(sending));
+    confirmTimeoutTask.cancel(false);
     answer.run();
   }
 
   /** Stores a message or not, under the broker's lock; the result is delivered outside it. */
-  private Runnable storeUnlessFaulted(Sending sending) {
+  private Runnable tryStoreAndPrepareAnswer(Sending sending) {
     awaitResume(sending);
     if (sending.connectionGeneration() != connectionGeneration || sending.sender().isCrashed()) {
       return () -> sending.fail(Verdict.UNKNOWN, "the connection was cut");
@@ -113,13 +113,13 @@ final class Intake {
       Verdict verdict = injectedVerdict;
       return () -> sending.fail(verdict, "failed on purpose, not stored");
     }
-    if (offlineFilter.test(sending.message())) {
+    if (messagesToFailAsOffline.test(sending.message())) {
       return () -> sending.fail(Verdict.NOT_STORED, "offline on purpose");
     }
-    return validateAndStore(sending);
+    return storeIfValidAndPrepareAnswer(sending);
   }
 
-  private Runnable validateAndStore(Sending sending) {
+  private Runnable storeIfValidAndPrepareAnswer(Sending sending) {
     Outgoing message = sending.message();
     Topic topic = broker.findTopic(message.topic());
     if (topic == null) {
@@ -131,7 +131,7 @@ final class Intake {
     if (message.lane() < 0 || message.lane() >= topic.lanes.size()) {
       return () -> sending.fail(Verdict.REFUSED, "it has " + topic.lanes.size() + " lanes");
     }
-    Set<BrokerLimits> brokers = sending.sender().limits();
+    Set<BrokerLimits> brokers = sending.sender().emulatedBrokerLimits();
     if (brokers.isEmpty()) {
       sending.sender().limitWarnings().checkMessage(message);
     }
@@ -141,7 +141,7 @@ final class Intake {
         return () -> sending.refuseMessage(refusal.get());
       }
     }
-    if (sending.sender().keepsNoHistory()
+    if (sending.sender().deliversOnlyToExistingGroups()
         && topic.groups.isEmpty()
         && !message.headers().containsKey(DeadLetterHeaders.TOPIC)) {
       return () ->
@@ -161,8 +161,8 @@ final class Intake {
       return () -> sending.fail(Verdict.NOT_STORED, reason);
     }
     broker.changeAndSignal(() -> {});
-    if (sendsToCutAfterStoring > 0) {
-      sendsToCutAfterStoring--;
+    if (sendsToStoreWithoutConfirm > 0) {
+      sendsToStoreWithoutConfirm--;
       return () -> sending.fail(Verdict.UNKNOWN, "the connection was cut on purpose, stored");
     }
     return () -> sending.confirm(offset.getAsLong());

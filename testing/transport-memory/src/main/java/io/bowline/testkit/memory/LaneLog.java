@@ -33,11 +33,11 @@ final class LaneLog {
   }
 
   /** Deletes matching messages, and returns their offsets. */
-  List<Long> removeMatching(Predicate<Outgoing> which) {
+  List<Long> removeMatching(Predicate<Outgoing> filter) {
     List<Long> removed = new ArrayList<>();
     messages
         .values()
-        .removeIf(stored -> which.test(stored.message()) && removed.add(stored.offset()));
+        .removeIf(stored -> filter.test(stored.message()) && removed.add(stored.offset()));
     return removed;
   }
 

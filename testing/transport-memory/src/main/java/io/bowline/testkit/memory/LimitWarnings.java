@@ -34,14 +34,14 @@ final class LimitWarnings {
     }
   }
 
-  private void warnOncePerRule(BrokerLimits real, String what, @Nullable String rule) {
-    if (rule != null && loggedRules.add(rule)) {
+  private void warnOncePerRule(BrokerLimits broker, String subject, @Nullable String brokenRule) {
+    if (brokenRule != null && loggedRules.add(brokenRule)) {
       log.warn(
           "{} would refuse {}: {}. To apply only the limits of your broker, add limits=kafka,"
               + " rabbitmq or rocketmq to the address",
-          real,
-          what,
-          rule);
+          broker,
+          subject,
+          brokenRule);
     }
   }
 }

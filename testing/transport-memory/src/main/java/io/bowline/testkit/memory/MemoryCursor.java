@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 final class MemoryCursor implements BacklogCursor {
   private final List<StoredMessage> retainedMessages = new ArrayList<>();
   private final Set<Place> acceptedPositions = new HashSet<>();
-  private List<StoredMessage> messages;
+  private List<StoredMessage> messagesToRead;
   private int nextIndex;
 
   private record Place(int lane, long offset) {}
 
   /** Takes a snapshot of a group's messages. The caller holds the broker's lock. */
   MemoryCursor(List<LaneLog> logs, Group group) {
-    messages = group.lanes.stream().flatMap(GroupLane::unacceptedMessages).toList();
+    messagesToRead = group.lanes.stream().flatMap(GroupLane::unacceptedMessages).toList();
     for (GroupLane lane : group.lanes) {
       logs.get(lane.number).forEach(stored -> addToSnapshot(stored, lane));
     }
@@ -44,22 +44,24 @@ final class MemoryCursor implements BacklogCursor {
 
   @Override
   public void rewind(@Nullable String key) {
-    messages = retainedMessages;
+    messagesToRead = retainedMessages;
   }
 
   @Override
   public long size() {
-    return messages.size();
+    return messagesToRead.size();
   }
 
   @Override
   public List<Delivery> next(Duration wait) {
-    return isAtEnd() ? List.of() : List.of(new MemoryDelivery(messages.get(nextIndex++), 1, null));
+    return isAtEnd()
+        ? List.of()
+        : List.of(new MemoryDelivery(messagesToRead.get(nextIndex++), 1, null));
   }
 
   @Override
   public boolean isAtEnd() {
-    return nextIndex == messages.size();
+    return nextIndex == messagesToRead.size();
   }
 
   @Override

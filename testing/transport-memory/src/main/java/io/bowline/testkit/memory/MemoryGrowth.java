@@ -11,7 +11,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Adds lanes to the topics of an {@link InMemoryBroker}. Thread-safe. */
 final class MemoryGrowth implements Growable {
-  private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
+  private static final Duration LANE_COUNT_CHECK_INTERVAL = Duration.ofMillis(250);
 
   private final MemoryTransport transport;
   private final InMemoryBroker broker;
@@ -23,12 +23,12 @@ final class MemoryGrowth implements Growable {
 
   @Override
   public Duration checkInterval() {
-    return CHECK_INTERVAL;
+    return LANE_COUNT_CHECK_INTERVAL;
   }
 
   @Override
   public Duration settleTime() {
-    return CHECK_INTERVAL.multipliedBy(4);
+    return LANE_COUNT_CHECK_INTERVAL.multipliedBy(4);
   }
 
   @Override
@@ -41,7 +41,7 @@ final class MemoryGrowth implements Growable {
     return broker.runWhenReachable(
         transport.connectTimeout(),
         "Asking for the growth of " + topic,
-        () -> Optional.ofNullable(broker.requireTopic(topic).growth));
+        () -> Optional.ofNullable(broker.requireTopic(topic).latestLaneGrowth));
   }
 
   @Override
@@ -56,7 +56,7 @@ final class MemoryGrowth implements Growable {
         "Growing " + topic,
         () -> {
           Topic found = broker.requireTopic(topic);
-          found.growth = next;
+          found.latestLaneGrowth = next;
           broker.changeAndSignal(() -> found.growToLanes(next.to()));
           return next;
         });

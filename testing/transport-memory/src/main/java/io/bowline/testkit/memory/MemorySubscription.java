@@ -23,7 +23,7 @@ import java.util.function.IntUnaryOperator;
 /** A member of a group. Settlements are sent with the next poll, as with a real broker. */
 final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   /** The longest wait before leases are checked again. */
-  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long LEASE_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final MemoryTransport transport;
   private final InMemoryBroker broker;
@@ -35,7 +35,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   private boolean closed;
 
   /** The lane at which the next poll begins. */
-  private int nextLane;
+  private int firstLaneOfNextPoll;
 
   /** Joins the group. The caller holds the broker's lock. */
   MemorySubscription(MemoryTransport transport, Group group, LaneListener listener) {
@@ -47,18 +47,19 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   }
 
   @Override
-  public List<Delivery> poll(int max, Duration timeout) {
-    return poll(max, lane -> max, timeout);
+  public List<Delivery> poll(int maxDeliveries, Duration timeout) {
+    return poll(maxDeliveries, lane -> maxDeliveries, timeout);
   }
 
   @Override
-  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
+  public List<Delivery> poll(
+      int maxDeliveries, IntUnaryOperator freeCapacityOfLane, Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     do {
-      refuseIfEnded();
+      throwIfClosedOrCrashed();
       flushSettlements();
       rebalanceLanes();
-      List<MemoryDelivery> taken = takeOrWait(max, room, deadline);
+      List<MemoryDelivery> taken = takeOrWait(maxDeliveries, freeCapacityOfLane, deadline);
       if (!taken.isEmpty()) {
         return List.copyOf(taken);
       }
@@ -66,7 +67,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     return List.of();
   }
 
-  private void refuseIfEnded() {
+  private void throwIfClosedOrCrashed() {
     if (closed) {
       throw new IllegalStateException("The subscription was closed");
     }
@@ -76,7 +77,8 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     }
   }
 
-  private List<MemoryDelivery> takeOrWait(int max, IntUnaryOperator room, long deadline) {
+  private List<MemoryDelivery> takeOrWait(
+      int maxDeliveries, IntUnaryOperator freeCapacityOfLane, long deadlineNanos) {
     if (broker.withLock(broker::isReachable)) {
       transport.consumingConnection().answered(this);
     } else {
@@ -84,42 +86,47 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     }
     return broker.withLock(
         () -> {
-          List<MemoryDelivery> taken = broker.isReachable() ? takeRoundRobin(max, room) : List.of();
-          long left = deadline - System.nanoTime();
+          List<MemoryDelivery> taken =
+              broker.isReachable() ? takeRoundRobin(maxDeliveries, freeCapacityOfLane) : List.of();
+          long left = deadlineNanos - System.nanoTime();
           if (taken.isEmpty() && left > 0) {
-            awaitChange(Math.min(left, CHECK_INTERVAL_NANOS));
+            awaitChange(Math.min(left, LEASE_CHECK_INTERVAL_NANOS));
           }
           return taken;
         });
   }
 
   /** Takes one message of each lane in turn, until none has both a message and room. */
-  private List<MemoryDelivery> takeRoundRobin(int max, IntUnaryOperator room) {
+  private List<MemoryDelivery> takeRoundRobin(
+      int maxDeliveries, IntUnaryOperator freeCapacityOfLane) {
     member.renewLease();
     int[] left = new int[group.lanes.size()];
     int open = 0;
     for (int lane : assignedLanes) {
-      left[lane] = group.lanes.get(lane).owner == member ? room.applyAsInt(lane) : 0;
+      left[lane] = group.lanes.get(lane).owner == member ? freeCapacityOfLane.applyAsInt(lane) : 0;
       open += left[lane] > 0 ? 1 : 0;
     }
     List<MemoryDelivery> taken = new ArrayList<>();
-    for (int lane = nextLane; open > 0 && taken.size() < max; lane = (lane + 1) % left.length) {
+    for (int lane = firstLaneOfNextPoll;
+        open > 0 && taken.size() < maxDeliveries;
+        lane = (lane + 1) % left.length) {
       if (left[lane] > 0) {
-        MemoryDelivery next = group.lanes.get(lane).deliverNext(member, group::isFenceOpen);
+        MemoryDelivery next =
+            group.lanes.get(lane).deliverNext(member, group::hasFinishedParentLaneUpTo);
         left[lane] = next == null ? 0 : left[lane] - 1;
         open -= left[lane] == 0 ? 1 : 0;
         if (next != null) {
           taken.add(next);
-          nextLane = (lane + 1) % left.length;
+          firstLaneOfNextPoll = (lane + 1) % left.length;
         }
       }
     }
     return taken;
   }
 
-  private void awaitChange(long nanos) {
+  private void awaitChange(long timeoutNanos) {
     try {
-      broker.awaitChange(nanos);
+      broker.awaitChange(timeoutNanos);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -127,7 +134,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
 
   /** Reports lost lanes, hands over lanes that belong to others, and takes new ones. */
   private void rebalanceLanes() {
-    if (broker.withLock(this::expireMembersAndRejoin)) {
+    if (broker.withLock(this::expireMembersAndRejoinIfRemoved)) {
       reportLostLanes();
     }
     Set<Integer> leaving =
@@ -155,7 +162,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
    * Removes the group's expired members. If this member was removed, it joins again, and true is
    * returned.
    */
-  private boolean expireMembersAndRejoin() {
+  private boolean expireMembersAndRejoinIfRemoved() {
     if (!broker.isReachable()) {
       return false;
     }
@@ -205,7 +212,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
 
   private boolean isStillHeld(MemoryDelivery delivery) {
     group.removeMembers(Membership::isExpired);
-    return !member.removed && group.lanes.get(delivery.lane()).isStillHeld(delivery);
+    return !member.removed && group.lanes.get(delivery.lane()).isStillHeldByMember(delivery);
   }
 
   /** Sends the settlements if the broker answers. */
@@ -224,7 +231,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
 
   private void applySettlement(MemoryDelivery accepted) {
     GroupLane lane = group.lanes.get(accepted.lane());
-    if (lane.isStillHeld(accepted)) {
+    if (lane.isStillHeldByMember(accepted)) {
       lane.removeMessage(accepted.offset());
     }
   }
@@ -240,8 +247,8 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
         () -> {
           Map<Integer, Integer> parents = new TreeMap<>();
           for (int lane : assignedLanes) {
-            Optional<Fence> next = group.lanes.get(lane).nextFence();
-            next.filter(fence -> !group.isFenceOpen(fence))
+            Optional<Fence> next = group.lanes.get(lane).fenceAtHeadOfLane();
+            next.filter(fence -> !group.hasFinishedParentLaneUpTo(fence))
                 .ifPresent(closed -> parents.put(lane, closed.parent()));
           }
           return parents;

@@ -49,13 +49,13 @@ final class MemoryTransport implements Transport, GroupStarting {
   private final InMemoryBroker broker;
   private final TransportConfig config;
   private final Duration memberLease;
-  private final Set<BrokerLimits> limits;
+  private final Set<BrokerLimits> emulatedBrokerLimits;
   private final LimitWarnings limitWarnings = new LimitWarnings();
   private final EnsuredGroups ensuredGroups = new EnsuredGroups();
   private final Map<Long, CompletableFuture<Receipt>> sendsInFlight = new ConcurrentHashMap<>();
   private final AtomicLong sendCounter = new AtomicLong();
   private final ConsumingConnection consumingConnection;
-  private final Optional<Growable> growth;
+  private final Optional<Growable> laneGrowthCapability;
   private volatile boolean closed;
   private volatile boolean crashed;
 
@@ -64,9 +64,9 @@ final class MemoryTransport implements Transport, GroupStarting {
     this.config = config;
     this.memberLease = memberLease;
     String brokers = config.properties().get(LIMITS_PROPERTY);
-    this.limits = brokers == null ? Set.of() : BrokerLimits.parse(brokers);
+    this.emulatedBrokerLimits = brokers == null ? Set.of() : BrokerLimits.parse(brokers);
     this.consumingConnection = new ConsumingConnection(config.events());
-    this.growth = Optional.of(new MemoryGrowth(this, broker));
+    this.laneGrowthCapability = Optional.of(new MemoryGrowth(this, broker));
   }
 
   static MemoryTransport open(InMemoryBroker broker, TransportConfig config) {
@@ -112,7 +112,7 @@ final class MemoryTransport implements Transport, GroupStarting {
               Verdict.REFUSED, "Sending " + message + ": the transport was closed before"));
     }
     CompletableFuture<Receipt> answer =
-        broker.intake().send(this, message, config.confirmTimeout());
+        broker.sendProcessor().send(this, message, config.confirmTimeout());
     long number = sendCounter.incrementAndGet();
     sendsInFlight.put(number, answer);
     CompletableFuture<Receipt> unused =
@@ -138,7 +138,7 @@ final class MemoryTransport implements Transport, GroupStarting {
   @Override
   public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
     checkNames(spec.topic(), spec.group());
-    if (time.isPresent() && keepsNoHistory()) {
+    if (time.isPresent() && deliversOnlyToExistingGroups()) {
       throw new TransportException(
           Verdict.REFUSED,
           "RabbitMQ would refuse to start group %s at a time, since it keeps no history. Use fromNewest()"
@@ -151,7 +151,9 @@ final class MemoryTransport implements Transport, GroupStarting {
 
   @Override
   public <C> Optional<C> capability(Class<C> type) {
-    return type == Growable.class ? growth.map(type::cast) : Transport.super.capability(type);
+    return type == Growable.class
+        ? laneGrowthCapability.map(type::cast)
+        : Transport.super.capability(type);
   }
 
   @Override
@@ -162,7 +164,7 @@ final class MemoryTransport implements Transport, GroupStarting {
   private final class Admin implements BrokerAdmin {
     @Override
     public Optional<Growable> growable() {
-      return growth;
+      return laneGrowthCapability;
     }
 
     @Override
@@ -271,7 +273,7 @@ final class MemoryTransport implements Transport, GroupStarting {
     } catch (ExecutionException | TimeoutException ended) {
       // The future of each send has its result.
     }
-    dropMembers();
+    removeMembersOfThisClient();
   }
 
   @Override
@@ -279,18 +281,18 @@ final class MemoryTransport implements Transport, GroupStarting {
     return broker.address();
   }
 
-  Set<BrokerLimits> limits() {
-    return limits;
+  Set<BrokerLimits> emulatedBrokerLimits() {
+    return emulatedBrokerLimits;
   }
 
   /** Whether a message reaches only the groups that exist when it is sent. */
-  boolean keepsNoHistory() {
-    return limits.contains(BrokerLimits.RABBITMQ);
+  boolean deliversOnlyToExistingGroups() {
+    return emulatedBrokerLimits.contains(BrokerLimits.RABBITMQ);
   }
 
   private void checkNames(String topic, String group) {
-    limits.forEach(real -> real.checkNames(topic, group));
-    if (limits.isEmpty()) {
+    emulatedBrokerLimits.forEach(real -> real.checkNames(topic, group));
+    if (emulatedBrokerLimits.isEmpty()) {
       limitWarnings.checkNames(topic, group);
     }
   }
@@ -304,7 +306,7 @@ final class MemoryTransport implements Transport, GroupStarting {
     checkNames(topic, name);
     Topic found = broker.requireTopic(topic);
     // On RabbitMQ, the group of a replay is created before the first dead letter.
-    if (keepsNoHistory() && !ReplayGroups.isReplayGroup(name)) {
+    if (deliversOnlyToExistingGroups() && !ReplayGroups.isReplayGroup(name)) {
       found.createGroupAt(name, Optional.empty());
     }
     return found.getOrCreateGroup(name);
@@ -321,7 +323,7 @@ final class MemoryTransport implements Transport, GroupStarting {
   void crash() {
     crashed = true;
     closed = true;
-    dropMembers();
+    removeMembersOfThisClient();
   }
 
   InMemoryBroker broker() {
@@ -342,11 +344,11 @@ final class MemoryTransport implements Transport, GroupStarting {
     return member;
   }
 
-  private void dropMembers() {
+  private void removeMembersOfThisClient() {
     broker.changeAndSignal(() -> broker.removeMembers(member -> member.transport == this));
   }
 
-  private <T> T runWhenReachable(String what, Supplier<T> work) {
-    return broker.runWhenReachable(config.connectTimeout(), what, work);
+  private <T> T runWhenReachable(String description, Supplier<T> work) {
+    return broker.runWhenReachable(config.connectTimeout(), description, work);
   }
 }

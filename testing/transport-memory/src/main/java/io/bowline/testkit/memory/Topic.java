@@ -18,7 +18,7 @@ final class Topic {
   final List<LaneLog> lanes = new ArrayList<>();
   final Map<String, Group> groups = new LinkedHashMap<>();
 
-  @Nullable Growth growth;
+  @Nullable Growth latestLaneGrowth;
 
   Topic(int lanes) {
     growToLanes(lanes);
@@ -40,11 +40,11 @@ final class Topic {
   }
 
   /** Creates a group with the messages from this time on, or with none; false if it exists. */
-  boolean createGroupAt(String name, Optional<Instant> time) {
+  boolean createGroupAt(String name, Optional<Instant> startTime) {
     if (groups.containsKey(name)) {
       return false;
     }
-    long first = time.map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
+    long first = startTime.map(Instant::toEpochMilli).orElse(Long.MAX_VALUE);
     for (GroupLane lane : getOrCreateGroup(name).lanes) {
       lane.unacceptedMessages()
           .takeWhile(stored -> stored.storedAtMillis() < first)
@@ -72,10 +72,10 @@ final class Topic {
   }
 
   /** Deletes matching messages, so that no group receives them any more. */
-  int deleteMatching(Predicate<Outgoing> which) {
+  int deleteMatching(Predicate<Outgoing> filter) {
     int lost = 0;
     for (int lane = 0; lane < lanes.size(); lane++) {
-      for (long offset : lanes.get(lane).removeMatching(which)) {
+      for (long offset : lanes.get(lane).removeMatching(filter)) {
         for (Group group : groups.values()) {
           group.lanes.get(lane).removeMessage(offset);
         }

@@ -72,9 +72,9 @@ final class GroupBacklog {
   }
 
   /** Reads the end offsets last, so that messages committed meanwhile are not counted. */
-  Backlog count(TopicDescription described) {
-    int partitions = described.partitions().size();
-    Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(described);
+  Backlog fetchBacklog(TopicDescription description) {
+    int partitions = description.partitions().size();
+    Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(description);
     Map<TopicPartition, ListOffsetsResultInfo> first = fetchOffsets(partitions, Offset.OLDEST);
     Map<TopicPartition, ListOffsetsResultInfo> last = fetchOffsets(partitions, Offset.END);
     dropCommitsAheadOfLog(committed, last);
@@ -109,7 +109,7 @@ final class GroupBacklog {
     if (allCommits == null) {
       allCommits =
           KafkaAnswers.await(
-              lookups.allCommits(group),
+              lookups.commitsForAllTopics(group),
               remainingTime(),
               describeOperation("Looking up the commits"));
     }
@@ -117,12 +117,12 @@ final class GroupBacklog {
   }
 
   /** The commits, except those for a deleted topic of the same name, which members ignore. */
-  private Map<TopicPartition, OffsetAndMetadata> fetchValidCommits(TopicDescription described) {
+  private Map<TopicPartition, OffsetAndMetadata> fetchValidCommits(TopicDescription description) {
     Future<String> asked = lookups.clusterId();
     Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>(fetchCommits());
     String cluster =
         KafkaAnswers.await(asked, remainingTime(), describeOperation("Looking up the cluster"));
-    Uuid id = described.topicId();
+    Uuid id = description.topicId();
     commits
         .values()
         .removeIf(each -> each == null || TopicWatch.isForDeletedTopic(each, id, cluster));
@@ -131,8 +131,8 @@ final class GroupBacklog {
 
   private static void dropCommitsAheadOfLog(
       Map<TopicPartition, OffsetAndMetadata> commits,
-      Map<TopicPartition, ListOffsetsResultInfo> last) {
-    last.forEach(
+      Map<TopicPartition, ListOffsetsResultInfo> endOffsets) {
+    endOffsets.forEach(
         (partition, end) ->
             commits.computeIfPresent(
                 partition,
@@ -141,10 +141,10 @@ final class GroupBacklog {
   }
 
   /** The offsets that a member would read now, and the losses that it would report. */
-  KafkaCursor.Unread fetchUnreadRanges(TopicDescription described) {
-    int partitions = described.partitions().size();
+  KafkaCursor.Unread fetchUnreadRanges(TopicDescription description) {
+    int partitions = description.partitions().size();
     Set<TopicPartition> everCommitted = fetchCommits().keySet();
-    Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(described);
+    Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(description);
     Map<TopicPartition, ListOffsetsResultInfo> first = fetchOffsets(partitions, Offset.OLDEST);
     Map<TopicPartition, ListOffsetsResultInfo> last = fetchOffsets(partitions, Offset.END);
     dropCommitsAheadOfLog(committed, last);
@@ -158,7 +158,7 @@ final class GroupBacklog {
           ranges.add(
               new KafkaCursor.Range(partition, oldest, latest.offset() - unread, latest.offset()));
           LaneLookup.Log log = new LaneLookup.Log(oldest, latest.leaderEpoch());
-          Uuid id = described.topicId();
+          Uuid id = description.topicId();
           int lane = partition.partition();
           if (commit == null) {
             if (everCommitted.contains(partition)) {
@@ -174,7 +174,7 @@ final class GroupBacklog {
   }
 
   /** Whether the group has commits or members. */
-  boolean isGroupKnown() {
+  boolean hasCommitsOrMembers() {
     return !fetchCommits().isEmpty() || !fetchMembers().isEmpty();
   }
 
@@ -209,10 +209,10 @@ final class GroupBacklog {
   }
 
   /** Whether the group has an unread message that is older than the given time. */
-  boolean hasUnreadOlderThan(TopicDescription described, Duration time) {
-    int partitions = described.partitions().size();
-    long since = System.currentTimeMillis() - time.toMillis();
-    Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(described);
+  boolean hasUnreadOlderThan(TopicDescription description, Duration age) {
+    int partitions = description.partitions().size();
+    long since = System.currentTimeMillis() - age.toMillis();
+    Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(description);
     Map<TopicPartition, ListOffsetsResultInfo> first = fetchOffsets(partitions, Offset.OLDEST);
     Map<TopicPartition, ListOffsetsResultInfo> younger = fetchOffsetsAt(partitions, since);
     Map<TopicPartition, ListOffsetsResultInfo> last = fetchOffsets(partitions, Offset.END);
@@ -236,15 +236,17 @@ final class GroupBacklog {
    * Counts the offsets from where a member would start if the partition was assigned to it now: see
    * {@link StartPositions}.
    */
-  static long countUnread(@Nullable OffsetAndMetadata committed, long first, long last) {
-    long position = committed == null ? first : committed.offset();
-    boolean isKept = position >= first && position <= last;
-    return Math.max(0, last - (isKept ? position : first));
+  static long countUnread(
+      @Nullable OffsetAndMetadata committed, long oldestOffset, long endOffset) {
+    long position = committed == null ? oldestOffset : committed.offset();
+    boolean isKept = position >= oldestOffset && position <= endOffset;
+    return Math.max(0, endOffset - (isKept ? position : oldestOffset));
   }
 
-  private Map<TopicPartition, ListOffsetsResultInfo> fetchOffsets(int partitions, Offset which) {
+  private Map<TopicPartition, ListOffsetsResultInfo> fetchOffsets(
+      int partitions, Offset offsetKind) {
     List<TopicPartition> all = topicPartitions(partitions);
-    return awaitOffsets(all, () -> lookups.offsets(which, all)::apply);
+    return awaitOffsets(all, () -> lookups.offsets(offsetKind, all)::apply);
   }
 
   private Map<TopicPartition, ListOffsetsResultInfo> fetchOffsetsAt(
@@ -279,8 +281,8 @@ final class GroupBacklog {
     return Duration.ofNanos(Math.max(1, deadlineNanos - System.nanoTime()));
   }
 
-  private String describeOperation(String what) {
+  private String describeOperation(String action) {
     String reader = group.equals(NO_GROUP) ? "" : " for group " + group;
-    return what + " of topic " + topic + reader + " on Kafka";
+    return action + " of topic " + topic + reader + " on Kafka";
   }
 }

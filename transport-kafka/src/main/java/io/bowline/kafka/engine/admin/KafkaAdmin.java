@@ -126,15 +126,15 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     }
   }
 
-  private void awaitDeletion(Future<?> answer, String what) {
+  private void awaitDeletion(Future<?> answer, String resource) {
     try {
-      KafkaAnswers.await(answer, requestTimeout, "Deleting " + what + " on Kafka");
+      KafkaAnswers.await(answer, requestTimeout, "Deleting " + resource + " on Kafka");
     } catch (TransportException failed) {
       Throwable cause = failed.getCause();
       if (cause instanceof GroupNotEmptyException) {
         throw new TransportException(
             Verdict.UNKNOWN,
-            "Kafka cannot delete " + what + " until the sessions of its members have ended",
+            "Kafka cannot delete " + resource + " until the sessions of its members have ended",
             cause);
       }
       if (!(cause instanceof UnknownTopicOrPartitionException
@@ -168,7 +168,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     TopicDescription described =
         KafkaAnswers.await(
             backlogLookups.topic(topic), wait, "Looking up topic " + topic + " on Kafka");
-    return new GroupBacklog(admin, backlogLookups, topic, group, wait).count(described);
+    return new GroupBacklog(admin, backlogLookups, topic, group, wait).fetchBacklog(described);
   }
 
   /**
@@ -179,7 +179,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   public Backlog backlogWithAge(String topic, String group) {
     GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
     TopicDescription described = describeTopic(topic);
-    Backlog backlog = question.count(described);
+    Backlog backlog = question.fetchBacklog(described);
     if (backlog.messages() == 0 || !backlog.heldBack().isEmpty()) {
       return backlog;
     }
@@ -215,11 +215,11 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   }
 
   @Override
-  public BacklogCursor browseLastAcknowledged(String topic, String group, int most) {
+  public BacklogCursor browseLastAcknowledged(String topic, String group, int maxPerLane) {
     GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
     List<KafkaCursor.Range> read =
         question.fetchUnreadRanges(describeTopic(topic)).ranges().stream()
-            .map(one -> one.lastRead(most))
+            .map(one -> one.lastReadRange(maxPerLane))
             .toList();
     return openCursor(new KafkaCursor.Unread(topic, read, List.of()));
   }
@@ -231,7 +231,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
     for (KafkaCursor.Range range : question.fetchUnreadRanges(describeTopic(topic)).ranges()) {
       long position = positions.getOrDefault(range.partition().partition(), 0L);
-      if (position > range.from()) {
+      if (position > range.firstUnread()) {
         commits.put(range.partition(), new OffsetAndMetadata(position, metadata));
       }
     }
@@ -255,7 +255,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     Map<String, ListConsumerGroupOffsetsSpec> all = new HashMap<>();
     KafkaAnswers.await(admin.get().listConsumerGroups().all(), requestTimeout, tried)
         .forEach(group -> all.put(group.groupId(), new ListConsumerGroupOffsetsSpec()));
-    all.remove(KafkaGrowth.recordGroupOf(topic));
+    all.remove(KafkaGrowth.growthRecordGroupOf(topic));
     if (all.isEmpty()) {
       return List.of();
     }
@@ -273,7 +273,8 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   /** Kafka has a group as long as it has members or commits. */
   @Override
   public boolean knowsGroup(String topic, String group) {
-    return new GroupBacklog(admin, promptLookups, topic, group, requestTimeout).isGroupKnown();
+    return new GroupBacklog(admin, promptLookups, topic, group, requestTimeout)
+        .hasCommitsOrMembers();
   }
 
   @Override
@@ -287,9 +288,9 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    * otherwise.
    */
   @Override
-  public Fact<Boolean> unreadFor(String topic, String group, Duration time) {
+  public Fact<Boolean> unreadFor(String topic, String group, Duration age) {
     GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
-    return Fact.of(question.hasUnreadOlderThan(describeTopic(topic), time));
+    return Fact.of(question.hasUnreadOlderThan(describeTopic(topic), age));
   }
 
   @Override

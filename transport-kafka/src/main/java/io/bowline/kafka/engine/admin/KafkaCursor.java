@@ -36,13 +36,13 @@ final class KafkaCursor implements BacklogCursor {
    * The offsets of a partition.
    *
    * @param oldest the first that is retained
-   * @param from the first that the group has not read
+   * @param firstUnread the first that the group has not read
    * @param end the offset after the last
    */
-  record Range(TopicPartition partition, long oldest, long from, long end) {
+  record Range(TopicPartition partition, long oldest, long firstUnread, long end) {
     /** The last offsets that the group has read. */
-    Range lastRead(int maxOffsets) {
-      return new Range(partition, oldest, Math.max(oldest, from - maxOffsets), from);
+    Range lastReadRange(int maxOffsets) {
+      return new Range(partition, oldest, Math.max(oldest, firstUnread - maxOffsets), firstUnread);
     }
   }
 
@@ -50,45 +50,47 @@ final class KafkaCursor implements BacklogCursor {
   record Unread(String topic, List<Range> ranges, List<Loss> losses) {}
 
   private final Consumer<byte[], byte[]> consumer;
-  private final Unread unread;
+  private final Unread unreadRanges;
   private final Duration positionTimeout;
 
   /** The ends of the partitions that are still being read. */
   private final Map<TopicPartition, Long> endOffsets = new HashMap<>();
 
-  private long size;
+  private long totalOffsetCount;
 
   /**
-   * Takes over a consumer.
+   * Creates a cursor that reads with this consumer, and closes it at the end.
    *
    * @param positionTimeout the longest wait for a position
    */
-  KafkaCursor(Consumer<byte[], byte[]> consumer, Unread unread, Duration positionTimeout) {
+  KafkaCursor(Consumer<byte[], byte[]> consumer, Unread unreadRanges, Duration positionTimeout) {
     this.consumer = consumer;
-    this.unread = unread;
+    this.unreadRanges = unreadRanges;
     this.positionTimeout = positionTimeout;
-    assignAndSeek(unread.ranges, Range::from);
+    assignAndSeek(unreadRanges.ranges, Range::firstUnread);
   }
 
-  private void assignAndSeek(List<Range> ranges, ToLongFunction<Range> first) {
-    List<Range> filled = ranges.stream().filter(one -> first.applyAsLong(one) < one.end).toList();
+  private void assignAndSeek(List<Range> ranges, ToLongFunction<Range> startOffsetOf) {
+    List<Range> filled =
+        ranges.stream().filter(one -> startOffsetOf.applyAsLong(one) < one.end).toList();
     endOffsets.clear();
     filled.forEach(range -> endOffsets.put(range.partition, range.end));
     consumer.assign(Set.copyOf(endOffsets.keySet()));
-    filled.forEach(range -> consumer.seek(range.partition, first.applyAsLong(range)));
-    size = filled.stream().mapToLong(range -> range.end - first.applyAsLong(range)).sum();
+    filled.forEach(range -> consumer.seek(range.partition, startOffsetOf.applyAsLong(range)));
+    totalOffsetCount =
+        filled.stream().mapToLong(range -> range.end - startOffsetOf.applyAsLong(range)).sum();
   }
 
   @Override
   public Predicate<Origin> unacknowledged() {
     Map<Integer, Long> from = new HashMap<>();
-    unread.ranges.forEach(range -> from.put(range.partition.partition(), range.from));
+    unreadRanges.ranges.forEach(range -> from.put(range.partition.partition(), range.firstUnread));
     return at -> Long.parseLong(at.position()) >= from.getOrDefault(at.lane(), 0L);
   }
 
   @Override
   public void rewind(@Nullable String key) {
-    List<Range> all = unread.ranges;
+    List<Range> all = unreadRanges.ranges;
     if (key == null || KeyBytes.mayBeBinary(key)) {
       assignAndSeek(all, Range::oldest);
       return;
@@ -105,7 +107,7 @@ final class KafkaCursor implements BacklogCursor {
 
   @Override
   public long size() {
-    return size;
+    return totalOffsetCount;
   }
 
   @Override
@@ -113,7 +115,8 @@ final class KafkaCursor implements BacklogCursor {
     try {
       return isAtEnd() ? List.of() : toDeliveriesInRange(consumer.poll(wait));
     } catch (KafkaException e) {
-      throw KafkaVerdicts.toTransportException(Moment.POLLED, "Reading topic " + unread.topic, e);
+      throw KafkaVerdicts.toTransportException(
+          Moment.POLLED, "Reading topic " + unreadRanges.topic, e);
     }
   }
 
@@ -149,7 +152,7 @@ final class KafkaCursor implements BacklogCursor {
     while (!isAtEnd() && end - System.nanoTime() > 0) {
       for (Delivery delivery : next(POLL_TIMEOUT)) {
         delivery.logTimestamp().ifPresent(timestamps::add);
-        TopicPartition partition = new TopicPartition(unread.topic, delivery.lane());
+        TopicPartition partition = new TopicPartition(unreadRanges.topic, delivery.lane());
         if (endOffsets.remove(partition) != null) {
           consumer.pause(Set.of(partition));
         }
@@ -165,7 +168,7 @@ final class KafkaCursor implements BacklogCursor {
 
   @Override
   public List<Loss> losses() {
-    return unread.losses;
+    return unreadRanges.losses;
   }
 
   @Override

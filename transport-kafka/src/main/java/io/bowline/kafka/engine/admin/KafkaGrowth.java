@@ -62,7 +62,7 @@ public final class KafkaGrowth implements Growable {
 
   private final TopicProvision provision;
   private final Duration requestTimeout;
-  private final Duration checkInterval;
+  private final Duration laneCountCheckInterval;
 
   /** Whether the cluster may have commits. */
   private volatile boolean offsetsTopicMayExist;
@@ -76,28 +76,28 @@ public final class KafkaGrowth implements Growable {
       ObjIntConsumer<String> partitionCountListener,
       TopicProvision provision,
       Duration requestTimeout,
-      Duration checkInterval) {
+      Duration laneCountCheckInterval) {
     this.admin = admin;
     this.transport = transport;
     this.partitionCountListener = partitionCountListener;
     this.provision = provision;
     this.requestTimeout = requestTimeout;
-    this.checkInterval = checkInterval;
+    this.laneCountCheckInterval = laneCountCheckInterval;
   }
 
   /** The consumer group whose commit holds the record of a topic's growth. */
-  static String recordGroupOf(String topic) {
+  static String growthRecordGroupOf(String topic) {
     return GROUP_PREFIX + topic;
   }
 
   @Override
   public Duration checkInterval() {
-    return checkInterval;
+    return laneCountCheckInterval;
   }
 
   @Override
   public Duration settleTime() {
-    return SafeSettings.MAX_CHECK_INTERVAL.multipliedBy(4);
+    return SafeSettings.MAX_LANE_CHECK_INTERVAL.multipliedBy(4);
   }
 
   @Override
@@ -123,7 +123,7 @@ public final class KafkaGrowth implements Growable {
             .get()
             .listConsumerGroupOffsets(
                 Map.of(
-                    recordGroupOf(topic),
+                    growthRecordGroupOf(topic),
                     new ListConsumerGroupOffsetsSpec().topicPartitions(List.of(first))),
                 new ListConsumerGroupOffsetsOptions()
                     .timeoutMs((int) Math.min(Integer.MAX_VALUE, wait.toMillis())));
@@ -131,12 +131,12 @@ public final class KafkaGrowth implements Growable {
     try {
       return Optional.ofNullable(
               KafkaAnswers.await(
-                      result.partitionsToOffsetAndMetadata(recordGroupOf(topic)), wait, tried)
+                      result.partitionsToOffsetAndMetadata(growthRecordGroupOf(topic)), wait, tried)
                   .get(first))
           .flatMap(commit -> parseGrowth(topic, commit.metadata()));
     } catch (TransportException e) {
       if (e.getCause() instanceof GroupAuthorizationException) {
-        throw permissionFailure(tried, "Describe on group " + recordGroupOf(topic), e);
+        throw permissionFailure(tried, "Describe on group " + growthRecordGroupOf(topic), e);
       }
       throw e;
     }
@@ -205,14 +205,14 @@ public final class KafkaGrowth implements Growable {
     }
   }
 
-  private void requireTopicRights(String topic, String tried) {
+  private void requireTopicRights(String topic, String operation) {
     DescribeTopicsOptions withRights =
         new DescribeTopicsOptions().includeAuthorizedOperations(true);
     Map<String, TopicDescription> found =
         KafkaAnswers.await(
             admin.get().describeTopics(List.of(topic), withRights).allTopicNames(),
             requestTimeout,
-            tried);
+            operation);
     Set<AclOperation> granted = Objects.requireNonNull(found.get(topic)).authorizedOperations();
     if (granted == null || granted.isEmpty()) {
       return; // this broker does not report permissions
@@ -227,22 +227,22 @@ public final class KafkaGrowth implements Growable {
             .map(AclOperation::name)
             .toList();
     if (!missing.isEmpty()) {
-      throw permissionFailure(tried, String.join(", ", missing) + " on topic " + topic, null);
+      throw permissionFailure(operation, String.join(", ", missing) + " on topic " + topic, null);
     }
   }
 
-  private void requireNoCompaction(String topic, String tried) {
+  private void requireNoCompaction(String topic, String operation) {
     ConfigResource resource = new ConfigResource(ConfigResource.Type.TOPIC, topic);
     Map<ConfigResource, Config> all =
         KafkaAnswers.await(
-            admin.get().describeConfigs(List.of(resource)).all(), requestTimeout, tried);
+            admin.get().describeConfigs(List.of(resource)).all(), requestTimeout, operation);
     if (new KafkaSettings(all.get(resource))
         .text("cleanup.policy")
         .orElse("")
         .contains("compact")) {
       throw new TransportException(
           Verdict.REFUSED,
-          tried
+          operation
               + " is refused: it is compacted, and the old values of a key that moves would stay"
               + " in its old partition for ever. Copy it to a new topic with more partitions.");
     }
@@ -279,7 +279,7 @@ public final class KafkaGrowth implements Growable {
     String text =
         "1;from=%s;to=%s;state=%s;topic=%s"
             .formatted(growth.from(), growth.to(), growth.state(), fetchTopicId(partition.topic()));
-    String group = recordGroupOf(partition.topic());
+    String group = growthRecordGroupOf(partition.topic());
     String tried = describeOperation(partition.topic(), growth);
     try {
       KafkaAnswers.await(
@@ -302,9 +302,11 @@ public final class KafkaGrowth implements Growable {
   }
 
   private static TransportException permissionFailure(
-      String tried, String right, @Nullable Throwable cause) {
+      String operation, String permission, @Nullable Throwable cause) {
     return new TransportException(
-        Verdict.REFUSED, tried + " is not permitted. Grant this user " + right + ".", cause);
+        Verdict.REFUSED,
+        operation + " is not permitted. Grant this user " + permission + ".",
+        cause);
   }
 
   @Override

@@ -59,7 +59,7 @@ public final class TopicProvision {
   private final Function<String, Fact<KafkaSettings>> settingsLookup;
 
   /** For a dead-letter topic, the topic whose messages it takes. */
-  private final Map<String, String> sourceByDeadLetterTopic;
+  private final Map<String, String> originalByDeadLetterTopic;
 
   /**
    * Creates topics through this admin client.
@@ -72,8 +72,8 @@ public final class TopicProvision {
       Lookups lookups,
       Duration requestTimeout,
       Function<String, Fact<KafkaSettings>> settingsLookup,
-      Map<String, String> sourceByDeadLetterTopic) {
-    this.sourceByDeadLetterTopic = sourceByDeadLetterTopic;
+      Map<String, String> originalByDeadLetterTopic) {
+    this.originalByDeadLetterTopic = originalByDeadLetterTopic;
     this.admin = admin;
     this.lookups = lookups;
     this.requestTimeout = requestTimeout;
@@ -105,7 +105,8 @@ public final class TopicProvision {
     }
 
     /**
-     * This topic, then with fewer and fewer settings, for clusters that let clients set only some.
+     * Lists the variants of this topic to try in order, each with fewer settings, since some
+     * clusters let clients set only a few.
      */
     List<Safe> withFallbacks() {
       List<Safe> choices = new ArrayList<>(List.of(this));
@@ -192,9 +193,9 @@ public final class TopicProvision {
     return parts;
   }
 
-  private Part compareRetention(String topic, Duration time) {
+  private Part compareRetention(String topic, Duration wantedRetention) {
     String what = "retention of topic " + topic;
-    String wanted = time.toMillis() + " ms";
+    String wanted = wantedRetention.toMillis() + " ms";
     return settingsLookup
         .apply(topic)
         .value()
@@ -203,10 +204,10 @@ public final class TopicProvision {
         .orElseGet(() -> unreportedPart(what, wanted));
   }
 
-  private List<Part> compareSettings(String name, int replicas) {
-    String topic = "topic " + name;
+  private List<Part> compareSettings(String topicName, int replicas) {
+    String topic = "topic " + topicName;
     int inSync = Safe.minInSyncReplicas(replicas);
-    Fact<KafkaSettings> read = settingsLookup.apply(name);
+    Fact<KafkaSettings> read = settingsLookup.apply(topicName);
     if (read.value().isEmpty()) {
       String wanted = UNCLEAN_ELECTION_SETTING + " false, " + MIN_IN_SYNC_SETTING + " " + inSync;
       return List.of(new Part("settings of " + topic, State.UNREAD, wanted, read.why()));
@@ -221,19 +222,19 @@ public final class TopicProvision {
             .orElseGet(() -> unreportedPart(MIN_IN_SYNC_SETTING + " of " + topic, "" + inSync)));
   }
 
-  private static Part unreportedPart(String what, String wanted) {
-    return new Part(what, State.UNREAD, wanted, "this broker does not report it");
+  private static Part unreportedPart(String settingLabel, String wanted) {
+    return new Part(settingLabel, State.UNREAD, wanted, "this broker does not report it");
   }
 
-  private static Part compareAtLeast(String what, long wanted, long found) {
-    return Part.compared(what, "" + wanted, "" + (found > wanted ? wanted : found));
+  private static Part compareAtLeast(String settingLabel, long wanted, long found) {
+    return Part.compared(settingLabel, "" + wanted, "" + (found > wanted ? wanted : found));
   }
 
   private int wantedReplicas(TopicSpec spec, TopicStorage storage) {
-    return storage.replicas().orElseGet(() -> possibleReplicas(spec));
+    return storage.replicas().orElseGet(() -> fetchDefaultReplicaCount(spec));
   }
 
-  private int possibleReplicas(TopicSpec spec) {
+  private int fetchDefaultReplicaCount(TopicSpec spec) {
     Collection<Node> brokers =
         KafkaAnswers.await(
             admin.get().describeCluster().nodes(),
@@ -329,20 +330,24 @@ public final class TopicProvision {
    * source topic cannot be read.
    */
   private Optional<Long> maxDeadLetterBytes(String topic) {
-    return Optional.ofNullable(sourceByDeadLetterTopic.get(topic))
+    return Optional.ofNullable(originalByDeadLetterTopic.get(topic))
         .flatMap(origin -> settingsLookup.apply(origin).value())
         .flatMap(ofOrigin -> ofOrigin.number(MAX_MESSAGE_BYTES_SETTING))
-        .map(bytes -> Math.min(Integer.MAX_VALUE, bytes + SafeSettings.COPY_HEADROOM_BYTES));
+        .map(
+            bytes -> Math.min(Integer.MAX_VALUE, bytes + SafeSettings.MESSAGE_COPY_HEADROOM_BYTES));
   }
 
   private static String describeRefusal(TransportException refusal) {
     return Objects.requireNonNull(refusal.getCause()).toString();
   }
 
-  /** Repeats the request, since not every broker knows a new topic yet. */
+  /**
+   * Looks the topic up until it is found or the deadline passes, since not every broker knows a new
+   * topic yet.
+   */
   private Optional<TopicDescription> awaitTopic(
-      String topic, Optional<TopicDescription> known, long deadlineNanos) {
-    Optional<TopicDescription> found = known;
+      String topic, Optional<TopicDescription> earlierResult, long deadlineNanos) {
+    Optional<TopicDescription> found = earlierResult;
     while (found.isEmpty()) {
       found = findTopic(topic);
       if (found.isEmpty() && !KafkaAnswers.pauseBeforeRetry(deadlineNanos)) {
@@ -370,7 +375,7 @@ public final class TopicProvision {
         });
   }
 
-  private static String describeOperation(String what, TopicSpec spec) {
-    return "%s for topic %s on Kafka".formatted(what, spec.topic());
+  private static String describeOperation(String action, TopicSpec spec) {
+    return "%s for topic %s on Kafka".formatted(action, spec.topic());
   }
 }

@@ -18,18 +18,18 @@ final class ClusterFindings {
   private static final int SAFE_TRANSACTION_VERSION = 2;
 
   private final Fact<KafkaSettings> settings;
-  private final Fact<Map<String, Short>> features;
+  private final Fact<Map<String, Short>> featureLevels;
 
-  ClusterFindings(Fact<KafkaSettings> settings, Fact<Map<String, Short>> features) {
+  ClusterFindings(Fact<KafkaSettings> settings, Fact<Map<String, Short>> featureLevels) {
     this.settings = settings;
-    this.features = features;
+    this.featureLevels = featureLevels;
   }
 
   /** All findings, including those about the topic of committed offsets. */
-  List<Finding> checkAll(Fact<TopicDescription> commits) {
+  List<Finding> checkAll(Fact<TopicDescription> offsetsTopic) {
     return List.of(
         checkAutoCreate(),
-        checkCommitsReplicated(commits),
+        checkCommitsReplicated(offsetsTopic),
         checkEligibleLeaders(),
         checkTransactionVersion());
   }
@@ -41,9 +41,9 @@ final class ClusterFindings {
         all -> all.judgeSetting(check, AUTO_CREATE_SETTING, on -> judgeAutoCreate(check, on)));
   }
 
-  private static Finding judgeAutoCreate(Check check, String on) {
-    String read = AUTO_CREATE_SETTING + " " + on;
-    return Boolean.parseBoolean(on)
+  private static Finding judgeAutoCreate(Check check, String settingValue) {
+    String read = AUTO_CREATE_SETTING + " " + settingValue;
+    return Boolean.parseBoolean(settingValue)
         ? check.fail(
             read,
             "A mistyped name creates a topic without consumers, with default settings.",
@@ -51,9 +51,9 @@ final class ClusterFindings {
         : check.pass(read, "A send to a topic that does not exist is rejected.");
   }
 
-  private static Finding checkCommitsReplicated(Fact<TopicDescription> commits) {
+  private static Finding checkCommitsReplicated(Fact<TopicDescription> offsetsTopic) {
     Check check = Check.warning("commits-replicated", FINDING_LOCATION);
-    return commits.judge(
+    return offsetsTopic.judge(
         check,
         one -> {
           int replicas = TopicFindings.replicationFactorOf(one);
@@ -91,14 +91,17 @@ final class ClusterFindings {
   }
 
   /** Passes if a feature of the cluster has at least the wanted level. */
-  private Finding checkFeatureLevel(Check check, String name, int wanted, String good, String bad) {
+  private Finding checkFeatureLevel(
+      Check check, String name, int minLevel, String passText, String failText) {
     String upgrade = "kafka-features.sh --bootstrap-server … upgrade --feature " + name + "=";
-    return features.judge(
+    return featureLevels.judge(
         check,
         levels -> {
           int level = levels.getOrDefault(name, (short) 0);
           String read = name + " " + level;
-          return level >= wanted ? check.pass(read, good) : check.fail(read, bad, upgrade + wanted);
+          return level >= minLevel
+              ? check.pass(read, passText)
+              : check.fail(read, failText, upgrade + minLevel);
         });
   }
 }

@@ -136,16 +136,17 @@ public final class KafkaAudit {
     return answer.then(all -> Fact.of(KafkaSettings.featureLevels(all)));
   }
 
-  private <T> Fact<T> awaitFact(String what, String permission, KafkaFuture<T> answer) {
+  private <T> Fact<T> awaitFact(String subject, String permission, KafkaFuture<T> answer) {
     try {
       return Fact.of(
-          KafkaAnswers.await(answer, requestTimeout, "Reading " + what + " for an audit of Kafka"));
+          KafkaAnswers.await(
+              answer, requestTimeout, "Reading " + subject + " for an audit of Kafka"));
     } catch (TransportException e) {
       if (e.getCause() instanceof AuthorizationException) {
-        return Fact.unknown("this user may not read " + what, "grant it " + permission);
+        return Fact.unknown("this user may not read " + subject, "grant it " + permission);
       }
       if (e.getCause() instanceof UnsupportedVersionException) {
-        return Fact.unknown("this broker does not report " + what, "use a newer broker");
+        return Fact.unknown("this broker does not report " + subject, "use a newer broker");
       }
       throw e;
     }

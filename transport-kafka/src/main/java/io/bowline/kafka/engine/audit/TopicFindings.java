@@ -147,9 +147,9 @@ public final class TopicFindings {
                 check, one -> judgement.apply(Integer.parseInt(least), replicationFactorOf(one))));
   }
 
-  private Finding judgeMinInSync(Check check, int least, int replicas) {
-    String read = describeMinInSync(least, replicas);
-    if (least < 2) {
+  private Finding judgeMinInSync(Check check, int minInSync, int replicas) {
+    String read = describeMinInSync(minInSync, replicas);
+    if (minInSync < 2) {
       return check.fail(
           read,
           "While the followers lag, a message is confirmed that only the leader has.",
@@ -160,8 +160,8 @@ public final class TopicFindings {
         : check.pass(read, "At least two brokers have a confirmed message.");
   }
 
-  private static String describeMinInSync(int least, int replicas) {
-    return MIN_IN_SYNC_SETTING + " %d of %d replicas".formatted(least, replicas);
+  private static String describeMinInSync(int minInSync, int replicas) {
+    return MIN_IN_SYNC_SETTING + " %d of %d replicas".formatted(minInSync, replicas);
   }
 
   private Finding checkMinInSyncBelowReplicas() {
@@ -170,9 +170,9 @@ public final class TopicFindings {
         check, (least, replicas) -> judgeMinInSyncBelowReplicas(check, least, replicas));
   }
 
-  private Finding judgeMinInSyncBelowReplicas(Check check, int least, int replicas) {
-    String read = describeMinInSync(least, replicas);
-    return least < replicas
+  private Finding judgeMinInSyncBelowReplicas(Check check, int minInSync, int replicas) {
+    String read = describeMinInSync(minInSync, replicas);
+    return minInSync < replicas
         ? check.pass(read, "Sends continue while one broker is down.")
         : check.fail(
             read,
@@ -199,9 +199,9 @@ public final class TopicFindings {
   }
 
   private static String formatMatchingPartitions(
-      TopicDescription one, Predicate<TopicPartitionInfo> which) {
-    return one.partitions().stream()
-        .filter(which)
+      TopicDescription topicDescription, Predicate<TopicPartitionInfo> condition) {
+    return topicDescription.partitions().stream()
+        .filter(condition)
         .map(partition -> Integer.toString(partition.partition()))
         .collect(Collectors.joining(", "));
   }
@@ -316,13 +316,16 @@ public final class TopicFindings {
         check, known -> description.judge(check, one -> judgeRacks(check, known, one)));
   }
 
-  private static Finding judgeRacks(Check check, Collection<Node> nodes, TopicDescription one) {
+  private static Finding judgeRacks(
+      Check check, Collection<Node> nodes, TopicDescription topicDescription) {
     Map<Integer, String> rackOf = new HashMap<>();
     nodes.stream().filter(Node::hasRack).forEach(node -> rackOf.put(node.id(), node.rack()));
     if (rackOf.isEmpty()) {
       return check.unverifiable("no broker has a rack", "set broker.rack on each broker");
     }
-    String inOne = formatMatchingPartitions(one, part -> racksOfReplicas(part, rackOf).size() < 2);
+    String inOne =
+        formatMatchingPartitions(
+            topicDescription, part -> racksOfReplicas(part, rackOf).size() < 2);
     return inOne.isEmpty()
         ? check.pass("replicas are in two racks or more", "Messages survive the loss of a rack.")
         : check.fail(
@@ -332,10 +335,10 @@ public final class TopicFindings {
   }
 
   private static Set<String> racksOfReplicas(
-      TopicPartitionInfo partition, Map<Integer, String> rackOf) {
+      TopicPartitionInfo partition, Map<Integer, String> racksByBrokerId) {
     return partition.replicas().stream()
-        .filter(node -> rackOf.containsKey(node.id()))
-        .map(node -> rackOf.getOrDefault(node.id(), ""))
+        .filter(node -> racksByBrokerId.containsKey(node.id()))
+        .map(node -> racksByBrokerId.getOrDefault(node.id(), ""))
         .collect(Collectors.toSet());
   }
 }

@@ -51,12 +51,12 @@ final class AddressLogin {
   /**
    * The settings for a login from a supplier, without user and password.
    *
-   * @param first the supplier's present answer
+   * @param currentCredentials the supplier's present answer
    * @throws IllegalArgumentException as {@link #settings(BrokerAddress, Map)}
    */
   static Map<String, String> settingsForSuppliedLogin(
-      Credentials first, Map<String, String> properties) {
-    if (first.token().isPresent()) {
+      Credentials currentCredentials, Map<String, String> properties) {
+    if (currentCredentials.token().isPresent()) {
       throw new IllegalArgumentException(
           "its credentials have a token, which PLAIN and SCRAM cannot send: supply only user and"
               + " password, or configure OAUTHBEARER with Kafka's own properties");
@@ -71,7 +71,7 @@ final class AddressLogin {
   }
 
   private static Map<String, String> toSaslSettings(
-      String options, Map<String, String> properties) {
+      String jaasOptions, Map<String, String> properties) {
     if (properties.containsKey(JAAS_CONFIG)) {
       throw new IllegalArgumentException(
           "it has a login and the property " + JAAS_CONFIG + ": use one of them");
@@ -90,7 +90,8 @@ final class AddressLogin {
     String mechanism = properties.getOrDefault(SASL_MECHANISM, "");
     settings.put(SASL_MECHANISM, mechanism);
     settings.put(
-        JAAS_CONFIG, LOGIN_MODULE_PREFIX + loginModuleOf(mechanism) + " required" + options + ";");
+        JAAS_CONFIG,
+        LOGIN_MODULE_PREFIX + loginModuleOf(mechanism) + " required" + jaasOptions + ";");
     return settings;
   }
 

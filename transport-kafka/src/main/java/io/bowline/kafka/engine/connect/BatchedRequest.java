@@ -40,7 +40,7 @@ public final class BatchedRequest<K, V> {
     /** As {@link #BACKGROUND}, and at most twice a second, for checks that never end. */
     PERIODIC(8, Duration.ofMillis(500), Duration.ofSeconds(2));
 
-    private final int durationFactor;
+    private final int intervalPerRequestDuration;
     private final Duration minInterval;
 
     /**
@@ -49,49 +49,50 @@ public final class BatchedRequest<K, V> {
      */
     public final Duration maxInterval;
 
-    Pace(int durationFactor, Duration minInterval, Duration maxInterval) {
-      this.durationFactor = durationFactor;
+    Pace(int intervalPerRequestDuration, Duration minInterval, Duration maxInterval) {
+      this.intervalPerRequestDuration = intervalPerRequestDuration;
       this.minInterval = minInterval;
       this.maxInterval = maxInterval;
     }
 
     private long intervalNanos(long tookNanos) {
       return Math.min(
-          maxInterval.toNanos(), Math.max(minInterval.toNanos(), durationFactor * tookNanos));
+          maxInterval.toNanos(),
+          Math.max(minInterval.toNanos(), intervalPerRequestDuration * tookNanos));
     }
   }
 
-  private final Function<Set<K>, Function<K, KafkaFuture<V>>> request;
+  private final Function<Set<K>, Function<K, KafkaFuture<V>>> batchSender;
   private final Pace pace;
-  private final LongSupplier clock;
+  private final LongSupplier nanoClock;
   private final ObjLongConsumer<Runnable> timer;
   private Map<K, CompletableFuture<V>> unsentLookups = new HashMap<>();
 
   private long lastRequestNumber;
 
   /** The earliest time for the next request. */
-  private long dueAtNanos;
+  private long nextRequestAtNanos;
 
-  /** Whether the timer is set for {@link #dueAtNanos}. */
+  /** Whether the timer is set for {@link #nextRequestAtNanos}. */
   private boolean timerScheduled;
 
   /**
    * Batches the look-ups that this request answers.
    *
-   * @param request asks for these keys without waiting; each answer arrives or fails by itself
-   * @param clock as {@link System#nanoTime}
+   * @param batchSender asks for these keys without waiting; each answer arrives or fails by itself
+   * @param nanoClock as {@link System#nanoTime}
    * @param timer runs a task after so many nanoseconds
    */
   BatchedRequest(
-      Function<Set<K>, Function<K, KafkaFuture<V>>> request,
+      Function<Set<K>, Function<K, KafkaFuture<V>>> batchSender,
       Pace pace,
-      LongSupplier clock,
+      LongSupplier nanoClock,
       ObjLongConsumer<Runnable> timer) {
-    this.request = request;
+    this.batchSender = batchSender;
     this.pace = pace;
-    this.clock = clock;
+    this.nanoClock = nanoClock;
     this.timer = timer;
-    this.dueAtNanos = clock.getAsLong();
+    this.nextRequestAtNanos = nanoClock.getAsLong();
   }
 
   CompletableFuture<V> lookUp(K key) {
@@ -114,13 +115,14 @@ public final class BatchedRequest<K, V> {
     Map<K, CompletableFuture<V>> batch;
     Runnable onAnswer;
     synchronized (this) {
-      long now = clock.getAsLong();
-      if (unsentLookups.isEmpty() || (dueAtNanos - now > 0 && tryScheduleSend(dueAtNanos - now))) {
+      long now = nanoClock.getAsLong();
+      if (unsentLookups.isEmpty()
+          || (nextRequestAtNanos - now > 0 && tryScheduleSend(nextRequestAtNanos - now))) {
         return;
       }
       batch = unsentLookups;
       unsentLookups = new HashMap<>();
-      dueAtNanos = now + pace.maxInterval.toNanos();
+      nextRequestAtNanos = now + pace.maxInterval.toNanos();
       timerScheduled = false;
       long number = ++lastRequestNumber;
       onAnswer = () -> onAnswered(number, now);
@@ -128,11 +130,14 @@ public final class BatchedRequest<K, V> {
     sendBatch(batch, onAnswer);
   }
 
-  /** Returns false after the transport was closed: the request is then sent, and fails. */
-  private boolean tryScheduleSend(long nanos) {
+  /**
+   * Sets the timer for the next request. Returns false after the transport was closed: the request
+   * is then sent at once, and fails.
+   */
+  private boolean tryScheduleSend(long delayNanos) {
     try {
       if (!timerScheduled) {
-        timer.accept(this::sendIfDue, nanos);
+        timer.accept(this::sendIfDue, delayNanos);
         timerScheduled = true;
       }
       return true;
@@ -147,7 +152,7 @@ public final class BatchedRequest<K, V> {
         CompletableFuture.anyOf(batch.values().toArray(CompletableFuture<?>[]::new))
             .whenComplete((answer, failure) -> onFirstAnswer.run());
     try {
-      Function<K, KafkaFuture<V>> answers = request.apply(batch.keySet());
+      Function<K, KafkaFuture<V>> answers = batchSender.apply(batch.keySet());
       batch.forEach((key, answer) -> forwardResult(answers.apply(key), answer));
     } catch (RuntimeException e) {
       batch.values().forEach(answer -> answer.completeExceptionally(e));
@@ -166,10 +171,10 @@ public final class BatchedRequest<K, V> {
             });
   }
 
-  private void onAnswered(long number, long sentAt) {
+  private void onAnswered(long requestNumber, long sentAtNanos) {
     synchronized (this) {
-      if (number == lastRequestNumber) {
-        dueAtNanos = sentAt + pace.intervalNanos(clock.getAsLong() - sentAt);
+      if (requestNumber == lastRequestNumber) {
+        nextRequestAtNanos = sentAtNanos + pace.intervalNanos(nanoClock.getAsLong() - sentAtNanos);
         timerScheduled = false;
       }
     }

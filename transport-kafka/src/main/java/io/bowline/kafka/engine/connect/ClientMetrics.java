@@ -22,11 +22,11 @@ public final class ClientMetrics {
       Set.of("failed-authentication-total", "failed-reauthentication-total");
 
   private final Producer<byte[], byte[]> producer;
-  private final @Nullable Metric retries;
+  private final @Nullable Metric retryTotalMetric;
   private final @Nullable Metric availableBufferBytes;
   private final @Nullable Metric totalBufferBytes;
   private final @Nullable Metric closedConnections;
-  private final Count closeCount = new Count();
+  private final Count closedConnectionCount = new Count();
   private final Count retryCount = new Count();
   private final Map<String, Count> retryCountsByTopic = new HashMap<>();
   private boolean retriesChangedLastUpdate;
@@ -36,36 +36,37 @@ public final class ClientMetrics {
     private double lastValue;
     private long changedAtNanos;
 
-    boolean update(double seen, long now) {
-      boolean changed = seen != lastValue;
+    boolean update(double currentValue, long now) {
+      boolean changed = currentValue != lastValue;
       if (changed) {
-        lastValue = seen;
+        lastValue = currentValue;
         changedAtNanos = now;
       }
       return changed;
     }
 
-    boolean hasGrownSince(long time) {
-      return lastValue > 0 && changedAtNanos - time > 0;
+    boolean hasGrownSince(long sinceNanos) {
+      return lastValue > 0 && changedAtNanos - sinceNanos > 0;
     }
 
-    boolean mayHaveGrownSince(double seen, long time) {
-      return seen != 0 && (seen != lastValue || changedAtNanos - time > 0);
+    boolean mayHaveGrownSince(double currentValue, long sinceNanos) {
+      return currentValue != 0 && (currentValue != lastValue || changedAtNanos - sinceNanos > 0);
     }
   }
 
   public ClientMetrics(Producer<byte[], byte[]> producer, long now) {
     this.producer = producer;
     Map<MetricName, ? extends Metric> all = producer.metrics();
-    retries = findMetric(all, RETRY_METRIC);
+    retryTotalMetric = findMetric(all, RETRY_METRIC);
     closedConnections = findMetric(all, "connection-close-total");
     availableBufferBytes = findMetric(all, "buffer-available-bytes");
     totalBufferBytes = findMetric(all, "buffer-total-bytes");
     update(now);
   }
 
-  private static @Nullable Metric findMetric(Map<MetricName, ? extends Metric> all, String name) {
-    for (Map.Entry<MetricName, ? extends Metric> metric : all.entrySet()) {
+  private static @Nullable Metric findMetric(
+      Map<MetricName, ? extends Metric> metrics, String name) {
+    for (Map.Entry<MetricName, ? extends Metric> metric : metrics.entrySet()) {
       if (metric.getKey().group().equals(PRODUCER_METRIC_GROUP)
           && metric.getKey().name().equals(name)) {
         return metric.getValue();
@@ -81,39 +82,39 @@ public final class ClientMetrics {
   public synchronized void update(long now) {
     // The client updates a topic's retry count just after the total, so the topics are read
     // once more after a change.
-    boolean changed = retryCount.update(readValue(retries), now);
+    boolean changed = retryCount.update(readValue(retryTotalMetric), now);
     if (changed || retriesChangedLastUpdate) {
       retriesOfTopics().forEach((topic, seen) -> retryCountOf(topic).update(seen, now));
     }
     retriesChangedLastUpdate = changed;
-    closeCount.update(readValue(closedConnections), now);
+    closedConnectionCount.update(readValue(closedConnections), now);
   }
 
   /**
    * Whether the client has closed a connection and repeated a batch since that time, as it does
    * when a request times out. It repeats nothing while it reaches no leader.
    */
-  public synchronized boolean hasTimedOutSince(long time) {
-    return retryCount.hasGrownSince(time) && closeCount.hasGrownSince(time);
+  public synchronized boolean hasRequestTimedOutSince(long sinceNanos) {
+    return retryCount.hasGrownSince(sinceNanos) && closedConnectionCount.hasGrownSince(sinceNanos);
   }
 
   /**
    * Whether the client may have retried a batch of a topic since that time; true if unknown. The
    * client counts a retry before it sends it.
    */
-  public synchronized boolean mayHaveRetriedSince(String topic, long sentAt) {
-    if (!retryCount.mayHaveGrownSince(readValue(retries), sentAt)) {
+  public synchronized boolean mayHaveRetriedSince(String topic, long sentAtNanos) {
+    if (!retryCount.mayHaveGrownSince(readValue(retryTotalMetric), sentAtNanos)) {
       return false;
     }
     double seen = readValue(retriesOf(topic));
-    return retryCountOf(topic).mayHaveGrownSince(seen, sentAt);
+    return retryCountOf(topic).mayHaveGrownSince(seen, sentAtNanos);
   }
 
   private @Nullable Metric retriesOf(String topic) {
-    if (retries == null) {
+    if (retryTotalMetric == null) {
       return null;
     }
-    Map<String, String> tags = new HashMap<>(retries.metricName().tags());
+    Map<String, String> tags = new HashMap<>(retryTotalMetric.metricName().tags());
     tags.put("topic", topic);
     return producer.metrics().get(new MetricName(RETRY_METRIC, TOPIC_METRIC_GROUP, "", tags));
   }
@@ -136,8 +137,8 @@ public final class ClientMetrics {
   }
 
   /** Whether a login or TLS handshake of the client with these metrics has ever failed. */
-  public static boolean hasFailedLogin(Map<MetricName, ? extends Metric> all) {
-    return all.entrySet().stream()
+  public static boolean hasFailedLogin(Map<MetricName, ? extends Metric> metrics) {
+    return metrics.entrySet().stream()
         .anyMatch(
             one ->
                 FAILED_LOGIN_METRICS.contains(one.getKey().name())
@@ -145,8 +146,8 @@ public final class ClientMetrics {
   }
 
   /** How many responses the client with these metrics has received from all brokers. */
-  static double countResponses(Map<MetricName, ? extends Metric> all) {
-    return all.entrySet().stream()
+  static double countResponses(Map<MetricName, ? extends Metric> metrics) {
+    return metrics.entrySet().stream()
         .filter(one -> one.getKey().name().equals("response-total"))
         .filter(one -> !one.getKey().tags().containsKey("node-id"))
         .mapToDouble(one -> readValue(one.getValue()))

@@ -25,7 +25,7 @@ public final class ClientVersion {
    *
    * @throws TransportException REFUSED if this version can write messages to a wrong topic
    */
-  public static void check(BrokerAddress address) {
+  public static void requireSafeVersion(BrokerAddress address) {
     String version = readFromClassPath();
     if (!isSafe(version)) {
       throw new TransportException(
@@ -70,7 +70,7 @@ public final class ClientVersion {
    * Whether the client fetches for idle partitions while it still has records of a busy one, whose
    * next fetch then waits for {@code fetch.max.wait.ms}: before 4.1 (KAFKA-17182).
    */
-  static boolean fetchesIdleLanesAlone(String version) {
+  static boolean hasIdleLaneFetchStall(String version) {
     return version.startsWith("3.") || version.startsWith("4.0.");
   }
 }

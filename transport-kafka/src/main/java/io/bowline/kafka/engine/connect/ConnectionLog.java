@@ -15,7 +15,7 @@ public final class ConnectionLog implements BrokerEvents {
 
   private final BrokerAddress address;
   private final BrokerEvents delegate;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   public ConnectionLog(BrokerAddress address, BrokerEvents delegate) {
     this.address = address;
@@ -25,7 +25,7 @@ public final class ConnectionLog implements BrokerEvents {
   @Override
   public void lost(String connection, String why) {
     delegate.lost(connection, why);
-    if (warnings.allows("lost")) {
+    if (warningThrottle.allows("lost")) {
       LOG.warn(
           "Lost the connection to {} for {}, reconnecting: {}. Check the network, and that the"
               + " brokers run. Logged at most once a minute",

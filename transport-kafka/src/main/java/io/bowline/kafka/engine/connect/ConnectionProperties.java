@@ -33,7 +33,7 @@ final class ConnectionProperties {
   /**
    * The SASL mechanisms that are converted to upper case. A plug-in may name its own in lower case.
    */
-  private static final String STANDARD_MECHANISMS =
+  private static final String STANDARD_MECHANISMS_REGEX =
       "(?i)PLAIN|SCRAM-.*|GSSAPI|OAUTHBEARER|AWS_MSK_IAM";
 
   /**
@@ -56,24 +56,25 @@ final class ConnectionProperties {
    * Returns the user's security, SASL and TLS properties in the form that the client needs, and
    * always the bootstrap servers.
    */
-  static Map<String, String> normalize(BrokerAddress address, Map<String, String> user) {
-    Map<String, String> clean = TypedText.cleanValues(user);
+  static Map<String, String> normalize(BrokerAddress address, Map<String, String> userProperties) {
+    Map<String, String> clean = TypedText.cleanValues(userProperties);
     clean.keySet().removeIf(name -> !name.matches("(security|sasl|ssl)\\..*"));
     clean.computeIfPresent(SECURITY_PROTOCOL, (name, value) -> value.toUpperCase(Locale.ROOT));
     clean.computeIfPresent(
         SASL_MECHANISM,
         (name, value) ->
-            value.matches(STANDARD_MECHANISMS) ? value.toUpperCase(Locale.ROOT) : value);
+            value.matches(STANDARD_MECHANISMS_REGEX) ? value.toUpperCase(Locale.ROOT) : value);
     clean.computeIfPresent(JAAS_CONFIG, (name, value) -> normalizeJaas(value));
     clean.put(
         BOOTSTRAP_SERVERS,
-        String.join(",", mergeServers(address, user.getOrDefault(BOOTSTRAP_SERVERS, ""))));
+        String.join(
+            ",", mergeServers(address, userProperties.getOrDefault(BOOTSTRAP_SERVERS, ""))));
     return clean;
   }
 
-  private static String normalizeJaas(String typed) {
+  private static String normalizeJaas(String jaasConfig) {
     String text =
-        QUOTED_OR_BLANK.matcher(typed).replaceAll(ConnectionProperties::replaceUnquotedBlank);
+        QUOTED_OR_BLANK.matcher(jaasConfig).replaceAll(ConnectionProperties::replaceUnquotedBlank);
     return TERMINATED_JAAS.matcher(text).matches() ? text : text + ";";
   }
 
@@ -82,12 +83,12 @@ final class ConnectionProperties {
   }
 
   /** The hosts of the address and of the property. A shared host shows that it is one cluster. */
-  private static Set<String> mergeServers(BrokerAddress address, String property) {
+  private static Set<String> mergeServers(BrokerAddress address, String bootstrapServers) {
     Set<String> servers = new LinkedHashSet<>(address.hosts(SafeSettings.DEFAULT_PORT));
-    if (property.isBlank()) {
+    if (bootstrapServers.isBlank()) {
       return servers;
     }
-    List<String> listed = parseServers(property);
+    List<String> listed = parseServers(bootstrapServers);
     List<String> named = servers.stream().map(host -> host.toLowerCase(Locale.ROOT)).toList();
     if (Collections.disjoint(listed, named)) {
       throw new IllegalArgumentException(
@@ -114,13 +115,13 @@ final class ConnectionProperties {
   }
 
   /** Refuses a login that cannot work, and for which the client would only report a timeout. */
-  static void checkLogin(Map<String, String> clean) {
-    if (!clean.getOrDefault(SECURITY_PROTOCOL, "").startsWith("SASL_")) {
+  static void validateLoginProperties(Map<String, String> normalizedProperties) {
+    if (!normalizedProperties.getOrDefault(SECURITY_PROTOCOL, "").startsWith("SASL_")) {
       return;
     }
-    String jaas = clean.getOrDefault(JAAS_CONFIG, "");
+    String jaas = normalizedProperties.getOrDefault(JAAS_CONFIG, "");
     if (jaas.isEmpty()
-        && clean.containsKey("sasl.username")
+        && normalizedProperties.containsKey("sasl.username")
         && System.getProperty("java.security.auth.login.config") == null) {
       throw new IllegalArgumentException(
           "sasl.username is a property of librdkafka. Use your provider's properties for Java, with"
@@ -128,8 +129,8 @@ final class ConnectionProperties {
               + JAAS_CONFIG);
     }
     if (jaas.matches("(?s)org\\.apache\\.kafka\\.\\S+\\.(Plain|Scram)LoginModule\\s.*")
-        && !PASSWORD_MECHANISMS.contains(clean.getOrDefault(SASL_MECHANISM, ""))
-        && !clean.containsKey(SASL_CALLBACK_HANDLER)) {
+        && !PASSWORD_MECHANISMS.contains(normalizedProperties.getOrDefault(SASL_MECHANISM, ""))
+        && !normalizedProperties.containsKey(SASL_CALLBACK_HANDLER)) {
       throw new IllegalArgumentException(
           "%s has a password, so the property %s must be one of %s"
               .formatted(JAAS_CONFIG, SASL_MECHANISM, PASSWORD_MECHANISMS));

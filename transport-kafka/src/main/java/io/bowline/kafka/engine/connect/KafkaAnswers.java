@@ -29,9 +29,9 @@ public final class KafkaAnswers {
    * @throws TransportException by the table of verdicts; UNKNOWN if the time is over or the thread
    *     was interrupted, whose flag is set then
    */
-  public static <T> T await(Future<T> answer, Duration atMost, String operation) {
+  public static <T> T await(Future<T> answer, Duration timeout, String operation) {
     try {
-      return answer.get(Math.max(0, atMost.toNanos()), TimeUnit.NANOSECONDS);
+      return answer.get(Math.max(0, timeout.toNanos()), TimeUnit.NANOSECONDS);
     } catch (ExecutionException e) {
       Throwable cause = e.getCause();
       throw KafkaVerdicts.toTransportException(Moment.ASKED, operation, cause == null ? e : cause);
@@ -49,17 +49,17 @@ public final class KafkaAnswers {
    * missing: each request may go to another broker, and some learn about a new topic later than
    * others.
    */
-  public static <T> T retryWhileTopicUnknown(Duration atMost, Supplier<T> question) {
-    return retryWhile(UnknownTopicOrPartitionException.class::isInstance, atMost, question);
+  public static <T> T retryWhileTopicUnknown(Duration timeout, Supplier<T> request) {
+    return retryWhile(UnknownTopicOrPartitionException.class::isInstance, timeout, request);
   }
 
   /** Waits for an answer, and repeats the request while it fails for a transient cause. */
   public static <T> T retryWhile(
-      Predicate<Throwable> isTransient, Duration atMost, Supplier<T> question) {
-    long end = System.nanoTime() + atMost.toNanos();
+      Predicate<Throwable> isTransient, Duration timeout, Supplier<T> request) {
+    long end = System.nanoTime() + timeout.toNanos();
     while (true) {
       try {
-        return question.get();
+        return request.get();
       } catch (TransportException e) {
         Throwable cause = e.getCause();
         if (cause == null || !isTransient.test(cause) || !pauseBeforeRetry(end)) {

@@ -93,13 +93,13 @@ public final class KafkaVerdicts {
       this(moment, exceptionType, messagePart, verdict, evidence, advice, false);
     }
 
-    boolean matches(Moment when, Throwable what) {
-      if (moment != when || !exceptionType.isInstance(what)) {
+    boolean matches(Moment failedAt, Throwable failure) {
+      if (moment != failedAt || !exceptionType.isInstance(failure)) {
         return false;
       }
       return messagePart == null
-          || (what.getClass() == exceptionType
-              && String.valueOf(what.getMessage()).contains(messagePart));
+          || (failure.getClass() == exceptionType
+              && String.valueOf(failure.getMessage()).contains(messagePart));
     }
 
     /** This row, only for an exception whose message contains these words. */
@@ -107,7 +107,7 @@ public final class KafkaVerdicts {
       return new Row(moment, exceptionType, text, verdict, evidence, advice, isMessageFault);
     }
 
-    /** This row, as a fault of the message itself. */
+    /** Returns a copy of this row that blames the message itself for the refusal. */
     Row asMessageFault() {
       return new Row(moment, exceptionType, messagePart, verdict, evidence, advice, true);
     }
@@ -140,50 +140,51 @@ public final class KafkaVerdicts {
 
   /** The exception to throw: the operation, the failure, what to do, and the verdict. */
   public static TransportException toTransportException(
-      Moment moment, String operation, Throwable seen) {
-    Row row = findRow(moment, seen);
-    String advice = MissingPermission.advice(moment, seen, row.advice);
-    String text = operation + " failed: " + describeFailure(seen) + ". " + advice + ".";
+      Moment moment, String operation, Throwable failure) {
+    Row row = findRow(moment, failure);
+    String advice = MissingPermission.advice(moment, failure, row.advice);
+    String text = operation + " failed: " + describeFailure(failure) + ". " + advice + ".";
     return row.isMessageFault
-        ? TransportException.ofMessage(text, seen)
-        : new TransportException(row.verdict, text, seen);
+        ? TransportException.ofMessage(text, failure)
+        : new TransportException(row.verdict, text, failure);
   }
 
   /** Whether a subscription can never work again after this exception. */
-  public static boolean endsSubscription(Throwable seen) {
-    return TABLE.stream().anyMatch(row -> row.matches(Moment.POLLED, seen));
+  public static boolean isFatalForSubscription(Throwable failure) {
+    return TABLE.stream().anyMatch(row -> row.matches(Moment.POLLED, failure));
   }
 
   /** Whether the producer has to be closed. */
-  public static boolean endsProducer(Throwable seen) {
-    return FATAL_PRODUCER_ERRORS.stream().anyMatch(kind -> kind.isInstance(seen));
+  public static boolean isFatalForProducer(Throwable failure) {
+    return FATAL_PRODUCER_ERRORS.stream().anyMatch(kind -> kind.isInstance(failure));
   }
 
   /**
    * Whether another producer would fail likewise: the login is refused, or a permission is missing.
    */
-  public static boolean isPermanentRefusal(Throwable seen) {
-    return endsProducer(seen) && findRow(Moment.FIRST_ANSWER, seen).verdict == Verdict.REFUSED;
+  public static boolean isPermanentRefusal(Throwable failure) {
+    return isFatalForProducer(failure)
+        && findRow(Moment.FIRST_ANSWER, failure).verdict == Verdict.REFUSED;
   }
 
   /**
    * Whether the login was valid, but was that of another user than the connection had before. The
    * broker closes the connection, and a new one works, so this is no refusal.
    */
-  public static boolean isChangeOfUser(Throwable seen) {
-    return seen instanceof AuthenticationException
-        && String.valueOf(seen.getMessage()).contains("Cannot change principals");
+  public static boolean isChangeOfUser(Throwable failure) {
+    return failure instanceof AuthenticationException
+        && String.valueOf(failure.getMessage()).contains("Cannot change principals");
   }
 
-  private static Row findRow(Moment moment, Throwable seen) {
+  private static Row findRow(Moment moment, Throwable failure) {
     return TABLE.stream()
-        .filter(row -> row.matches(moment, seen) && !isChangeOfUser(seen))
+        .filter(row -> row.matches(moment, failure) && !isChangeOfUser(failure))
         .findFirst()
         .orElseGet(
             () ->
                 new Row(
                     moment,
-                    seen.getClass(),
+                    failure.getClass(),
                     null,
                     Verdict.UNKNOWN,
                     "nothing is proven",
@@ -198,16 +199,18 @@ public final class KafkaVerdicts {
     };
   }
 
-  private static String describeFailure(Throwable seen) {
-    Throwable root = seen instanceof AuthenticationException ? Causes.root(seen) : seen;
+  private static String describeFailure(Throwable failure) {
+    Throwable root = failure instanceof AuthenticationException ? Causes.root(failure) : failure;
     // The client's own message is only "SSL handshake failed".
-    return root == seen
-        ? formatException(seen)
-        : formatException(seen) + " (" + formatException(root) + ")";
+    return root == failure
+        ? formatException(failure)
+        : formatException(failure) + " (" + formatException(root) + ")";
   }
 
-  private static String formatException(Throwable seen) {
-    return seen.getClass().getSimpleName()
-        + (seen.getMessage() == null ? "" : ": " + seen.getMessage().replaceFirst("\\.$", ""));
+  private static String formatException(Throwable failure) {
+    return failure.getClass().getSimpleName()
+        + (failure.getMessage() == null
+            ? ""
+            : ": " + failure.getMessage().replaceFirst("\\.$", ""));
   }
 }

@@ -47,9 +47,9 @@ public final class LoginWatch {
    * Queries the broker if it is time.
    *
    * @param oldestSendAgeNanos how long the oldest send has been in flight, in nanoseconds
-   * @param onTrouble receives the failure
+   * @param onQueryFailure receives the failure
    */
-  public void checkIfDue(long oldestSendAgeNanos, long now, Consumer<Throwable> onTrouble) {
+  public void checkIfDue(long oldestSendAgeNanos, long now, Consumer<Throwable> onQueryFailure) {
     boolean due =
         oldestSendAgeNanos > QUERY_INTERVAL_NANOS && now - lastQueryNanos >= QUERY_INTERVAL_NANOS;
     if (!due || !queryInFlight.compareAndSet(false, true)) {
@@ -63,13 +63,13 @@ public final class LoginWatch {
                 (answer, trouble) -> {
                   queryInFlight.set(false);
                   if (trouble != null) {
-                    onTrouble.accept(KafkaAnswers.unwrapCause(trouble));
+                    onQueryFailure.accept(KafkaAnswers.unwrapCause(trouble));
                   }
                 });
   }
 
   /** Waits until the broker answers, even with a refusal, or until this is cancelled. */
-  public void awaitAnswer(BooleanSupplier cancelled) {
+  public void awaitBrokerReachable(BooleanSupplier cancelled) {
     while (!cancelled.getAsBoolean() && !tryQueryBroker()) {
       LockSupport.parkNanos(RETRY_DELAY_NANOS);
     }

@@ -53,13 +53,13 @@ public final class Lookups {
   private final SharedAdmin admin;
   private final int timeoutMillis;
   private final Pace pace;
-  private final BatchedRequest<String, String> clusterId;
-  private final BatchedRequest<String, TopicDescription> topics;
-  private final BatchedRequest<ConfigResource, Config> settings;
-  private final BatchedRequest<OfGroup, Optional<OffsetAndMetadata>> commits;
-  private final BatchedRequest<String, Map<TopicPartition, OffsetAndMetadata>> allCommits;
-  private final Map<Offset, BatchedRequest<TopicPartition, ListOffsetsResultInfo>> offsets =
-      new EnumMap<>(Offset.class);
+  private final BatchedRequest<String, String> clusterIdRequest;
+  private final BatchedRequest<String, TopicDescription> topicsRequest;
+  private final BatchedRequest<ConfigResource, Config> settingsRequest;
+  private final BatchedRequest<OfGroup, Optional<OffsetAndMetadata>> commitsRequest;
+  private final BatchedRequest<String, Map<TopicPartition, OffsetAndMetadata>> allCommitsRequest;
+  private final Map<Offset, BatchedRequest<TopicPartition, ListOffsetsResultInfo>>
+      offsetRequestsByKind = new EnumMap<>(Offset.class);
 
   /**
    * Creates look-ups that go through this admin client.
@@ -70,27 +70,28 @@ public final class Lookups {
     this.admin = admin;
     this.timeoutMillis = SafeSettings.toPositiveMillis(timeout);
     this.pace = pace;
-    clusterId = createBatchedRequest(one -> any -> askForClusterId());
-    topics = createBatchedRequest(this::askForTopics);
-    settings = createBatchedRequest(this::askForSettings);
-    commits = createBatchedRequest(this::askForCommits);
-    allCommits = createBatchedRequest(this::askForAllCommits);
+    clusterIdRequest = createBatchedRequest(one -> any -> askForClusterId());
+    topicsRequest = createBatchedRequest(this::askForTopics);
+    settingsRequest = createBatchedRequest(this::askForSettings);
+    commitsRequest = createBatchedRequest(this::askForCommits);
+    allCommitsRequest = createBatchedRequest(this::askForAllCommits);
     for (Offset which : Offset.values()) {
-      offsets.put(which, createBatchedRequest(partitions -> askForOffsets(which, partitions)));
+      offsetRequestsByKind.put(
+          which, createBatchedRequest(partitions -> askForOffsets(which, partitions)));
     }
   }
 
   private <K, V> BatchedRequest<K, V> createBatchedRequest(
       Function<Set<K>, Function<K, KafkaFuture<V>>> request) {
     return new BatchedRequest<>(
-        keys -> request.apply(keys).andThen(answer -> answer.thenApply(admin::noteAnswer)),
+        keys -> request.apply(keys).andThen(answer -> answer.thenApply(admin::recordAnswerTime)),
         pace,
         System::nanoTime,
         admin::schedule);
   }
 
   public CompletableFuture<String> clusterId() {
-    return clusterId.lookUp("cluster");
+    return clusterIdRequest.lookUp("cluster");
   }
 
   private KafkaFuture<String> askForClusterId() {
@@ -101,7 +102,7 @@ public final class Lookups {
   }
 
   public CompletableFuture<TopicDescription> topic(String name) {
-    return topics.lookUp(name);
+    return topicsRequest.lookUp(name);
   }
 
   private Function<String, KafkaFuture<TopicDescription>> askForTopics(Set<String> names) {
@@ -111,28 +112,29 @@ public final class Lookups {
 
   /** Looks up the settings of a topic, which needs the permission DESCRIBE_CONFIGS. */
   public CompletableFuture<KafkaSettings> settings(String topic) {
-    return settings
+    return settingsRequest
         .lookUp(new ConfigResource(ConfigResource.Type.TOPIC, topic))
         .thenApply(KafkaSettings::new);
   }
 
-  private Function<ConfigResource, KafkaFuture<Config>> askForSettings(Set<ConfigResource> owners) {
+  private Function<ConfigResource, KafkaFuture<Config>> askForSettings(
+      Set<ConfigResource> resources) {
     DescribeConfigsOptions options = new DescribeConfigsOptions().timeoutMs(timeoutMillis);
-    return toLookupFunction(admin.get().describeConfigs(owners, options).values());
+    return toLookupFunction(admin.get().describeConfigs(resources, options).values());
   }
 
   public Function<TopicPartition, CompletableFuture<ListOffsetsResultInfo>> offsets(
-      Offset which, Collection<TopicPartition> partitions) {
-    return Objects.requireNonNull(offsets.get(which)).lookUpAll(partitions);
+      Offset offsetKind, Collection<TopicPartition> partitions) {
+    return Objects.requireNonNull(offsetRequestsByKind.get(offsetKind)).lookUpAll(partitions);
   }
 
   private Function<TopicPartition, KafkaFuture<ListOffsetsResultInfo>> askForOffsets(
-      Offset which, Set<TopicPartition> partitions) {
-    OffsetSpec spec = which == Offset.OLDEST ? OffsetSpec.earliest() : OffsetSpec.latest();
+      Offset offsetKind, Set<TopicPartition> partitions) {
+    OffsetSpec spec = offsetKind == Offset.OLDEST ? OffsetSpec.earliest() : OffsetSpec.latest();
     Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
     partitions.forEach(partition -> wanted.put(partition, spec));
     IsolationLevel isolation =
-        which == Offset.STABLE_END
+        offsetKind == Offset.STABLE_END
             ? IsolationLevel.READ_COMMITTED
             : IsolationLevel.READ_UNCOMMITTED;
     ListOffsetsOptions options = new ListOffsetsOptions(isolation).timeoutMs(timeoutMillis);
@@ -146,7 +148,7 @@ public final class Lookups {
   public Function<TopicPartition, CompletableFuture<Optional<OffsetAndMetadata>>> commits(
       String group, Collection<TopicPartition> partitions) {
     Function<TopicPartition, OfGroup> key = partition -> new OfGroup(group, partition);
-    return key.andThen(commits.lookUpAll(partitions.stream().map(key).toList()));
+    return key.andThen(commitsRequest.lookUpAll(partitions.stream().map(key).toList()));
   }
 
   private Function<OfGroup, KafkaFuture<Optional<OffsetAndMetadata>>> askForCommits(
@@ -169,16 +171,17 @@ public final class Lookups {
 
   /** The client maps a partition without a commit to null, and omits one with an error. */
   private static Optional<OffsetAndMetadata> extractCommit(
-      Map<TopicPartition, OffsetAndMetadata> all, TopicPartition partition) {
-    if (!all.containsKey(partition)) {
+      Map<TopicPartition, OffsetAndMetadata> commitsByPartition, TopicPartition partition) {
+    if (!commitsByPartition.containsKey(partition)) {
       throw new KafkaException("The coordinator returned an error for the commit of " + partition);
     }
-    return Optional.ofNullable(all.get(partition));
+    return Optional.ofNullable(commitsByPartition.get(partition));
   }
 
   /** The commits of a group for all topics. */
-  public CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> allCommits(String group) {
-    return allCommits.lookUp(group);
+  public CompletableFuture<Map<TopicPartition, OffsetAndMetadata>> commitsForAllTopics(
+      String group) {
+    return allCommitsRequest.lookUp(group);
   }
 
   private Function<String, KafkaFuture<Map<TopicPartition, OffsetAndMetadata>>> askForAllCommits(

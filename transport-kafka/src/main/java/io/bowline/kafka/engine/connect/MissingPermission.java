@@ -19,21 +19,21 @@ final class MissingPermission {
    * Returns which permission to grant, or the usual advice if the exception is not about a
    * permission.
    */
-  static String advice(Moment moment, Throwable seen, String usual) {
-    if (seen instanceof GroupAuthorizationException group && group.groupId() != null) {
+  static String advice(Moment moment, Throwable failure, String defaultAdvice) {
+    if (failure instanceof GroupAuthorizationException group && group.groupId() != null) {
       return formatGrantAdvice("Read", "group " + group.groupId(), "--group " + group.groupId());
     }
-    if (seen instanceof TopicAuthorizationException topics
+    if (failure instanceof TopicAuthorizationException topics
         && !topics.unauthorizedTopics().isEmpty()) {
       List<String> names = topics.unauthorizedTopics().stream().sorted().toList();
       String topic = String.join(", ", names);
       return formatGrantAdvice(
           topicOperationAt(moment), "topic " + topic, "--topic " + String.join(" --topic ", names));
     }
-    if (seen instanceof ClusterAuthorizationException && moment == Moment.ASKED) {
+    if (failure instanceof ClusterAuthorizationException && moment == Moment.ASKED) {
       return formatGrantAdvice("Create", "the cluster", "--cluster");
     }
-    return usual;
+    return defaultAdvice;
   }
 
   private static String topicOperationAt(Moment moment) {

@@ -10,8 +10,8 @@ import java.time.Duration;
  */
 public final class ReadAhead {
   /**
-   * The unit of all bounds on a large heap. The client's own {@code fetch.max.bytes} is 50 MiB for
-   * each broker.
+   * The size of one fetch on a large heap, of which the other read-ahead limits are multiples. The
+   * client's own {@code fetch.max.bytes} is 50 MiB for each broker.
    */
   public static final int FETCH_BYTES = 4 << 20;
 
@@ -24,26 +24,26 @@ public final class ReadAhead {
   private static final int MAX_PARTITION_BYTES = 1 << 20;
 
   /** The number of units that all memory bounds of a subscription add up to. */
-  private static final int TOTAL_UNITS = 8;
+  private static final int TOTAL_BUDGET_UNITS = 8;
 
-  private final int lanes;
+  private final int laneCount;
   private final long fetchBytes;
   private final boolean hasInterceptors;
-  private final boolean canShrink;
-  private long unitBytes;
+  private final boolean canShrinkBelowFetchSize;
+  private long budgetUnitBytes;
 
   /**
-   * @param lanes of the topic when it was subscribed
+   * @param laneCount of the topic when it was subscribed
    * @param fetchBytes the unit of requests, and normally the smallest unit of the other bounds
    * @param hasInterceptors whether interceptors of the client see the records of each poll
-   * @param raised whether the user has asked for larger requests
+   * @param isFetchSizeRaised whether the user has asked for larger requests
    */
-  ReadAhead(int lanes, long fetchBytes, boolean hasInterceptors, boolean raised) {
-    this.canShrink = !hasInterceptors && !raised;
-    this.lanes = lanes;
+  ReadAhead(int laneCount, long fetchBytes, boolean hasInterceptors, boolean isFetchSizeRaised) {
+    this.canShrinkBelowFetchSize = !hasInterceptors && !isFetchSizeRaised;
+    this.laneCount = laneCount;
     this.fetchBytes = fetchBytes;
     this.hasInterceptors = hasInterceptors;
-    this.unitBytes = fetchBytes;
+    this.budgetUnitBytes = fetchBytes;
   }
 
   /** The bounds of a subscription that always has this many bytes. */
@@ -54,15 +54,18 @@ public final class ReadAhead {
   /**
    * The subscription may use this many bytes now.
    *
-   * @param slow whether its records are taken so slowly that fetching them twice delays nothing.
-   *     Otherwise it keeps room for whole responses, even beyond those bytes.
+   * @param isDrainingSlowly whether its records are taken so slowly that fetching them twice delays
+   *     nothing. Otherwise it keeps room for whole responses, even beyond those bytes.
    */
-  public void resize(long bytes, boolean slow) {
-    unitBytes = Math.max(slow && canShrink ? 1 : fetchBytes, bytes / TOTAL_UNITS);
+  public void resize(long budgetBytes, boolean isDrainingSlowly) {
+    budgetUnitBytes =
+        Math.max(
+            isDrainingSlowly && canShrinkBelowFetchSize ? 1 : fetchBytes,
+            budgetBytes / TOTAL_BUDGET_UNITS);
   }
 
-  public int lanes() {
-    return lanes;
+  public int laneCount() {
+    return laneCount;
   }
 
   long fetchBytes() {
@@ -70,9 +73,9 @@ public final class ReadAhead {
   }
 
   /** The default of {@code max.partition.fetch.bytes}: all lanes together get two units. */
-  int partitionBytes() {
+  int maxPartitionFetchBytes() {
     return (int)
-        Math.max(MIN_PARTITION_BYTES, Math.min(MAX_PARTITION_BYTES, 2 * fetchBytes / lanes));
+        Math.max(MIN_PARTITION_BYTES, Math.min(MAX_PARTITION_BYTES, 2 * fetchBytes / laneCount));
   }
 
   /**
@@ -80,23 +83,24 @@ public final class ReadAhead {
    * brokers lead them, one broker may return that much, which halves the round trips. On a small
    * heap it may not: a paused lane would keep so large a response that it is evicted at once.
    */
-  public int responseBytes() {
-    boolean large = fetchBytes >= FETCH_BYTES && (long) lanes * partitionBytes() <= 2 * fetchBytes;
+  public int maxResponseBytes() {
+    boolean large =
+        fetchBytes >= FETCH_BYTES && (long) laneCount * maxPartitionFetchBytes() <= 2 * fetchBytes;
     return (int) (large ? 2 * fetchBytes : fetchBytes);
   }
 
   /**
    * The memory that the lanes with fetched records share equally. A lane is paused at its share.
    */
-  public long sharedBytes() {
-    return unitBytes;
+  public long bytesSharedByLanes() {
+    return budgetUnitBytes;
   }
 
   /**
    * The memory limit for fetched records: one poll of the client can take a lane beyond its share.
    */
   public long maxFetchedBytes() {
-    return 3 * unitBytes;
+    return 3 * budgetUnitBytes;
   }
 
   /**
@@ -111,8 +115,8 @@ public final class ReadAhead {
    * How many records of 1 MiB fit into the read-ahead memory. This bounds a poll that keeps every
    * value.
    */
-  int maxLargeRecords() {
-    return (int) Math.max(1, (TOTAL_UNITS * fetchBytes) >> 20);
+  int maxLargeRecordsPerPoll() {
+    return (int) Math.max(1, (TOTAL_BUDGET_UNITS * fetchBytes) >> 20);
   }
 
   /**
@@ -120,6 +124,6 @@ public final class ReadAhead {
    * paused them. Negative if there is no room even for that.
    */
   public long maxClientBufferBytes() {
-    return 3 * unitBytes < fetchBytes ? -1 : 3 * unitBytes;
+    return 3 * budgetUnitBytes < fetchBytes ? -1 : 3 * budgetUnitBytes;
   }
 }

@@ -93,8 +93,8 @@ final class RefusedProperties {
     return allowIf(name, value -> false, reason);
   }
 
-  private static Map.Entry<String, Rule> allowOnlyClass(String name, Class<?> own) {
-    return allowIf(name, own.getName()::equalsIgnoreCase, BYTES_ONLY_REASON);
+  private static Map.Entry<String, Rule> allowOnlyClass(String name, Class<?> allowedClass) {
+    return allowIf(name, allowedClass.getName()::equalsIgnoreCase, BYTES_ONLY_REASON);
   }
 
   private static Map.Entry<String, Rule> allowOnly(
@@ -107,9 +107,9 @@ final class RefusedProperties {
     return Map.entry(name, new Rule(allowed, why));
   }
 
-  private static boolean isAtMost(String value, int most) {
+  private static boolean isAtMost(String value, int limit) {
     try {
-      return Integer.parseInt(value) <= most;
+      return Integer.parseInt(value) <= limit;
     } catch (NumberFormatException notANumber) {
       // The value is passed on, since the client's own error for it is clearer.
       return true;

@@ -62,15 +62,16 @@ final class RequestVerdicts {
 
   private RequestVerdicts() {}
 
-  private static Row adminRefusalRow(Class<? extends Throwable> seen, String advice) {
-    return new Row(Moment.ASKED, seen, null, Verdict.REFUSED, BROKER_EVIDENCE, advice);
+  private static Row adminRefusalRow(Class<? extends Throwable> exceptionType, String advice) {
+    return new Row(Moment.ASKED, exceptionType, null, Verdict.REFUSED, BROKER_EVIDENCE, advice);
   }
 
-  private static Row pollRefusalRow(Class<? extends Throwable> seen, String advice) {
-    return new Row(Moment.POLLED, seen, null, Verdict.REFUSED, BROKER_EVIDENCE, advice);
+  private static Row pollRefusalRow(Class<? extends Throwable> exceptionType, String advice) {
+    return new Row(Moment.POLLED, exceptionType, null, Verdict.REFUSED, BROKER_EVIDENCE, advice);
   }
 
-  private static Row brokenClientRow(Class<? extends Throwable> seen, String advice) {
-    return new Row(Moment.POLLED, seen, null, Verdict.UNKNOWN, CLIENT_STATE_EVIDENCE, advice);
+  private static Row brokenClientRow(Class<? extends Throwable> exceptionType, String advice) {
+    return new Row(
+        Moment.POLLED, exceptionType, null, Verdict.UNKNOWN, CLIENT_STATE_EVIDENCE, advice);
   }
 }

@@ -39,15 +39,15 @@ import org.slf4j.LoggerFactory;
  */
 public final class SafeSettings {
   /** The longest interval at which producers ask for the partitions of a topic. */
-  public static final Duration MAX_CHECK_INTERVAL = Duration.ofSeconds(30);
+  public static final Duration MAX_LANE_CHECK_INTERVAL = Duration.ofSeconds(30);
 
-  static final Duration MIN_CHECK_INTERVAL = Duration.ofMillis(100);
+  static final Duration MIN_LANE_CHECK_INTERVAL = Duration.ofMillis(100);
 
   public static final int DEFAULT_PORT = 9092;
   private static final Logger LOG = LoggerFactory.getLogger(SafeSettings.class);
 
   /** How long a send may block its caller, for room in the buffer or for the topic's partitions. */
-  private static final Duration MAX_BLOCK = Duration.ofMillis(100);
+  private static final Duration MAX_SEND_BLOCK_TIME = Duration.ofMillis(100);
 
   private static final String METADATA_AGE_SETTING = "metadata.max.age.ms";
   private static final Duration CONSUMER_METADATA_AGE = Duration.ofSeconds(5);
@@ -73,18 +73,18 @@ public final class SafeSettings {
   public static final int LARGE_BATCH_BYTES = 128 << 10;
 
   /** The {@code batch.size} that holds a whole run of an outbox relay, with its headers. */
-  public static final int RUN_BATCH_BYTES = 384 << 10;
+  public static final int RELAY_RUN_BATCH_BYTES = 384 << 10;
 
   /** The client's default of {@code max.request.size}. */
-  private static final int MAX_REQUEST_SIZE = 1 << 20;
+  private static final int DEFAULT_MAX_REQUEST_BYTES = 1 << 20;
 
   /** The largest copy before compression: below a broker's {@code socket.request.max.bytes}. */
-  public static final int MAX_COPY_BYTES = 64 << 20;
+  public static final int MAX_UNCOMPRESSED_COPY_BYTES = 64 << 20;
 
   /**
    * Room for what a copy of a message, such as a dead letter, has besides the body of its original.
    */
-  public static final int COPY_HEADROOM_BYTES = 64 << 10;
+  public static final int MESSAGE_COPY_HEADROOM_BYTES = 64 << 10;
 
   private final TransportConfig config;
   private final Map<String, String> userProperties;
@@ -98,8 +98,8 @@ public final class SafeSettings {
   private SafeSettings(TransportConfig config, Map<String, String> userProperties) {
     this.config = config;
     this.userProperties = userProperties;
-    plugInSettings.putAll(TlsFiles.settings(userProperties));
-    config.credentials().map(SuppliedLogin::settings).ifPresent(plugInSettings::putAll);
+    plugInSettings.putAll(TlsFiles.reloadingSettings(userProperties));
+    config.credentials().map(SuppliedLogin::toClientSettings).ifPresent(plugInSettings::putAll);
   }
 
   /**
@@ -122,7 +122,7 @@ public final class SafeSettings {
           .credentials()
           .ifPresent(
               login -> user.putAll(AddressLogin.settingsForSuppliedLogin(login.get(), user)));
-      ConnectionProperties.checkLogin(user);
+      ConnectionProperties.validateLoginProperties(user);
     } catch (IllegalArgumentException e) {
       throw openFailure(config, e.getMessage());
     }
@@ -134,9 +134,9 @@ public final class SafeSettings {
    * Reports all unsafe properties at once, since a file that was written for a plain client has
    * several.
    */
-  private static void refuseUnsafe(TransportConfig config, Map<String, String> user) {
+  private static void refuseUnsafe(TransportConfig config, Map<String, String> properties) {
     List<String> unsafe = new ArrayList<>();
-    user.forEach(
+    properties.forEach(
         (name, value) ->
             RefusedProperties.reason(name, value)
                 .ifPresent(
@@ -157,7 +157,7 @@ public final class SafeSettings {
     if (name.startsWith("schema.registry.") || name.startsWith("basic.auth.")) {
       LOG.warn(
           "The property {} configures a serializer, and has no effect on the connection", name);
-    } else if (!isKnown(name)) {
+    } else if (!isKafkaClientProperty(name)) {
       LOG.warn(
           "Kafka's clients do not know the property {}. It is passed on, since a plug-in may read"
               + " it. Check its spelling",
@@ -166,7 +166,7 @@ public final class SafeSettings {
   }
 
   /** Whether one of Kafka's clients knows a property. */
-  private static boolean isKnown(String name) {
+  private static boolean isKafkaClientProperty(String name) {
     return ProducerConfig.configNames().contains(name)
         || ConsumerConfig.configNames().contains(name)
         || AdminClientConfig.configNames().contains(name);
@@ -180,7 +180,7 @@ public final class SafeSettings {
   public Map<String, Object> forProducer() {
     Map<String, Object> settings = commonSettings(ProducerConfig.configNames());
     Duration confirm = config.confirmTimeout();
-    Duration block = Durations.min(MAX_BLOCK, confirm.dividedBy(10));
+    Duration block = Durations.min(MAX_SEND_BLOCK_TIME, confirm.dividedBy(10));
     Duration delivery = confirm.minus(block);
     // A linger delays callers that wait for each receipt, and pipelined sends fill batches without
     // it.
@@ -222,13 +222,13 @@ public final class SafeSettings {
   /**
    * The settings of the producer with this number among those that send the runs of outbox relays.
    */
-  public Map<String, Object> forRunProducer(int number) {
+  public Map<String, Object> forRelayRunProducer(int producerNumber) {
     Map<String, Object> settings = forProducer();
     settings.put("max.in.flight.requests.per.connection", 1);
     if (!userProperties.containsKey("linger.ms")) {
       settings.put("linger.ms", 1); // else a run's first message is sent alone
     }
-    settings.computeIfPresent("client.id", (name, id) -> id + "-outbox-" + number);
+    settings.computeIfPresent("client.id", (name, id) -> id + "-outbox-" + producerNumber);
     return settings;
   }
 
@@ -238,7 +238,7 @@ public final class SafeSettings {
    */
   public Map<String, Object> forCompressingProducer(String codec) {
     Map<String, Object> settings = forProducer();
-    int largest = Math.max(MAX_COPY_BYTES, maxRequestBytes());
+    int largest = Math.max(MAX_UNCOMPRESSED_COPY_BYTES, maxRequestBytes());
     settings.put("compression.type", codec);
     settings.put("compression.gzip.level", Deflater.BEST_COMPRESSION);
     settings.put("max.request.size", largest);
@@ -250,7 +250,7 @@ public final class SafeSettings {
 
   /** The producer's {@code max.request.size}. */
   public int maxRequestBytes() {
-    Object size = forProducer().getOrDefault("max.request.size", MAX_REQUEST_SIZE);
+    Object size = forProducer().getOrDefault("max.request.size", DEFAULT_MAX_REQUEST_BYTES);
     return Integer.parseInt(size.toString().trim());
   }
 
@@ -258,8 +258,8 @@ public final class SafeSettings {
    * Adapts the read-ahead bounds to the user's settings: they grow with a larger {@code
    * fetch.max.bytes}.
    */
-  public ReadAhead adjustReadAhead(ReadAhead usual) {
-    long bytes = usual.fetchBytes();
+  public ReadAhead adjustReadAhead(ReadAhead defaults) {
+    long bytes = defaults.fetchBytes();
     try {
       bytes =
           Math.max(
@@ -267,7 +267,8 @@ public final class SafeSettings {
     } catch (NumberFormatException e) {
       LOG.debug("fetch.max.bytes is not a number, which the client reports");
     }
-    return new ReadAhead(usual.lanes(), bytes, hasInterceptors(), bytes > usual.fetchBytes());
+    return new ReadAhead(
+        defaults.laneCount(), bytes, hasInterceptors(), bytes > defaults.fetchBytes());
   }
 
   /** How long a group keeps a member without heartbeats. Both protocols default to 45 s. */
@@ -289,12 +290,12 @@ public final class SafeSettings {
    * size.
    */
   public Map<String, Object> forConsumer(SubscriptionSpec spec, ReadAhead bounds) {
-    boolean stalls = ClientVersion.fetchesIdleLanesAlone(ClientVersion.readFromClassPath());
+    boolean stalls = ClientVersion.hasIdleLaneFetchStall(ClientVersion.readFromClassPath());
     Map<String, Object> settings =
         forConsumer(spec, bounds, stalls ? SHORT_FETCH_WAIT : ReadAhead.FETCH_WAIT);
     if (!userProperties.containsKey("fetch.max.bytes")
         && !userProperties.containsKey("max.partition.fetch.bytes")) {
-      settings.put("fetch.max.bytes", bounds.responseBytes());
+      settings.put("fetch.max.bytes", bounds.maxResponseBytes());
     }
     return settings;
   }
@@ -306,7 +307,7 @@ public final class SafeSettings {
     // The group's leader notices new partitions only when its metadata expires; the client's
     // default is 5 min.
     settings.putIfAbsent(METADATA_AGE_SETTING, toPositiveMillis(CONSUMER_METADATA_AGE));
-    settings.putIfAbsent("max.partition.fetch.bytes", bounds.partitionBytes());
+    settings.putIfAbsent("max.partition.fetch.bytes", bounds.maxPartitionFetchBytes());
     // A user who sets it wants fetches to wait.
     if (!settings.containsKey("fetch.min.bytes")) {
       settings.putIfAbsent("fetch.max.wait.ms", toPositiveMillis(fetchWait));
@@ -314,7 +315,7 @@ public final class SafeSettings {
     // The operating system sizes the receive buffer. With the client's 64 KiB the broker waits
     // while records are handed out.
     settings.putIfAbsent("receive.buffer.bytes", -1);
-    int records = hasInterceptors() ? bounds.maxLargeRecords() : MAX_POLL_RECORDS;
+    int records = hasInterceptors() ? bounds.maxLargeRecordsPerPoll() : MAX_POLL_RECORDS;
     settings.putIfAbsent("max.poll.records", Math.min(records, spec.maxUnsettled()));
     // For their sender, messages of an aborted transaction were never sent.
     settings.putIfAbsent("isolation.level", "read_committed");
@@ -333,11 +334,11 @@ public final class SafeSettings {
   }
 
   /** How often a producer asks for the partitions of its topics. */
-  public Duration checkInterval() {
-    Duration longest = MAX_CHECK_INTERVAL;
+  public Duration laneCountCheckInterval() {
+    Duration longest = MAX_LANE_CHECK_INTERVAL;
     Duration wanted =
         Durations.min(longest, parseDuration(forAdmin(), METADATA_AGE_SETTING).orElse(longest));
-    return wanted.compareTo(MIN_CHECK_INTERVAL) < 0 ? MIN_CHECK_INTERVAL : wanted;
+    return wanted.compareTo(MIN_LANE_CHECK_INTERVAL) < 0 ? MIN_LANE_CHECK_INTERVAL : wanted;
   }
 
   /** The settings of a consumer without a group. */
@@ -400,7 +401,7 @@ public final class SafeSettings {
     Map<String, Object> settings = new HashMap<>(plugInSettings);
     userProperties.forEach(
         (name, value) -> {
-          if (namesKnownToClient.contains(name) || !isKnown(name)) {
+          if (namesKnownToClient.contains(name) || !isKafkaClientProperty(name)) {
             settings.put(name, value);
           }
         });

@@ -29,8 +29,8 @@ public final class SecurityProbe {
   private static final int SOCKET_TIMEOUT_MILLIS = 3_000;
   private static final int TLS_ALERT = 0x15;
   private static final int TLS_HANDSHAKE = 0x16;
-  private static final short SASL_HANDSHAKE = 17;
-  private static final short UNSUPPORTED_MECHANISM = 33;
+  private static final short SASL_HANDSHAKE_API_KEY = 17;
+  private static final short UNSUPPORTED_MECHANISM_ERROR = 33;
 
   /** Returned instead of an error code if the answer does not come from a Kafka broker. */
   private static final short NOT_A_BROKER = Short.MIN_VALUE;
@@ -78,7 +78,7 @@ public final class SecurityProbe {
     boolean tls = speaksTls();
     if (protocol.endsWith("SSL")) {
       // A closed connection proves nothing, but an answer without TLS does.
-      return tls || probeWithoutTls() == NOT_A_BROKER
+      return tls || probePlaintextSaslError() == NOT_A_BROKER
           ? Optional.empty()
           : Optional.of(
               "does not speak TLS: set security.protocol to PLAINTEXT or SASL_PLAINTEXT, or use"
@@ -87,7 +87,7 @@ public final class SecurityProbe {
     if (tls) {
       return Optional.of("speaks TLS: set security.protocol to SSL or SASL_SSL");
     }
-    if (protocol.equals("PLAINTEXT") && probeWithoutTls() == UNSUPPORTED_MECHANISM) {
+    if (protocol.equals("PLAINTEXT") && probePlaintextSaslError() == UNSUPPORTED_MECHANISM_ERROR) {
       return Optional.of(
           "asks for a login: set security.protocol to SASL_PLAINTEXT, sasl.mechanism and"
               + " sasl.jaas.config");
@@ -146,13 +146,13 @@ public final class SecurityProbe {
    * @return the error code of the broker, which differs if it needs no login; {@link #NOT_A_BROKER}
    *     if the answer does not come from a broker
    */
-  private short probeWithoutTls() throws IOException {
+  private short probePlaintextSaslError() throws IOException {
     byte[] client = "bowline".getBytes(UTF_8);
     try (Socket socket = openSocket()) {
       DataOutputStream out = new DataOutputStream(socket.getOutputStream());
       ByteBuffer request = ByteBuffer.allocate(4 + 2 + 2 + 4 + 2 + client.length + 2 + 1);
       request.putInt(request.capacity() - 4);
-      request.putShort(SASL_HANDSHAKE).putShort((short) 1).putInt(1);
+      request.putShort(SASL_HANDSHAKE_API_KEY).putShort((short) 1).putInt(1);
       request.putShort((short) client.length).put(client);
       request.putShort((short) 1).put((byte) '?');
       out.write(request.array());

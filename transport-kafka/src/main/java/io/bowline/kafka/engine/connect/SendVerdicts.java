@@ -214,21 +214,23 @@ final class SendVerdicts {
   private SendVerdicts() {}
 
   private static Row handOverRefusalRow(
-      Class<? extends Throwable> seen, String why, String advice) {
-    return handOverRow(seen, Verdict.REFUSED, why, advice);
+      Class<? extends Throwable> exceptionType, String evidence, String advice) {
+    return handOverRow(exceptionType, Verdict.REFUSED, evidence, advice);
   }
 
   private static Row handOverRow(
-      Class<? extends Throwable> seen, Verdict verdict, String why, String advice) {
-    return new Row(HANDING_OVER, seen, null, verdict, why, advice);
+      Class<? extends Throwable> exceptionType, Verdict verdict, String evidence, String advice) {
+    return new Row(HANDING_OVER, exceptionType, null, verdict, evidence, advice);
   }
 
   private static Row firstAnswerRefusalRow(
-      Class<? extends Throwable> seen, String why, String advice) {
-    return new Row(FIRST_ANSWER, seen, null, Verdict.REFUSED, why, advice);
+      Class<? extends Throwable> exceptionType, String evidence, String advice) {
+    return new Row(FIRST_ANSWER, exceptionType, null, Verdict.REFUSED, evidence, advice);
   }
 
-  private static Row unknownOutcomeRow(Moment moment, Class<? extends Throwable> seen, String why) {
-    return new Row(moment, seen, null, Verdict.UNKNOWN, why, KafkaVerdicts.MAY_BE_STORED_ADVICE);
+  private static Row unknownOutcomeRow(
+      Moment moment, Class<? extends Throwable> exceptionType, String evidence) {
+    return new Row(
+        moment, exceptionType, null, Verdict.UNKNOWN, evidence, KafkaVerdicts.MAY_BE_STORED_ADVICE);
   }
 }

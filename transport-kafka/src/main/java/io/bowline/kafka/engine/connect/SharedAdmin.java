@@ -30,7 +30,7 @@ public final class SharedAdmin implements Supplier<Admin> {
   private static final Logger LOG = LoggerFactory.getLogger(SharedAdmin.class);
 
   /** How often it is checked whether the admin client must be replaced. */
-  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofSeconds(2);
 
   /** How long a replaced client stays open: closing fails calls that need a further request. */
   private static final Duration CLOSE_GRACE_PERIOD = Duration.ofSeconds(10);
@@ -45,7 +45,7 @@ public final class SharedAdmin implements Supplier<Admin> {
 
   private final Supplier<Admin> clientFactory;
   private final SafeSettings settings;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-kafka-admin"));
   private volatile Admin client;
@@ -67,7 +67,7 @@ public final class SharedAdmin implements Supplier<Admin> {
     this.clientFactory = clientFactory;
     this.settings = settings;
     client = clientFactory.get();
-    var unused = Threads.repeat(timer, CHECK_INTERVAL, this::replaceClientIfBroken);
+    var unused = Threads.repeat(timer, HEALTH_CHECK_INTERVAL, this::replaceClientIfBroken);
   }
 
   /** The present client, for one call. */
@@ -78,7 +78,7 @@ public final class SharedAdmin implements Supplier<Admin> {
   }
 
   /** Notes that a broker has answered, and returns the answer. */
-  <T> T noteAnswer(T answer) {
+  <T> T recordAnswerTime(T answer) {
     lastAnswerNanos = System.nanoTime();
     return answer;
   }
@@ -92,27 +92,27 @@ public final class SharedAdmin implements Supplier<Admin> {
    *
    * @throws RejectedExecutionException if this is closed
    */
-  void schedule(Runnable task, long nanos) {
-    var unused = timer.schedule(task, nanos, TimeUnit.NANOSECONDS);
+  void schedule(Runnable task, long delayNanos) {
+    var unused = timer.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   private void replaceClientIfBroken() {
-    closeReplaced(one -> System.nanoTime() - one.closeAtNanos >= 0);
+    closeReplacedClients(one -> System.nanoTime() - one.closeAtNanos >= 0);
     try {
       if (ClientMetrics.hasFailedLogin(client.metrics())) {
         replaceClient(clientFactory.get(), CLOSE_GRACE_PERIOD);
-      } else if (isSilent() && !hasReplacedClients() && isAddressListening()) {
+      } else if (isClientUnanswered() && !hasReplacedClients() && isAddressListening()) {
         // A broker may only be slow, so the calls of the old client get their whole time.
         replaceClient(clientFactory.get(), CLOSE_GRACE_PERIOD.plus(settings.adminCallTimeout()));
       }
     } catch (RuntimeException e) {
-      if (warnings.allows("replace")) {
+      if (warningThrottle.allows("replace")) {
         LOG.warn("Replacing Kafka's admin client is retried: {}", e.toString());
       }
     }
   }
 
-  private boolean isSilent() {
+  private boolean isClientUnanswered() {
     double count = ClientMetrics.countResponses(client.metrics());
     if (count != lastResponseCount) {
       lastResponseCount = count;
@@ -142,8 +142,8 @@ public final class SharedAdmin implements Supplier<Admin> {
     }
   }
 
-  private synchronized void closeReplaced(Predicate<Replaced> due) {
-    for (Replaced one : replacedClients.stream().filter(due).toList()) {
+  private synchronized void closeReplacedClients(Predicate<Replaced> shouldClose) {
+    for (Replaced one : replacedClients.stream().filter(shouldClose).toList()) {
       replacedClients.remove(one);
       closeClient(one.client, Duration.ZERO);
     }
@@ -152,17 +152,17 @@ public final class SharedAdmin implements Supplier<Admin> {
   /**
    * Closes all admin clients, and waits at most this long for unanswered calls of the current one.
    */
-  public void close(Duration atMost) {
+  public void close(Duration timeout) {
     synchronized (this) {
       timer.shutdown();
     }
-    closeReplaced(all -> true);
-    closeClient(client, atMost);
+    closeReplacedClients(all -> true);
+    closeClient(client, timeout);
   }
 
-  private static void closeClient(Admin client, Duration atMost) {
-    Uninterrupted.runOnce(
-        () -> client.close(atMost),
+  private static void closeClient(Admin client, Duration timeout) {
+    Uninterrupted.runWithInterruptCleared(
+        () -> client.close(timeout),
         e -> LOG.warn("Kafka's admin client failed to close: {}", e.toString()));
   }
 }

@@ -19,7 +19,7 @@ public final class Uninterrupted {
   /**
    * Repeats a call of the client until no interrupt ends it, and then restores the interrupt flag.
    */
-  public static void run(Runnable call) {
+  public static void runRetryingOnInterrupt(Runnable call) {
     boolean interrupted = false;
     try {
       while (true) {
@@ -41,7 +41,7 @@ public final class Uninterrupted {
   /**
    * Runs a step of closing with the interrupt flag cleared, so that the client does not skip it.
    */
-  public static void runOnce(Runnable step, Consumer<RuntimeException> onFailure) {
+  public static void runWithInterruptCleared(Runnable step, Consumer<RuntimeException> onFailure) {
     boolean interrupted = Thread.interrupted();
     try {
       step.run();

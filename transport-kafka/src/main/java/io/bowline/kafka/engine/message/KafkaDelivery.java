@@ -20,7 +20,7 @@ public final class KafkaDelivery implements Delivery {
   private final int lane;
 
   private final long offset;
-  private final long generation;
+  private final long assignmentGeneration;
   private final int attempt;
   private volatile @Nullable Map<String, String> headers;
 
@@ -35,11 +35,12 @@ public final class KafkaDelivery implements Delivery {
   /** Whether the delivery was settled. Only the polling thread writes this. */
   private boolean settled;
 
-  public KafkaDelivery(ConsumerRecord<byte[], byte[]> record, long generation, int attempt) {
+  public KafkaDelivery(
+      ConsumerRecord<byte[], byte[]> record, long assignmentGeneration, int attempt) {
     this.record = record;
     this.lane = record.partition();
     this.offset = record.offset();
-    this.generation = generation;
+    this.assignmentGeneration = assignmentGeneration;
     this.attempt = attempt;
   }
 
@@ -86,7 +87,7 @@ public final class KafkaDelivery implements Delivery {
   /**
    * Stores the size that the caller has already computed. Called before the delivery is handed out.
    */
-  public KafkaDelivery cacheSize(int bytes) {
+  public KafkaDelivery setCachedSize(int bytes) {
     sizeBytes = bytes;
     return this;
   }
@@ -144,8 +145,8 @@ public final class KafkaDelivery implements Delivery {
   }
 
   /** The assignment of the partition during which the record was handed out. */
-  public long generation() {
-    return generation;
+  public long assignmentGeneration() {
+    return assignmentGeneration;
   }
 
   /**
@@ -153,7 +154,7 @@ public final class KafkaDelivery implements Delivery {
    *
    * @return false if it was settled before
    */
-  public boolean trySettle() {
+  public boolean tryMarkSettled() {
     boolean first = !settled;
     settled = true;
     return first;

@@ -16,18 +16,18 @@ public final class ClockWatch {
    * A clock that is set back further would delay the group's rebalances too much, whatever the
    * session timeout.
    */
-  private static final long MAX_TOLERATED_STEP_MILLIS = 15_000;
+  private static final long MAX_BACKWARD_STEP_MILLIS = 15_000;
 
   private final LongSupplier clockMillis;
-  private final long toleratedStepMillis;
+  private final long toleratedBackwardStepMillis;
   private long latestSeenMillis;
 
   /**
    * Tolerates a clock that is set back by up to a third of the session timeout, which only delays a
    * heartbeat.
    */
-  public ClockWatch(LongSupplier clockMillis, Duration session) {
-    toleratedStepMillis = Math.min(MAX_TOLERATED_STEP_MILLIS, session.toMillis() / 3);
+  public ClockWatch(LongSupplier clockMillis, Duration sessionTimeout) {
+    toleratedBackwardStepMillis = Math.min(MAX_BACKWARD_STEP_MILLIS, sessionTimeout.toMillis() / 3);
     this.clockMillis = clockMillis;
     latestSeenMillis = clockMillis.getAsLong();
   }
@@ -38,7 +38,7 @@ public final class ClockWatch {
   void requireNotSetBack() {
     long now = clockMillis.getAsLong();
     latestSeenMillis = Math.max(latestSeenMillis, now);
-    if (latestSeenMillis - now > toleratedStepMillis) {
+    if (latestSeenMillis - now > toleratedBackwardStepMillis) {
       throw new TransportException(
           Verdict.UNKNOWN,
           "The system's clock was set back by %d s, which stops the heartbeats of Kafka's client"

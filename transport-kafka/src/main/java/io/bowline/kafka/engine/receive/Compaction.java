@@ -28,9 +28,12 @@ public final class Compaction {
    * How long the answer "not compacted" also covers further offset holes: transactions leave one in
    * every fetch.
    */
-  static final long ANSWER_VALIDITY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  static final long NOT_COMPACTED_CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The pause after a failed request, and the time without a hole after which compaction ends. */
+  /**
+   * The pause after a failed look-up. Also how long a compacted topic must show no offset hole
+   * before its cleanup policy is read again.
+   */
   static final long RECHECK_DELAY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final Supplier<CompletableFuture<Optional<String>>> policyLookup;
@@ -77,7 +80,10 @@ public final class Compaction {
     }
   }
 
-  /** A lane is read from this offset on. */
+  /**
+   * Records the offset from which a lane is read next, so that the jump there is not taken for an
+   * offset hole.
+   */
   void setPosition(int lane, long offset) {
     nextOffsetsByLane.put(lane, offset);
   }
@@ -100,7 +106,7 @@ public final class Compaction {
         transactionsFound = KafkaAnswers.join(transactionLookup.apply(lane));
         compacted = !transactionsFound;
       }
-      nextLookupNanos = now + (compacted ? RECHECK_DELAY_NANOS : ANSWER_VALIDITY_NANOS);
+      nextLookupNanos = now + (compacted ? RECHECK_DELAY_NANOS : NOT_COMPACTED_CACHE_NANOS);
     } catch (CompletionException e) {
       nextLookupNanos = now + RECHECK_DELAY_NANOS;
       LOG.debug("Whether topic {} is compacted is not known", topic, e);

@@ -36,9 +36,9 @@ final class FailedPolls {
    * How long each lane is read alone in the first search for a failing lane. The time doubles after
    * each search without a result.
    */
-  static final long FIRST_PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  static final long FIRST_PROBE_DURATION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  private static final long MAX_PROBE_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final long MAX_PROBE_DURATION_NANOS = TimeUnit.SECONDS.toNanos(4);
 
   private static final Pattern CODEC_PATTERN =
       Pattern.compile("zstd|snappy|lz4", Pattern.CASE_INSENSITIVE);
@@ -66,10 +66,13 @@ final class FailedPolls {
   private final Map<Integer, Failure> failuresByLane = new HashMap<>();
 
   /** The last exception that named no lane. */
-  private @Nullable Throwable generalFailure;
+  private @Nullable Throwable lastFailureWithoutLane;
 
-  /** The last error: it passes through the client, whose next exception may name its lane. */
-  private @Nullable Throwable lastError;
+  /**
+   * The {@code Error} of the last failed poll, if it was one. It names no lane, but the client's
+   * next exception may.
+   */
+  private @Nullable Throwable lastJvmError;
 
   private long firstGeneralFailureNanos;
   private long lastGeneralFailureNanos;
@@ -77,33 +80,33 @@ final class FailedPolls {
   /** The lanes that are read one at a time to find the failing one. */
   private List<Integer> suspectLanes = List.of();
 
-  private long searchStartNanos;
-  private long probeNanos;
-  private long nextProbeNanos = FIRST_PROBE_NANOS;
+  private long laneSearchStartNanos;
+  private long laneProbeDurationNanos;
+  private long nextProbeDurationNanos = FIRST_PROBE_DURATION_NANOS;
 
   FailedPolls(String topic) {
     partitionPattern = Pattern.compile(" " + Pattern.quote(topic) + "-(\\d{1,9})(?:[.= ]|$)");
   }
 
   /** The lane that the client could not read; empty if that is not known. */
-  OptionalInt findFailedLane(Throwable seen, IntPredicate isRead) {
-    OptionalInt named = parseLane(seen);
-    if (named.isPresent() || !isBatchFailure(seen)) {
+  OptionalInt findFailedLane(Throwable thrown, IntPredicate isFetching) {
+    OptionalInt named = parseLane(thrown);
+    if (named.isPresent() || !isBatchFailure(thrown)) {
       return named;
     }
-    int[] alone = suspectLanes.stream().mapToInt(lane -> lane).filter(isRead).toArray();
+    int[] alone = suspectLanes.stream().mapToInt(lane -> lane).filter(isFetching).toArray();
     if (alone.length == 1) {
       return OptionalInt.of(alone[0]);
     }
     return failuresByLane.entrySet().stream()
         .filter(lane -> !lane.getValue().namesPartition)
         .mapToInt(Map.Entry::getKey)
-        .filter(isRead)
+        .filter(isFetching)
         .findAny();
   }
 
-  private OptionalInt parseLane(Throwable seen) {
-    String message = String.valueOf(seen.getMessage());
+  private OptionalInt parseLane(Throwable thrown) {
+    String message = String.valueOf(thrown.getMessage());
     Matcher named = partitionPattern.matcher(message);
     return message.contains("fetch") && named.find()
         ? OptionalInt.of(Integer.parseInt(named.group(1)))
@@ -111,16 +114,17 @@ final class FailedPolls {
   }
 
   /** Whether an exception was thrown for a batch of one lane, although it may name no lane. */
-  static boolean isBatchFailure(Throwable seen) {
-    return seen instanceof Error || seen instanceof CorruptRecordException;
+  static boolean isBatchFailure(Throwable thrown) {
+    return thrown instanceof Error || thrown instanceof CorruptRecordException;
   }
 
   /** Begins to read these lanes one at a time, except those that are known to fail. */
-  void startSearch(List<Integer> among, long now) {
-    suspectLanes = among.stream().filter(lane -> !failuresByLane.containsKey(lane)).toList();
-    searchStartNanos = now;
-    probeNanos = nextProbeNanos;
-    nextProbeNanos = Math.min(MAX_PROBE_NANOS, 2 * probeNanos);
+  void startFailingLaneSearch(List<Integer> candidateLanes, long now) {
+    suspectLanes =
+        candidateLanes.stream().filter(lane -> !failuresByLane.containsKey(lane)).toList();
+    laneSearchStartNanos = now;
+    laneProbeDurationNanos = nextProbeDurationNanos;
+    nextProbeDurationNanos = Math.min(MAX_PROBE_DURATION_NANOS, 2 * laneProbeDurationNanos);
   }
 
   /**
@@ -128,15 +132,15 @@ final class FailedPolls {
    *
    * @return what was seen and what to do
    */
-  String recordLaneFailure(int lane, long offset, Throwable seen, long now) {
+  String recordLaneFailure(int lane, long offset, Throwable thrown, long now) {
     if (suspectLanes.contains(lane)) { // the search continues: a missing codec affects many lanes
       suspectLanes = suspectLanes.subList(suspectLanes.indexOf(lane) + 1, suspectLanes.size());
-      searchStartNanos = now;
-      nextProbeNanos = FIRST_PROBE_NANOS;
+      laneSearchStartNanos = now;
+      nextProbeDurationNanos = FIRST_PROBE_DURATION_NANOS;
     }
-    Throwable cause = lastError != null && seen.getCause() == null ? lastError : seen;
-    lastError = null;
-    generalFailure = null;
+    Throwable cause = lastJvmError != null && thrown.getCause() == null ? lastJvmError : thrown;
+    lastJvmError = null;
+    lastFailureWithoutLane = null;
     // The first cause is kept: later attempts only find that a class could not be initialized.
     Failure failure =
         failuresByLane.computeIfAbsent(
@@ -151,61 +155,61 @@ final class FailedPolls {
    *
    * @return what was seen and what to do
    */
-  String recordGeneralFailure(Throwable seen, long now) {
-    if (generalFailure == null || now - lastGeneralFailureNanos >= FAILURE_EXPIRY_NANOS) {
+  String recordGeneralFailure(Throwable thrown, long now) {
+    if (lastFailureWithoutLane == null || now - lastGeneralFailureNanos >= FAILURE_EXPIRY_NANOS) {
       firstGeneralFailureNanos = now;
     }
-    generalFailure = seen;
-    lastError = seen instanceof Error ? seen : null;
+    lastFailureWithoutLane = thrown;
+    lastJvmError = thrown instanceof Error ? thrown : null;
     lastGeneralFailureNanos = now;
-    return describePollFailure(seen);
+    return describePollFailure(thrown);
   }
 
   /** Whether a lane waits for its next attempt. */
   boolean isBackingOff(int lane, long now) {
     if (!suspectLanes.isEmpty()) {
-      long place = (now - searchStartNanos) / probeNanos;
+      long place = (now - laneSearchStartNanos) / laneProbeDurationNanos;
       if (place < suspectLanes.size()) {
         return lane != suspectLanes.get((int) place);
       }
       suspectLanes = List.of();
     }
     Failure failure = failuresByLane.isEmpty() ? null : failuresByLane.get(lane);
-    return failure != null && !failure.backoff.isOver(now);
+    return failure != null && !failure.backoff.isWaitOver(now);
   }
 
   /** Clears a lane's failure after its position has advanced. */
   void onLaneAdvanced(int lane) {
     failuresByLane.remove(lane);
-    generalFailure = null;
+    lastFailureWithoutLane = null;
   }
 
   /** Forgets the failures of lanes that were revoked or get another position. */
-  void dropLanes(Set<Integer> gone) {
-    failuresByLane.keySet().removeAll(gone);
+  void dropLanes(Set<Integer> droppedLanes) {
+    failuresByLane.keySet().removeAll(droppedLanes);
   }
 
   /** Why polls fail for all lanes. A single exception does not count. */
   Optional<String> describeGeneralFailure(long now) {
-    return generalFailure != null
+    return lastFailureWithoutLane != null
             && lastGeneralFailureNanos - firstGeneralFailureNanos >= FIRST_BACKOFF_NANOS
             && now - lastGeneralFailureNanos
                 < Math.min(
                     FAILURE_EXPIRY_NANOS, 2 * (lastGeneralFailureNanos - firstGeneralFailureNanos))
-        ? Optional.of(describePollFailure(generalFailure))
+        ? Optional.of(describePollFailure(lastFailureWithoutLane))
         : Optional.empty();
   }
 
   /**
    * Why single lanes fail.
    *
-   * @param isRead whether the client fetches a lane at present
+   * @param isFetching whether the client fetches a lane at present
    */
-  Map<Integer, String> describeLaneFailures(long now, IntPredicate isRead) {
+  Map<Integer, String> describeLaneFailures(long now, IntPredicate isFetching) {
     Map<Integer, String> reasons = new HashMap<>();
     failuresByLane.forEach(
         (lane, failure) -> {
-          if (!isRead.test(lane)) {
+          if (!isFetching.test(lane)) {
             failure.retriedSinceNanos = now;
           }
           if (now - failure.retriedSinceNanos < FAILURE_EXPIRY_NANOS) {
@@ -216,31 +220,31 @@ final class FailedPolls {
     return reasons;
   }
 
-  private static String describePollFailure(Throwable seen) {
-    return "polls of the client fail: " + describeWithAdvice(seen, "See the client's log");
+  private static String describePollFailure(Throwable thrown) {
+    return "polls of the client fail: " + describeWithAdvice(thrown, "See the client's log");
   }
 
-  private static String describeFailureAt(long offset, Throwable seen) {
+  private static String describeFailureAt(long offset, Throwable thrown) {
     return "reading from offset %d fails: %s"
         .formatted(
             offset,
             describeWithAdvice(
-                seen,
+                thrown,
                 "If the batch is damaged, move the partition's leader to an intact replica, or stop"
                     + " the group and reset its offset past the batch, which loses its messages"));
   }
 
   /** Whether the library of a compression codec cannot be loaded. */
-  static boolean isCodecFailure(Throwable seen) {
-    return Causes.include(seen, Error.class)
-        && CODEC_PATTERN.matcher(Causes.root(seen).toString()).find();
+  static boolean isCodecFailure(Throwable thrown) {
+    return Causes.includeAnyOf(thrown, Error.class)
+        && CODEC_PATTERN.matcher(Causes.root(thrown).toString()).find();
   }
 
-  private static String describeWithAdvice(Throwable seen, String defaultAdvice) {
-    String root = Causes.root(seen).toString();
+  private static String describeWithAdvice(Throwable thrown, String defaultAdvice) {
+    String root = Causes.root(thrown).toString();
     return root.strip().replaceAll("\\s+", " ").replaceFirst("\\.$", "")
         + ". "
-        + (isCodecFailure(seen)
+        + (isCodecFailure(thrown)
             ? "This process cannot load the library of the batch's compression codec. Keep its jar"
                 + " on the class path, set java.io.tmpdir to a folder that is writable and allows"
                 + " execution, and restart"

@@ -49,15 +49,15 @@ public final class Fences {
     final long waitingSinceNanos = System.nanoTime();
 
     /** The offset up to which the parent must be finished. */
-    long requiredOffset;
+    long requiredParentOffset;
 
     long nextLookupNanos = waitingSinceNanos;
     @Nullable CompletableFuture<Progress> pendingLookup;
-    boolean open;
+    boolean parentFinished;
 
     Next(Fence fence) {
       parentLane = fence.parent();
-      requiredOffset = fence.position() + 1;
+      requiredParentOffset = fence.position() + 1;
     }
   }
 
@@ -71,8 +71,8 @@ public final class Fences {
    */
   private final Map<Integer, Long> finishedOffsetsByParent = new HashMap<>();
 
-  private final OncePerMinute warnings = new OncePerMinute();
-  private boolean ignored;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private boolean disabled;
 
   /**
    * @param progressLookup starts a request that ends in bounded time
@@ -87,19 +87,20 @@ public final class Fences {
    * Turns fences off for a member that commits nothing, and would otherwise wait at them for ever.
    */
   void disable() {
-    ignored = true;
+    disabled = true;
   }
 
   /** Whether the next record of its lane may be handed out; if so, the caller does that. */
   boolean tryPass(ConsumerRecord<byte[], byte[]> record) {
     Fence fence =
-        record.key() != null || record.value() != null || ignored ? null : parseFence(record);
+        record.key() != null || record.value() != null || disabled ? null : parseFence(record);
     if (fence == null) {
       return true;
     }
     Next waiting = fencesByLane.computeIfAbsent(record.partition(), lane -> new Next(fence));
-    if (!waiting.open
-        && finishedOffsetsByParent.getOrDefault(fence.parent(), 0L) < waiting.requiredOffset) {
+    if (!waiting.parentFinished
+        && finishedOffsetsByParent.getOrDefault(fence.parent(), 0L)
+            < waiting.requiredParentOffset) {
       return false;
     }
     fencesByLane.remove(record.partition());
@@ -114,7 +115,7 @@ public final class Fences {
   /** Whether a lane waits at a fence. */
   boolean isFenced(int lane) {
     Next fence = fencesByLane.isEmpty() ? null : fencesByLane.get(lane);
-    return fence != null && !fence.open;
+    return fence != null && !fence.parentFinished;
   }
 
   /** The lanes whose next record is a closed fence, each with its parent. */
@@ -122,22 +123,22 @@ public final class Fences {
     Map<Integer, Integer> waiting = new TreeMap<>();
     fencesByLane.forEach(
         (lane, fence) -> {
-          if (!fence.open) {
+          if (!fence.parentFinished) {
             waiting.put(lane, fence.parentLane);
           }
         });
     return waiting;
   }
 
-  /** Takes the answers that have arrived, and sends the requests that are due. */
-  void checkParents(long now) {
+  /** Applies the finished look-ups of the parent lanes' progress, and starts those that are due. */
+  void pollParentLaneProgress(long now) {
     if (fencesByLane.isEmpty()) {
       return;
     }
     Map<Integer, CompletableFuture<Progress>> asked = new HashMap<>();
     for (Next fence : fencesByLane.values()) {
       CompletableFuture<Progress> answer = fence.pendingLookup;
-      if (answer == null && !fence.open && now - fence.nextLookupNanos >= 0) {
+      if (answer == null && !fence.parentFinished && now - fence.nextLookupNanos >= 0) {
         fence.pendingLookup = asked.computeIfAbsent(fence.parentLane, progressLookup::apply);
       } else if (answer != null && answer.isDone()) {
         fence.pendingLookup = null;
@@ -155,11 +156,11 @@ public final class Fences {
     try {
       Progress progress = answer.join();
       // A seal is stored before its fence. If the log ends sooner, it was truncated or is a copy.
-      fence.requiredOffset = Math.min(fence.requiredOffset, progress.endOffset());
-      fence.open = progress.finishedOffset() >= fence.requiredOffset;
+      fence.requiredParentOffset = Math.min(fence.requiredParentOffset, progress.endOffset());
+      fence.parentFinished = progress.finishedOffset() >= fence.requiredParentOffset;
       finishedOffsetsByParent.put(fence.parentLane, progress.finishedOffset());
     } catch (CompletionException e) {
-      if (warnings.allows("lookup")) {
+      if (warningThrottle.allows("lookup")) {
         LOG.warn(
             "New lanes of {} wait, since the look-up of lane {} fails; it is retried. Check that"
                 + " lane's leader and the group's coordinator: {}",

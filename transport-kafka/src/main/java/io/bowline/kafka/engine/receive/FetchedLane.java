@@ -13,20 +13,20 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 /** The fetched records of one lane, and the position after them. Confined to the polling thread. */
 final class FetchedLane {
   /** The estimated heap that the objects of a record take besides its data. */
-  static final int OVERHEAD_BYTES = 250;
+  static final int RECORD_OVERHEAD_BYTES = 250;
 
   private record Sized(ConsumerRecord<byte[], byte[]> record, long bytes) {}
 
   final DrainRate drainRate = new DrainRate();
   private final int lane;
   private final Deque<Sized> records = new ArrayDeque<>();
-  private long bytes;
-  private OffsetAndMetadata position;
+  private long bufferedBytes;
+  private OffsetAndMetadata nextFetchPosition;
   private boolean full;
 
-  FetchedLane(int lane, OffsetAndMetadata position) {
+  FetchedLane(int lane, OffsetAndMetadata nextFetchPosition) {
     this.lane = lane;
-    this.position = position;
+    this.nextFetchPosition = nextFetchPosition;
   }
 
   int lane() {
@@ -34,22 +34,22 @@ final class FetchedLane {
   }
 
   /** The next offset to fetch, with the leader epoch of the record before it. */
-  OffsetAndMetadata position() {
-    return position;
+  OffsetAndMetadata nextFetchPosition() {
+    return nextFetchPosition;
   }
 
-  void setPosition(OffsetAndMetadata next) {
-    position = next;
+  void setNextFetchPosition(OffsetAndMetadata next) {
+    nextFetchPosition = next;
   }
 
   /** Adds the records of one poll; the lane continues after them. */
   void add(List<ConsumerRecord<byte[], byte[]>> fetched) {
     for (ConsumerRecord<byte[], byte[]> record : fetched) {
-      long size = OVERHEAD_BYTES + (long) KafkaDelivery.sizeOf(record);
+      long size = RECORD_OVERHEAD_BYTES + (long) KafkaDelivery.sizeOf(record);
       records.add(new Sized(record, size));
-      bytes += size;
+      bufferedBytes += size;
     }
-    continueAfterLast();
+    positionAfterLastRecord();
   }
 
   ConsumerRecord<byte[], byte[]> peekFirst() {
@@ -58,16 +58,16 @@ final class FetchedLane {
 
   ConsumerRecord<byte[], byte[]> takeFirst() {
     Sized first = records.remove();
-    bytes -= first.bytes;
+    bufferedBytes -= first.bytes;
     return first.record;
   }
 
   /** The {@link KafkaDelivery#size()} of the record that is taken next. */
   int sizeOfFirst() {
-    return (int) (records.element().bytes - OVERHEAD_BYTES);
+    return (int) (records.element().bytes - RECORD_OVERHEAD_BYTES);
   }
 
-  int size() {
+  int recordCount() {
     return records.size();
   }
 
@@ -75,23 +75,25 @@ final class FetchedLane {
     return records.isEmpty();
   }
 
-  long bytes() {
-    return bytes;
+  long bufferedBytes() {
+    return bufferedBytes;
   }
 
   /**
    * Whether the lane's records would be handed out before the broker answers a fetch of idle lanes.
    */
   boolean isDrainingQuickly(long now) {
-    return drainRate.canDrainWithin(bytes, ReadAhead.FETCH_WAIT.toNanos(), now);
+    return drainRate.canDrainWithin(bufferedBytes, ReadAhead.FETCH_WAIT.toNanos(), now);
   }
 
   /**
    * Whether the lane has reached its share of memory, and has not fallen to three quarters of it
    * since.
    */
-  boolean isFull(long shareBytes) {
-    full = bytes >= shareBytes || (full && bytes > shareBytes - shareBytes / 4);
+  boolean isFull(long laneLimitBytes) {
+    full =
+        bufferedBytes >= laneLimitBytes
+            || (full && bufferedBytes > laneLimitBytes - laneLimitBytes / 4);
     return full;
   }
 
@@ -102,21 +104,21 @@ final class FetchedLane {
    * @return whether any was dropped
    */
   boolean trimTo(long maxBytes) {
-    long before = bytes;
-    while (bytes > maxBytes && records.size() > 1) {
-      bytes -= records.removeLast().bytes;
+    long before = bufferedBytes;
+    while (bufferedBytes > maxBytes && records.size() > 1) {
+      bufferedBytes -= records.removeLast().bytes;
     }
-    if (bytes == before) {
+    if (bufferedBytes == before) {
       return false;
     }
     full = true;
-    continueAfterLast();
+    positionAfterLastRecord();
     return true;
   }
 
-  private void continueAfterLast() {
+  private void positionAfterLastRecord() {
     ConsumerRecord<byte[], byte[]> last = records.getLast().record;
     Optional<Integer> leaderEpoch = last.leaderEpoch();
-    position = new OffsetAndMetadata(last.offset() + 1, leaderEpoch, "");
+    nextFetchPosition = new OffsetAndMetadata(last.offset() + 1, leaderEpoch, "");
   }
 }

@@ -21,7 +21,7 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
  * {@link ReadAhead}. If their lane moves, another member gets them. Confined to the polling thread.
  */
 final class FetchedRecords {
-  private static final long SLOW_AFTER_NANOS = 1_000_000_000;
+  private static final long SLOW_DRAIN_AFTER_NANOS = 1_000_000_000;
 
   private final HeldLanes heldLanes;
   private final ReadAhead bounds;
@@ -42,17 +42,17 @@ final class FetchedRecords {
   }
 
   /** Sets the position of a lane, after all added records. */
-  void setPosition(int lane, OffsetAndMetadata position) {
+  void setNextFetchPosition(int lane, OffsetAndMetadata position) {
     FetchedLane fetched = lanes.computeIfAbsent(lane, number -> new FetchedLane(number, position));
-    fetched.setPosition(position);
+    fetched.setNextFetchPosition(position);
     if (fetched.isEmpty()) {
       heldLanes.advancePosition(lane, position);
     }
   }
 
   /** The next offset to fetch of a lane that has a position. */
-  OffsetAndMetadata position(int lane) {
-    return requireLane(lane).position();
+  OffsetAndMetadata nextFetchPosition(int lane) {
+    return requireLane(lane).nextFetchPosition();
   }
 
   /** Adds records, at least one, to a lane that has a position. */
@@ -79,69 +79,73 @@ final class FetchedRecords {
     return fetched.isFull(bytesPerLane()) && !fetched.isDrainingQuickly(now);
   }
 
-  /** Whether nothing should be fetched for a moment, which bounds the lanes that are not paused. */
-  boolean areQuickLanesFull(long now) {
+  /**
+   * Whether the lanes that drain quickly have filled the shared memory. They are never paused one
+   * by one, so all fetching then stops for a moment.
+   */
+  boolean areFastDrainingLanesFull(long now) {
     long bytes = 0;
     for (FetchedLane fetched : laneQueue) {
-      bytes += fetched.isDrainingQuickly(now) ? fetched.bytes() : 0;
+      bytes += fetched.isDrainingQuickly(now) ? fetched.bufferedBytes() : 0;
     }
-    return bytes >= bounds.sharedBytes();
+    return bytes >= bounds.bytesSharedByLanes();
   }
 
   /** Whether records are waiting, and no lane has been drained quickly for a while. */
-  boolean areTakenSlowly(long now) {
-    return !laneQueue.isEmpty() && now - lastQuickDrainNanos > SLOW_AFTER_NANOS;
+  boolean isDrainingSlowly(long now) {
+    return !laneQueue.isEmpty() && now - lastQuickDrainNanos > SLOW_DRAIN_AFTER_NANOS;
   }
 
   /** How much can be added before records are {@linkplain #trimLargestLanes trimmed}. */
   long freeBytes() {
     long free = bounds.maxFetchedBytes();
     for (FetchedLane fetched : laneQueue) {
-      free -= fetched.bytes();
+      free -= fetched.bufferedBytes();
     }
     return free;
   }
 
   /** How many records {@link #handOut} could find. */
-  long countReady(IntUnaryOperator room) {
+  long countReady(IntUnaryOperator capacityOfLane) {
     long ready = 0;
     for (FetchedLane fetched : laneQueue) {
       int lane = fetched.lane();
       long most =
           fences.isFenced(lane)
               ? 0
-              : Math.min(room.applyAsInt(lane), heldLanes.remainingSpan(lane));
-      ready += Math.max(0, Math.min(most, fetched.size()));
+              : Math.min(capacityOfLane.applyAsInt(lane), heldLanes.remainingOffsetSpan(lane));
+      ready += Math.max(0, Math.min(most, fetched.recordCount()));
     }
     return ready;
   }
 
   /** Hands out at most {@code max} records. A lane that was served comes last the next time. */
-  void handOut(int max, IntUnaryOperator room, List<? super KafkaDelivery> found) {
+  void handOut(int max, IntUnaryOperator capacityOfLane, List<? super KafkaDelivery> output) {
     int left = max;
     long now = System.nanoTime();
     for (int i = laneQueue.size(); i > 0 && left > 0; i--) {
       FetchedLane fetched = laneQueue.remove();
-      long before = fetched.bytes();
-      left -= handOut(fetched, Math.min(left, room.applyAsInt(fetched.lane())), found);
-      fetched.drainRate.recordHandedOut(before - fetched.bytes(), now);
+      long before = fetched.bufferedBytes();
+      left -= handOut(fetched, Math.min(left, capacityOfLane.applyAsInt(fetched.lane())), output);
+      fetched.drainRate.recordHandedOut(before - fetched.bufferedBytes(), now);
       if (fetched.isDrainingQuickly(now)) {
         lastQuickDrainNanos = now;
       }
       if (fetched.isEmpty()) {
-        heldLanes.advancePosition(fetched.lane(), fetched.position());
+        heldLanes.advancePosition(fetched.lane(), fetched.nextFetchPosition());
       } else {
         laneQueue.add(fetched);
       }
     }
   }
 
-  private int handOut(FetchedLane fetched, int max, List<? super KafkaDelivery> found) {
-    long most = Math.min(max, heldLanes.remainingSpan(fetched.lane()));
+  private int handOut(FetchedLane fetched, int max, List<? super KafkaDelivery> output) {
+    long most = Math.min(max, heldLanes.remainingOffsetSpan(fetched.lane()));
     int count = 0;
     for (; count < most && !fetched.isEmpty() && fences.tryPass(fetched.peekFirst()); count++) {
       int size = fetched.sizeOfFirst();
-      found.add(Objects.requireNonNull(heldLanes.handOut(fetched.takeFirst())).cacheSize(size));
+      output.add(
+          Objects.requireNonNull(heldLanes.handOut(fetched.takeFirst())).setCachedSize(size));
     }
     return count;
   }
@@ -149,22 +153,22 @@ final class FetchedRecords {
   /**
    * If the records exceed their bound, cuts the largest lanes back to an equal part of it.
    *
-   * @param spared lanes that cannot be fetched again
+   * @param exemptLanes lanes that cannot be fetched again
    * @return the lanes whose position has moved back
    */
-  List<Integer> trimLargestLanes(Set<Integer> spared) {
+  List<Integer> trimLargestLanes(Set<Integer> exemptLanes) {
     long excess = -freeBytes();
     if (excess <= 0) {
       return List.of();
     }
     List<FetchedLane> largestFirst = new ArrayList<>(laneQueue);
-    largestFirst.sort(Comparator.comparingLong(FetchedLane::bytes).reversed());
+    largestFirst.sort(Comparator.comparingLong(FetchedLane::bufferedBytes).reversed());
     long part = bounds.maxFetchedBytes() / laneQueue.size();
     List<Integer> trimmed = new ArrayList<>();
     for (FetchedLane fetched : largestFirst) {
-      long before = fetched.bytes();
-      if (excess > 0 && !spared.contains(fetched.lane()) && fetched.trimTo(part)) {
-        excess -= before - fetched.bytes();
+      long before = fetched.bufferedBytes();
+      if (excess > 0 && !exemptLanes.contains(fetched.lane()) && fetched.trimTo(part)) {
+        excess -= before - fetched.bufferedBytes();
         trimmed.add(fetched.lane());
       }
     }
@@ -172,14 +176,14 @@ final class FetchedRecords {
   }
 
   /** Drops the records and positions of these lanes. */
-  void dropLanes(Set<Integer> gone) {
-    lanes.keySet().removeAll(gone);
-    fences.dropLanes(gone);
-    laneQueue.removeIf(fetched -> gone.contains(fetched.lane()));
+  void dropLanes(Set<Integer> droppedLanes) {
+    lanes.keySet().removeAll(droppedLanes);
+    fences.dropLanes(droppedLanes);
+    laneQueue.removeIf(fetched -> droppedLanes.contains(fetched.lane()));
   }
 
   private long bytesPerLane() {
-    return Math.max(1, bounds.sharedBytes() / Math.max(1, laneQueue.size()));
+    return Math.max(1, bounds.bytesSharedByLanes() / Math.max(1, laneQueue.size()));
   }
 
   private FetchedLane requireLane(int lane) {

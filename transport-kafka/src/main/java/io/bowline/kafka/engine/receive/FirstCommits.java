@@ -41,7 +41,7 @@ public final class FirstCommits {
   private final String group;
   private final Duration timeout;
   private final Supplier<Consumer<byte[], byte[]>> memberFactory;
-  private final String operation;
+  private final String operationDescription;
 
   /**
    * Prepares the first commit of a group.
@@ -59,19 +59,20 @@ public final class FirstCommits {
     this.group = spec.group();
     this.timeout = timeout;
     this.memberFactory = memberFactory;
-    this.operation = "Storing the start of group " + group + " in topic " + topic + " on Kafka";
+    this.operationDescription =
+        "Storing the start of group " + group + " in topic " + topic + " on Kafka";
   }
 
   /**
    * Commits the group's start positions. Returns false if the group already has commits for the
    * topic.
    */
-  public boolean commitStart(int partitions, Optional<Instant> time) {
+  public boolean commitStartIfNewGroup(int partitions, Optional<Instant> startTime) {
     if (hasCommits()) {
       return false; // an existing group needs no answer of each partition's leader
     }
     Map<TopicPartition, OffsetAndMetadata> start = fetchOffsets(partitions, OffsetSpec.latest());
-    time.ifPresent(
+    startTime.ifPresent(
         at -> start.putAll(fetchOffsets(partitions, OffsetSpec.forTimestamp(at.toEpochMilli()))));
     // The commits are checked after the offsets were read. These then precede the start of
     // every other member, so overwriting its commits skips nothing.
@@ -80,7 +81,7 @@ public final class FirstCommits {
     }
     try {
       KafkaAnswers.await(
-          admin.get().alterConsumerGroupOffsets(group, start).all(), timeout, operation);
+          admin.get().alterConsumerGroupOffsets(group, start).all(), timeout, operationDescription);
       return true;
     } catch (TransportException e) {
       if (e.getCause() instanceof UnknownMemberIdException) {
@@ -94,7 +95,7 @@ public final class FirstCommits {
     return KafkaAnswers.await(
             admin.get().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata(group),
             timeout,
-            operation)
+            operationDescription)
         .entrySet()
         .stream()
         .anyMatch(commit -> commit.getValue() != null && commit.getKey().topic().equals(topic));
@@ -104,10 +105,11 @@ public final class FirstCommits {
    * Looks up an offset of each partition, leaving out those that have none. Open transactions count
    * as not yet written.
    */
-  private Map<TopicPartition, OffsetAndMetadata> fetchOffsets(int partitions, OffsetSpec which) {
+  private Map<TopicPartition, OffsetAndMetadata> fetchOffsets(
+      int partitions, OffsetSpec offsetSpec) {
     Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();
     for (int lane = 0; lane < partitions; lane++) {
-      wanted.put(new TopicPartition(topic, lane), which);
+      wanted.put(new TopicPartition(topic, lane), offsetSpec);
     }
     ListOffsetsOptions options = new ListOffsetsOptions(IsolationLevel.READ_COMMITTED);
     Map<TopicPartition, OffsetAndMetadata> offsets = new HashMap<>();
@@ -115,7 +117,7 @@ public final class FirstCommits {
             timeout,
             () ->
                 KafkaAnswers.await(
-                    admin.get().listOffsets(wanted, options).all(), timeout, operation))
+                    admin.get().listOffsets(wanted, options).all(), timeout, operationDescription))
         .forEach(
             (partition, found) -> {
               if (found.offset() >= 0) {
@@ -149,12 +151,12 @@ public final class FirstCommits {
         }
       }
     } catch (KafkaException e) {
-      throw KafkaVerdicts.toTransportException(Moment.POLLED, operation, e);
+      throw KafkaVerdicts.toTransportException(Moment.POLLED, operationDescription, e);
     }
     throw new TransportException(
         Verdict.UNKNOWN,
         "%s failed: its other members did not finish a rebalance within %s. Start again, or raise the connect timeout"
-            .formatted(operation, timeout));
+            .formatted(operationDescription, timeout));
   }
 
   private record ReadingNothing(Consumer<byte[], byte[]> member, AtomicBoolean joined)

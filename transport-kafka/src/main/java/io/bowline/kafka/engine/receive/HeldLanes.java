@@ -19,26 +19,27 @@ import org.jspecify.annotations.Nullable;
 final class HeldLanes {
 
   private final String topic;
-  private final long maxSpan;
+  private final long maxOffsetSpan;
   private final Map<Integer, PartitionProgress> progressByLane = new HashMap<>();
-  private final Map<Integer, Map<Long, Integer>> earlierAttempts = new HashMap<>();
-  private long lastGeneration;
+  private final Map<Integer, Map<Long, Integer>> earlierAttemptsByLane = new HashMap<>();
+  private long lastAssignmentGeneration;
   private String commitMetadata = "";
   private boolean commitsEnabled = true;
 
   /**
-   * @param maxSpan the most offsets of a lane between the oldest message that was not accepted and
-   *     the last one handed out: they are all redelivered after a crash. At the limit the lane is
-   *     not read further until that message is accepted
+   * @param maxOffsetSpan the most offsets of a lane between the oldest message that was not
+   *     accepted and the last one handed out: they are all redelivered after a crash. At the limit
+   *     the lane is not read further until that message is accepted
    */
-  HeldLanes(String topic, long maxSpan) {
+  HeldLanes(String topic, long maxOffsetSpan) {
     this.topic = topic;
-    this.maxSpan = maxSpan;
+    this.maxOffsetSpan = maxOffsetSpan;
   }
 
   /** Begins a new assignment of each of these lanes. */
   void assign(Set<Integer> lanes) {
-    lanes.forEach(lane -> progressByLane.put(lane, new PartitionProgress(++lastGeneration)));
+    lanes.forEach(
+        lane -> progressByLane.put(lane, new PartitionProgress(++lastAssignmentGeneration)));
   }
 
   /**
@@ -51,16 +52,17 @@ final class HeldLanes {
   }
 
   /** Ends the assignment of these lanes; their deliveries can no longer be settled. */
-  void drop(Set<Integer> lanes) {
+  void unassignKeepingAttempts(Set<Integer> lanes) {
     for (int lane : lanes) {
       PartitionProgress ended = progressByLane.remove(lane);
       if (ended != null) {
         // The remembered attempts are bounded by the number of lanes and of unsettled
         // deliveries.
-        Map<Long, Integer> attempts = new HashMap<>(earlierAttempts.getOrDefault(lane, Map.of()));
+        Map<Long, Integer> attempts =
+            new HashMap<>(earlierAttemptsByLane.getOrDefault(lane, Map.of()));
         attempts.keySet().removeIf(offset -> offset < ended.lowestUnacceptedOffset());
-        attempts.putAll(ended.openAttemptsByOffset());
-        earlierAttempts.put(lane, attempts);
+        attempts.putAll(ended.unsettledAttemptsByOffset());
+        earlierAttemptsByLane.put(lane, attempts);
       }
     }
   }
@@ -68,15 +70,15 @@ final class HeldLanes {
   /**
    * Ends the assignment of these lanes, because their offsets belong to other messages from now on.
    */
-  void forget(Set<Integer> lanes) {
-    drop(lanes);
-    lanes.forEach(earlierAttempts::remove);
+  void unassignForgettingAttempts(Set<Integer> lanes) {
+    unassignKeepingAttempts(lanes);
+    lanes.forEach(earlierAttemptsByLane::remove);
   }
 
   /** Forgets all lanes, also those that were revoked earlier. */
   void forgetAll() {
     progressByLane.clear();
-    earlierAttempts.clear();
+    earlierAttemptsByLane.clear();
   }
 
   /** The assigned lanes. */
@@ -97,15 +99,15 @@ final class HeldLanes {
     int attempt = 1 + takeEarlierAttempts(record);
     progress.markHandedOut(record.offset(), attempt);
     progress.updateLeaderEpoch(record.leaderEpoch());
-    return new KafkaDelivery(record, progress.generation(), attempt);
+    return new KafkaDelivery(record, progress.assignmentGeneration(), attempt);
   }
 
   private int takeEarlierAttempts(ConsumerRecord<byte[], byte[]> record) {
     Map<Long, Integer> earlier =
-        earlierAttempts.isEmpty() ? null : earlierAttempts.get(record.partition());
+        earlierAttemptsByLane.isEmpty() ? null : earlierAttemptsByLane.get(record.partition());
     Integer attempts = earlier == null ? null : earlier.remove(record.offset());
     if (earlier != null && earlier.isEmpty()) {
-      earlierAttempts.remove(record.partition());
+      earlierAttemptsByLane.remove(record.partition());
     }
     return attempts == null ? 0 : attempts;
   }
@@ -128,24 +130,26 @@ final class HeldLanes {
    */
   boolean canSettle(KafkaDelivery delivery) {
     PartitionProgress progress = progressByLane.get(delivery.lane());
-    return progress != null && progress.isOpen(delivery.generation(), delivery.offset());
+    return progress != null
+        && progress.isUnsettled(delivery.assignmentGeneration(), delivery.offset());
   }
 
   /** Marks a delivery as accepted; false if it can no longer be settled. */
   boolean markAccepted(KafkaDelivery delivery) {
     PartitionProgress progress = progressByLane.get(delivery.lane());
-    return progress != null && progress.markAccepted(delivery.generation(), delivery.offset());
+    return progress != null
+        && progress.markAccepted(delivery.assignmentGeneration(), delivery.offset());
   }
 
-  /** Whether a lane has reached its span limit. */
-  boolean isAtSpanLimit(int lane) {
-    return remainingSpan(lane) <= 0;
+  /** Whether a lane was read as far beyond its oldest unaccepted message as is allowed. */
+  boolean isAtOffsetSpanLimit(int lane) {
+    return remainingOffsetSpan(lane) <= 0;
   }
 
   /** How many more offsets of a lane may be handed out. */
-  long remainingSpan(int lane) {
+  long remainingOffsetSpan(int lane) {
     PartitionProgress progress = progressByLane.get(lane);
-    return maxSpan - (progress == null ? 0 : progress.span());
+    return maxOffsetSpan - (progress == null ? 0 : progress.offsetSpan());
   }
 
   /** Nothing is committed from now on, not even where a lane starts. */
@@ -163,7 +167,9 @@ final class HeldLanes {
         (lane, progress) ->
             progress
                 .committableOffset()
-                .ifPresent(offset -> offsets.put(toPartition(lane), withEpoch(progress, offset))));
+                .ifPresent(
+                    offset ->
+                        offsets.put(toPartition(lane), toCommitWithLeaderEpoch(progress, offset))));
     return offsets;
   }
 
@@ -194,7 +200,7 @@ final class HeldLanes {
    * Adds the leader epoch, so that the next owner notices if the log was truncated below the
    * offset.
    */
-  private OffsetAndMetadata withEpoch(PartitionProgress progress, long offset) {
+  private OffsetAndMetadata toCommitWithLeaderEpoch(PartitionProgress progress, long offset) {
     return new OffsetAndMetadata(offset, progress.leaderEpoch(), commitMetadata);
   }
 }

@@ -64,10 +64,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The longest poll while a lane waits for its position, or a quickly drained lane for memory. */
-  private static final long WAITING_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long SHORT_POLL_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /** If a poll of the client returns this much, it probably has more. */
-  private static final long BACKLOG_BYTES = 64 << 10;
+  private static final long POLL_AGAIN_THRESHOLD_BYTES = 64 << 10;
 
   /** The longest wait for a replaced client to leave the group. */
   private static final Duration LEAVE_GROUP_TIMEOUT = Duration.ofSeconds(5);
@@ -84,34 +84,34 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private final String topicAndGroup;
   private final HeldLanes lanes;
   private final ReadAhead readAhead;
-  private final MemoryBudget.Share memory;
+  private final MemoryBudget.Share readAheadBudget;
   private final PolledValues polledValues = new PolledValues();
   private final FetchedRecords fetchedRecords;
   private final Fences fences;
   private OffsetCommits commits;
-  private final StartPositions positions;
+  private final StartPositions startPositions;
   private final Rebalances rebalances;
   private PausedLanes pausedLanes;
   private final Compaction compaction;
   private final ClockWatch clockWatch;
   private final FailedPolls failedPolls;
   private final ReadFailures readFailures;
-  private final OncePerMinute warnings = new OncePerMinute();
-  private @Nullable TransportException failure;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private @Nullable TransportException fatalFailure;
   private boolean closed;
 
   /**
    * The size of the fetched records, and of the responses that the client has or awaits besides
    * them.
    */
-  private volatile long heldBytes;
+  private volatile long bufferedBytes;
 
   /**
    * Opens a client.
    *
    * @param clients opens a client with this deserializer of values; another one is needed for a
    *     topic that was created again
-   * @param memory for reading ahead; closed with this
+   * @param readAheadBudget for reading ahead; closed with this
    * @param brokerTimeout the longest wait for an answer of the broker
    * @param topicWatch of the topic; closed with this
    */
@@ -119,32 +119,33 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       Function<Deserializer<byte[]>, Consumer<byte[], byte[]>> clients,
       SubscriptionSpec spec,
       ReadAhead readAhead,
-      MemoryBudget.Share memory,
+      MemoryBudget.Share readAheadBudget,
       LaneListener listener,
       Duration brokerTimeout,
       TopicWatch topicWatch,
       Function<Set<Integer>, Map<Integer, LaneLookup>> lookups,
-      SilentLanes silent,
+      SilentLanes silentLanes,
       Compaction compaction,
       ClockWatch clockWatch,
-      IntFunction<CompletableFuture<Fences.Progress>> parents) {
-    this.memory = memory;
+      IntFunction<CompletableFuture<Fences.Progress>> parentProgressLookup) {
+    this.readAheadBudget = readAheadBudget;
     this.clientFactory = () -> clients.apply(polledValues);
     this.compaction = compaction;
     this.clockWatch = clockWatch;
     this.spec = spec;
     this.brokerTimeout = brokerTimeout;
     this.topicWatch = topicWatch;
-    this.topicId = topicWatch.id();
+    this.topicId = topicWatch.confirmedTopicId();
     topicAndGroup = "topic " + spec.topic() + " group " + spec.group();
     lanes = new HeldLanes(spec.topic(), spec.maxSpan());
     lanes.setCommitMetadata(topicWatch.commitMetadata(topicId));
     this.readAhead = readAhead;
-    fences = new Fences(parents, topicAndGroup);
+    fences = new Fences(parentProgressLookup, topicAndGroup);
     fetchedRecords = new FetchedRecords(lanes, readAhead, fences);
-    positions = new StartPositions(lookups, topicWatch, topicAndGroup);
+    startPositions = new StartPositions(lookups, topicWatch, topicAndGroup);
     failedPolls = new FailedPolls(spec.topic());
-    readFailures = new ReadFailures(topicWatch, positions, failedPolls, silent, topicAndGroup);
+    readFailures =
+        new ReadFailures(topicWatch, startPositions, failedPolls, silentLanes, topicAndGroup);
     rebalances = new Rebalances(this, listener, topicAndGroup);
     attachClient(this.clientFactory.get());
   }
@@ -160,23 +161,23 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     consumer.subscribe(List.of(spec.topic()), rebalances);
     readFailures.onJoinStarted(System.nanoTime());
     compaction.resetAndReadPolicy(System.nanoTime());
-    memory.trackUsage(
-        () -> heldBytes, readAhead.responseBytes() + readAhead.maxClientBufferBytes());
+    readAheadBudget.trackUsage(
+        () -> bufferedBytes, readAhead.maxResponseBytes() + readAhead.maxClientBufferBytes());
   }
 
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
     List<Delivery> found = poll(max, lane -> max, timeout);
     if (found.isEmpty() && !rebalances.isInProgress() && !Thread.currentThread().isInterrupted()) {
-      runOrEndSubscription(commits::commit);
+      runOrEndSubscription(commits::commitAndWait);
     }
     return found;
   }
 
   @Override
-  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
-    if (failure != null) {
-      throw failure;
+  public List<Delivery> poll(int max, IntUnaryOperator capacityOfLane, Duration timeout) {
+    if (fatalFailure != null) {
+      throw fatalFailure;
     }
     if (closed) {
       throw new IllegalStateException("The subscription to " + topicAndGroup + " is closed");
@@ -189,7 +190,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     while (found.isEmpty() && !Thread.currentThread().isInterrupted()) {
       runOrEndSubscription(clockWatch::requireNotSetBack);
       runOrEndSubscription(() -> commits.commitIfDue(System.nanoTime()));
-      fetchAndHandOut(max, room, end, found);
+      fetchAndHandOut(max, capacityOfLane, end, found);
       if (end - System.nanoTime() <= 0) {
         break;
       }
@@ -199,12 +200,12 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   @Override
   public int laneCount() {
-    return Math.max(readAhead.lanes(), topicWatch.laneCount());
+    return Math.max(readAhead.laneCount(), topicWatch.laneCount());
   }
 
   @Override
   public Optional<String> laneLimit(int lane) {
-    if (lanes.isAtSpanLimit(lane)) {
+    if (lanes.isAtOffsetSpanLimit(lane)) {
       return Optional.of(
           String.format(
               Locale.ROOT,
@@ -226,8 +227,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
     Map<Integer, Long> read = new HashMap<>();
     for (int lane : assignedLanes()) {
-      if (isFetching(lane) && !positions.isWaiting(lane)) {
-        read.put(lane, fetchedRecords.position(lane).offset());
+      if (isFetching(lane) && !startPositions.isAwaitingPosition(lane)) {
+        read.put(lane, fetchedRecords.nextFetchPosition(lane).offset());
       }
     }
     return readFailures.describe(read, System.nanoTime());
@@ -241,7 +242,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   private void handleTopicRecreation() {
     topicWatch.checkIfDue();
-    Uuid id = topicWatch.id();
+    Uuid id = topicWatch.confirmedTopicId();
     if (id.equals(topicId)) {
       return;
     }
@@ -273,39 +274,42 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   }
 
   private void fetchAndHandOut(
-      int max, IntUnaryOperator room, long deadlineNanos, List<Delivery> found) {
+      int max, IntUnaryOperator capacityOfLane, long deadlineNanos, List<Delivery> output) {
     long now = System.nanoTime();
     long wait = Math.max(0, Math.min(deadlineNanos - now, commits.nanosUntilDue(now)));
-    fences.checkParents(now);
-    readAhead.resize(memory.currentLimitBytes(), fetchedRecords.areTakenSlowly(now));
-    if (max > 0 && fetchedRecords.countReady(room) > 0) {
+    fences.pollParentLaneProgress(now);
+    readAhead.resize(readAheadBudget.currentLimitBytes(), fetchedRecords.isDrainingSlowly(now));
+    if (max > 0 && fetchedRecords.countReady(capacityOfLane) > 0) {
       wait = 0;
     }
-    boolean fetches = max == 0 || !fetchedRecords.areQuickLanesFull(now);
+    boolean fetches = max == 0 || !fetchedRecords.areFastDrainingLanesFull(now);
     if (fetches) {
-      fetchResponse(lanesToFetch(max, room), wait);
+      drainClientBuffer(lanesToFetch(max, capacityOfLane), wait);
     } else {
-      LockSupport.parkNanos(Math.min(WAITING_POLL_NANOS, wait));
+      LockSupport.parkNanos(Math.min(SHORT_POLL_TIMEOUT_NANOS, wait));
     }
-    fetchedRecords.handOut(max, room, found);
+    fetchedRecords.handOut(max, capacityOfLane, output);
     if (fetches) {
       runOrEndSubscription(this::trimFetchedRecords);
     }
     long stored = readAhead.maxFetchedBytes() - fetchedRecords.freeBytes();
-    heldBytes =
-        stored == 0 ? 0 : stored + readAhead.responseBytes() + pausedLanes.estimateRetainedBytes();
+    bufferedBytes =
+        stored == 0
+            ? 0
+            : stored + readAhead.maxResponseBytes() + pausedLanes.estimateRetainedBytes();
   }
 
   /**
    * The lanes to fetch. Trimming leaves a record in each lane, which can exceed the bound if they
    * are many. Then a lane is fetched only if that is the only way to deliver anything.
    */
-  private IntPredicate lanesToFetch(int max, IntUnaryOperator room) {
+  private IntPredicate lanesToFetch(int max, IntUnaryOperator capacityOfLane) {
     if (max == 0 || fetchedRecords.freeBytes() >= 0) {
       return lane -> max > 0;
     }
-    boolean starved = fetchedRecords.countReady(room) == 0;
-    return lane -> starved && !fetchedRecords.hasRecords(lane) && room.applyAsInt(lane) > 0;
+    boolean starved = fetchedRecords.countReady(capacityOfLane) == 0;
+    return lane ->
+        starved && !fetchedRecords.hasRecords(lane) && capacityOfLane.applyAsInt(lane) > 0;
   }
 
   private void runOrEndSubscription(Runnable call) {
@@ -320,32 +324,33 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    * Takes all that the client has, as far as it fits. The client sends no further fetch until then,
    * so this lets the next round trip overlap with the work of the handlers.
    */
-  private void fetchResponse(IntPredicate wanted, long waitNanos) {
+  private void drainClientBuffer(IntPredicate shouldFetchLane, long waitNanos) {
     long wait = waitNanos;
     long free = fetchedRecords.freeBytes();
     long added;
     do {
-      pollClient(wanted, wait);
+      pollClient(shouldFetchLane, wait);
       wait = 0;
       added = free - fetchedRecords.freeBytes();
       free -= added;
-    } while (added >= BACKLOG_BYTES && added <= free);
+    } while (added >= POLL_AGAIN_THRESHOLD_BYTES && added <= free);
   }
 
   /**
    * Polls the client, which also lets it take part in the group, and stores the fetched records.
    */
-  private void pollClient(IntPredicate wanted, long waitNanos) {
+  private void pollClient(IntPredicate shouldFetchLane, long waitNanos) {
     try {
       handleTopicRecreation();
       long now = System.nanoTime();
-      positions.resolveStarts(now, fetchedRecords::hasRecords).forEach(this::seekToStart);
-      long longest = positions.hasWaitingLanes() ? WAITING_POLL_NANOS : MAX_POLL_NANOS;
-      pausedLanes.update(
-          positions::isWaiting,
+      startPositions.resolveStarts(now, fetchedRecords::hasRecords).forEach(this::seekToStart);
+      long longest =
+          startPositions.hasLanesAwaitingPosition() ? SHORT_POLL_TIMEOUT_NANOS : MAX_POLL_NANOS;
+      pausedLanes.pauseAndResumeLanes(
+          startPositions::isAwaitingPosition,
           lane ->
               fetchedRecords.isFull(lane, now)
-                  || !wanted.test(lane)
+                  || !shouldFetchLane.test(lane)
                   || failedPolls.isBackingOff(lane, now));
       polledValues.reset(readAhead.maxPollBytes());
       // The timeout is rounded up: the client does not wait for a part of a millisecond, so the
@@ -375,7 +380,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       int lane = partition.partition();
       if (isFetching(lane)) {
         List<ConsumerRecord<byte[], byte[]>> polled = records.records(partition);
-        List<ConsumerRecord<byte[], byte[]>> complete = polledValues.completePrefix(polled);
+        List<ConsumerRecord<byte[], byte[]>> complete =
+            polledValues.recordsBeforeFirstOmitted(polled);
         if (!complete.isEmpty()) {
           fetchedRecords.add(lane, complete);
         }
@@ -390,24 +396,29 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
             (partition, next) -> {
               int lane = partition.partition();
               if (isFetching(lane) && !cut.contains(lane)) {
-                if (next.offset() > fetchedRecords.position(lane).offset()) {
-                  fetchedRecords.setPosition(lane, next);
+                if (next.offset() > fetchedRecords.nextFetchPosition(lane).offset()) {
+                  fetchedRecords.setNextFetchPosition(lane, next);
                   readFailures.onLaneAdvanced(lane, now);
                 }
                 compaction.onFetched(lane, records.records(partition).size(), next.offset(), now);
               }
             });
-    cut.forEach(this::fetchAgain);
+    cut.forEach(this::rewindToDroppedRecords);
   }
 
   private void trimFetchedRecords() {
-    fetchedRecords.trimLargestLanes(positions.waitingLanes()).forEach(this::fetchAgain);
+    fetchedRecords
+        .trimLargestLanes(startPositions.lanesAwaitingPosition())
+        .forEach(this::rewindToDroppedRecords);
   }
 
-  /** Continues after the records of a lane that were kept. */
-  private void fetchAgain(int lane) {
-    pausedLanes.rewind(lane);
-    compaction.setPosition(lane, fetchedRecords.position(lane).offset());
+  /**
+   * Moves the client back to just after the records that were kept of a lane, so that the dropped
+   * ones are fetched again.
+   */
+  private void rewindToDroppedRecords(int lane) {
+    pausedLanes.seekToNextFetchPosition(lane);
+    compaction.setPosition(lane, fetchedRecords.nextFetchPosition(lane).offset());
   }
 
   /**
@@ -422,8 +433,9 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     int lane = partition.partition();
     // A rebalance may have revoked the lane.
     if (lanes.isAssigned(lane)
-        && !(position == PausedLanes.EVICTION_OFFSET && pausedLanes.tryCompleteEviction(lane))) {
-      positions.onOffsetRejected(lane, position, System.nanoTime());
+        && !(position == PausedLanes.BUFFER_EVICTION_OFFSET
+            && pausedLanes.tryCompleteBufferEviction(lane))) {
+      startPositions.onOffsetRejected(lane, position, System.nanoTime());
       failedPolls.dropLanes(Set.of(lane));
       pausedLanes.pauseUntilPositioned(Set.of(lane));
     }
@@ -433,7 +445,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private void seekToStart(StartPositions.Start start) {
     int lane = start.lane();
     long offset = start.position().offset();
-    Uninterrupted.run(() -> consumer.seek(lanes.toPartition(lane), start.position()));
+    Uninterrupted.runRetryingOnInterrupt(
+        () -> consumer.seek(lanes.toPartition(lane), start.position()));
     compaction.setPosition(lane, offset);
     switch (start.kind()) {
       case COMMITTED -> lanes.setStartOffset(lane, offset, true);
@@ -441,7 +454,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       case AHEAD -> {}
       case BACK -> restartLane(lane, offset);
     }
-    fetchedRecords.setPosition(lane, start.position());
+    fetchedRecords.setNextFetchPosition(lane, start.position());
     commits.onLaneRepositioned(System.nanoTime());
     Loss loss = start.loss();
     if (loss != null) {
@@ -452,33 +465,35 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   /** Begins a new assignment of a lane whose offsets belong to other messages from now on. */
   private void restartLane(int lane, long offset) {
     Set<Integer> one = Set.of(lane);
-    lanes.forget(one);
+    lanes.unassignForgettingAttempts(one);
     fetchedRecords.dropLanes(one);
     lanes.assign(one);
     lanes.setStartOffset(lane, offset, false);
     rebalances.reportLaneRestart(lane);
   }
 
-  private void onPollFailure(Throwable seen, long waitNanos) {
-    int lane = failedPolls.findFailedLane(seen, this::isFetching).orElse(-1);
-    boolean ofLane = lanes.isAssigned(lane) && !positions.isWaiting(lane);
-    if (!ofLane && KafkaVerdicts.endsSubscription(seen)) {
-      throw endSubscription(seen);
+  private void onPollFailure(Throwable thrown, long waitNanos) {
+    int lane = failedPolls.findFailedLane(thrown, this::isFetching).orElse(-1);
+    boolean ofLane = lanes.isAssigned(lane) && !startPositions.isAwaitingPosition(lane);
+    if (!ofLane && KafkaVerdicts.isFatalForSubscription(thrown)) {
+      throw endSubscription(thrown);
     }
     long now = System.nanoTime();
     if (ofLane) {
       String why =
-          failedPolls.recordLaneFailure(lane, fetchedRecords.position(lane).offset(), seen, now);
-      if (warnings.allows("lane " + lane)) {
+          failedPolls.recordLaneFailure(
+              lane, fetchedRecords.nextFetchPosition(lane).offset(), thrown, now);
+      if (warningThrottle.allows("lane " + lane)) {
         LOG.warn("Cannot read {}, lane {}: {}. Other lanes continue", topicAndGroup, lane, why);
       }
     } else {
-      String why = failedPolls.recordGeneralFailure(seen, now);
-      if (!(seen instanceof RetriableException) && warnings.allows(seen.getClass().getName())) {
-        LOG.warn("Cannot read {}, {}. Each poll retries", topicAndGroup, why, seen);
+      String why = failedPolls.recordGeneralFailure(thrown, now);
+      if (!(thrown instanceof RetriableException)
+          && warningThrottle.allows(thrown.getClass().getName())) {
+        LOG.warn("Cannot read {}, {}. Each poll retries", topicAndGroup, why, thrown);
       }
     }
-    runOrEndSubscription(() -> repositionAfterFailure(seen, ofLane ? lane : -1, now));
+    runOrEndSubscription(() -> repositionAfterFailure(thrown, ofLane ? lane : -1, now));
     if (!ofLane) {
       LockSupport.parkNanos(Math.min(FAILURE_PAUSE_NANOS, waitNanos));
     }
@@ -488,26 +503,26 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    * Makes the client drop the batch that it cannot read. With an exception that is not its own, it
    * has also dropped the records that it had collected of other lanes, and moved past them.
    *
-   * @param failed the lane of the failure; negative if it is not known
+   * @param failedLane the lane of the failure; negative if it is not known
    */
-  private void repositionAfterFailure(Throwable seen, int failed, long now) {
+  private void repositionAfterFailure(Throwable thrown, int failedLane, long now) {
     List<Integer> placed =
-        assignedLanes().stream().filter(lane -> !positions.isWaiting(lane)).toList();
-    if (failed >= 0) {
-      pausedLanes.evict(failed);
-    } else if (FailedPolls.isBatchFailure(seen)) {
-      failedPolls.startSearch(placed, now);
-      placed.forEach(pausedLanes::evict);
+        assignedLanes().stream().filter(lane -> !startPositions.isAwaitingPosition(lane)).toList();
+    if (failedLane >= 0) {
+      pausedLanes.evictClientBuffer(failedLane);
+    } else if (FailedPolls.isBatchFailure(thrown)) {
+      failedPolls.startFailingLaneSearch(placed, now);
+      placed.forEach(pausedLanes::evictClientBuffer);
     }
-    if (!(seen instanceof KafkaException)) {
-      placed.stream().filter(this::isFetching).forEach(pausedLanes::rewind);
+    if (!(thrown instanceof KafkaException)) {
+      placed.stream().filter(this::isFetching).forEach(pausedLanes::seekToNextFetchPosition);
     }
   }
 
-  private TransportException endSubscription(Throwable seen) {
+  private TransportException endSubscription(Throwable thrown) {
     TransportException end =
-        KafkaVerdicts.toTransportException(Moment.POLLED, "Reading " + topicAndGroup, seen);
-    failure = end;
+        KafkaVerdicts.toTransportException(Moment.POLLED, "Reading " + topicAndGroup, thrown);
+    fatalFailure = end;
     return end;
   }
 
@@ -515,7 +530,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   public boolean accept(Delivery delivery) {
     KafkaDelivery ours = toKafkaDelivery(delivery);
     commits.onMessageAccepted();
-    return lanes.canSettle(ours) && ours.trySettle() && lanes.markAccepted(ours);
+    return lanes.canSettle(ours) && ours.tryMarkSettled() && lanes.markAccepted(ours);
   }
 
   /** Whether this member could still accept a delivery. */
@@ -531,17 +546,17 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   }
 
   /** These lanes were assigned. They are read once their positions are known. */
-  void onAssigned(Set<Integer> fresh) {
+  void onAssigned(Set<Integer> newLanes) {
     readFailures.onJoined();
-    lanes.assign(fresh);
+    lanes.assign(newLanes);
     long now = System.nanoTime();
-    fresh.forEach(lane -> positions.onAssigned(lane, now));
-    pausedLanes.pauseUntilPositioned(fresh);
+    newLanes.forEach(lane -> startPositions.onAssigned(lane, now));
+    pausedLanes.pauseUntilPositioned(newLanes);
   }
 
   /** Pauses lanes that were assigned while the subscription closes, so that they are never read. */
-  void onAssignedWhileClosing(Set<Integer> fresh) {
-    pausedLanes.pauseUntilPositioned(fresh);
+  void onAssignedWhileClosing(Set<Integer> newLanes) {
+    pausedLanes.pauseUntilPositioned(newLanes);
   }
 
   Set<Integer> assignedLanes() {
@@ -549,11 +564,12 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   }
 
   /** Commits what was accepted, whether or not the thread was interrupted. */
-  void commitLast(Duration atMost) {
-    Uninterrupted.runOnce(() -> commits.commit(atMost), this::warnOfLastCommit);
+  void commitFinalOffsets(Duration timeout) {
+    Uninterrupted.runWithInterruptCleared(
+        () -> commits.commitAndWait(timeout), this::warnOfFailedFinalCommit);
   }
 
-  private void warnOfLastCommit(RuntimeException e) {
+  private void warnOfFailedFinalCommit(RuntimeException e) {
     LOG.warn(
         "The last commit of {} failed; messages will be redelivered: {}",
         topicAndGroup,
@@ -565,18 +581,18 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   }
 
   /** The group has taken these lanes away, and this member has to join again. */
-  void onLanesLost(Set<Integer> gone) {
-    dropLanes(gone);
+  void onLanesLost(Set<Integer> lostLanes) {
+    dropLanes(lostLanes);
     readFailures.onJoinStarted(System.nanoTime());
   }
 
   /** These lanes were revoked: drops everything that was fetched or is held of them. */
-  void dropLanes(Set<Integer> gone) {
-    lanes.drop(gone);
-    fetchedRecords.dropLanes(gone);
-    failedPolls.dropLanes(gone);
-    pausedLanes.dropLanes(gone);
-    positions.dropLanes(gone);
+  void dropLanes(Set<Integer> revokedLanes) {
+    lanes.unassignKeepingAttempts(revokedLanes);
+    fetchedRecords.dropLanes(revokedLanes);
+    failedPolls.dropLanes(revokedLanes);
+    pausedLanes.dropLanes(revokedLanes);
+    startPositions.dropLanes(revokedLanes);
   }
 
   @Override
@@ -600,12 +616,13 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       return;
     }
     closed = true;
-    memory.close();
+    readAheadBudget.close();
     topicWatch.close();
     boolean interrupted = Thread.interrupted();
     try {
-      rebalances.beginLeaving();
-      Uninterrupted.runOnce(this::commitAfterRebalance, this::warnOfLastCommit);
+      rebalances.beginLeavingGroup();
+      Uninterrupted.runWithInterruptCleared(
+          this::commitAfterRebalance, this::warnOfFailedFinalCommit);
       dropLanes(assignedLanes());
       closeClient(rebalances.remainingTimeout());
     } catch (RuntimeException e) {
@@ -621,10 +638,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   /** Kafka takes no commit during a rebalance, and the client's close does not complete one. */
   private void commitAfterRebalance() {
-    commits.commit(rebalances.remainingTimeout());
-    while (commits.awaitsRebalance()) {
-      pausedLanes.update(lane -> true, lane -> true);
-      consumer.poll(Duration.ofNanos(WAITING_POLL_NANOS));
+    commits.commitAndWait(rebalances.remainingTimeout());
+    while (commits.wasRefusedByRebalance()) {
+      pausedLanes.pauseAndResumeLanes(lane -> true, lane -> true);
+      consumer.poll(Duration.ofNanos(SHORT_POLL_TIMEOUT_NANOS));
       Duration left = rebalances.remainingTimeout();
       if (left.isZero() && !lanes.committableOffsets().isEmpty()) {
         LOG.warn(
@@ -635,7 +652,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
             Durations.format(brokerTimeout));
         return;
       }
-      commits.commit(left);
+      commits.commitAndWait(left);
     }
   }
 
@@ -644,7 +661,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    * before 4.1.
    */
   @SuppressWarnings("deprecation")
-  private void closeClient(Duration atMost) {
-    consumer.close(atMost);
+  private void closeClient(Duration timeout) {
+    consumer.close(timeout);
   }
 }

@@ -49,11 +49,11 @@ final class OffsetCommits {
   private final Consumer<byte[], byte[]> consumer;
   private final HeldLanes lanes;
   private final String topicAndGroup;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private final long intervalNanos;
   private long nextCommitNanos = System.nanoTime();
   private boolean commitFailed;
-  private boolean inFlight;
+  private boolean commitInFlight;
   private boolean refusedByRebalance;
 
   /** Whether there may be progress that no commit has carried. */
@@ -94,7 +94,7 @@ final class OffsetCommits {
   /** How many nanoseconds a poll may wait before the next {@link #commitIfDue}. */
   long nanosUntilDue(long now) {
     return hasUncommittedProgress
-        ? Math.max(nextCommitNanos - now, inFlight ? ANSWER_CHECK_INTERVAL_NANOS : 0)
+        ? Math.max(nextCommitNanos - now, commitInFlight ? ANSWER_CHECK_INTERVAL_NANOS : 0)
         : Long.MAX_VALUE;
   }
 
@@ -109,7 +109,7 @@ final class OffsetCommits {
       warnOfFailedCommit(
           "no answer in time", "none has succeeded for " + COMMIT_TIMEOUT.toSeconds() + " s");
     }
-    if (inFlight || now - nextCommitNanos < 0) {
+    if (commitInFlight || now - nextCommitNanos < 0) {
       return;
     }
     hasUncommittedProgress = false;
@@ -120,7 +120,7 @@ final class OffsetCommits {
     }
     unsuccessfulSinceNanos = unsuccessfulSinceNanos == null ? now : unsuccessfulSinceNanos;
     nextCommitNanos = now + intervalNanos;
-    inFlight = true;
+    commitInFlight = true;
     Runnable committed = lanes.createCommitCallback(offsets);
     try {
       consumer.commitAsync(
@@ -130,15 +130,16 @@ final class OffsetCommits {
     }
   }
 
-  private void onCommitCompleted(Runnable committed, @Nullable Exception failure, long sentAt) {
-    inFlight = false;
+  private void onCommitCompleted(
+      Runnable onSuccess, @Nullable Exception failure, long sentAtNanos) {
+    commitInFlight = false;
     if (failure == null) {
       unsuccessfulSinceNanos = null;
-      committed.run();
+      onSuccess.run();
       return;
     }
     hasUncommittedProgress = true;
-    nextCommitNanos = sentAt + RETRY_DELAY_NANOS;
+    nextCommitNanos = sentAtNanos + RETRY_DELAY_NANOS;
     if (failure instanceof RuntimeException e && !(e instanceof RetriableException)) {
       unsuccessfulSinceNanos = null;
       onCommitFailed(e);
@@ -152,12 +153,12 @@ final class OffsetCommits {
    *
    * @throws RuntimeException if the subscription can never work again
    */
-  void commit() {
-    commit(commitFailed ? TIMEOUT_AFTER_FAILURE : COMMIT_TIMEOUT);
+  void commitAndWait() {
+    commitAndWait(commitFailed ? TIMEOUT_AFTER_FAILURE : COMMIT_TIMEOUT);
   }
 
   /** Commits the offsets that are not known to be committed, and waits at most this long. */
-  void commit(Duration atMost) {
+  void commitAndWait(Duration timeout) {
     refusedByRebalance = false;
     Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committableOffsets();
     if (offsets.isEmpty()) {
@@ -165,7 +166,7 @@ final class OffsetCommits {
     }
     Runnable committed = lanes.createCommitCallback(offsets);
     try {
-      consumer.commitSync(offsets, atMost);
+      consumer.commitSync(offsets, timeout);
       committed.run();
       commitFailed = false;
     } catch (RuntimeException e) {
@@ -175,8 +176,10 @@ final class OffsetCommits {
     }
   }
 
-  /** Whether the last {@link #commit} failed for a rebalance, which only a poll can complete. */
-  boolean awaitsRebalance() {
+  /**
+   * Whether the last {@link #commitAndWait} failed for a rebalance, which only a poll can complete.
+   */
+  boolean wasRefusedByRebalance() {
     return refusedByRebalance;
   }
 
@@ -196,7 +199,7 @@ final class OffsetCommits {
     } else if (isRebalanceFailure(e)) {
       // The next poll takes part in the rebalance, and shows whether we keep the lanes.
       LOG.debug("A commit must wait for a rebalance: {}", topicAndGroup, e);
-    } else if (KafkaVerdicts.endsSubscription(e)) {
+    } else if (KafkaVerdicts.isFatalForSubscription(e)) {
       fatalFailure = e;
     } else {
       commitFailed = true;
@@ -212,14 +215,14 @@ final class OffsetCommits {
     }
   }
 
-  private void warnOfFailedCommit(String kind, String seen) {
-    if (warnings.allows(kind)) {
+  private void warnOfFailedCommit(String kind, String detail) {
+    if (warningThrottle.allows(kind)) {
       LOG.warn(
           "Cannot commit the offsets of {}, {}: retrying. If this lasts, processed messages"
               + " will be redelivered after a restart: {}",
           topicAndGroup,
           kind,
-          UserText.truncateAndEscape(seen, MAX_LOGGED_CHARS));
+          UserText.truncateAndEscape(detail, MAX_LOGGED_CHARS));
     }
   }
 }

@@ -17,15 +17,15 @@ final class OpenOffsets {
   private static final int MAX_IDLE_CAPACITY = 4_096;
 
   /** Marks an entry that is no longer open. */
-  private static final int REMOVED = 0;
+  private static final int REMOVED_ENTRY_MARKER = 0;
 
   private long[] offsets = new long[INITIAL_CAPACITY];
   private int[] attempts = new int[INITIAL_CAPACITY];
   private int head;
-  private int count;
+  private int usedSlotCount;
 
   boolean isEmpty() {
-    return count == 0; // the entry at the head is always open
+    return usedSlotCount == 0; // the entry at the head is always open
   }
 
   long lowestOffset() {
@@ -44,21 +44,21 @@ final class OpenOffsets {
 
   boolean contains(long offset) {
     int at = indexOf(offset);
-    return at >= 0 && attempts[toArrayIndex(at)] != REMOVED;
+    return at >= 0 && attempts[toArrayIndex(at)] != REMOVED_ENTRY_MARKER;
   }
 
   /** Removes an offset; false if it was not present. */
   boolean remove(long offset) {
     int at = indexOf(offset);
-    if (at < 0 || attempts[toArrayIndex(at)] == REMOVED) {
+    if (at < 0 || attempts[toArrayIndex(at)] == REMOVED_ENTRY_MARKER) {
       return false;
     }
-    attempts[toArrayIndex(at)] = REMOVED;
-    while (count > 0 && attempts[head] == REMOVED) {
+    attempts[toArrayIndex(at)] = REMOVED_ENTRY_MARKER;
+    while (usedSlotCount > 0 && attempts[head] == REMOVED_ENTRY_MARKER) {
       head = toArrayIndex(1);
-      count--;
+      usedSlotCount--;
     }
-    if (count == 0 && offsets.length > MAX_IDLE_CAPACITY) {
+    if (usedSlotCount == 0 && offsets.length > MAX_IDLE_CAPACITY) {
       resize(INITIAL_CAPACITY);
     }
     return true;
@@ -66,32 +66,32 @@ final class OpenOffsets {
 
   Map<Long, Integer> attemptsByOffset() {
     Map<Long, Integer> all = new TreeMap<>();
-    for (int i = 0; i < count; i++) {
-      if (attempts[toArrayIndex(i)] != REMOVED) {
+    for (int i = 0; i < usedSlotCount; i++) {
+      if (attempts[toArrayIndex(i)] != REMOVED_ENTRY_MARKER) {
         all.put(offsets[toArrayIndex(i)], attempts[toArrayIndex(i)]);
       }
     }
     return all;
   }
 
-  private int toArrayIndex(int place) {
-    return (head + place) & (offsets.length - 1);
+  private int toArrayIndex(int indexFromHead) {
+    return (head + indexFromHead) & (offsets.length - 1);
   }
 
   /** The index of an offset, or its insertion point as {@link Arrays} returns it. */
   private int indexOf(long offset) {
-    if (count == 0) {
+    if (usedSlotCount == 0) {
       return -1;
     }
     long guess = offset - offsets[head];
-    if (guess >= 0 && guess < count && offsets[toArrayIndex((int) guess)] == offset) {
+    if (guess >= 0 && guess < usedSlotCount && offsets[toArrayIndex((int) guess)] == offset) {
       return (int) guess;
     }
-    if (offset > offsets[toArrayIndex(count - 1)]) {
-      return -count - 1;
+    if (offset > offsets[toArrayIndex(usedSlotCount - 1)]) {
+      return -usedSlotCount - 1;
     }
     int low = 0;
-    int high = count - 1;
+    int high = usedSlotCount - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
       long seen = offsets[toArrayIndex(middle)];
@@ -107,16 +107,18 @@ final class OpenOffsets {
     return -low - 1;
   }
 
-  private void insert(int at, long offset) {
-    if (count == offsets.length) {
-      resize(2 * count);
+  private void insert(int indexFromHead, long offset) {
+    if (usedSlotCount == offsets.length) {
+      resize(2 * usedSlotCount);
     }
-    for (int i = count; i > at; i--) { // moves nothing if offsets arrive in order
+    for (int i = usedSlotCount;
+        i > indexFromHead;
+        i--) { // moves nothing if offsets arrive in order
       offsets[toArrayIndex(i)] = offsets[toArrayIndex(i - 1)];
       attempts[toArrayIndex(i)] = attempts[toArrayIndex(i - 1)];
     }
-    offsets[toArrayIndex(at)] = offset;
-    count++;
+    offsets[toArrayIndex(indexFromHead)] = offset;
+    usedSlotCount++;
   }
 
   private void resize(int size) {
@@ -124,7 +126,7 @@ final class OpenOffsets {
     int[] oldAttempts = attempts;
     long[] largerOffsets = new long[size];
     int[] largerAttempts = new int[size];
-    for (int i = 0; i < count; i++) {
+    for (int i = 0; i < usedSlotCount; i++) {
       largerOffsets[i] = oldOffsets[toArrayIndex(i)];
       largerAttempts[i] = oldAttempts[toArrayIndex(i)];
     }

@@ -15,7 +15,7 @@ final class PartitionProgress {
 
   private final long generation;
 
-  private final OpenOffsets openOffsets = new OpenOffsets();
+  private final OpenOffsets unacceptedOffsets = new OpenOffsets();
 
   /**
    * All records below this offset were handed out. Offsets have gaps, so the position is set rather
@@ -36,7 +36,7 @@ final class PartitionProgress {
     this.generation = generation;
   }
 
-  long generation() {
+  long assignmentGeneration() {
     return generation;
   }
 
@@ -56,7 +56,7 @@ final class PartitionProgress {
       // Reading started here, so there is nothing to commit below.
       committedOffset = offset;
     }
-    openOffsets.put(offset, attempt);
+    unacceptedOffsets.put(offset, attempt);
     nextOffset = Math.max(nextOffset, offset + 1);
   }
 
@@ -72,12 +72,12 @@ final class PartitionProgress {
    *     before
    */
   boolean markAccepted(long generation, long offset) {
-    return generation == this.generation && openOffsets.remove(offset);
+    return generation == this.generation && unacceptedOffsets.remove(offset);
   }
 
   /** Whether a record was handed out during this assignment and is not settled. */
-  boolean isOpen(long generation, long offset) {
-    return generation == this.generation && openOffsets.contains(offset);
+  boolean isUnsettled(long generation, long offset) {
+    return generation == this.generation && unacceptedOffsets.contains(offset);
   }
 
   /** The offset to commit; empty if it is committed already. Never decreases. */
@@ -91,7 +91,7 @@ final class PartitionProgress {
   }
 
   /** The number of offsets between the committable one and the last one handed out. */
-  long span() {
+  long offsetSpan() {
     return nextOffset == NO_OFFSET ? 0 : nextOffset - lowestUnacceptedOffset();
   }
 
@@ -108,12 +108,12 @@ final class PartitionProgress {
   }
 
   /** The offsets that are not settled, each with its last attempt. */
-  Map<Long, Integer> openAttemptsByOffset() {
-    return openOffsets.attemptsByOffset();
+  Map<Long, Integer> unsettledAttemptsByOffset() {
+    return unacceptedOffsets.attemptsByOffset();
   }
 
   /** The lowest offset that was not accepted; negative if nothing was read. */
   long lowestUnacceptedOffset() {
-    return openOffsets.isEmpty() ? nextOffset : openOffsets.lowestOffset();
+    return unacceptedOffsets.isEmpty() ? nextOffset : unacceptedOffsets.lowestOffset();
   }
 }

@@ -29,8 +29,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Confined to the polling thread.
  */
 final class PausedLanes {
-  /** The position of a lane that is being evicted. */
-  static final long EVICTION_OFFSET = Long.MAX_VALUE;
+  /**
+   * An offset that no log has. Seeking a lane to it makes Kafka's client drop what it has buffered
+   * for that lane.
+   */
+  static final long BUFFER_EVICTION_OFFSET = Long.MAX_VALUE;
 
   private final Consumer<byte[], byte[]> consumer;
   private final HeldLanes lanes;
@@ -38,7 +41,7 @@ final class PausedLanes {
   private final ReadAhead readAhead;
   private final @Nullable Metric receivedBytesMetric;
   private final Set<Integer> paused = new HashSet<>();
-  private final Set<Integer> lanesBeingEvicted = new HashSet<>();
+  private final Set<Integer> lanesInBufferEviction = new HashSet<>();
 
   /** Lanes for which the client may keep a response, with the bytes received at their pause. */
   private final Map<Integer, Long> receivedBytesAtPause = new HashMap<>();
@@ -68,7 +71,7 @@ final class PausedLanes {
    * @param lacksPosition whether a lane has no position, and must be paused
    * @param shouldPause whether nothing should be fetched for a lane that has one
    */
-  void update(IntPredicate lacksPosition, IntPredicate shouldPause) {
+  void pauseAndResumeLanes(IntPredicate lacksPosition, IntPredicate shouldPause) {
     Set<Integer> pause = new HashSet<>();
     Set<Integer> resume = new HashSet<>();
     long now = receivedBytesAtPause.isEmpty() ? 0 : receivedBytes();
@@ -77,11 +80,11 @@ final class PausedLanes {
       if (!stop && shouldPause.test(lane)) {
         Long pausedAt = receivedBytesAtPause.get(lane);
         if (pausedAt != null && now - pausedAt > readAhead.maxClientBufferBytes()) {
-          evict(lane);
+          evictClientBuffer(lane);
         }
-        stop = !lanesBeingEvicted.contains(lane);
-      } else if (!stop && lanesBeingEvicted.contains(lane)) {
-        endEviction(lane);
+        stop = !lanesInBufferEviction.contains(lane);
+      } else if (!stop && lanesInBufferEviction.contains(lane)) {
+        endBufferEviction(lane);
       }
       if (stop != paused.contains(lane)) {
         (stop ? pause : resume).add(lane);
@@ -93,7 +96,7 @@ final class PausedLanes {
       pause.forEach(lane -> receivedBytesAtPause.putIfAbsent(lane, since));
     }
     if (!resume.isEmpty()) {
-      Uninterrupted.run(() -> consumer.resume(toPartitions(resume)));
+      Uninterrupted.runRetryingOnInterrupt(() -> consumer.resume(toPartitions(resume)));
       paused.removeAll(resume);
     }
   }
@@ -103,14 +106,17 @@ final class PausedLanes {
     Set<TopicPartition> returned = records.partitions();
     receivedBytesAtPause
         .keySet()
-        .removeIf(lane -> isFetching(lane) && isExhausted(lanes.toPartition(lane), returned));
+        .removeIf(
+            lane -> isFetching(lane) && isClientBufferDrained(lanes.toPartition(lane), returned));
     lastPolledPartitions = Set.copyOf(returned); // the view would keep the records
   }
 
   /** The client returns all that it has of one partition before it continues with another. */
-  private boolean isExhausted(TopicPartition partition, Set<TopicPartition> returned) {
-    return returned.isEmpty()
-        || (lastPolledPartitions.contains(partition) && !returned.equals(Set.of(partition)));
+  private boolean isClientBufferDrained(
+      TopicPartition partition, Set<TopicPartition> polledPartitions) {
+    return polledPartitions.isEmpty()
+        || (lastPolledPartitions.contains(partition)
+            && !polledPartitions.equals(Set.of(partition)));
   }
 
   /** At most how much the client keeps for paused lanes, besides its latest response. */
@@ -124,44 +130,46 @@ final class PausedLanes {
 
   /** Whether the client fetches records of an assigned lane. */
   boolean isFetching(int lane) {
-    return !paused.contains(lane) && !lanesBeingEvicted.contains(lane);
+    return !paused.contains(lane) && !lanesInBufferEviction.contains(lane);
   }
 
   /**
    * Makes the client drop what it has fetched for a lane that has a position, for as long as the
    * lane should not be fetched.
    */
-  void evict(int lane) {
-    if (lanesBeingEvicted.add(lane)) {
-      Uninterrupted.run(() -> consumer.seek(lanes.toPartition(lane), EVICTION_OFFSET));
+  void evictClientBuffer(int lane) {
+    if (lanesInBufferEviction.add(lane)) {
+      Uninterrupted.runRetryingOnInterrupt(
+          () -> consumer.seek(lanes.toPartition(lane), BUFFER_EVICTION_OFFSET));
     }
   }
 
   /**
-   * The broker has rejected {@link #EVICTION_OFFSET}, so the client has nothing of this lane.
+   * The broker has rejected {@link #BUFFER_EVICTION_OFFSET}, so the client has nothing of this
+   * lane.
    *
    * @return false if it was not being evicted: that offset was committed
    */
-  boolean tryCompleteEviction(int lane) {
-    if (!lanesBeingEvicted.contains(lane)) {
+  boolean tryCompleteBufferEviction(int lane) {
+    if (!lanesInBufferEviction.contains(lane)) {
       return false;
     }
     pauseInClient(Set.of(lane));
     receivedBytesAtPause.remove(lane);
-    endEviction(lane);
+    endBufferEviction(lane);
     return true;
   }
 
-  private void endEviction(int lane) {
-    lanesBeingEvicted.remove(lane);
-    rewind(lane);
+  private void endBufferEviction(int lane) {
+    lanesInBufferEviction.remove(lane);
+    seekToNextFetchPosition(lane);
   }
 
   /** Moves the client back to the first offset of a lane that is not among the fetched records. */
-  void rewind(int lane) {
-    if (!lanesBeingEvicted.contains(lane)) {
-      Uninterrupted.run(
-          () -> consumer.seek(lanes.toPartition(lane), fetchedRecords.position(lane)));
+  void seekToNextFetchPosition(int lane) {
+    if (!lanesInBufferEviction.contains(lane)) {
+      Uninterrupted.runRetryingOnInterrupt(
+          () -> consumer.seek(lanes.toPartition(lane), fetchedRecords.nextFetchPosition(lane)));
     }
   }
 
@@ -169,22 +177,24 @@ final class PausedLanes {
    * Pauses lanes that wait for a position, and gives them one that is never read. Without one, the
    * client would fetch the commit itself.
    */
-  void pauseUntilPositioned(Set<Integer> waiting) {
-    dropLanes(waiting);
-    pauseInClient(waiting);
-    waiting.forEach(lane -> Uninterrupted.run(() -> consumer.seek(lanes.toPartition(lane), 0)));
+  void pauseUntilPositioned(Set<Integer> waitingLanes) {
+    dropLanes(waitingLanes);
+    pauseInClient(waitingLanes);
+    waitingLanes.forEach(
+        lane ->
+            Uninterrupted.runRetryingOnInterrupt(() -> consumer.seek(lanes.toPartition(lane), 0)));
   }
 
   /** Forgets the pauses and evictions of these lanes, for example after they were revoked. */
-  void dropLanes(Set<Integer> gone) {
-    paused.removeAll(gone);
-    lanesBeingEvicted.removeAll(gone);
-    receivedBytesAtPause.keySet().removeAll(gone);
+  void dropLanes(Set<Integer> droppedLanes) {
+    paused.removeAll(droppedLanes);
+    lanesInBufferEviction.removeAll(droppedLanes);
+    receivedBytesAtPause.keySet().removeAll(droppedLanes);
   }
 
-  private void pauseInClient(Set<Integer> some) {
-    Uninterrupted.run(() -> consumer.pause(toPartitions(some)));
-    paused.addAll(some);
+  private void pauseInClient(Set<Integer> laneNumbers) {
+    Uninterrupted.runRetryingOnInterrupt(() -> consumer.pause(toPartitions(laneNumbers)));
+    paused.addAll(laneNumbers);
   }
 
   private long receivedBytes() {
@@ -193,7 +203,7 @@ final class PausedLanes {
         : 0;
   }
 
-  private Collection<TopicPartition> toPartitions(Set<Integer> some) {
-    return some.stream().map(lanes::toPartition).toList();
+  private Collection<TopicPartition> toPartitions(Set<Integer> laneNumbers) {
+    return laneNumbers.stream().map(lanes::toPartition).toList();
   }
 }

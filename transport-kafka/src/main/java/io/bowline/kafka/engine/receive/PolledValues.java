@@ -18,7 +18,10 @@ final class PolledValues implements Deserializer<byte[]> {
   /** Stands for a value that was left out. */
   private static final byte[] OMITTED_VALUE = new byte[0];
 
-  /** A poll may keep values up to this size twice, which saves a pass over their headers. */
+  /**
+   * Up to this value size, a record's headers are not read early. That saves time, but keeps the
+   * value in memory twice during the poll.
+   */
   private static final int SMALL_VALUE_BYTES = 4_096;
 
   private long maxBytes;
@@ -28,8 +31,8 @@ final class PolledValues implements Deserializer<byte[]> {
    * Sets the byte limit of a new poll. The value that reaches the limit is still returned, so that
    * every poll makes progress.
    */
-  void reset(long limit) {
-    maxBytes = limit;
+  void reset(long limitBytes) {
+    maxBytes = limitBytes;
     returnedBytes = 0;
   }
 
@@ -55,18 +58,19 @@ final class PolledValues implements Deserializer<byte[]> {
   }
 
   /** The records of a partition before the first one whose value was left out. */
-  List<ConsumerRecord<byte[], byte[]>> completePrefix(List<ConsumerRecord<byte[], byte[]>> polled) {
+  List<ConsumerRecord<byte[], byte[]>> recordsBeforeFirstOmitted(
+      List<ConsumerRecord<byte[], byte[]>> polled) {
     if (returnedBytes < maxBytes) {
       return polled;
     }
     int count = 0;
-    while (count < polled.size() && !isLeftOut(polled.get(count))) {
+    while (count < polled.size() && !isValueOmitted(polled.get(count))) {
       count++;
     }
     return polled.subList(0, count);
   }
 
-  private static boolean isLeftOut(ConsumerRecord<byte[], byte[]> record) {
+  private static boolean isValueOmitted(ConsumerRecord<byte[], byte[]> record) {
     return record.serializedValueSize() > 0 && record.value().length == 0;
   }
 }

@@ -28,14 +28,14 @@ final class ReadFailures {
   private static final long RECENT_ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The most causes that one description of a read failure lists. */
-  private static final int MAX_CAUSES = 3;
+  private static final int MAX_LISTED_CAUSES = 3;
 
   private final TopicWatch topicWatch;
   private final StartPositions positions;
   private final FailedPolls failedPolls;
   private final SilentLanes silentLanes;
   private final String topicAndGroup;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private boolean joined = true;
   private long joiningSinceNanos;
   private boolean recordsArrived;
@@ -80,29 +80,31 @@ final class ReadFailures {
   /**
    * What was seen, on which lanes, and what to do; empty if reading works.
    *
-   * @param read the positions of the lanes that the client fetches at present
+   * @param positionsByFetchedLane the positions of the lanes that the client fetches at present
    */
-  Optional<String> describe(Map<Integer, Long> read, long now) {
+  Optional<String> describe(Map<Integer, Long> positionsByFetchedLane, long now) {
     Optional<String> ofAll = describeGeneralFailure(now);
     if (ofAll.isPresent()) {
       return ofAll;
     }
-    Map<Integer, Long> wanted = new HashMap<>(read);
-    positions.waitingLanes().forEach(lane -> wanted.put(lane, SilentLanes.UNKNOWN_POSITION));
+    Map<Integer, Long> wanted = new HashMap<>(positionsByFetchedLane);
+    positions
+        .lanesAwaitingPosition()
+        .forEach(lane -> wanted.put(lane, SilentLanes.UNKNOWN_POSITION));
     Map<Integer, String> hidden = silentLanes.findUnreadableLanes(wanted, now);
-    if (!hidden.isEmpty() && warnings.allows("lanes")) {
+    if (!hidden.isEmpty() && warningThrottle.allows("lanes")) {
       LOG.warn("Cannot read {}, {}", topicAndGroup, formatLaneFailures(hidden));
     }
     Map<Integer, String> lanes = new HashMap<>(positions.failuresByLane());
     lanes.putAll(hidden);
-    lanes.putAll(failedPolls.describeLaneFailures(now, read::containsKey));
+    lanes.putAll(failedPolls.describeLaneFailures(now, positionsByFetchedLane::containsKey));
     return lanes.isEmpty() ? Optional.empty() : Optional.of(formatLaneFailures(lanes));
   }
 
   private Optional<String> describeGeneralFailure(long now) {
     boolean arriving = recordsArrived && now - lastArrivalNanos < RECENT_ARRIVAL_NANOS;
     return topicWatch
-        .failure()
+        .lastLookupFailure()
         .filter(why -> !arriving)
         .or(() -> failedPolls.describeGeneralFailure(now))
         .or(() -> describeJoinFailure(now));
@@ -117,15 +119,15 @@ final class ReadFailures {
                 + " and the topic __consumer_offsets");
   }
 
-  private static String formatLaneFailures(Map<Integer, String> lanes) {
+  private static String formatLaneFailures(Map<Integer, String> reasonsByLane) {
     Map<String, List<Integer>> byCause = new LinkedHashMap<>();
-    new TreeMap<>(lanes)
+    new TreeMap<>(reasonsByLane)
         .forEach((lane, why) -> byCause.computeIfAbsent(why, any -> new ArrayList<>()).add(lane));
     List<String> parts = new ArrayList<>();
     List<Integer> others = new ArrayList<>();
     byCause.forEach(
         (why, some) -> {
-          if (parts.size() < MAX_CAUSES) {
+          if (parts.size() < MAX_LISTED_CAUSES) {
             parts.add(formatLanes(some) + ": " + why);
           } else {
             others.addAll(some);

@@ -39,14 +39,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The requests of a subscription to the admin client. Only {@link #checkAccess} waits. All but
- * {@link #lookUpCleanupPolicy} need only the permissions of a consumer. Thread-safe.
+ * The requests of a subscription to the admin client. Only {@link #awaitGroupAccessCheck} waits.
+ * All but {@link #lookUpCleanupPolicy} need only the permissions of a consumer. Thread-safe.
  */
 public final class ReadingRequests {
   private static final Logger LOG = LoggerFactory.getLogger(ReadingRequests.class);
 
   /** The timeout of the periodic topic check is short, so that a silent cluster is noticed. */
-  private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration TOPIC_CHECK_TIMEOUT = Duration.ofSeconds(2);
 
   /** The timeout of the other look-ups is long enough for a busy broker. */
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
@@ -72,14 +72,14 @@ public final class ReadingRequests {
       this(
           foregroundAdmin,
           backgroundAdmin,
-          new Lookups(backgroundAdmin, WATCH_TIMEOUT, Pace.PERIODIC),
+          new Lookups(backgroundAdmin, TOPIC_CHECK_TIMEOUT, Pace.PERIODIC),
           new Lookups(backgroundAdmin, LOOKUP_TIMEOUT, Pace.PERIODIC),
           new Lookups(backgroundAdmin, LOOKUP_TIMEOUT, Pace.BACKGROUND),
           new Lookups(foregroundAdmin, LOOKUP_TIMEOUT, Pace.PROMPT));
     }
   }
 
-  private final Shared shared;
+  private final Shared sharedLookups;
   private final String topic;
   private final String group;
 
@@ -89,16 +89,19 @@ public final class ReadingRequests {
   private final AtomicReference<@Nullable CompletableFuture<KafkaSettings>> prefetchedSettings =
       new AtomicReference<>();
 
-  public ReadingRequests(Shared shared, SubscriptionSpec spec) {
-    this.shared = shared;
+  public ReadingRequests(Shared sharedLookups, SubscriptionSpec spec) {
+    this.sharedLookups = sharedLookups;
     this.topic = spec.topic();
     this.group = spec.group();
   }
 
   /** Sends what the start of a subscription waits for; returns the look-up of a commit. */
   public Future<?> startInitialLookups() {
-    prefetchedSettings.set(shared.blockingLookups.settings(topic));
-    return shared.blockingLookups.commits(group, List.of(toPartition(0))).apply(toPartition(0));
+    prefetchedSettings.set(sharedLookups.blockingLookups.settings(topic));
+    return sharedLookups
+        .blockingLookups
+        .commits(group, List.of(toPartition(0)))
+        .apply(toPartition(0));
   }
 
   /**
@@ -106,13 +109,13 @@ public final class ReadingRequests {
    *
    * @throws TransportException REFUSED if the group may not be read
    */
-  public void checkAccess(Future<?> commit) {
+  public void awaitGroupAccessCheck(Future<?> commitLookup) {
     try {
-      KafkaAnswers.join(commit);
+      KafkaAnswers.join(commitLookup);
     } catch (CompletionException e) {
       String who = "topic " + topic + " group " + group;
       Throwable cause = KafkaAnswers.unwrapCause(e);
-      if (KafkaVerdicts.endsSubscription(cause)) {
+      if (KafkaVerdicts.isFatalForSubscription(cause)) {
         throw KafkaVerdicts.toTransportException(Moment.POLLED, "Subscribing to " + who, cause);
       }
       LOG.debug("The committed offsets of {} are not known yet", who, e);
@@ -121,12 +124,12 @@ public final class ReadingRequests {
 
   /** The topic, for a {@link TopicWatch}. A cluster that is slow but answers gets more time. */
   public CompletableFuture<TopicWatch.Seen> lookUpTopic() {
-    return lookUpTopic(shared.topicLookups)
+    return lookUpTopic(sharedLookups.topicLookups)
         .exceptionallyCompose(
             failure ->
                 KafkaAnswers.unwrapCause(failure) instanceof TimeoutException
-                        && shared.backgroundAdmin.hasAnsweredWithin(WATCH_TIMEOUT)
-                    ? lookUpTopic(shared.silentLaneLookups)
+                        && sharedLookups.backgroundAdmin.hasAnsweredWithin(TOPIC_CHECK_TIMEOUT)
+                    ? lookUpTopic(sharedLookups.silentLaneLookups)
                     : CompletableFuture.failedFuture(failure));
   }
 
@@ -139,7 +142,10 @@ public final class ReadingRequests {
   /** The ends of lanes without their open transactions, for {@link SilentLanes}. */
   public Map<Integer, CompletableFuture<Long>> lookUpEndOffsets(Set<Integer> lanes) {
     CompletableFuture<Map<Integer, CompletableFuture<Long>>> asked =
-        shared.silentLaneLookups.topic(topic).thenApply(found -> lookUpEndOffsets(lanes, found));
+        sharedLookups
+            .silentLaneLookups
+            .topic(topic)
+            .thenApply(found -> lookUpEndOffsets(lanes, found));
     Map<Integer, CompletableFuture<Long>> ends = new HashMap<>();
     for (int lane : lanes) {
       ends.put(lane, asked.thenCompose(all -> Objects.requireNonNull(all.get(lane))));
@@ -149,16 +155,16 @@ public final class ReadingRequests {
 
   /** A lane without a leader is left out of the request, which would wait for one. */
   private Map<Integer, CompletableFuture<Long>> lookUpEndOffsets(
-      Set<Integer> lanes, TopicDescription found) {
+      Set<Integer> lanes, TopicDescription description) {
     Map<Integer, Node> leaders = new HashMap<>();
     List<TopicPartition> wanted = new ArrayList<>();
-    for (TopicPartitionInfo info : found.partitions()) {
+    for (TopicPartitionInfo info : description.partitions()) {
       if (lanes.contains(info.partition()) && info.leader() != null && !info.leader().isEmpty()) {
         leaders.put(info.partition(), info.leader());
         wanted.add(toPartition(info.partition()));
       }
     }
-    var offsets = shared.silentLaneLookups.offsets(Offset.STABLE_END, wanted);
+    var offsets = sharedLookups.silentLaneLookups.offsets(Offset.STABLE_END, wanted);
     Map<Integer, CompletableFuture<Long>> ends = new HashMap<>();
     for (int lane : lanes) {
       Node leader = leaders.get(lane);
@@ -194,10 +200,10 @@ public final class ReadingRequests {
    */
   public Map<Integer, LaneLookup> lookUpLanes(Set<Integer> lanes) {
     List<TopicPartition> partitions = lanes.stream().map(this::toPartition).toList();
-    CompletableFuture<TopicWatch.Seen> seen = lookUpTopic(shared.positionLookups);
-    var commits = shared.positionLookups.commits(group, partitions);
-    var first = shared.positionLookups.offsets(Offset.OLDEST, partitions);
-    var last = shared.positionLookups.offsets(Offset.END, partitions);
+    CompletableFuture<TopicWatch.Seen> seen = lookUpTopic(sharedLookups.positionLookups);
+    var commits = sharedLookups.positionLookups.commits(group, partitions);
+    var first = sharedLookups.positionLookups.offsets(Offset.OLDEST, partitions);
+    var last = sharedLookups.positionLookups.offsets(Offset.END, partitions);
     Map<Integer, LaneLookup> lookups = new HashMap<>();
     for (TopicPartition partition : partitions) {
       CompletableFuture<LaneLookup.Log> log =
@@ -216,25 +222,25 @@ public final class ReadingRequests {
     TopicPartition partition = toPartition(lane);
     List<TopicPartition> one = List.of(partition);
     CompletableFuture<Long> committed =
-        shared
+        sharedLookups
             .positionLookups
             .commits(group, one)
             .apply(partition)
             .thenApply(commit -> commit.map(OffsetAndMetadata::offset).orElse(0L));
-    return shared
+    return sharedLookups
         .positionLookups
         .offsets(Offset.OLDEST, one)
         .apply(partition)
         .thenCombine(committed, (oldest, commit) -> Math.max(oldest.offset(), commit))
         .thenCombine(
-            shared.positionLookups.offsets(Offset.END, one).apply(partition),
+            sharedLookups.positionLookups.offsets(Offset.END, one).apply(partition),
             (finished, end) -> new Fences.Progress(finished, end.offset()));
   }
 
   /** The topic's {@code cleanup.policy}, if the broker reports it. Needs DESCRIBE_CONFIGS. */
   public CompletableFuture<Optional<String>> lookUpCleanupPolicy() {
     CompletableFuture<KafkaSettings> first = prefetchedSettings.getAndSet(null);
-    return (first == null ? shared.blockingLookups.settings(topic) : first)
+    return (first == null ? sharedLookups.blockingLookups.settings(topic) : first)
         .thenApply(all -> all.text("cleanup.policy"));
   }
 
@@ -244,7 +250,7 @@ public final class ReadingRequests {
     DescribeProducersOptions options =
         new DescribeProducersOptions().timeoutMs(SafeSettings.toPositiveMillis(LOOKUP_TIMEOUT));
     return toCompletableFuture(
-            shared
+            sharedLookups
                 .foregroundAdmin
                 .get()
                 .describeProducers(List.of(partition), options)

@@ -28,7 +28,7 @@ final class Rebalances implements ConsumerRebalanceListener {
   private final LaneListener listener;
   private final String topicAndGroup;
   private boolean inListener;
-  private boolean leaving;
+  private boolean leavingGroup;
   private long leaveDeadlineNanos;
 
   Rebalances(KafkaSubscription subscription, LaneListener listener, String topicAndGroup) {
@@ -43,21 +43,21 @@ final class Rebalances implements ConsumerRebalanceListener {
   }
 
   /** The subscription is closing: lets the caller settle its messages, and starts the timeout. */
-  void beginLeaving() {
+  void beginLeavingGroup() {
     Set<Integer> lanes = new TreeSet<>(subscription.assignedLanes());
     if (!lanes.isEmpty()) {
       notifyListener(() -> listener.revoking(lanes));
     }
-    leaving = true;
+    leavingGroup = true;
     leaveDeadlineNanos = System.nanoTime() + subscription.brokerTimeout().toNanos();
   }
 
   @Override
   public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
     Set<Integer> lanes = toLanes(partitions);
-    if (leaving) {
+    if (leavingGroup) {
       subscription.onAssignedWhileClosing(lanes);
-      subscription.commitLast(remainingTimeout()); // this poll may begin another rebalance
+      subscription.commitFinalOffsets(remainingTimeout()); // this poll may begin another rebalance
       return;
     }
     subscription.onAssigned(lanes);
@@ -68,17 +68,17 @@ final class Rebalances implements ConsumerRebalanceListener {
 
   @Override
   public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-    Set<Integer> lanes = toHeldLanes(partitions);
+    Set<Integer> lanes = toAssignedLanes(partitions);
     if (!lanes.isEmpty()) {
       notifyListener(() -> listener.revoking(lanes));
-      subscription.commitLast(remainingTimeout());
+      subscription.commitFinalOffsets(remainingTimeout());
       subscription.dropLanes(lanes);
     }
   }
 
   @Override
   public void onPartitionsLost(Collection<TopicPartition> partitions) {
-    Set<Integer> lanes = toHeldLanes(partitions);
+    Set<Integer> lanes = toAssignedLanes(partitions);
     if (!lanes.isEmpty()) {
       LOG.warn(
           "{}: lanes {} lost: this member did not poll or answer in time (max.poll.interval.ms,"
@@ -109,13 +109,13 @@ final class Rebalances implements ConsumerRebalanceListener {
 
   /** The longest wait for the broker: what is left of the timeout if the member is leaving. */
   Duration remainingTimeout() {
-    return leaving
+    return leavingGroup
         ? Duration.ofNanos(Math.max(0, leaveDeadlineNanos - System.nanoTime()))
         : subscription.brokerTimeout();
   }
 
   private void notifyListener(Runnable event) {
-    if (leaving) {
+    if (leavingGroup) {
       return;
     }
     inListener = true;
@@ -133,7 +133,7 @@ final class Rebalances implements ConsumerRebalanceListener {
    * Keeps only the lanes that the subscription holds: a client that is being replaced still revokes
    * the lanes of its deleted topic.
    */
-  private Set<Integer> toHeldLanes(Collection<TopicPartition> partitions) {
+  private Set<Integer> toAssignedLanes(Collection<TopicPartition> partitions) {
     Set<Integer> lanes = toLanes(partitions);
     lanes.retainAll(subscription.assignedLanes());
     return lanes;

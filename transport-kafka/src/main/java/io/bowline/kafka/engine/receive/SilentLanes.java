@@ -77,7 +77,7 @@ public final class SilentLanes {
     positions.forEach(
         (lane, position) -> {
           Silence silence = silenceByLane.computeIfAbsent(lane, any -> new Silence(position, now));
-          takeAnswer(silence, now);
+          applyFinishedLookup(silence, now);
           if (silence.pendingEndOffset == null && now - silence.nextLookupNanos >= 0) {
             due.add(lane);
             silence.nextLookupNanos = now + CHECK_INTERVAL_NANOS;
@@ -95,7 +95,7 @@ public final class SilentLanes {
     return reasons;
   }
 
-  private static void takeAnswer(Silence silence, long now) {
+  private static void applyFinishedLookup(Silence silence, long now) {
     CompletableFuture<Long> end = silence.pendingEndOffset;
     if (end == null || !end.isDone()) {
       return;
@@ -112,11 +112,11 @@ public final class SilentLanes {
     }
   }
 
-  private static void onEndOffset(Silence silence, long end, long now) {
+  private static void onEndOffset(Silence silence, long endOffset, long now) {
     if (!silence.behindLogEnd) {
       silence.behindSinceNanos = now;
     }
-    silence.behindLogEnd = end > silence.position;
+    silence.behindLogEnd = endOffset > silence.position;
     silence.consecutiveFailures = 0;
     silence.failureReason =
         silence.behindLogEnd && now - silence.behindSinceNanos >= MAX_FETCH_DELAY_NANOS

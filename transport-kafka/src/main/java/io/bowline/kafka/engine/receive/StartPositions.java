@@ -33,7 +33,7 @@ public final class StartPositions {
   private static final Logger LOG = LoggerFactory.getLogger(StartPositions.class);
 
   /** A lane whose position cannot be looked up for this long is logged. */
-  private static final long WARN_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long LOOKUP_WARNING_DELAY_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /** How a position relates to what the group has read. */
   enum Kind {
@@ -65,7 +65,7 @@ public final class StartPositions {
     int commitMismatches;
 
     /** Why the look-ups fail, and what to do. */
-    @Nullable String failure;
+    @Nullable String lookupFailureReason;
 
     Waiting(OptionalLong rejectedOffset, long now) {
       this.rejectedOffset = rejectedOffset;
@@ -75,15 +75,15 @@ public final class StartPositions {
 
     void scheduleRetry(long now) {
       lookup = null;
-      nextLookupNanos = now + TopicWatch.RECHECK_INTERVAL_NANOS;
+      nextLookupNanos = now + TopicWatch.ID_RECHECK_INTERVAL_NANOS;
     }
   }
 
   private final Function<Set<Integer>, Map<Integer, LaneLookup>> lookups;
   private final TopicWatch topicWatch;
   private final String topicAndGroup;
-  private final Map<Integer, Waiting> waitingLanes = new HashMap<>();
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final Map<Integer, Waiting> lanesAwaitingPosition = new HashMap<>();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * Decides start positions from the results of these look-ups.
@@ -100,44 +100,44 @@ public final class StartPositions {
   }
 
   void onAssigned(int lane, long now) {
-    waitingLanes.put(lane, new Waiting(OptionalLong.empty(), now));
+    lanesAwaitingPosition.put(lane, new Waiting(OptionalLong.empty(), now));
   }
 
   /** The log of a lane does not have the next offset to read. */
   void onOffsetRejected(int lane, long position, long now) {
-    waitingLanes.putIfAbsent(lane, new Waiting(OptionalLong.of(position), now));
+    lanesAwaitingPosition.putIfAbsent(lane, new Waiting(OptionalLong.of(position), now));
   }
 
   /** Stops looking up the positions of revoked lanes. */
   void dropLanes(Set<Integer> lanes) {
-    waitingLanes.keySet().removeAll(lanes);
+    lanesAwaitingPosition.keySet().removeAll(lanes);
   }
 
   /** Whether a lane has no position, so that it must not be read. */
-  boolean isWaiting(int lane) {
-    return !waitingLanes.isEmpty() && waitingLanes.containsKey(lane);
+  boolean isAwaitingPosition(int lane) {
+    return !lanesAwaitingPosition.isEmpty() && lanesAwaitingPosition.containsKey(lane);
   }
 
   /** The lanes that have no position, as a view. */
-  Set<Integer> waitingLanes() {
-    return waitingLanes.keySet();
+  Set<Integer> lanesAwaitingPosition() {
+    return lanesAwaitingPosition.keySet();
   }
 
   /** Why lanes have no position, if their look-ups fail. */
   Map<Integer, String> failuresByLane() {
     Map<Integer, String> reasons = new HashMap<>();
-    waitingLanes.forEach(
+    lanesAwaitingPosition.forEach(
         (lane, state) -> {
-          if (state.failure != null) {
-            reasons.put(lane, state.failure);
+          if (state.lookupFailureReason != null) {
+            reasons.put(lane, state.lookupFailureReason);
           }
         });
     return reasons;
   }
 
   /** Whether any lane has no position. */
-  boolean hasWaitingLanes() {
-    return !waitingLanes.isEmpty();
+  boolean hasLanesAwaitingPosition() {
+    return !lanesAwaitingPosition.isEmpty();
   }
 
   /**
@@ -148,17 +148,17 @@ public final class StartPositions {
    * @throws RuntimeException if the subscription can never work again
    */
   List<Start> resolveStarts(long now, IntPredicate hasRecords) {
-    if (waitingLanes.isEmpty()) {
+    if (lanesAwaitingPosition.isEmpty()) {
       return List.of();
     }
     sendDueLookups(now);
     List<Start> starts = new ArrayList<>();
-    waitingLanes.forEach(
+    lanesAwaitingPosition.forEach(
         (lane, state) -> {
           try {
             Start start = resolveStart(lane, state, now).orElse(null);
             if (start != null) {
-              state.failure = null;
+              state.lookupFailureReason = null;
               if (start.kind() != Kind.AHEAD || !hasRecords.test(lane)) {
                 starts.add(start);
               }
@@ -167,8 +167,8 @@ public final class StartPositions {
             onLookupFailed(lane, state, e, now);
           }
         });
-    starts.forEach(start -> waitingLanes.remove(start.lane()));
-    logNewLanes(starts);
+    starts.forEach(start -> lanesAwaitingPosition.remove(start.lane()));
+    logLanesWithoutCommit(starts);
     return starts;
   }
 
@@ -177,7 +177,7 @@ public final class StartPositions {
     if (lookup == null || !lookup.topic().isDone()) {
       return Optional.empty();
     }
-    if (!topicWatch.agreesWith(lookup.topic().join())) {
+    if (!topicWatch.checkSameTopicId(lookup.topic().join())) {
       state.commitMismatches = 0;
       state.scheduleRetry(now);
       return Optional.empty();
@@ -188,12 +188,12 @@ public final class StartPositions {
           : Optional.empty();
     }
     return Optional.ofNullable(lookup.log().getNow(null))
-        .map(log -> startAfterRejection(lane, state.rejectedOffset.getAsLong(), log));
+        .map(log -> startAfterOffsetOutOfRange(lane, state.rejectedOffset.getAsLong(), log));
   }
 
   private void sendDueLookups(long now) {
     Set<Integer> due = new HashSet<>();
-    waitingLanes.forEach(
+    lanesAwaitingPosition.forEach(
         (lane, state) -> {
           if (state.lookup == null && now - state.nextLookupNanos >= 0) {
             due.add(lane);
@@ -203,7 +203,8 @@ public final class StartPositions {
       lookups
           .apply(due)
           .forEach(
-              (lane, lookup) -> Objects.requireNonNull(waitingLanes.get(lane)).lookup = lookup);
+              (lane, lookup) ->
+                  Objects.requireNonNull(lanesAwaitingPosition.get(lane)).lookup = lookup);
     }
   }
 
@@ -227,7 +228,7 @@ public final class StartPositions {
     }
     // Kafka deletes the commits of a topic with it.
     boolean deleted = commit != null || topicWatch.sawDeletionOf(lane);
-    Loss loss = deleted ? KafkaLosses.byDeletion(topicWatch.id(), lane, log) : null;
+    Loss loss = deleted ? KafkaLosses.byDeletion(topicWatch.confirmedTopicId(), lane, log) : null;
     return Optional.of(startAtOldest(lane, log, Kind.FIRST, loss));
   }
 
@@ -245,12 +246,18 @@ public final class StartPositions {
    * leader epochs, which start again with a recreated topic, and earlier messages may never have
    * been read.
    */
-  private Start startAfterRejection(int lane, long position, LaneLookup.Log log) {
+  private Start startAfterOffsetOutOfRange(int lane, long position, LaneLookup.Log log) {
     return position < log.oldestOffset()
         ? startAtOldest(
-            lane, log, Kind.AHEAD, KafkaLosses.byRetention(topicWatch.id(), lane, position, log))
+            lane,
+            log,
+            Kind.AHEAD,
+            KafkaLosses.byRetention(topicWatch.confirmedTopicId(), lane, position, log))
         : startAtOldest(
-            lane, log, Kind.BACK, KafkaLosses.byTruncation(topicWatch.id(), lane, position, log));
+            lane,
+            log,
+            Kind.BACK,
+            KafkaLosses.byTruncation(topicWatch.confirmedTopicId(), lane, position, log));
   }
 
   private static Start startAtOldest(int lane, LaneLookup.Log log, Kind kind, @Nullable Loss loss) {
@@ -260,10 +267,11 @@ public final class StartPositions {
   private void onLookupFailed(int lane, Waiting state, CompletionException failure, long now) {
     rethrowIfFatal(failure);
     state.scheduleRetry(now);
-    state.failure =
+    state.lookupFailureReason =
         "the look-up of the position fails: %s. Check the lane's leader and the group's coordinator"
             .formatted(KafkaAnswers.unwrapCause(failure).toString().replaceFirst("\\.$", ""));
-    if (now - state.waitingSinceNanos >= WARN_AFTER_NANOS && warnings.allows("lookup")) {
+    if (now - state.waitingSinceNanos >= LOOKUP_WARNING_DELAY_NANOS
+        && warningThrottle.allows("lookup")) {
       LOG.warn(
           "{} lane {} is not read, because the look-up of its position fails; it is retried. If"
               + " this lasts, check the topic, the lane's leader and the group's coordinator: {}",
@@ -275,12 +283,12 @@ public final class StartPositions {
 
   private static void rethrowIfFatal(CompletionException failure) {
     if (failure.getCause() instanceof RuntimeException cause
-        && KafkaVerdicts.endsSubscription(cause)) {
+        && KafkaVerdicts.isFatalForSubscription(cause)) {
       throw cause;
     }
   }
 
-  private void logNewLanes(List<Start> starts) {
+  private void logLanesWithoutCommit(List<Start> starts) {
     Set<Integer> lanes = new TreeSet<>();
     for (Start start : starts) {
       if (start.kind() == Kind.FIRST && start.loss() == null) {

@@ -28,7 +28,7 @@ public final class TopicWatch {
   static final int ANSWERS_TO_CONFIRM_OLD_ID = 20;
 
   /** The interval of look-ups while the topic's id is in doubt. */
-  static final long RECHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  static final long ID_RECHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -49,7 +49,7 @@ public final class TopicWatch {
   private final ConsumingConnection connection;
   private final AtomicBoolean lookupInFlight = new AtomicBoolean();
   private volatile long lastLookupNanos = System.nanoTime();
-  private volatile Uuid id;
+  private volatile Uuid confirmedTopicId;
 
   /** The topic's number of lanes; 0 until a second answer has confirmed its id. */
   private int laneCount;
@@ -59,7 +59,7 @@ public final class TopicWatch {
   private int candidateAnswersInARow;
   private volatile boolean idInDoubt;
   private volatile boolean connectionLost;
-  private volatile @Nullable String failure;
+  private volatile @Nullable String lastLookupFailure;
   private volatile boolean closed;
 
   /**
@@ -67,16 +67,16 @@ public final class TopicWatch {
    *
    * @param clusterId the id of the cluster: offsets that were copied from another one are not
    *     compared
-   * @param id the present id of the topic
+   * @param confirmedTopicId the present id of the topic
    * @param topicLookup a short request for the topic
    */
   public TopicWatch(
       String clusterId,
-      Uuid id,
+      Uuid confirmedTopicId,
       Supplier<CompletableFuture<Seen>> topicLookup,
       ConsumingConnection connection) {
     this.clusterId = clusterId;
-    this.id = id;
+    this.confirmedTopicId = confirmedTopicId;
     this.topicLookup = topicLookup;
     this.connection = connection;
   }
@@ -87,7 +87,7 @@ public final class TopicWatch {
     long period =
         connectionLost
             ? OUTAGE_CHECK_INTERVAL_NANOS
-            : idInDoubt ? RECHECK_INTERVAL_NANOS : CHECK_INTERVAL_NANOS;
+            : idInDoubt ? ID_RECHECK_INTERVAL_NANOS : CHECK_INTERVAL_NANOS;
     if (closed || now - lastLookupNanos < period || !lookupInFlight.compareAndSet(false, true)) {
       return;
     }
@@ -113,7 +113,8 @@ public final class TopicWatch {
     connectionLost =
         failure != null
             && !(KafkaAnswers.unwrapCause(failure) instanceof UnknownTopicOrPartitionException);
-    this.failure = failure == null ? null : describeFailure(KafkaAnswers.unwrapCause(failure));
+    this.lastLookupFailure =
+        failure == null ? null : describeFailure(KafkaAnswers.unwrapCause(failure));
     if (connectionLost) {
       connection.unanswered(this, "no broker of the cluster answers");
     } else {
@@ -121,42 +122,46 @@ public final class TopicWatch {
     }
   }
 
-  private static String describeFailure(Throwable seen) {
-    if (seen instanceof UnknownTopicOrPartitionException) {
+  private static String describeFailure(Throwable cause) {
+    if (cause instanceof UnknownTopicOrPartitionException) {
       return "the topic does not exist. Create it again, or stop this consumer";
     }
-    return seen instanceof TimeoutException
+    return cause instanceof TimeoutException
         ? "no broker of the cluster answers. Check the network, and that the brokers run"
-        : "the look-up of the topic fails: " + seen + ". Check the login and the permissions";
+        : "the look-up of the topic fails: " + cause + ". Check the login and the permissions";
   }
 
   /** Why the last request failed, and what to do; empty if it did not. */
-  Optional<String> failure() {
-    return Optional.ofNullable(failure);
+  Optional<String> lastLookupFailure() {
+    return Optional.ofNullable(lastLookupFailure);
   }
 
   private void trackTopicId(Seen seen) {
-    if (!agreesWith(seen)) {
+    if (!checkSameTopicId(seen)) {
       candidateAnswersInARow = seen.id().equals(candidateId) ? candidateAnswersInARow + 1 : 1;
       candidateId = seen.id();
       int proof =
           candidateId.equals(previousTopic.id())
               ? ANSWERS_TO_CONFIRM_OLD_ID
               : ANSWERS_TO_CONFIRM_NEW_ID;
-      if (candidateAnswersInARow < proof && !id.equals(Uuid.ZERO_UUID)) {
+      if (candidateAnswersInARow < proof && !confirmedTopicId.equals(Uuid.ZERO_UUID)) {
         return;
       }
-      previousTopic = new Seen(id, id.equals(Uuid.ZERO_UUID) ? 0 : laneCount);
+      previousTopic =
+          new Seen(confirmedTopicId, confirmedTopicId.equals(Uuid.ZERO_UUID) ? 0 : laneCount);
       laneCount = seen.lanes();
-      id = candidateId;
+      confirmedTopicId = candidateId;
     }
     candidateAnswersInARow = 0;
     idInDoubt = false;
   }
 
-  /** Whether an answer is about the topic of {@link #id}. If not, the next request comes sooner. */
-  synchronized boolean agreesWith(Seen seen) {
-    if (seen.id().equals(id) || seen.id().equals(Uuid.ZERO_UUID)) {
+  /**
+   * Whether an answer is about the topic of {@link #confirmedTopicId}. If not, the next request
+   * comes sooner.
+   */
+  synchronized boolean checkSameTopicId(Seen seen) {
+    if (seen.id().equals(confirmedTopicId) || seen.id().equals(Uuid.ZERO_UUID)) {
       laneCount = Math.max(laneCount, seen.lanes());
       return true;
     }
@@ -165,8 +170,8 @@ public final class TopicWatch {
   }
 
   /** The id of the topic; {@link Uuid#ZERO_UUID} if the broker has none. */
-  Uuid id() {
-    return id;
+  Uuid confirmedTopicId() {
+    return confirmedTopicId;
   }
 
   /** The number of lanes; 0 if it is not known yet. */
@@ -191,12 +196,13 @@ public final class TopicWatch {
 
   /** Whether a commit names the present topic. */
   boolean isForCurrentTopic(OffsetAndMetadata committed) {
-    return !id.equals(Uuid.ZERO_UUID) && commitMetadata(id).equals(committed.metadata());
+    return !confirmedTopicId.equals(Uuid.ZERO_UUID)
+        && commitMetadata(confirmedTopicId).equals(committed.metadata());
   }
 
   /** Whether a commit was made for a topic of the same name that was deleted since. */
   boolean isForDeletedTopic(OffsetAndMetadata committed) {
-    return isForDeletedTopic(committed, id, clusterId);
+    return isForDeletedTopic(committed, confirmedTopicId, clusterId);
   }
 
   /** Whether a commit was made in this cluster for a topic with another id. */

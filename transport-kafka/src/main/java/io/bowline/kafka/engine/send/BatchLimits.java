@@ -19,36 +19,38 @@ public final class BatchLimits {
   private static final Logger LOG = LoggerFactory.getLogger(BatchLimits.class);
 
   private final SafeSettings settings;
-  private final Function<String, Optional<Long>> limitLookup;
-  private final Map<String, Long> lastKnownLimits = new ConcurrentHashMap<>();
+  private final Function<String, Optional<Long>> maxMessageBytesLookup;
+  private final Map<String, Long> maxMessageBytesByTopic = new ConcurrentHashMap<>();
 
   /**
    * Sends no request: a topic's limit is looked up when it is needed.
    *
-   * @param limitLookup the {@code max.message.bytes} of a topic; empty without the permission to
-   *     ask
+   * @param maxMessageBytesLookup the {@code max.message.bytes} of a topic; empty without the
+   *     permission to ask
    */
-  public BatchLimits(SafeSettings settings, Function<String, Optional<Long>> limitLookup) {
+  public BatchLimits(
+      SafeSettings settings, Function<String, Optional<Long>> maxMessageBytesLookup) {
     this.settings = settings;
-    this.limitLookup = limitLookup;
+    this.maxMessageBytesLookup = maxMessageBytesLookup;
   }
 
   /** Whether a topic accepts the large batches of ordinary sends. */
   public boolean acceptsLargeBatches(String topic) {
     int bytes = SafeSettings.LARGE_BATCH_BYTES;
-    return settings.allowsBatchesOf(bytes) && lookUpLimit(topic).orElse(0L) >= withMargin(bytes);
+    return settings.allowsBatchesOf(bytes)
+        && lookUpMaxMessageBytes(topic).orElse(0L) >= withMargin(bytes);
   }
 
   /**
    * Whether a topic accepts a whole run of an outbox relay as one batch, on which the relay's rate
    * depends.
    */
-  public boolean acceptsRunBatches(String topic) {
-    if (!settings.allowsBatchesOf(SafeSettings.RUN_BATCH_BYTES)) {
+  public boolean acceptsRelayRunBatches(String topic) {
+    if (!settings.allowsBatchesOf(SafeSettings.RELAY_RUN_BATCH_BYTES)) {
       return false;
     }
-    long needed = withMargin(SafeSettings.RUN_BATCH_BYTES);
-    Optional<Long> limit = lookUpLimit(topic);
+    long needed = withMargin(SafeSettings.RELAY_RUN_BATCH_BYTES);
+    Optional<Long> limit = lookUpMaxMessageBytes(topic);
     if (limit.orElse(0L) >= needed) {
       return true;
     }
@@ -68,12 +70,14 @@ public final class BatchLimits {
     return 2L * bytes;
   }
 
-  private Optional<Long> lookUpLimit(String topic) {
+  private Optional<Long> lookUpMaxMessageBytes(String topic) {
     try {
-      limitLookup.apply(topic).ifPresent(bytes -> lastKnownLimits.put(topic, bytes));
+      maxMessageBytesLookup
+          .apply(topic)
+          .ifPresent(bytes -> maxMessageBytesByTopic.put(topic, bytes));
     } catch (TransportException | NumberFormatException unknown) {
       LOG.debug("The max.message.bytes of topic {} cannot be read now", topic, unknown);
     }
-    return Optional.ofNullable(lastKnownLimits.get(topic));
+    return Optional.ofNullable(maxMessageBytesByTopic.get(topic));
   }
 }

@@ -10,18 +10,18 @@ import java.util.function.LongSupplier;
  * room, and the others fail at once. Thread-safe.
  */
 final class BufferPressure {
-  static final String BLOCKED_CAUSE = "buffer";
+  static final String BLOCKED_EVENT_CAUSE = "buffer";
 
   /** How long after a send found no room the next one may wait for it. */
-  private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long PROBE_SEND_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final BrokerEvents events;
-  private final LongSupplier clock;
+  private final LongSupplier nanoClock;
   private volatile boolean full;
   private volatile long lastAttemptNanos;
 
-  BufferPressure(BrokerEvents events, LongSupplier clock) {
-    this.clock = clock;
+  BufferPressure(BrokerEvents events, LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
     this.events = events;
   }
 
@@ -33,7 +33,7 @@ final class BufferPressure {
     if (!full) {
       return false;
     }
-    if (now - lastAttemptNanos < CHECK_INTERVAL_NANOS) {
+    if (now - lastAttemptNanos < PROBE_SEND_INTERVAL_NANOS) {
       return true;
     }
     lastAttemptNanos = now;
@@ -42,11 +42,11 @@ final class BufferPressure {
 
   /** Records that a send found no room in the client's buffer in time. */
   synchronized void onBufferFull() {
-    lastAttemptNanos = clock.getAsLong();
+    lastAttemptNanos = nanoClock.getAsLong();
     if (!full) {
       full = true;
       events.blocked(
-          BLOCKED_CAUSE,
+          BLOCKED_EVENT_CAUSE,
           "the Kafka client's buffer is full (buffer.memory): messages arrive faster than the"
               + " broker stores them");
     }
@@ -66,7 +66,7 @@ final class BufferPressure {
   private synchronized void reportUnblocked() {
     if (full) {
       full = false;
-      events.unblocked(BLOCKED_CAUSE);
+      events.unblocked(BLOCKED_EVENT_CAUSE);
     }
   }
 }

@@ -33,7 +33,7 @@ public final class CompressedCopies implements AutoCloseable {
   private boolean closed;
 
   /**
-   * Opens senders by this function.
+   * Opens nothing yet: the sender of each codec is created when a copy first needs it.
    *
    * @param senderFactory receives the {@code compression.type}
    */
@@ -58,12 +58,12 @@ public final class CompressedCopies implements AutoCloseable {
   private final class Attempt implements SendCallback {
     private final Outgoing copy;
     private final String codec;
-    private final SendCallback result;
+    private final SendCallback resultCallback;
 
-    Attempt(Outgoing copy, String codec, SendCallback result) {
+    Attempt(Outgoing copy, String codec, SendCallback resultCallback) {
       this.copy = copy;
       this.codec = codec;
-      this.result = result;
+      this.resultCallback = resultCallback;
     }
 
     void start() {
@@ -85,7 +85,7 @@ public final class CompressedCopies implements AutoCloseable {
     }
 
     private void failBecauseClosed() {
-      result.failed(
+      resultCallback.failed(
           new TransportException(
               Verdict.REFUSED,
               describeOperation() + " failed: the transport is closed. Open another."));
@@ -93,24 +93,24 @@ public final class CompressedCopies implements AutoCloseable {
 
     @Override
     public void confirmed(Receipt receipt) {
-      result.confirmed(receipt);
+      resultCallback.confirmed(receipt);
     }
 
     @Override
     public void failed(TransportException failure) {
       if (!mayCompressionHelp(copy, failure)) {
-        result.failed(failure);
+        resultCallback.failed(failure);
       } else if (codec.equals(GZIP) && hasZstd()) {
-        new Attempt(copy, ZSTD, result).start();
+        new Attempt(copy, ZSTD, resultCallback).start();
       } else {
-        result.failed(TransportException.ofMessage(describeTooLarge(), failure.getCause()));
+        resultCallback.failed(TransportException.ofMessage(describeTooLarge(), failure.getCause()));
       }
     }
 
     private String describeTooLarge() {
-      long needed = copy.body().length + (long) SafeSettings.COPY_HEADROOM_BYTES;
+      long needed = copy.body().length + (long) SafeSettings.MESSAGE_COPY_HEADROOM_BYTES;
       String client =
-          needed > SafeSettings.MAX_COPY_BYTES
+          needed > SafeSettings.MAX_UNCOMPRESSED_COPY_BYTES
               ? ", and the property max.request.size to the same"
               : "";
       return ("%s failed: this copy with a body of %d bytes is too large, also when compressed."

@@ -5,7 +5,7 @@ import io.bowline.transport.BrokerEvents;
 
 /** Tracks whether messages reach the broker. Thread-safe. */
 final class ConnectionState {
-  private static final String CONNECTION_NAME = "publishing";
+  private static final String CONNECTION_LABEL_IN_EVENTS = "publishing";
 
   private final BrokerEvents events;
   private boolean lost;
@@ -14,10 +14,10 @@ final class ConnectionState {
     this.events = events;
   }
 
-  synchronized void markLost(String why) {
+  synchronized void reportLostOnce(String why) {
     if (!lost) {
       lost = true;
-      events.lost(CONNECTION_NAME, why);
+      events.lost(CONNECTION_LABEL_IN_EVENTS, why);
     }
   }
 
@@ -29,10 +29,10 @@ final class ConnectionState {
    * Reports the connection as restored: a message was stored, or the broker answers and none is
    * left to store.
    */
-  synchronized void markRestored() {
+  synchronized void reportRestoredIfLost() {
     if (lost) {
       lost = false;
-      events.restored(CONNECTION_NAME);
+      events.restored(CONNECTION_LABEL_IN_EVENTS);
     }
   }
 }

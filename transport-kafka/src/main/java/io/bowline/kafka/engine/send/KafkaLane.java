@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * any number (KAFKA-14359; {@code ProducerAppendInfo.checkSequence} of broker 4.4.0). If the first
  * batch then fails, for example because the leader has moved, the second one is stored before the
  * first is retried. Therefore the first message of a lane is sent alone; likewise after a failure,
- * and after {@link #MAX_IDLE_NANOS} without a message, because brokers forget idle producers.
+ * and after {@link #PRODUCER_FORGOTTEN_AFTER_NANOS} without a message, because brokers forget idle
+ * producers.
  *
  * <p><b>The topic may refuse the message</b> ({@link TopicLimits}). It is sent alone, because the
  * broker would refuse its whole batch, and the client would have to repeat the batches behind it.
@@ -35,23 +36,27 @@ import org.jspecify.annotations.Nullable;
  * callback. So batches in flight at that time can be reordered, and no gate here could be shut in
  * time.
  *
- * <p>Thread-safe. While nothing waits, only one message in {@link #CREDIT_BYTES} takes the lock.
+ * <p>Thread-safe. While nothing waits, only one message in {@link #BYTES_BETWEEN_BUFFER_CHECKS}
+ * takes the lock.
  */
 final class KafkaLane {
   /**
    * After this idle time the broker is assumed to have forgotten the producer. It is well below
    * {@code producer.id.expiration.ms}, by default a day.
    */
-  static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  static final long PRODUCER_FORGOTTEN_AFTER_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** How many bytes are handed over between two checks of the client's buffer. */
-  private static final int CREDIT_BYTES = 32 << 10;
+  private static final int BYTES_BETWEEN_BUFFER_CHECKS = 32 << 10;
 
   /** How many bytes may wait in each lane, however many wait in the others. */
   private static final int GUARANTEED_WAITING_BYTES = 1 << 20;
 
-  /** How long answers may be missing before the lane gets no further credit. */
-  private static final long MAX_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  /**
+   * How long the broker's answers may be missing before the lane stops passing further messages to
+   * Kafka's client.
+   */
+  private static final long MAX_UNANSWERED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private static final String PRODUCER_FAILED_REASON =
       "its producer failed before it was handed over. Retry.";
@@ -65,7 +70,7 @@ final class KafkaLane {
 
   private final ProducerClient client;
   private final String topic;
-  private final int number;
+  private final int laneNumber;
   private final TopicLimits limits;
   private final TopicLookup lookup;
   private final SendQueue sendsInClient;
@@ -73,23 +78,24 @@ final class KafkaLane {
   /**
    * Whether messages may go to the client without taking the lock, since nothing holds them back.
    */
-  private volatile boolean fastPathOpen;
+  private volatile boolean lockFreeSendAllowed;
 
-  // The next two fields are estimates: concurrent senders may lose an update.
+  // lastSentNanos and bytesUntilBufferCheck are estimates: concurrent senders may lose an
+  // update.
   private long lastSentNanos;
-  private long creditBytes;
+  private long bytesUntilBufferCheck;
 
   // The following fields are guarded by this lane's lock.
   private final Deque<Waiting> waitingSends = new ArrayDeque<>(0);
   private final LateReceipts lateReceipts = new LateReceipts();
   private long waitingBytes;
   private boolean brokerKnowsProducer;
-  private @Nullable KafkaSend exclusiveSend;
-  private boolean handingOver;
+  private @Nullable KafkaSend soleSendInFlight;
+  private boolean handingOverWaitingSends;
   private boolean closed;
 
   /** Sends that have ended at their deadline, and that the client still has. */
-  private int overdueSends;
+  private int overdueSendsInClient;
 
   /**
    * Failures that are being reported. A new message fails at once, because its sender may not know
@@ -103,15 +109,15 @@ final class KafkaLane {
   private final AtomicLong lastAnsweredSendNanos = new AtomicLong();
 
   // The following fields are written by the periodic check of deadlines.
-  private long answeredSendAtLastCheck;
+  private long answeredSendNanosAtLastCheck;
   private long lastProgressNanos;
-  private volatile boolean silent;
+  private volatile boolean answersMissing;
 
   KafkaLane(
-      ProducerClient client, String topic, int number, TopicLimits limits, TopicLookup lookup) {
+      ProducerClient client, String topic, int laneNumber, TopicLimits limits, TopicLookup lookup) {
     this.client = client;
     this.topic = topic;
-    this.number = number;
+    this.laneNumber = laneNumber;
     this.limits = limits;
     this.lookup = lookup;
     sendsInClient = new SendQueue(KafkaSend.createSentinel(this));
@@ -126,8 +132,8 @@ final class KafkaLane {
     return topic;
   }
 
-  int number() {
-    return number;
+  int laneNumber() {
+    return laneNumber;
   }
 
   TopicLimits limits() {
@@ -140,13 +146,13 @@ final class KafkaLane {
 
   /** Passes a message to the client, or keeps it until it may follow. */
   void handOverOrQueue(Outgoing message, ProducerRecord<byte[], byte[]> record, KafkaSend send) {
-    boolean idle = send.sentAtNanos() - lastSentNanos > MAX_IDLE_NANOS;
+    boolean idle = send.sentAtNanos() - lastSentNanos > PRODUCER_FORGOTTEN_AFTER_NANOS;
     lastSentNanos = send.sentAtNanos();
-    long left = creditBytes - estimateBytes(message);
-    if (fastPathOpen && !idle && left > 0 && !limits.mayRefuse(message)) {
-      creditBytes = left;
+    long left = bytesUntilBufferCheck - estimateBytes(message);
+    if (lockFreeSendAllowed && !idle && left > 0 && !limits.mayRefuse(message)) {
+      bytesUntilBufferCheck = left;
       sendsInClient.add(send);
-      send.handOver(record);
+      send.handOverToClient(record);
     } else {
       admitOrQueue(new Waiting(message, record, send), idle).run();
     }
@@ -161,60 +167,61 @@ final class KafkaLane {
   }
 
   /** Admits, queues or rejects a message, and returns the action to run outside the lock. */
-  private synchronized Runnable admitOrQueue(Waiting next, boolean idle) {
-    fastPathOpen = false; // closed first, so that later answers take the lock
+  private synchronized Runnable admitOrQueue(Waiting next, boolean wasLaneIdle) {
+    lockFreeSendAllowed = false; // closed first, so that later answers take the lock
     try {
       if (closed) {
-        return () -> next.send.reject(PRODUCER_FAILED_REASON);
+        return () -> next.send.failAsNotStored(PRODUCER_FAILED_REASON);
       }
       TransportException earlier = currentFailure;
       if (earlier != null) {
-        return () -> rejectAfter(earlier, next.send);
+        return () -> rejectBehindFailedSend(earlier, next.send);
       }
-      brokerKnowsProducer &= !(idle && isDrained());
-      if (waitingSends.isEmpty() && !handingOver && canHandOver(next.message)) {
+      brokerKnowsProducer &= !(wasLaneIdle && hasNoSendsInFlight());
+      if (waitingSends.isEmpty() && !handingOverWaitingSends && canHandOver(next.message)) {
         return admitToClient(next);
       }
-      if (waitingBytes > GUARANTEED_WAITING_BYTES && client.hasTooManyWaiting()) {
-        return () -> next.send.reject(TOO_MANY_WAITING_REASON);
+      if (waitingBytes > GUARANTEED_WAITING_BYTES && client.exceedsMaxWaitingBytes()) {
+        return () -> next.send.failAsNotStored(TOO_MANY_WAITING_REASON);
       }
       waitingSends.add(next);
       addWaitingBytes(estimateBytes(next.message));
       return () -> {};
     } finally {
-      updateFastPath();
+      updateLockFreeSendAllowed();
     }
   }
 
   private boolean canHandOver(Outgoing message) {
-    if (exclusiveSend != null || overdueSends > 0 || failuresBeingReported > 0) {
+    if (soleSendInFlight != null || overdueSendsInClient > 0 || failuresBeingReported > 0) {
       return false;
     }
     boolean mayFollow =
         brokerKnowsProducer
             && !limits.mayRefuse(message)
-            && (creditBytes > estimateBytes(message) || (!silent && client.hasRoom()));
-    return mayFollow || isDrained();
+            && (bytesUntilBufferCheck > estimateBytes(message)
+                || (!answersMissing && client.hasBufferRoom()));
+    return mayFollow || hasNoSendsInFlight();
   }
 
   /** Whether all sends that were handed over have ended. */
-  boolean isDrained() {
+  boolean hasNoSendsInFlight() {
     return sendsInClient.oldestInFlight() == null;
   }
 
   private Runnable admitToClient(Waiting next) {
     Receipt stored = lateReceipts.take(next.message);
     if (stored != null) {
-      return () -> next.send.confirm(stored);
+      return () -> next.send.confirmFromEarlierAttempt(stored);
     }
     if (!brokerKnowsProducer || limits.mayRefuse(next.message)) {
-      exclusiveSend = next.send;
-      next.send.mayRaiseLimits = true;
+      soleSendInFlight = next.send;
+      next.send.updatesTopicLimitsOnConfirm = true;
     }
-    long left = creditBytes - estimateBytes(next.message);
-    creditBytes = left > 0 ? left : CREDIT_BYTES;
+    long left = bytesUntilBufferCheck - estimateBytes(next.message);
+    bytesUntilBufferCheck = left > 0 ? left : BYTES_BETWEEN_BUFFER_CHECKS;
     sendsInClient.add(next.send);
-    return () -> next.send.handOver(next.record);
+    return () -> next.send.handOverToClient(next.record);
   }
 
   private void addWaitingBytes(long bytes) {
@@ -222,14 +229,15 @@ final class KafkaLane {
     client.addWaitingBytes(bytes);
   }
 
-  private void updateFastPath() {
+  private void updateLockFreeSendAllowed() {
     boolean held =
-        exclusiveSend != null
-            || overdueSends > 0
+        soleSendInFlight != null
+            || overdueSendsInClient > 0
             || failuresBeingReported > 0
-            || handingOver
+            || handingOverWaitingSends
             || closed;
-    fastPathOpen = brokerKnowsProducer && !held && waitingSends.isEmpty() && lateReceipts.isEmpty();
+    lockFreeSendAllowed =
+        brokerKnowsProducer && !held && waitingSends.isEmpty() && lateReceipts.isEmpty();
   }
 
   /** Whether messages were handed over after this one. */
@@ -238,27 +246,27 @@ final class KafkaLane {
   }
 
   /** Whether later messages wait for the end of this send. */
-  synchronized boolean isExclusive(KafkaSend send) {
-    return exclusiveSend == send;
+  synchronized boolean isSentAlone(KafkaSend send) {
+    return soleSendInFlight == send;
   }
 
   /** The broker has answered a send that was requested at this time. */
-  void onAnswered(long sentAt) {
-    lastAnsweredSendNanos.lazySet(sentAt);
+  void onAnswered(long sentAtNanos) {
+    lastAnsweredSendNanos.lazySet(sentAtNanos);
   }
 
   /**
    * Called for each send that has ended.
    *
-   * @param stored whether this producer has stored it
+   * @param storedByThisProducer whether this producer has stored it
    */
-  void onSettled(KafkaSend send, boolean stored) {
+  void onSendEnded(KafkaSend send, boolean storedByThisProducer) {
     sendsInClient.onSendEnded();
-    if (!fastPathOpen) {
+    if (!lockFreeSendAllowed) {
       synchronized (this) {
-        if (exclusiveSend == send) {
-          exclusiveSend = null;
-          brokerKnowsProducer |= stored;
+        if (soleSendInFlight == send) {
+          soleSendInFlight = null;
+          brokerKnowsProducer |= storedByThisProducer;
         }
         resumeHandOver();
       }
@@ -267,7 +275,7 @@ final class KafkaLane {
 
   /** The client has finished with an overdue send. */
   synchronized void onLateAnswer(Outgoing message, @Nullable Receipt receipt) {
-    overdueSends--;
+    overdueSendsInClient--;
     if (receipt != null) {
       lateReceipts.add(message, receipt, client.nowNanos());
     }
@@ -276,13 +284,13 @@ final class KafkaLane {
 
   private void resumeHandOver() {
     Waiting next = waitingSends.peek();
-    if (next != null && !handingOver && canHandOver(next.message)) {
-      handingOver = true;
+    if (next != null && !handingOverWaitingSends && canHandOver(next.message)) {
+      handingOverWaitingSends = true;
       // Waiting messages are handed over on another thread: this one may be the client's, which
       // frees the room that a send needs.
       client.runOnHandOverThread(this::handOverWaiting);
     }
-    updateFastPath();
+    updateLockFreeSendAllowed();
   }
 
   private void handOverWaiting() {
@@ -294,8 +302,8 @@ final class KafkaLane {
   private synchronized @Nullable Runnable admitNextWaiting() {
     Waiting next = waitingSends.peek();
     if (next == null || !canHandOver(next.message)) {
-      handingOver = false;
-      updateFastPath();
+      handingOverWaitingSends = false;
+      updateLockFreeSendAllowed();
       return null;
     }
     waitingSends.remove();
@@ -308,34 +316,34 @@ final class KafkaLane {
    * must not be stored before its retry. After the last report, the next message is sent alone.
    */
   void reportAndFailWaiting(TransportException failure, Runnable report) {
-    List<Waiting> dropped = beginFailing(failure);
+    List<Waiting> dropped = beginFailureReport(failure);
     try {
       report.run();
-      dropped.forEach(each -> rejectAfter(failure, each.send));
+      dropped.forEach(each -> rejectBehindFailedSend(failure, each.send));
     } finally {
-      endFailing();
+      endFailureReport();
     }
   }
 
-  private synchronized List<Waiting> beginFailing(TransportException failure) {
+  private synchronized List<Waiting> beginFailureReport(TransportException failure) {
     failuresBeingReported++;
     currentFailure = failure;
     brokerKnowsProducer = false;
     return removeWaiting();
   }
 
-  private synchronized void endFailing() {
+  private synchronized void endFailureReport() {
     if (--failuresBeingReported == 0) {
       currentFailure = null;
     }
-    updateFastPath();
+    updateLockFreeSendAllowed();
   }
 
   private List<Waiting> removeWaiting() {
     List<Waiting> all = List.copyOf(waitingSends);
     waitingSends.clear();
     addWaitingBytes(-waitingBytes);
-    updateFastPath();
+    updateLockFreeSendAllowed();
     return all;
   }
 
@@ -343,12 +351,12 @@ final class KafkaLane {
    * Rejects a send that waited behind a failure. A refusal that is not the earlier message's own
    * fault applies to the whole lane.
    */
-  private static void rejectAfter(TransportException earlier, KafkaSend send) {
+  private static void rejectBehindFailedSend(TransportException earlier, KafkaSend send) {
     Throwable seen = earlier.getCause();
     if (earlier.verdict() == Verdict.REFUSED && seen != null) {
-      send.refuse(seen);
+      send.failWithEarlierRefusal(seen);
     } else {
-      send.reject(EARLIER_FAILED_REASON);
+      send.failAsNotStored(EARLIER_FAILED_REASON);
     }
   }
 
@@ -356,19 +364,22 @@ final class KafkaLane {
   synchronized boolean tryMarkOverdue(KafkaSend send) {
     boolean ended = send.tryEndAsOverdue();
     if (ended) {
-      overdueSends++;
+      overdueSendsInClient++;
     }
     return ended;
   }
 
   /** Whether messages wait to be handed over. */
   synchronized boolean hasWaitingMessages() {
-    return handingOver || (!waitingSends.isEmpty() && overdueSends == 0);
+    return handingOverWaitingSends || (!waitingSends.isEmpty() && overdueSendsInClient == 0);
   }
 
-  /** Whether the client has messages whose sends have ended. */
-  synchronized boolean isStalled() {
-    return overdueSends > 0;
+  /**
+   * Whether Kafka's client still holds messages of this lane whose sends were already reported as
+   * UNKNOWN.
+   */
+  synchronized boolean hasOverdueSends() {
+    return overdueSendsInClient > 0;
   }
 
   /** Whether a send that waits or is in flight meets a condition. */
@@ -377,9 +388,12 @@ final class KafkaLane {
         || waitingSends.stream().map(Waiting::send).anyMatch(condition);
   }
 
-  /** Whether the lane has sends in flight, and is not stalled. */
-  synchronized boolean isBusy() {
-    return overdueSends == 0 && !(waitingSends.isEmpty() && isDrained());
+  /**
+   * Whether the lane has sends that wait or are in flight, while Kafka's client holds no overdue
+   * message of it.
+   */
+  synchronized boolean hasSendsButNoneOverdue() {
+    return overdueSendsInClient == 0 && !(waitingSends.isEmpty() && hasNoSendsInFlight());
   }
 
   /** Accepts no more messages; those that still wait were not handed over. */
@@ -389,11 +403,11 @@ final class KafkaLane {
       closed = true;
       dropped = removeWaiting();
     }
-    dropped.forEach(each -> each.send.reject(PRODUCER_FAILED_REASON));
+    dropped.forEach(each -> each.send.failAsNotStored(PRODUCER_FAILED_REASON));
   }
 
   /** Ends all sends in flight. */
-  void abandonSends(String why) {
+  void failInFlightAsUnknown(String why) {
     for (KafkaSend oldest = sendsInClient.oldestInFlight();
         oldest != null;
         oldest = sendsInClient.oldestInFlight()) {
@@ -406,12 +420,12 @@ final class KafkaLane {
    *
    * @return when the send that was answered last had been requested; null without an answer
    */
-  @Nullable Long noteAnswers(long now) {
+  @Nullable Long takeLastAnsweredSendNanos(long now) {
     long seen = lastAnsweredSendNanos.get();
-    if (seen == answeredSendAtLastCheck) {
+    if (seen == answeredSendNanosAtLastCheck) {
       return null;
     }
-    answeredSendAtLastCheck = seen;
+    answeredSendNanosAtLastCheck = seen;
     lastProgressNanos = now;
     return seen;
   }
@@ -424,8 +438,8 @@ final class KafkaLane {
    *     call, or null
    * @return how long the lane has been waiting for progress, in nanoseconds; negative if it is not
    */
-  long checkDeadlines(
-      long now, @Nullable Long earliestAnsweredNanos, long timeoutNanos, String noAnswer) {
+  long failOverdueSends(
+      long now, @Nullable Long earliestAnsweredNanos, long timeoutNanos, String noAnswerReason) {
     KafkaSend first = oldestSend();
     if (first != null
         && earliestAnsweredNanos != null
@@ -439,21 +453,21 @@ final class KafkaLane {
         first != null && nanosWithoutProgress(first, now) >= timeoutNanos;
         first = oldestSend()) {
       if (first == sendsInClient.oldestInFlight()) {
-        first.failAsUnknown(noAnswer);
+        first.failAsUnknown(noAnswerReason);
       } else {
         KafkaSend expired = first;
-        client.runFailureReport(() -> failWaiting(expired, noAnswer));
+        client.runFailureReport(() -> failWaiting(expired, noAnswerReason));
       }
     }
     long waited = first == null ? -1 : nanosWithoutProgress(first, now);
-    silent = waited >= MAX_SILENCE_NANOS;
-    if (fastPathOpen) {
+    answersMissing = waited >= MAX_UNANSWERED_NANOS;
+    if (lockFreeSendAllowed) {
       return waited;
     }
     synchronized (this) {
       lateReceipts.clearIfOlderThan(now - timeoutNanos);
       resumeHandOver(); // other lanes may have freed room
-      return overdueSends > 0 ? now - lastProgressNanos : waited;
+      return overdueSendsInClient > 0 ? now - lastProgressNanos : waited;
     }
   }
 
@@ -463,7 +477,7 @@ final class KafkaLane {
 
   private @Nullable KafkaSend oldestSend() {
     KafkaSend oldest = sendsInClient.oldestInFlight();
-    if (oldest != null || fastPathOpen) {
+    if (oldest != null || lockFreeSendAllowed) {
       return oldest;
     }
     synchronized (this) {
@@ -473,23 +487,23 @@ final class KafkaLane {
   }
 
   /** Fails all waiting sends, if the given one is still the first of them. */
-  private void failWaiting(KafkaSend first, String noAnswer) {
+  private void failWaiting(KafkaSend expectedFirstSend, String noAnswerReason) {
     String why =
         "it was not handed over, since earlier messages of its lane had %s. Check that the topic"
-                .formatted(noAnswer)
+                .formatted(noAnswerReason)
             + " exists and that the partition has a leader and enough replicas.";
     List<Waiting> dropped;
     synchronized (this) {
       Waiting next = waitingSends.peek();
-      if (next == null || next.send != first) {
+      if (next == null || next.send != expectedFirstSend) {
         return;
       }
-      dropped = beginFailing(new TransportException(Verdict.NOT_STORED, why));
+      dropped = beginFailureReport(new TransportException(Verdict.NOT_STORED, why));
     }
     try {
-      dropped.forEach(each -> each.send.reject(why));
+      dropped.forEach(each -> each.send.failAsNotStored(why));
     } finally {
-      endFailing();
+      endFailureReport();
     }
   }
 }

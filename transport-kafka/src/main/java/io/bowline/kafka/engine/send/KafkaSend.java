@@ -33,7 +33,7 @@ final class KafkaSend implements Callback {
   private final String messageId;
   private final KafkaLane lane;
   private final long sentAtNanos;
-  private final boolean inRun;
+  private final boolean inRelayRun;
 
   /** The receiver of the result or, after the end, how the send ended. */
   private volatile SendCallback result;
@@ -64,7 +64,7 @@ final class KafkaSend implements Callback {
    * Whether this send's confirm may raise the {@link TopicLimits}; set before the hand-over. For
    * all others the client's thread does not read the message, which is not in its cache.
    */
-  boolean mayRaiseLimits;
+  boolean updatesTopicLimitsOnConfirm;
 
   /** The message being sent; null once the client has reported its result. */
   private @Nullable Outgoing message;
@@ -75,7 +75,7 @@ final class KafkaSend implements Callback {
     this.lane = lane;
     this.sentAtNanos = sentAtNanos;
     this.result = result;
-    this.inRun = result.isInRun();
+    this.inRelayRun = result.isInRun();
   }
 
   /** An ended send, for the front of a lane's queue. */
@@ -97,7 +97,7 @@ final class KafkaSend implements Callback {
     return result.isWithdrawn();
   }
 
-  void handOver(ProducerRecord<byte[], byte[]> record) {
+  void handOverToClient(ProducerRecord<byte[], byte[]> record) {
     Throwable missing = lane.lookup().recentFailure(sentAtNanos);
     if (missing != null) {
       onClientFailure(Moment.HANDING_OVER, missing, false);
@@ -124,7 +124,7 @@ final class KafkaSend implements Callback {
       lane.client().onMessageStored();
       // There is no offset if the broker recognised a retry of the client as a duplicate.
       String position = metadata.hasOffset() ? Long.toString(metadata.offset()) : "";
-      onStored(new Receipt(messageId, lane.topic(), lane.number(), position), true);
+      onStored(new Receipt(messageId, lane.topic(), lane.laneNumber(), position), true);
       return;
     }
     Throwable seen = exception == null ? new IllegalStateException("no answer") : exception;
@@ -142,69 +142,74 @@ final class KafkaSend implements Callback {
       return;
     }
     message = null;
-    if (byThisProducer && mayRaiseLimits) {
+    if (byThisProducer && updatesTopicLimitsOnConfirm) {
       lane.limits().onStored(sent);
     }
     lane.onAnswered(sentAtNanos);
-    SendCallback to = markEnded();
+    SendCallback to = endAndTakeCallback();
     if (to == End.OVERDUE) {
       lane.onLateAnswer(sent, receipt);
     } else {
       to.confirmed(receipt);
-      lane.onSettled(this, byThisProducer);
+      lane.onSendEnded(this, byThisProducer);
     }
   }
 
-  private void onClientFailure(Moment moment, Throwable seen, boolean thrown) {
+  private void onClientFailure(Moment moment, Throwable cause, boolean thrownBySendCall) {
     Outgoing sent = message;
     if (sent == null) {
       return;
     }
     TransportException failure =
-        KafkaVerdicts.toTransportException(moment, describeOperation(), seen);
+        KafkaVerdicts.toTransportException(moment, describeOperation(), cause);
     ProducerClient instance = lane.client();
     boolean ownFault =
-        seen instanceof RecordTooLargeException || seen instanceof InvalidRecordException;
+        cause instanceof RecordTooLargeException || cause instanceof InvalidRecordException;
     if (ownFault && moment != Moment.HANDING_OVER) {
       lane.limits().onRefused(sent);
       lane.onAnswered(sentAtNanos);
     }
     if (CompressedCopies.mayCompressionHelp(sent, failure)
-        && lane.isExclusive(this)
+        && lane.isSentAlone(this)
         && instance.trySendCompressed(sent, new Compressed(sent))) {
       return;
     }
-    instance.runFailureReport(() -> reportClientFailure(sent, moment, seen, thrown, failure));
+    instance.runFailureReport(
+        () -> reportClientFailure(sent, moment, cause, thrownBySendCall, failure));
   }
 
   private void reportClientFailure(
-      Outgoing sent, Moment moment, Throwable seen, boolean thrown, TransportException failure) {
+      Outgoing sent,
+      Moment moment,
+      Throwable cause,
+      boolean thrownBySendCall,
+      TransportException failure) {
     boolean unsure = failure.verdict() == Verdict.UNKNOWN;
     // A client that throws for an unknown reason, instead of reporting a result, is broken.
-    boolean broke = thrown && unsure && !(seen instanceof InterruptException);
-    boolean ends = broke || KafkaVerdicts.endsProducer(seen);
+    boolean broke = thrownBySendCall && unsure && !(cause instanceof InterruptException);
+    boolean ends = broke || KafkaVerdicts.isFatalForProducer(cause);
     ProducerClient instance = lane.client();
-    boolean last = ends && instance.tryRetire(seen);
+    boolean last = ends && instance.tryRetire(cause);
     if (ends && moment != Moment.HANDING_OVER) {
       // This runs on the client's own thread, which then takes no further batch from its
       // buffer.
       instance.closeProducerNow();
-    } else if (seen instanceof BufferExhaustedException) {
+    } else if (cause instanceof BufferExhaustedException) {
       instance.onBufferFull();
-    } else if (moment == Moment.HANDING_OVER && TopicLookup.isLookupFailure(seen)) {
+    } else if (moment == Moment.HANDING_OVER && TopicLookup.isLookupFailure(cause)) {
       lane.lookup().start();
-      if (seen instanceof TimeoutException) {
+      if (cause instanceof TimeoutException) {
         instance.onTopicUnreachable(lane.topic());
       }
     }
     boolean overtaken = reportFailure(sent, failure) && moment != Moment.HANDING_OVER;
-    if (overtaken && !ends && instance.tryRetire(seen)) {
+    if (overtaken && !ends && instance.tryRetire(cause)) {
       // The client continues with later messages, which must not be stored before this one.
       instance.closeProducerNow();
       last = true;
     }
     if (last) {
-      instance.disposeLater(seen);
+      instance.disposeLater(cause);
     }
   }
 
@@ -217,7 +222,7 @@ final class KafkaSend implements Callback {
     boolean[] followed = {false};
     Runnable report =
         () -> {
-          SendCallback to = markEnded();
+          SendCallback to = endAndTakeCallback();
           to.failed(failure);
           // This is checked after the callback: from then on, later messages of the key are not
           // handed over.
@@ -225,14 +230,14 @@ final class KafkaSend implements Callback {
           if (to == End.OVERDUE) {
             lane.onLateAnswer(sent, null);
           }
-          lane.onSettled(this, false);
+          lane.onSendEnded(this, false);
         };
-    if (failure.isOfMessage() && !inRun) {
+    if (failure.isOfMessage() && !inRelayRun) {
       report.run();
     } else {
       lane.reportAndFailWaiting(failure, report);
     }
-    return followed[0] && (inRun || failure.verdict() != Verdict.REFUSED);
+    return followed[0] && (inRelayRun || failure.verdict() != Verdict.REFUSED);
   }
 
   /** Receives the result of a copy from another producer. Until then its lane waits. */
@@ -275,7 +280,7 @@ final class KafkaSend implements Callback {
     SendCallback to = result;
     if (lane.tryMarkOverdue(this)) {
       to.failed(failure);
-      lane.onSettled(this, false);
+      lane.onSendEnded(this, false);
     }
   }
 
@@ -286,39 +291,39 @@ final class KafkaSend implements Callback {
   }
 
   /** Ends a send that was not handed over, since an earlier attempt has stored its message. */
-  void confirm(Receipt receipt) {
-    markEnded().confirmed(receipt);
+  void confirmFromEarlierAttempt(Receipt receipt) {
+    endAndTakeCallback().confirmed(receipt);
   }
 
   /** Fails a send that was not handed over as NOT_STORED. */
-  void reject(String why) {
-    reject(new TransportException(Verdict.NOT_STORED, describeOperation() + " failed: " + why));
+  void failAsNotStored(String why) {
+    failUnsent(new TransportException(Verdict.NOT_STORED, describeOperation() + " failed: " + why));
   }
 
   /** Ends a send that was not handed over, with the refusal of another one. */
-  void refuse(Throwable seen) {
+  void failWithEarlierRefusal(Throwable earlierCause) {
     TransportException same =
-        KafkaVerdicts.toTransportException(Moment.FIRST_ANSWER, describeOperation(), seen);
+        KafkaVerdicts.toTransportException(Moment.FIRST_ANSWER, describeOperation(), earlierCause);
     if (same.verdict() == Verdict.REFUSED && !same.isOfMessage()) {
-      reject(same);
+      failUnsent(same);
     } else {
-      reject(KafkaLane.EARLIER_FAILED_REASON);
+      failAsNotStored(KafkaLane.EARLIER_FAILED_REASON);
     }
   }
 
-  private void reject(TransportException failure) {
-    lane.client().runFailureReport(() -> markEnded().failed(failure));
+  private void failUnsent(TransportException failure) {
+    lane.client().runFailureReport(() -> endAndTakeCallback().failed(failure));
   }
 
   /**
    * Ends the send. Returns the callback for its result, or the marker of how it had ended before.
    */
-  private SendCallback markEnded() {
+  private SendCallback endAndTakeCallback() {
     return RESULT_UPDATER.getAndSet(this, End.OVER);
   }
 
   private String describeOperation() {
-    return describeOperation(messageId, lane.topic(), lane.number());
+    return describeOperation(messageId, lane.topic(), lane.laneNumber());
   }
 
   static String describeOperation(String messageId, String topic, int lane) {

@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * nothing: it would do so on a slow link too, and would then store later messages first. So it
  * keeps the messages of a partition that is offline, and other partitions are not affected. It is
  * replaced to drop them only if no broker answers, if its batches are too large, if a relay
- * withdraws them, or after {@link #MAX_STALLED_TIMEOUTS}. Thread-safe.
+ * withdraws them, or after {@link #MAX_STALLED_CONFIRM_TIMEOUTS}. Thread-safe.
  */
 public final class KafkaSender implements AutoCloseable, ProducerClient.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSender.class);
@@ -54,7 +54,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   private static final long MIN_REOPEN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** How long after its deadline a send may end. */
-  private static final Duration MAX_DEADLINE_DELAY = Duration.ofMillis(100);
+  private static final Duration MAX_DEADLINE_CHECK_INTERVAL = Duration.ofMillis(100);
 
   private static final long AWAIT_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
@@ -68,7 +68,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   private static final double BUFFER_RESERVE_FRACTION = 0.25;
 
   /** For how many confirm timeouts the client may keep messages whose sends have ended. */
-  static final int MAX_STALLED_TIMEOUTS = 10;
+  static final int MAX_STALLED_CONFIRM_TIMEOUTS = 10;
 
   private final Supplier<Producer<byte[], byte[]>> producerFactory;
   private final TransportConfig config;
@@ -77,25 +77,26 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   private final LoginWatch loginWatch;
   private final Consumer<String> onUnreachableTopic;
   private final @Nullable CompressedCopies compressedCopies;
-  private final LongSupplier clock;
+  private final LongSupplier nanoClock;
   private final String noAnswerReason;
   private final Object deadlineCheckLock = new Object();
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private final ScheduledExecutorService deadlineTimer =
       Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-kafka-deadlines"));
   private volatile @Nullable ProducerClient activeClient;
   private volatile boolean closed;
   private @Nullable ProducerClient retiringClient;
   private @Nullable Throwable lastRetirementCause;
-  private long reopenAtNanos;
+  private long earliestReopenNanos;
 
   /**
-   * Opens producers by this function.
+   * Creates a sender and starts its periodic check of deadlines. The producer is opened at its
+   * first use.
    *
    * @param onUnreachableTopic receives a topic whose partitions the producer does not know
    * @param compressedCopies takes copies that are too large, and is closed with this; null to
    *     refuse them
-   * @param clock as {@link System#nanoTime}
+   * @param nanoClock as {@link System#nanoTime}
    */
   public KafkaSender(
       Supplier<Producer<byte[], byte[]>> producerFactory,
@@ -103,20 +104,22 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
       LoginWatch loginWatch,
       Consumer<String> onUnreachableTopic,
       @Nullable CompressedCopies compressedCopies,
-      LongSupplier clock) {
+      LongSupplier nanoClock) {
     this.compressedCopies = compressedCopies;
-    this.clock = clock;
+    this.nanoClock = nanoClock;
     noAnswerReason = "no answer within " + config.confirmTimeout();
     this.producerFactory = producerFactory;
     this.config = config;
     this.loginWatch = loginWatch;
     this.onUnreachableTopic = onUnreachableTopic;
-    bufferPressure = new BufferPressure(config.events(), clock);
+    bufferPressure = new BufferPressure(config.events(), nanoClock);
     connection = new ConnectionState(config.events());
-    reopenAtNanos = System.nanoTime();
+    earliestReopenNanos = System.nanoTime();
     long every =
         Math.max(
-            1, Math.min(MAX_DEADLINE_DELAY.toMillis(), config.confirmTimeout().toMillis() / 10));
+            1,
+            Math.min(
+                MAX_DEADLINE_CHECK_INTERVAL.toMillis(), config.confirmTimeout().toMillis() / 10));
     var unused = Threads.repeat(deadlineTimer, Duration.ofMillis(every), this::checkDeadlines);
   }
 
@@ -127,7 +130,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   }
 
   public void handOver(Outgoing message, SendCallback result) {
-    long now = clock.getAsLong();
+    long now = nanoClock.getAsLong();
     KafkaLane lane;
     ProducerRecord<byte[], byte[]> record;
     try {
@@ -230,13 +233,16 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
 
   private synchronized @Nullable ProducerClient openClientIfDue() {
     long now = System.nanoTime();
-    if (activeClient == null && !closed && retiringClient == null && now - reopenAtNanos >= 0) {
-      reopenAtNanos = now + MIN_REOPEN_INTERVAL_NANOS;
+    if (activeClient == null
+        && !closed
+        && retiringClient == null
+        && now - earliestReopenNanos >= 0) {
+      earliestReopenNanos = now + MIN_REOPEN_INTERVAL_NANOS;
       double reserve =
           producerFactory instanceof LargeBatches
               ? LargeBatches.BUFFER_RESERVE_FRACTION
               : BUFFER_RESERVE_FRACTION;
-      ProducerClient opened = new ProducerClient(producerFactory.get(), reserve, this, clock);
+      ProducerClient opened = new ProducerClient(producerFactory.get(), reserve, this, nanoClock);
       if (lastRetirementCause != null) {
         opened.watchForRecovery();
         LOG.info("Opened a new Kafka producer for {} in place of the last one", config.address());
@@ -255,18 +261,18 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     retiringClient = broken;
     lastRetirementCause = why;
     if (KafkaVerdicts.isPermanentRefusal(why)) {
-      reopenAtNanos = System.nanoTime() + MIN_REOPEN_INTERVAL_NANOS;
+      earliestReopenNanos = System.nanoTime() + MIN_REOPEN_INTERVAL_NANOS;
     } else if (broken.hasStoredMessage()) {
-      reopenAtNanos = System.nanoTime();
+      earliestReopenNanos = System.nanoTime();
     }
-    if (warnings.allows(why.getClass().getName())) {
+    if (warningThrottle.allows(why.getClass().getName())) {
       LOG.warn(
           "The Kafka producer for {} failed permanently; its sends in flight are UNKNOWN, and the"
               + " next send opens another producer: {}",
           config.address(),
           why.toString());
     }
-    connection.markLost(why.getClass().getSimpleName());
+    connection.reportLostOnce(why.getClass().getSimpleName());
     return true;
   }
 
@@ -288,7 +294,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
       broken.dispose(why);
       if (!KafkaVerdicts.isPermanentRefusal(why)) {
         // Until the broker answers, sends fail at once instead of waiting for a new producer.
-        loginWatch.awaitAnswer(() -> closed);
+        loginWatch.awaitBrokerReachable(() -> closed);
       }
     } finally {
       synchronized (this) {
@@ -313,11 +319,11 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   }
 
   @Override
-  public synchronized boolean confirmRecovery(ProducerClient storing) {
-    if (activeClient == storing) {
-      connection.markRestored();
+  public synchronized boolean confirmRecovery(ProducerClient storingClient) {
+    if (activeClient == storingClient) {
+      connection.reportRestoredIfLost();
     }
-    if (bufferPressure.isFull() && storing.metrics().hasFreeBuffer(BUFFER_RESERVE_FRACTION)) {
+    if (bufferPressure.isFull() && storingClient.metrics().hasFreeBuffer(BUFFER_RESERVE_FRACTION)) {
       bufferPressure.onRoomAvailable();
     }
     return !bufferPressure.isFull();
@@ -328,7 +334,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     synchronized (deadlineCheckLock) {
       ProducerClient current = activeClient;
       if (current != null) {
-        checkClient(current, clock.getAsLong());
+        checkClient(current, nanoClock.getAsLong());
       }
     }
   }
@@ -339,7 +345,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
       bufferPressure.onRoomAvailable();
     }
     long timeout = config.confirmTimeout().toNanos();
-    long waited = current.checkDeadlines(now, timeout, noAnswerReason);
+    long waited = current.failOverdueSends(now, timeout, noAnswerReason);
     if (tryDisableLargeBatches(current, now, timeout)) {
       LOG.warn(
           "Large batches to {} have had {}: the link is too slow for them, or the limit of a topic"
@@ -350,9 +356,9 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
       replaceStalledClient(current);
     } else if (current.areBrokersUnreachable()
         && current.nanosSinceLastAnswer(now) >= timeout
-        && current.isStalled()) {
+        && current.hasOverdueSends()) {
       current.retireAndDispose(new TimeoutException(noAnswerReason));
-    } else if (current.stalledNanos(now) / MAX_STALLED_TIMEOUTS >= timeout) {
+    } else if (current.nanosWithOverdueSends(now) / MAX_STALLED_CONFIRM_TIMEOUTS >= timeout) {
       replaceStalledClient(current);
     } else if (Math.min(waited, current.nanosSinceLastAnswer(now)) >= timeout / 4
         && ClientMetrics.hasFailedLogin(current.producer().metrics())) {
@@ -368,22 +374,24 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
    * Gives up large batches that are stuck, since the client would retry them for ever. Their sends
    * have ended as UNKNOWN by now.
    */
-  private boolean tryDisableLargeBatches(ProducerClient current, long now, long timeout) {
+  private boolean tryDisableLargeBatches(
+      ProducerClient current, long now, long confirmTimeoutNanos) {
     return producerFactory instanceof LargeBatches batches
-        && current.isStalled()
-        && (batches.hasSplitBatches() || current.metrics().hasTimedOutSince(now - timeout / 2))
+        && current.hasOverdueSends()
+        && (batches.hasSplitBatches()
+            || current.metrics().hasRequestTimedOutSince(now - confirmTimeoutNanos / 2))
         && batches.tryDisable();
   }
 
-  private void onBrokerQueryFailed(ProducerClient current, Throwable trouble, long askedAt) {
-    if (KafkaVerdicts.endsProducer(trouble)) {
-      current.retireAndDispose(trouble);
-    } else if (activeClient == current && current.nanosSinceLastAnswer(askedAt) >= 0) {
+  private void onBrokerQueryFailed(ProducerClient current, Throwable failure, long askedAtNanos) {
+    if (KafkaVerdicts.isFatalForProducer(failure)) {
+      current.retireAndDispose(failure);
+    } else if (activeClient == current && current.nanosSinceLastAnswer(askedAtNanos) >= 0) {
       // No send was answered since the query began. With such an answer, the query would only
       // have been slow.
       current.markBrokersUnreachable();
       current.watchForRecovery();
-      connection.markLost("no broker answers: " + trouble.getClass().getSimpleName());
+      connection.reportLostOnce("no broker answers: " + failure.getClass().getSimpleName());
     }
   }
 
@@ -399,7 +407,8 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     LOG.info("Replacing the Kafka producer for {} to drop expired messages", config.address());
     runInBackground(
         () -> {
-          awaitWhile(old::isBusy, System.nanoTime() + config.confirmTimeout().toNanos());
+          awaitWhile(
+              old::hasSendsInHealthyLanes, System.nanoTime() + config.confirmTimeout().toNanos());
           disposeAndAwaitBroker(old, why);
         });
   }
@@ -408,7 +417,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   void dropWithdrawnSends() {
     ProducerClient old = activeClient;
     if (old != null
-        && (old.hasSendMatching(KafkaSend::isWithdrawn) || old.isStalled())
+        && (old.hasSendMatching(KafkaSend::isWithdrawn) || old.hasOverdueSends())
         && tryDetachClient(old)) {
       LOG.info("Closing a Kafka producer for {} to drop a relay's messages", config.address());
       runInBackground(
@@ -418,13 +427,13 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
                 System.nanoTime() + WITHDRAWAL_TIMEOUT_NANOS);
             disposeAndAwaitBroker(
                 old, new CancellationException("a relay has withdrawn its messages"));
-            restoreConnection();
+            reportConnectionRestored();
           });
     } else if (connection.isLost()) {
       runInBackground(
           () -> {
-            loginWatch.awaitAnswer(() -> closed);
-            restoreConnection();
+            loginWatch.awaitBrokerReachable(() -> closed);
+            reportConnectionRestored();
           });
     }
   }
@@ -439,11 +448,11 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   }
 
   /** After a withdrawal, no retry follows whose confirm would show that the broker is back. */
-  private synchronized void restoreConnection() {
+  private synchronized void reportConnectionRestored() {
     if (!closed
         && (lastRetirementCause == null
             || !KafkaVerdicts.isPermanentRefusal(lastRetirementCause))) {
-      connection.markRestored();
+      connection.reportRestoredIfLost();
     }
   }
 
@@ -462,15 +471,15 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   /**
    * Closes the sender, and waits only for the part of the confirm timeout that is not yet spent.
    */
-  void closeAfter(Duration spent) {
-    close(config.confirmTimeout().minus(spent));
+  void closeWithinRemainingTimeout(Duration alreadyWaited) {
+    close(config.confirmTimeout().minus(alreadyWaited));
   }
 
   void closeAtOnce() {
     close(Duration.ZERO);
   }
 
-  private void close(Duration atMost) {
+  private void close(Duration timeout) {
     ProducerClient last;
     synchronized (this) {
       if (closed) {
@@ -482,8 +491,8 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     // An interrupted close would leave the producer's thread running.
     try {
       if (last != null) {
-        Uninterrupted.runOnce(
-            () -> closeGracefully(last, System.nanoTime() + atMost.toNanos()),
+        Uninterrupted.runWithInterruptCleared(
+            () -> closeGracefully(last, System.nanoTime() + timeout.toNanos()),
             e -> LOG.warn("The Kafka producer failed to close: {}", e.toString()));
       }
     } finally {
@@ -495,17 +504,20 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     }
   }
 
-  private static void closeGracefully(ProducerClient last, long deadlineNanos) {
+  private static void closeGracefully(ProducerClient client, long deadlineNanos) {
     // The wait happens here, since the client's own close would also wait for the messages of a
     // stalled lane.
     awaitWhile(
-        () -> last.hasWaitingMessages() || (last.isStalled() && last.isBusy()), deadlineNanos);
+        () ->
+            client.hasWaitingMessages()
+                || (client.hasOverdueSends() && client.hasSendsInHealthyLanes()),
+        deadlineNanos);
     try {
-      last.closeLanes();
-      long left = last.isStalled() ? 0 : Math.max(0, deadlineNanos - System.nanoTime());
-      last.producer().close(Duration.ofNanos(left));
+      client.closeLanes();
+      long left = client.hasOverdueSends() ? 0 : Math.max(0, deadlineNanos - System.nanoTime());
+      client.producer().close(Duration.ofNanos(left));
     } finally {
-      last.abandonSends("the transport was closed before the answer came");
+      client.failInFlightAsUnknown("the transport was closed before the answer came");
     }
   }
 }

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 public final class KafkaSenders implements AutoCloseable {
   private final SenderPair applicationSenders;
   private final SenderPair relaySenders;
-  private final RunSenders runSenders;
+  private final RunSenders relayRunSenders;
 
   /**
    * Creates the sender pairs of the application and of the relays, which report to the same events.
@@ -25,9 +25,9 @@ public final class KafkaSenders implements AutoCloseable {
   public KafkaSenders(
       Function<BrokerEvents, SenderPair> application,
       Function<BrokerEvents, SenderPair> relays,
-      RunSenders runSenders,
+      RunSenders relayRunSenders,
       BrokerEvents events) {
-    this.runSenders = runSenders;
+    this.relayRunSenders = relayRunSenders;
     BrokerEvents merged = new MergedEvents(events);
     this.applicationSenders = application.apply(merged);
     this.relaySenders = relays.apply(merged);
@@ -56,7 +56,7 @@ public final class KafkaSenders implements AutoCloseable {
 
   public void handOver(Outgoing message, SendCallback result) {
     if (result.isInRun()) {
-      runSenders.handOver(message, result);
+      relayRunSenders.handOver(message, result);
     } else {
       SenderPair pair = result.isWithdrawable() ? relaySenders : applicationSenders;
       pair.senderFor(message.topic(), message.lane()).handOver(message, result);
@@ -64,25 +64,27 @@ public final class KafkaSenders implements AutoCloseable {
   }
 
   /** Chooses the sender for the runs of a lane, and opens its producer. */
-  public void prepareRuns(String topic, int lane) {
+  public void prepareRelayRuns(String topic, int lane) {
     KafkaSender informed =
         (relaySenders.hasTopic(topic) ? relaySenders : applicationSenders).senderFor(topic, lane);
-    runSenders.prepareLane(
+    relayRunSenders.prepareLane(
         topic, lane, informed.preferredLeader(topic, lane).orElse(RunSenders.UNKNOWN_BROKER));
   }
 
   public void dropWithdrawnSends() {
     relaySenders.senders().forEach(KafkaSender::dropWithdrawnSends);
-    runSenders.senders().forEach(KafkaSender::dropWithdrawnSends);
+    relayRunSenders.senders().forEach(KafkaSender::dropWithdrawnSends);
   }
 
   /** Waits for the sends in flight of all senders, together at most the confirm timeout. */
   @Override
   public void close() {
     long start = System.nanoTime();
-    Stream.of(applicationSenders.senders(), relaySenders.senders(), runSenders.beginClosing())
+    Stream.of(applicationSenders.senders(), relaySenders.senders(), relayRunSenders.beginClosing())
         .flatMap(List::stream)
-        .forEach(sender -> sender.closeAfter(Duration.ofNanos(System.nanoTime() - start)));
+        .forEach(
+            sender ->
+                sender.closeWithinRemainingTimeout(Duration.ofNanos(System.nanoTime() - start)));
   }
 
   /** Reports the senders as one connection, which is blocked while any buffer is full. */
@@ -98,12 +100,12 @@ public final class KafkaSenders implements AutoCloseable {
 
     @Override
     public void lost(String connection, String why) {
-      state.markLost(why);
+      state.reportLostOnce(why);
     }
 
     @Override
     public void restored(String connection) {
-      state.markRestored();
+      state.reportRestoredIfLost();
     }
 
     @Override

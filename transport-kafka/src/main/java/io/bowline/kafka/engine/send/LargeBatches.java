@@ -13,17 +13,17 @@ import org.jspecify.annotations.Nullable;
  * topic or for the link.
  *
  * <p>A batch takes its full size of the client's buffer, however little it holds. So a sender has
- * at most {@link #MAX_LANES} lanes, of all topics together, and its buffer has a reserve for what
- * these can take while they get no answers: six batches of 128 KiB each, or two of 384 KiB with one
- * request in flight. Thread-safe.
+ * at most {@link #MAX_LANES_PER_SENDER} lanes, of all topics together, and its buffer has a reserve
+ * for what these can take while they get no answers: six batches of 128 KiB each, or two of 384 KiB
+ * with one request in flight. Thread-safe.
  */
 final class LargeBatches implements Supplier<Producer<byte[], byte[]>> {
-  static final int MAX_LANES = 32;
+  static final int MAX_LANES_PER_SENDER = 32;
 
   /** The part of the buffer in which a lane may only begin a batch if it has none. */
   static final double BUFFER_RESERVE_FRACTION = 0.5;
 
-  private static final long BUFFER_BYTES = 48L << 20;
+  private static final long PRODUCER_BUFFER_BYTES = 48L << 20;
 
   private final int batchBytes;
   private final Supplier<Map<String, Object>> settings;
@@ -49,7 +49,7 @@ final class LargeBatches implements Supplier<Producer<byte[], byte[]>> {
   @Override
   public synchronized Producer<byte[], byte[]> get() {
     Map<String, Object> chosen = settings.get();
-    chosen.put("buffer.memory", BUFFER_BYTES);
+    chosen.put("buffer.memory", PRODUCER_BUFFER_BYTES);
     disabled |= hasSplitBatches();
     if (disabled) {
       return producerFactory.apply(chosen);

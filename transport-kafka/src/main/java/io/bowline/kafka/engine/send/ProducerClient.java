@@ -31,7 +31,7 @@ final class ProducerClient {
   private static final Logger LOG = LoggerFactory.getLogger(ProducerClient.class);
 
   /** The most lanes of a topic; a higher number is assumed to be an error. */
-  private static final int MAX_LANES = 1 << 17;
+  private static final int MAX_LANES_PER_TOPIC = 1 << 17;
 
   /** How often the closing checks whether other threads still report failures. */
   private static final long DISPOSE_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -47,11 +47,11 @@ final class ProducerClient {
   private final Listener listener;
   private final ClientMetrics metrics;
   private final Map<String, KafkaLane[]> lanesByTopic = new ConcurrentHashMap<>();
-  private final LongSupplier clock;
+  private final LongSupplier nanoClock;
   private final long openedAtNanos;
   private final ExecutorService handOverExecutor = newOnDemandExecutor("bowline-kafka-lanes");
   private final ExecutorService lookupExecutor = newOnDemandExecutor("bowline-kafka-lookups");
-  private final AtomicLong waitingBytes = new AtomicLong();
+  private final AtomicLong bytesQueuedInLanes = new AtomicLong();
   private final AtomicInteger compressionsInFlight = new AtomicInteger();
   private final AtomicInteger failuresBeingReported = new AtomicInteger();
   private volatile boolean awaitingRecovery;
@@ -59,7 +59,7 @@ final class ProducerClient {
 
   // The next two fields are written by the periodic check of deadlines.
   private volatile long lastAnswerNanos;
-  private long lastUnstalledNanos;
+  private long lastWithoutOverdueNanos;
 
   /** Whether a query has reached no broker since the last answer. */
   private volatile boolean brokersUnreachable;
@@ -96,14 +96,14 @@ final class ProducerClient {
       Producer<byte[], byte[]> producer,
       double bufferReserveFraction,
       Listener listener,
-      LongSupplier clock) {
+      LongSupplier nanoClock) {
     this.bufferReserveFraction = bufferReserveFraction;
     this.producer = producer;
     this.listener = listener;
-    this.clock = clock;
-    openedAtNanos = clock.getAsLong();
+    this.nanoClock = nanoClock;
+    openedAtNanos = nanoClock.getAsLong();
     lastAnswerNanos = openedAtNanos;
-    lastUnstalledNanos = openedAtNanos;
+    lastWithoutOverdueNanos = openedAtNanos;
     metrics = new ClientMetrics(producer, openedAtNanos);
   }
 
@@ -113,7 +113,7 @@ final class ProducerClient {
   }
 
   long nowNanos() {
-    return clock.getAsLong();
+    return nanoClock.getAsLong();
   }
 
   long openedAtNanos() {
@@ -129,7 +129,7 @@ final class ProducerClient {
   }
 
   /** Whether the client's buffer has room besides its reserve. */
-  boolean hasRoom() {
+  boolean hasBufferRoom() {
     return metrics.hasFreeBuffer(bufferReserveFraction);
   }
 
@@ -147,7 +147,7 @@ final class ProducerClient {
   }
 
   private KafkaLane createLanesUpTo(String topic, int lane) {
-    if (lane < 0 || lane >= MAX_LANES) {
+    if (lane < 0 || lane >= MAX_LANES_PER_TOPIC) {
       throw new IllegalArgumentException("Invalid partition: " + lane);
     }
     KafkaLane[] grown =
@@ -158,7 +158,7 @@ final class ProducerClient {
               if (known != null && lane < from) {
                 return known;
               }
-              int size = Math.max(lane + 1, Math.min(2 * from, MAX_LANES));
+              int size = Math.max(lane + 1, Math.min(2 * from, MAX_LANES_PER_TOPIC));
               KafkaLane[] all = known == null ? new KafkaLane[size] : Arrays.copyOf(known, size);
               TopicLimits limits = known == null ? new TopicLimits() : known[0].limits();
               TopicLookup lookup =
@@ -179,19 +179,19 @@ final class ProducerClient {
     executeUnlessClosed(handOverExecutor, task);
   }
 
-  private static void executeUnlessClosed(ExecutorService thread, Runnable task) {
+  private static void executeUnlessClosed(ExecutorService executor, Runnable task) {
     try {
-      thread.execute(task);
+      executor.execute(task);
     } catch (RejectedExecutionException closed) {
       LOG.debug("The producer is closed, so nothing more is handed over", closed);
     }
   }
 
   /** Runs what ends a send and reports its failure; {@link #dispose} waits for it. */
-  void runFailureReport(Runnable failure) {
+  void runFailureReport(Runnable report) {
     failuresBeingReported.incrementAndGet();
     try {
-      failure.run();
+      report.run();
     } finally {
       failuresBeingReported.decrementAndGet();
     }
@@ -206,11 +206,11 @@ final class ProducerClient {
   }
 
   void addWaitingBytes(long bytes) {
-    waitingBytes.addAndGet(bytes);
+    bytesQueuedInLanes.addAndGet(bytes);
   }
 
-  boolean hasTooManyWaiting() {
-    return waitingBytes.get() > MAX_WAITING_BYTES;
+  boolean exceedsMaxWaitingBytes() {
+    return bytesQueuedInLanes.get() > MAX_WAITING_BYTES;
   }
 
   /**
@@ -283,14 +283,14 @@ final class ProducerClient {
     return compressionsInFlight.get() > 0 || allLanes().anyMatch(KafkaLane::hasWaitingMessages);
   }
 
-  /** Whether the client has messages whose sends have ended. */
-  boolean isStalled() {
-    return allLanes().anyMatch(KafkaLane::isStalled);
+  /** Whether Kafka's client still holds messages whose sends were already reported as UNKNOWN. */
+  boolean hasOverdueSends() {
+    return allLanes().anyMatch(KafkaLane::hasOverdueSends);
   }
 
-  /** Whether a lane that is not stalled has sends in flight. */
-  boolean isBusy() {
-    return allLanes().anyMatch(KafkaLane::isBusy);
+  /** Whether a lane without overdue messages has sends that wait or are in flight. */
+  boolean hasSendsInHealthyLanes() {
+    return allLanes().anyMatch(KafkaLane::hasSendsButNoneOverdue);
   }
 
   /** Whether a send that waits or is in flight meets a condition. */
@@ -310,11 +310,11 @@ final class ProducerClient {
   }
 
   /** Ends the overdue sends of all lanes; returns the longest wait for progress. */
-  long checkDeadlines(long now, long timeoutNanos, String noAnswer) {
+  long failOverdueSends(long now, long timeoutNanos, String noAnswerReason) {
     Long ahead = null;
     for (KafkaLane[] ofTopic : lanesByTopic.values()) {
       for (KafkaLane lane : ofTopic) {
-        Long answered = lane.noteAnswers(now);
+        Long answered = lane.takeLastAnsweredSendNanos(now);
         if (answered != null && (ahead == null || answered - ahead < 0)) {
           ahead = answered;
         }
@@ -324,13 +324,14 @@ final class ProducerClient {
       lastAnswerNanos = now;
       brokersUnreachable = false;
     }
-    if (!isStalled()) {
-      lastUnstalledNanos = now;
+    if (!hasOverdueSends()) {
+      lastWithoutOverdueNanos = now;
     }
     long longest = -1;
     for (KafkaLane[] ofTopic : lanesByTopic.values()) {
       for (KafkaLane lane : ofTopic) {
-        longest = Math.max(longest, lane.checkDeadlines(now, ahead, timeoutNanos, noAnswer));
+        longest =
+            Math.max(longest, lane.failOverdueSends(now, ahead, timeoutNanos, noAnswerReason));
       }
     }
     return longest;
@@ -341,9 +342,9 @@ final class ProducerClient {
     return now - lastAnswerNanos;
   }
 
-  /** How long some lane has been stalled, in nanoseconds. */
-  long stalledNanos(long now) {
-    return now - lastUnstalledNanos;
+  /** For how many nanoseconds Kafka's client has continuously held overdue messages. */
+  long nanosWithOverdueSends(long now) {
+    return now - lastWithoutOverdueNanos;
   }
 
   /** Records that a query has reached no broker. */
@@ -377,15 +378,15 @@ final class ProducerClient {
     closeLanes();
     closeProducerNow();
     String broke = "its Kafka producer broke (" + why + ")";
-    abandonSends(broke);
-    while (!allLanes().allMatch(KafkaLane::isDrained) || failuresBeingReported.get() > 0) {
+    failInFlightAsUnknown(broke);
+    while (!allLanes().allMatch(KafkaLane::hasNoSendsInFlight) || failuresBeingReported.get() > 0) {
       LockSupport.parkNanos(DISPOSE_POLL_INTERVAL_NANOS);
-      abandonSends(broke);
+      failInFlightAsUnknown(broke);
     }
   }
 
   /** Ends all sends in flight. */
-  void abandonSends(String why) {
-    allLanes().forEach(lane -> lane.abandonSends(why));
+  void failInFlightAsUnknown(String why) {
+    allLanes().forEach(lane -> lane.failInFlightAsUnknown(why));
   }
 }

@@ -13,7 +13,7 @@ public final class ProducerOpener {
   private final SafeSettings settings;
   private final Function<Map<String, Object>, Producer<byte[], byte[]>> producerFactory;
   private final String clientIdSuffix;
-  private @Nullable Boolean firstWasLarge;
+  private @Nullable Boolean firstProducerHasLargeBatches;
 
   /**
    * @param clientIdSuffix is appended to the client id of the producers of a {@link SenderPair}
@@ -38,23 +38,26 @@ public final class ProducerOpener {
   }
 
   /** Opens the producers of one of the {@link RunSenders}. */
-  public Supplier<Producer<byte[], byte[]>> runProducerOpener(int number, boolean largeBatches) {
+  public Supplier<Producer<byte[], byte[]>> relayRunProducerOpener(
+      int producerNumber, boolean largeBatches) {
     return largeBatches
         ? new LargeBatches(
-            SafeSettings.RUN_BATCH_BYTES, () -> settings.forRunProducer(number), producerFactory)
-        : () -> producerFactory.apply(settings.forRunProducer(number));
+            SafeSettings.RELAY_RUN_BATCH_BYTES,
+            () -> settings.forRelayRunProducer(producerNumber),
+            producerFactory)
+        : () -> producerFactory.apply(settings.forRelayRunProducer(producerNumber));
   }
 
   /**
    * Gives each producer of a pair its own client id, since two clients with one id would collide in
    * JMX.
    */
-  private synchronized Map<String, Object> settingsWithUniqueClientId(boolean large) {
+  private synchronized Map<String, Object> settingsWithUniqueClientId(boolean largeBatches) {
     Map<String, Object> chosen = settings.forProducer();
     chosen.computeIfPresent("client.id", (name, id) -> id + clientIdSuffix);
-    if (firstWasLarge == null) {
-      firstWasLarge = large;
-    } else if (firstWasLarge != large) {
+    if (firstProducerHasLargeBatches == null) {
+      firstProducerHasLargeBatches = largeBatches;
+    } else if (firstProducerHasLargeBatches != largeBatches) {
       chosen.computeIfPresent("client.id", (name, id) -> id + "-2");
     }
     return chosen;

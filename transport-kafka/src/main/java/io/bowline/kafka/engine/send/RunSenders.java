@@ -25,16 +25,16 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RunSenders {
   /** Further brokers share the senders of the first 16, since each sender has threads. */
-  static final int MAX_BROKERS = 16;
+  static final int MAX_BROKERS_WITH_OWN_SENDERS = 16;
 
   static final int UNKNOWN_BROKER = -1;
 
   /** Creates a sender, which opens its producer when it is used. */
   public interface Factory {
-    KafkaSender create(int number, boolean largeBatches);
+    KafkaSender create(int senderNumber, boolean largeBatches);
   }
 
-  private record Kind(int broker, boolean large) {}
+  private record Kind(int broker, boolean largeBatches) {}
 
   /** The sender and the sends in flight of one lane. Guarded by the lock of {@code RunSenders}. */
   private static final class Lane {
@@ -67,10 +67,10 @@ public final class RunSenders {
   private final List<Integer> brokerIds = new ArrayList<>();
 
   /** For each broker, how many lanes may have large batches. */
-  private final int[] eligibleLanesByBroker = new int[MAX_BROKERS];
+  private final int[] largeBatchEligibleLanesByBroker = new int[MAX_BROKERS_WITH_OWN_SENDERS];
 
   /** For each broker, how many lanes have large batches now. They share one buffer. */
-  private final int[] largeBatchLanesByBroker = new int[MAX_BROKERS];
+  private final int[] largeBatchLanesByBroker = new int[MAX_BROKERS_WITH_OWN_SENDERS];
 
   private boolean closed;
 
@@ -86,21 +86,21 @@ public final class RunSenders {
   }
 
   /** Opens the senders that a lane may get, and loads its partitions. Waits for the broker. */
-  void prepareLane(String name, int lane, int broker) {
-    Topic topic = getOrCreateTopic(name);
+  void prepareLane(String topicName, int lane, int broker) {
+    Topic topic = getOrCreateTopic(topicName);
     Boolean large = topic.takesLargeBatches;
     if (large == null) {
-      large = takesLargeBatches.test(name);
+      large = takesLargeBatches.test(topicName);
       topic.takesLargeBatches = large;
     }
     sendersFor(registerLane(topic, lane, broker, large))
-        .forEach(sender -> sender.preloadPartitions(name));
+        .forEach(sender -> sender.preloadPartitions(topicName));
   }
 
   private synchronized List<KafkaSender> sendersFor(Lane lane) {
     KafkaSender first = getOrCreateSender(lane.brokerIndex, lane.takesLargeBatches);
     return lane.takesLargeBatches
-            && eligibleLanesByBroker[lane.brokerIndex] > LargeBatches.MAX_LANES
+            && largeBatchEligibleLanesByBroker[lane.brokerIndex] > LargeBatches.MAX_LANES_PER_SENDER
         ? List.of(first, getOrCreateSender(lane.brokerIndex, false))
         : List.of(first);
   }
@@ -125,16 +125,17 @@ public final class RunSenders {
     return topics.computeIfAbsent(name, first -> new Topic());
   }
 
-  private synchronized Lane registerLane(Topic topic, int number, int broker, boolean large) {
+  private synchronized Lane registerLane(
+      Topic topic, int laneNumber, int broker, boolean takesLargeBatches) {
     if (!brokerIds.contains(broker)) {
       brokerIds.add(broker);
     }
-    int index = brokerIds.indexOf(broker) % MAX_BROKERS;
+    int index = brokerIds.indexOf(broker) % MAX_BROKERS_WITH_OWN_SENDERS;
     return topic.lanes.computeIfAbsent(
-        number,
+        laneNumber,
         first -> {
-          eligibleLanesByBroker[index] += large ? 1 : 0;
-          return new Lane(index, large);
+          largeBatchEligibleLanesByBroker[index] += takesLargeBatches ? 1 : 0;
+          return new Lane(index, takesLargeBatches);
         });
   }
 
@@ -143,7 +144,7 @@ public final class RunSenders {
     if (sender == null) {
       lane.usesLargeBatches =
           lane.takesLargeBatches
-              && largeBatchLanesByBroker[lane.brokerIndex] < LargeBatches.MAX_LANES;
+              && largeBatchLanesByBroker[lane.brokerIndex] < LargeBatches.MAX_LANES_PER_SENDER;
       largeBatchLanesByBroker[lane.brokerIndex] += lane.usesLargeBatches ? 1 : 0;
       sender = getOrCreateSender(lane.brokerIndex, lane.usesLargeBatches);
       lane.sender = sender;
@@ -160,7 +161,7 @@ public final class RunSenders {
     Lane lane = send.lane;
     if (confirmed) {
       lane.failuresBeforeLastConfirm =
-          Math.max(lane.failuresBeforeLastConfirm, send.failuresBefore);
+          Math.max(lane.failuresBeforeLastConfirm, send.laneFailuresAtStart);
     } else {
       lane.failureCount++;
     }
@@ -177,13 +178,13 @@ public final class RunSenders {
   private final class Counted implements SendCallback {
     final Lane lane;
     final KafkaSender sender;
-    final long failuresBefore;
+    final long laneFailuresAtStart;
     private final SendCallback result;
 
     Counted(Lane lane, KafkaSender sender, SendCallback result) {
       this.lane = lane;
       this.sender = sender;
-      this.failuresBefore = lane.failureCount;
+      this.laneFailuresAtStart = lane.failureCount;
       this.result = result;
     }
 
@@ -221,12 +222,12 @@ public final class RunSenders {
     }
   }
 
-  private KafkaSender getOrCreateSender(int broker, boolean large) {
-    return senders.computeIfAbsent(new Kind(broker, large), this::createSender);
+  private KafkaSender getOrCreateSender(int brokerIndex, boolean largeBatches) {
+    return senders.computeIfAbsent(new Kind(brokerIndex, largeBatches), this::createSender);
   }
 
   private KafkaSender createSender(Kind kind) {
-    KafkaSender sender = factory.create(senders.size() + 1, kind.large);
+    KafkaSender sender = factory.create(senders.size() + 1, kind.largeBatches);
     if (closed) {
       sender.closeAtOnce();
     }

@@ -26,9 +26,9 @@ final class SendQueue {
    */
   private int endedSinceSweep;
 
-  SendQueue(KafkaSend ended) {
-    head = ended;
-    tail = new AtomicReference<>(ended);
+  SendQueue(KafkaSend sentinel) {
+    head = sentinel;
+    tail = new AtomicReference<>(sentinel);
   }
 
   void add(KafkaSend send) {

@@ -21,7 +21,7 @@ public final class SenderPair {
   /** For each topic, how many of its first lanes have large batches. */
   private final Map<String, Integer> largeBatchLanesByTopic = new ConcurrentHashMap<>();
 
-  private int spareLargeBatchLanes = LargeBatches.MAX_LANES;
+  private int spareLargeBatchLanes = LargeBatches.MAX_LANES_PER_SENDER;
 
   /**
    * @param takesLargeBatches whether a topic is known to accept large batches; may wait for the

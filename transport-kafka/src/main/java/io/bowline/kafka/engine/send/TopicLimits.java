@@ -12,26 +12,29 @@ final class TopicLimits {
   /** A body of so many bytes is assumed to fit in every topic. */
   private static final int SAFE_BODY_BYTES = 4 << 10;
 
-  /** A larger copy may exceed the limit by its headers, whatever bodies were stored. */
-  private static final int LARGE_COPY_BYTES = 256 << 10;
+  /**
+   * A copy of a message, such as a dead letter, with a body above this size may exceed the topic's
+   * limit by its headers, even if such bodies were stored before.
+   */
+  private static final int LARGE_COPY_THRESHOLD_BYTES = 256 << 10;
 
   private volatile int largestStoredBytes = SAFE_BODY_BYTES;
-  private volatile boolean storedWithoutKey;
+  private volatile boolean hasStoredKeylessMessage;
 
   /** Whether the message may exceed {@code max.message.bytes}, or lack the key of compaction. */
   boolean mayRefuse(Outgoing message) {
     int size = message.body().length;
     return size > largestStoredBytes
-        || (size > LARGE_COPY_BYTES && message.raw().isPresent())
-        || (message.key() == null && !storedWithoutKey);
+        || (size > LARGE_COPY_THRESHOLD_BYTES && message.raw().isPresent())
+        || (message.key() == null && !hasStoredKeylessMessage);
   }
 
   void onStored(Outgoing message) {
     if (message.body().length > largestStoredBytes) {
       largestStoredBytes = message.body().length;
     }
-    if (message.key() == null && !storedWithoutKey) {
-      storedWithoutKey = true;
+    if (message.key() == null && !hasStoredKeylessMessage) {
+      hasStoredKeylessMessage = true;
     }
   }
 
@@ -39,7 +42,7 @@ final class TopicLimits {
   void onRefused(Outgoing message) {
     if (!mayRefuse(message)) {
       largestStoredBytes = SAFE_BODY_BYTES;
-      storedWithoutKey = false;
+      hasStoredKeylessMessage = false;
     }
   }
 }

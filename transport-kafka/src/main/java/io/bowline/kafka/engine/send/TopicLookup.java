@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class TopicLookup {
   /** How long after a failed lookup the sends to the topic fail at once. */
-  private static final long FAILURE_VALIDITY_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long FAILURE_CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private record Failure(Throwable cause, long atNanos) {}
 
@@ -32,14 +32,15 @@ final class TopicLookup {
   }
 
   /** Whether the client throws this while it waits for the partitions of a topic. */
-  static boolean isLookupFailure(Throwable seen) {
-    return seen.getClass() == TimeoutException.class || seen instanceof TopicAuthorizationException;
+  static boolean isLookupFailure(Throwable thrown) {
+    return thrown.getClass() == TimeoutException.class
+        || thrown instanceof TopicAuthorizationException;
   }
 
   /** Why a send at this time would fail; null if no recent lookup failed. */
   @Nullable Throwable recentFailure(long nowNanos) {
     Failure failure = lastFailure;
-    return failure != null && nowNanos - failure.atNanos < FAILURE_VALIDITY_NANOS
+    return failure != null && nowNanos - failure.atNanos < FAILURE_CACHE_NANOS
         ? failure.cause
         : null;
   }
@@ -61,7 +62,7 @@ final class TopicLookup {
       clearFailure();
     } catch (RuntimeException e) {
       lastFailure = isLookupFailure(e) ? new Failure(e, client.nowNanos()) : null;
-      if (KafkaVerdicts.endsProducer(e)) {
+      if (KafkaVerdicts.isFatalForProducer(e)) {
         client.retireAndDispose(e); // the client throws a refused login only once
       }
     } finally {

@@ -71,7 +71,7 @@ final class KafkaGrowthIT extends GrowthConformance {
       admin.grow(topic.topic(), 4, Duration.ZERO, (growth, left) -> {});
       assertEquals(List.of(), admin.groups(topic.topic()));
 
-      String group = KafkaGrowth.recordGroupOf(topic.topic());
+      String group = KafkaGrowth.growthRecordGroupOf(topic.topic());
       var record =
           PlainKafka.get(
               kafka.admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());

@@ -212,7 +212,7 @@ final class KafkaSecurityIT {
       List<String> names = List.of(topic, "denied", TOPICS + "missing", topic);
       List<Boolean> expected = List.of(true, false, false, true);
       assertEquals(expected, succeeded(names.stream().map(lookups::topic)));
-      assertEquals(expected, succeeded(names.stream().map(lookups::allCommits)));
+      assertEquals(expected, succeeded(names.stream().map(lookups::commitsForAllTopics)));
       List<TopicPartition> lanes = names.stream().map(name -> new TopicPartition(name, 0)).toList();
       assertEquals(
           expected, succeeded(lanes.stream().map(lookups.offsets(Lookups.Offset.END, lanes))));
@@ -514,11 +514,11 @@ final class KafkaSecurityIT {
       transport.admin().ensure(TopicSpec.of(own).lanes(2));
       assertGrowthNeeds(
           transport, own, "ALTER, DESCRIBE_CONFIGS, READ on topic " + own, "on group");
-      kafka.grantGroup("grower", KafkaGrowth.recordGroupOf(own), AclOperation.DESCRIBE);
+      kafka.grantGroup("grower", KafkaGrowth.growthRecordGroupOf(own), AclOperation.DESCRIBE);
       assertGrowthNeeds(transport, own, "ALTER, DESCRIBE_CONFIGS, READ on topic " + own);
       kafka.grant(
           "grower", own, AclOperation.ALTER, AclOperation.DESCRIBE_CONFIGS, AclOperation.READ);
-      assertGrowthNeeds(transport, own, "Read on group " + KafkaGrowth.recordGroupOf(own));
+      assertGrowthNeeds(transport, own, "Read on group " + KafkaGrowth.growthRecordGroupOf(own));
       assertEquals(2, transport.capability(Growable.class).orElseThrow().lanes(own));
 
       try (Transport writer = with("shop", AclOperation.WRITE);

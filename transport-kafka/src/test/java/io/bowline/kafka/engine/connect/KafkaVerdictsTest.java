@@ -231,22 +231,22 @@ final class KafkaVerdictsTest {
 
   @Test
   void passingTroubleEndsNoSubscription() {
-    assertFalse(KafkaVerdicts.endsSubscription(new TimeoutException("slow")));
-    assertFalse(KafkaVerdicts.endsSubscription(new DisconnectException("cut")));
-    assertFalse(KafkaVerdicts.endsSubscription(new KafkaException("record is corrupt")));
-    assertTrue(KafkaVerdicts.endsSubscription(new TopicAuthorizationException("orders")));
+    assertFalse(KafkaVerdicts.isFatalForSubscription(new TimeoutException("slow")));
+    assertFalse(KafkaVerdicts.isFatalForSubscription(new DisconnectException("cut")));
+    assertFalse(KafkaVerdicts.isFatalForSubscription(new KafkaException("record is corrupt")));
+    assertTrue(KafkaVerdicts.isFatalForSubscription(new TopicAuthorizationException("orders")));
   }
 
   @Test
   void fatalErrorsEndTheProducerAndOthersDoNot() {
-    assertTrue(KafkaVerdicts.endsProducer(new ProducerFencedException("x")));
-    assertTrue(KafkaVerdicts.endsProducer(new InvalidProducerEpochException("x")));
-    assertTrue(KafkaVerdicts.endsProducer(new InvalidPidMappingException("x")));
-    assertTrue(KafkaVerdicts.endsProducer(new ClusterAuthorizationException("x")));
-    assertTrue(KafkaVerdicts.endsProducer(new UnsupportedVersionException("x")));
-    assertFalse(KafkaVerdicts.endsProducer(new TimeoutException("x")));
-    assertTrue(KafkaVerdicts.endsProducer(new OutOfOrderSequenceException("x")));
-    assertTrue(KafkaVerdicts.endsProducer(new SaslAuthenticationException("x")));
-    assertFalse(KafkaVerdicts.endsProducer(new TopicAuthorizationException("x")));
+    assertTrue(KafkaVerdicts.isFatalForProducer(new ProducerFencedException("x")));
+    assertTrue(KafkaVerdicts.isFatalForProducer(new InvalidProducerEpochException("x")));
+    assertTrue(KafkaVerdicts.isFatalForProducer(new InvalidPidMappingException("x")));
+    assertTrue(KafkaVerdicts.isFatalForProducer(new ClusterAuthorizationException("x")));
+    assertTrue(KafkaVerdicts.isFatalForProducer(new UnsupportedVersionException("x")));
+    assertFalse(KafkaVerdicts.isFatalForProducer(new TimeoutException("x")));
+    assertTrue(KafkaVerdicts.isFatalForProducer(new OutOfOrderSequenceException("x")));
+    assertTrue(KafkaVerdicts.isFatalForProducer(new SaslAuthenticationException("x")));
+    assertFalse(KafkaVerdicts.isFatalForProducer(new TopicAuthorizationException("x")));
   }
 }

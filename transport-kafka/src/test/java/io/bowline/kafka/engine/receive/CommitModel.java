@@ -90,7 +90,7 @@ final class CommitModel {
       fetch(lane, lane.offsets.size());
       List.copyOf(lane.open.values()).forEach(delivery -> accept(lane, delivery));
     }
-    commits.commit();
+    commits.commitAndWait();
     check();
     for (Lane lane : lanes) {
       must(lane.neverAccepted.isEmpty(), "lane " + lane.number + " is drained");
@@ -150,7 +150,7 @@ final class CommitModel {
   }
 
   private boolean accepted(KafkaDelivery delivery) {
-    return held.canSettle(delivery) && delivery.trySettle() && held.markAccepted(delivery);
+    return held.canSettle(delivery) && delivery.tryMarkSettled() && held.markAccepted(delivery);
   }
 
   private void accept(Lane lane, KafkaDelivery delivery) {
@@ -181,7 +181,7 @@ final class CommitModel {
     String refusal = coordinator.refusal == null ? "" : ", refused";
     trace.append("commit").append(refusal);
     trace.append(coordinator.answersTooLate ? ", answered too late\n" : "\n");
-    commits.commit();
+    commits.commitAndWait();
     boolean answered = coordinator.refusal == null && !coordinator.answersTooLate;
     for (Lane lane : lanes) {
       if (answered && lane.ours) {
@@ -211,7 +211,7 @@ final class CommitModel {
       note("revoke", lane, -1);
       commit();
       leave(lane);
-      held.drop(Set.of(lane.number));
+      held.unassignKeepingAttempts(Set.of(lane.number));
     }
   }
 
@@ -219,7 +219,7 @@ final class CommitModel {
     if (lane.ours) {
       note("lose", lane, -1);
       leave(lane);
-      held.drop(Set.of(lane.number));
+      held.unassignKeepingAttempts(Set.of(lane.number));
     }
   }
 
@@ -234,7 +234,7 @@ final class CommitModel {
     if (lane.ours && random.nextInt(4) == 0) {
       note("remake", lane, -1);
       leave(lane);
-      held.forget(Set.of(lane.number));
+      held.unassignForgettingAttempts(Set.of(lane.number));
       lanes[lane.number] = new Lane(lane.number, random);
       coordinator.committed.remove(lane.number);
       assign(lanes[lane.number]);

@@ -55,7 +55,7 @@ final class CompactionTest {
   void holesInEveryFetchCostOneRequestASecond() {
     begin();
     for (int i = 0; i < 100; i++) {
-      assertFalse(fetch(Compaction.ANSWER_VALIDITY_NANOS / 10, 1));
+      assertFalse(fetch(Compaction.NOT_COMPACTED_CACHE_NANOS / 10, 1));
     }
     assertEquals(1 + 10, requests);
   }

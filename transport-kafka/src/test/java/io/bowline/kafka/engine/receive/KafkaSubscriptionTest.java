@@ -56,7 +56,7 @@ final class KafkaSubscriptionTest {
 
   /** With its objects, a record with this body takes a 256th of what the lanes share. */
   private static final byte[] LARGE =
-      new byte[ReadAhead.FETCH_BYTES / 256 - FetchedLane.OVERHEAD_BYTES];
+      new byte[ReadAhead.FETCH_BYTES / 256 - FetchedLane.RECORD_OVERHEAD_BYTES];
 
   /** How long a poll continues that finds nothing. */
   private static final Duration SHORT = Duration.ofMillis(20);
@@ -126,7 +126,8 @@ final class KafkaSubscriptionTest {
   }
 
   private Map<TopicPartition, OffsetAndMetadata> offset(TopicPartition lane, long offset) {
-    return Map.of(lane, new OffsetAndMetadata(offset, watch.commitMetadata(watch.id())));
+    return Map.of(
+        lane, new OffsetAndMetadata(offset, watch.commitMetadata(watch.confirmedTopicId())));
   }
 
   @Test
@@ -501,7 +502,8 @@ final class KafkaSubscriptionTest {
     consumer.setPollException(
         new LogTruncationException(
             Map.of(LANE_0, 6L),
-            Map.of(LANE_0, new OffsetAndMetadata(4, watch.commitMetadata(watch.id())))));
+            Map.of(
+                LANE_0, new OffsetAndMetadata(4, watch.commitMetadata(watch.confirmedTopicId())))));
     subscription.poll(10, Duration.ZERO);
     subscription.poll(10, Duration.ZERO);
     assertEquals(0, consumer.position(LANE_0));

@@ -61,7 +61,7 @@ final class PartitionProgressTest {
     progress.markHandedOut(5, 1);
     assertFalse(progress.markAccepted(0, 5));
     assertEquals(OptionalLong.empty(), progress.committableOffset());
-    assertTrue(progress.isOpen(1, 5));
+    assertTrue(progress.isUnsettled(1, 5));
   }
 
   @Test
@@ -82,13 +82,13 @@ final class PartitionProgressTest {
 
   @Test
   void theSpanCountsFromTheOldestOpenOffset() {
-    assertEquals(0, progress.span());
+    assertEquals(0, progress.offsetSpan());
     progress.markHandedOut(5, 1);
     progress.markHandedOut(20, 1);
     progress.markAccepted(1, 20);
-    assertEquals(16, progress.span());
+    assertEquals(16, progress.offsetSpan());
     progress.markAccepted(1, 5);
-    assertEquals(0, progress.span());
+    assertEquals(0, progress.offsetSpan());
   }
 
   @Test
@@ -97,7 +97,7 @@ final class PartitionProgressTest {
     progress.markHandedOut(6, 1);
     progress.markHandedOut(5, 2);
     progress.markAccepted(1, 6);
-    assertEquals(Map.of(5L, 2), progress.openAttemptsByOffset());
+    assertEquals(Map.of(5L, 2), progress.unsettledAttemptsByOffset());
   }
 
   @Test
@@ -172,7 +172,7 @@ final class PartitionProgressTest {
     }
 
     private void succeed(Long offset) {
-      assertTrue(progress.markAccepted(progress.generation(), offset), name);
+      assertTrue(progress.markAccepted(progress.assignmentGeneration(), offset), name);
       open.remove(offset);
       unprocessed.remove(offset);
     }
@@ -193,8 +193,9 @@ final class PartitionProgressTest {
 
     private void assignAnew() {
       PartitionProgress old = progress;
-      progress = new PartitionProgress(old.generation() + 1);
-      open.forEach(offset -> assertFalse(progress.markAccepted(old.generation(), offset), name));
+      progress = new PartitionProgress(old.assignmentGeneration() + 1);
+      open.forEach(
+          offset -> assertFalse(progress.markAccepted(old.assignmentGeneration(), offset), name));
       open.clear();
       next = 0;
       while (next < records.size() && records.get(next) < committed) {

@@ -35,7 +35,7 @@ class PolledValuesTest {
               new RecordHeaders(),
               Optional.empty()));
     }
-    return values.completePrefix(polled).stream().map(ConsumerRecord::offset).toList();
+    return values.recordsBeforeFirstOmitted(polled).stream().map(ConsumerRecord::offset).toList();
   }
 
   @Test

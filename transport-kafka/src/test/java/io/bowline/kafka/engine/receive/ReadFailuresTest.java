@@ -107,15 +107,15 @@ final class ReadFailuresTest {
   void theLaneOfAnErrorIsFoundByReadingEachAlone() {
     Error seen = new UnsatisfiedLinkError("no snappyjava");
     assertEquals(OptionalInt.empty(), polls.findFailedLane(seen, lane -> true));
-    polls.startSearch(List.of(0, 1, 2), 0);
-    long now = FailedPolls.FIRST_PROBE_NANOS;
+    polls.startFailingLaneSearch(List.of(0, 1, 2), 0);
+    long now = FailedPolls.FIRST_PROBE_DURATION_NANOS;
     assertEquals(
         OptionalInt.of(1), polls.findFailedLane(seen, lane -> !polls.isBackingOff(lane, now)));
     polls.recordLaneFailure(1, 0, seen, now);
     assertFalse(polls.isBackingOff(2, now), "the search continues");
     assertFalse(polls.isBackingOff(0, 2 * now), "the search is over");
     assertEquals(OptionalInt.of(1), polls.findFailedLane(seen, lane -> true));
-    polls.startSearch(List.of(1, 2), 2 * now);
+    polls.startFailingLaneSearch(List.of(1, 2), 2 * now);
     assertTrue(polls.isBackingOff(1, 2 * now), "a known failure would end each search");
   }
 }

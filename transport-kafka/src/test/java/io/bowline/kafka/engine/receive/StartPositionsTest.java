@@ -31,7 +31,7 @@ final class StartPositionsTest {
   private long now;
 
   private List<Start> next() {
-    now += TopicWatch.RECHECK_INTERVAL_NANOS;
+    now += TopicWatch.ID_RECHECK_INTERVAL_NANOS;
     return positions.resolveStarts(now, lane -> false);
   }
 

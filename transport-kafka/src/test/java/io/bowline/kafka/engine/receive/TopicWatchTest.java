@@ -40,7 +40,7 @@ final class TopicWatchTest {
     answer(SECOND, TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID);
     for (int round = 0; round < 3; round++) {
       answer(FIRST, TopicWatch.ANSWERS_TO_CONFIRM_OLD_ID - 1);
-      assertEquals(SECOND, watch.id());
+      assertEquals(SECOND, watch.confirmedTopicId());
       answer(SECOND, 1);
     }
   }
@@ -49,7 +49,7 @@ final class TopicWatchTest {
   void singleAnswersOfALaggingBrokerChangeNothing() {
     for (int round = 0; round < 3; round++) {
       answer(SECOND, TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID - 1);
-      assertEquals(FIRST, watch.id());
+      assertEquals(FIRST, watch.confirmedTopicId());
       answer(FIRST, 1);
     }
     assertFalse(watch.sawDeletionOf(0));
@@ -59,7 +59,7 @@ final class TopicWatchTest {
   void theTrueIdReturnsAfterABrokerLaggedForLong() {
     answer(SECOND, TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID);
     answer(FIRST, TopicWatch.ANSWERS_TO_CONFIRM_OLD_ID);
-    assertEquals(FIRST, watch.id());
+    assertEquals(FIRST, watch.confirmedTopicId());
   }
 
   @Test
@@ -73,14 +73,14 @@ final class TopicWatchTest {
   @Test
   void aLaggingFirstAnswerIsNoDeletion() {
     answer(SECOND, TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID);
-    assertEquals(SECOND, watch.id());
+    assertEquals(SECOND, watch.confirmedTopicId());
     assertFalse(watch.sawDeletionOf(0));
   }
 
   @Test
   void aBrokerWithoutIdsChangesNothing() {
     answer(Uuid.ZERO_UUID, TopicWatch.ANSWERS_TO_CONFIRM_OLD_ID);
-    assertEquals(FIRST, watch.id());
+    assertEquals(FIRST, watch.confirmedTopicId());
   }
 
   @Test

@@ -100,7 +100,7 @@ final class KafkaLaneTest {
     var unused = fixture.send("a");
     fixture.passDeadlines();
     ScriptedProducer old = fixture.producer();
-    fixture.pass(CONFIRM.multipliedBy(KafkaSender.MAX_STALLED_TIMEOUTS).minusMinutes(1));
+    fixture.pass(CONFIRM.multipliedBy(KafkaSender.MAX_STALLED_CONFIRM_TIMEOUTS).minusMinutes(1));
     CompletableFuture<Receipt> healthy = fixture.send("h", 1);
     fixture.pass(Duration.ofMinutes(2));
     assertEquals(Verdict.NOT_STORED, failure(fixture.send("i", 1)).verdict());

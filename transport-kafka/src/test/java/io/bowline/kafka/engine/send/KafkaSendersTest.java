@@ -58,7 +58,7 @@ final class KafkaSendersTest {
           new RunSenders(
               (number, largeBatches) ->
                   new KafkaSender(
-                      producers.runProducerOpener(number, largeBatches),
+                      producers.relayRunProducerOpener(number, largeBatches),
                       config,
                       LoginWatch.NONE,
                       topic -> {},
@@ -104,7 +104,7 @@ final class KafkaSendersTest {
   void onlyLanesThatFitTheBufferAndTheirTopicGetThem() {
     senders.preloadPartitions("wide", 500);
     senders.preloadPartitions("limited", 1);
-    senders.preloadPartitions("orders", LargeBatches.MAX_LANES);
+    senders.preloadPartitions("orders", LargeBatches.MAX_LANES_PER_SENDER);
     senders.preloadPartitions("late", 1);
     assertEquals(
         List.of(USUAL, USUAL, LARGE, USUAL),
@@ -226,14 +226,16 @@ final class KafkaSendersTest {
   void runsHaveAProducerForEachBrokerWithOneRequestInFlight() {
     for (String topic : List.of("orders", "payments", "limited")) {
       senders.preloadPartitions(topic, 2);
-      senders.prepareRuns(topic, 0);
+      senders.prepareRelayRuns(topic, 0);
     }
-    senders.prepareRuns("orders", 1);
+    senders.prepareRelayRuns("orders", 1);
 
-    assertEquals(List.of("shop-outbox-1", 1, SafeSettings.RUN_BATCH_BYTES), ofRun("orders", 0));
+    assertEquals(
+        List.of("shop-outbox-1", 1, SafeSettings.RELAY_RUN_BATCH_BYTES), ofRun("orders", 0));
     assertEquals(ofRun("orders", 0), ofRun("payments", 0));
     assertEquals(List.of("shop-outbox-2", 1, USUAL), ofRun("limited", 0));
-    assertEquals(List.of("shop-outbox-3", 1, SafeSettings.RUN_BATCH_BYTES), ofRun("orders", 1));
+    assertEquals(
+        List.of("shop-outbox-3", 1, SafeSettings.RELAY_RUN_BATCH_BYTES), ofRun("orders", 1));
     assertEquals(List.of("shop-outbox-4", 1, USUAL), ofRun("unprepared", 0));
     senders.close();
     assertTrue(opened.keySet().stream().allMatch(ScriptedProducer::closed));
@@ -243,8 +245,8 @@ final class KafkaSendersTest {
   void largeBatchesGoToTheLanesOfABrokerThatHaveARunNow() {
     for (int i = 0; i < 40; i++) {
       senders.preloadPartitions("topic" + i, 2);
-      senders.prepareRuns("topic" + i, 0);
-      assertEquals(SafeSettings.RUN_BATCH_BYTES, ofRun("topic" + i, 0).get(2), "topic" + i);
+      senders.prepareRelayRuns("topic" + i, 0);
+      assertEquals(SafeSettings.RELAY_RUN_BATCH_BYTES, ofRun("topic" + i, 0).get(2), "topic" + i);
     }
 
     for (int i = 0; i < 40; i++) {
@@ -254,14 +256,14 @@ final class KafkaSendersTest {
     for (int i = 0; i < 32; i++) {
       sizes.add(confirmedBy().get("batch.size"));
     }
-    assertEquals(Collections.nCopies(32, SafeSettings.RUN_BATCH_BYTES), sizes);
+    assertEquals(Collections.nCopies(32, SafeSettings.RELAY_RUN_BATCH_BYTES), sizes);
 
     handOverInRun("topic39", 0); // its run continues, although there is room now
     ScriptedProducer small = producer("shop-outbox-2");
     for (int i = 0; i < 9; i++) {
       SenderFixture.await(small::completeNext);
     }
-    assertEquals(SafeSettings.RUN_BATCH_BYTES, ofRun("topic39", 0).get(2));
+    assertEquals(SafeSettings.RELAY_RUN_BATCH_BYTES, ofRun("topic39", 0).get(2));
   }
 
   private ScriptedProducer producer(String clientId) {
@@ -275,15 +277,15 @@ final class KafkaSendersTest {
   /** The client may still have that message, which a run on another producer could pass. */
   @Test
   void aLaneKeepsItsPlaceAfterAFailedMessage() {
-    for (int i = 0; i <= LargeBatches.MAX_LANES; i++) {
+    for (int i = 0; i <= LargeBatches.MAX_LANES_PER_SENDER; i++) {
       senders.preloadPartitions("topic" + i, 2);
-      senders.prepareRuns("topic" + i, 0);
+      senders.prepareRelayRuns("topic" + i, 0);
     }
     handOverInRun("topic0", 0);
     ScriptedProducer first = producer("shop-outbox-1");
     SenderFixture.await(() -> first.errorNext(new NotEnoughReplicasException("on purpose")));
 
-    for (int i = 1; i <= LargeBatches.MAX_LANES; i++) {
+    for (int i = 1; i <= LargeBatches.MAX_LANES_PER_SENDER; i++) {
       handOverInRun("topic" + i, 0);
     }
     SenderFixture.await(producer("shop-outbox-2")::completeNext);

@@ -133,11 +133,12 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
           .forEach(lane -> queues.add(RabbitNames.queue(topic, group, lane)));
       queues.add(RabbitNames.membersQueue(topic, group));
       exchanges.add(
-          RabbitNames.replayExistedMarker(topic, group)); // its other markers end with its queues
+          RabbitNames.replayExistedMarkerExchange(
+              topic, group)); // its other markers end with its queues
     }
     IntStream.range(0, spec.lanes())
-        .forEach(lane -> exchanges.add(RabbitNames.laneMarker(topic, lane)));
-    exchanges.add(RabbitNames.claimExchange(topic));
+        .forEach(lane -> exchanges.add(RabbitNames.laneMarkerExchange(topic, lane)));
+    exchanges.add(RabbitNames.laneCountGuardExchange(topic));
     topics.withChannel(
         "delete topic " + topic,
         channels -> {
@@ -172,7 +173,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   }
 
   private List<Part> provideGroup(
-      String topic, String group, Provisioned of, TopicStorage storage, Mode mode) {
+      String topic, String group, Provisioned provisionedTopic, TopicStorage storage, Mode mode) {
     Optional<NamedQueue> named = mapping.queueOfGroup(topic, group).map(NamedQueue::new);
     Provided queues =
         named.isPresent()
@@ -181,7 +182,8 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
                     topics.withChannel(
                         "look for the queue of group " + group, named.get()::requireExists)),
                 List.of())
-            : groups.provideQueues(topic, group, of.kind(), mode, of.isNew());
+            : groups.provideQueues(
+                topic, group, provisionedTopic.kind(), mode, provisionedTopic.isNew());
     List<Part> parts = new ArrayList<>(queues.parts());
     String what = "declared replicas of topic %s for group %s".formatted(topic, group);
     storage.replicas().ifPresent(count -> parts.add(compareReplicas(what, count, queues)));
@@ -189,19 +191,21 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   }
 
   /** Compares the declared replicas of the queues with the requested number. More are accepted. */
-  private static Part compareReplicas(String what, int wanted, Provided queues) {
+  private static Part compareReplicas(String settingLabel, int wanted, Provided queues) {
     if (queues.kinds().isEmpty()) {
-      return Part.compared(what, "" + wanted, "a named queue, which is used as it is");
+      return Part.compared(settingLabel, "" + wanted, "a named queue, which is used as it is");
     }
     Part first = queues.parts().get(0);
     if (first.state() != State.PRESENT && first.state() != State.DIFFERENT) {
-      return new Part(what, first.state(), "" + wanted, first.found());
+      return new Part(settingLabel, first.state(), "" + wanted, first.found());
     }
     int least = queues.kinds().stream().map(QueueKind::replicas).reduce(wanted, Math::min);
-    return Part.compared(what, "" + wanted, "" + least);
+    return Part.compared(settingLabel, "" + wanted, "" + least);
   }
 
-  /** A topic, existing or not, and what has to be done. */
+  /**
+   * A topic, whether it exists or not, with the report of what was found, created or is missing.
+   */
   private record Provisioned(Topic kind, List<Part> parts) {
     boolean isNew() {
       return parts.get(0).state() == State.MADE;
@@ -250,7 +254,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
         .toList();
   }
 
-  private static <T> List<T> requireListing(String what, Fact<List<T>> found) {
+  private static <T> List<T> requireListing(String subject, Fact<List<T>> found) {
     return found
         .value()
         .orElseThrow(
@@ -258,7 +262,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
                 new TransportException(
                     Verdict.REFUSED,
                     "%s cannot be listed: %s. To enable it: %s"
-                        .formatted(what, found.why(), found.remedy())));
+                        .formatted(subject, found.why(), found.remedy())));
   }
 
   @Override
@@ -366,15 +370,15 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   private void createTopic(Channels channels, TopicSpec spec) {
     String topic = spec.topic();
     if (topics.exchangeExists(channels, topic)
-        && !topics.exchangeExists(channels, RabbitNames.claimExchange(topic))) {
+        && !topics.exchangeExists(channels, RabbitNames.laneCountGuardExchange(topic))) {
       // The exchange was not created by Bowline, so nothing is added to it.
       return;
     }
-    if (!tryClaimTopic(channels, spec)) {
+    if (!tryReserveLaneCount(channels, spec)) {
       return;
     }
     for (int lane = spec.lanes() - 1; lane >= 0; lane--) {
-      declareInternalExchange(channels, RabbitNames.laneMarker(topic, lane), Map.of());
+      declareInternalExchange(channels, RabbitNames.laneMarkerExchange(topic, lane), Map.of());
     }
     channels.runRequest(
         "declare exchange " + topic,
@@ -382,13 +386,15 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   }
 
   /** Whether the topic may be created: not if it exists with another number of lanes. */
-  private boolean tryClaimTopic(Channels channels, TopicSpec spec) {
-    String last = RabbitNames.laneMarker(spec.topic(), spec.lanes() - 1);
+  private boolean tryReserveLaneCount(Channels channels, TopicSpec spec) {
+    String last = RabbitNames.laneMarkerExchange(spec.topic(), spec.lanes() - 1);
     try {
       // alternate-exchange is the only argument that the broker compares when an exchange is
       // declared again.
       declareInternalExchange(
-          channels, RabbitNames.claimExchange(spec.topic()), Map.of("alternate-exchange", last));
+          channels,
+          RabbitNames.laneCountGuardExchange(spec.topic()),
+          Map.of("alternate-exchange", last));
       return true;
     } catch (TransportException e) {
       boolean other =

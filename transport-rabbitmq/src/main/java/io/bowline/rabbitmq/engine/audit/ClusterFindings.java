@@ -43,34 +43,34 @@ final class ClusterFindings {
     this.version = version;
   }
 
-  List<Finding> checkAll(Fact<Optional<String>> alternate) {
+  List<Finding> checkAll(Fact<Optional<String>> alternateExchange) {
     return List.of(
-        checkMembersOnline(),
+        checkQueueReplicasOnline(),
         checkConsumerTimeout(),
-        checkAlternateExchange(alternate),
+        checkAlternateExchange(alternateExchange),
         checkAlarms(),
         checkKnownBugs(),
         checkPartitionHandling());
   }
 
-  private Finding checkMembersOnline() {
+  private Finding checkQueueReplicasOnline() {
     Check check = Check.warning("members-online", topicLocation);
     return nodes.judge(
-        check, all -> queues.judge(check, some -> judgeMembersOnline(check, all, some)));
+        check, all -> queues.judge(check, some -> judgeQueueReplicasOnline(check, all, some)));
   }
 
-  private static Finding judgeMembersOnline(
+  private static Finding judgeQueueReplicasOnline(
       Check check, List<NodeFacts> nodes, List<QueueFacts> queues) {
     Set<String> there =
         nodes.stream().filter(NodeFacts::running).map(NodeFacts::name).collect(Collectors.toSet());
     List<QueueFacts> lacking =
-        queues.stream().filter(queue -> !there.containsAll(queue.members())).toList();
+        queues.stream().filter(queue -> !there.containsAll(queue.replicaNodes())).toList();
     if (lacking.isEmpty()) {
       return check.pass("all members are online", "Each queue has all its copies.");
     }
     Set<String> away =
         lacking.stream()
-            .flatMap(queue -> queue.members().stream())
+            .flatMap(queue -> queue.replicaNodes().stream())
             .filter(node -> !there.contains(node))
             .collect(Collectors.toSet());
     boolean stopped = lacking.stream().anyMatch(queue -> !hasMajority(queue, there));
@@ -86,8 +86,8 @@ final class ClusterFindings {
   }
 
   private static boolean hasMajority(QueueFacts queue, Set<String> runningNodes) {
-    long online = queue.members().stream().filter(runningNodes::contains).count();
-    return 2 * online > queue.members().size();
+    long online = queue.replicaNodes().stream().filter(runningNodes::contains).count();
+    return 2 * online > queue.replicaNodes().size();
   }
 
   /** The timeout of a queue is reported by the API, that of a node is not. */
@@ -125,9 +125,9 @@ final class ClusterFindings {
         : Long.MAX_VALUE;
   }
 
-  private Finding checkAlternateExchange(Fact<Optional<String>> alternate) {
+  private Finding checkAlternateExchange(Fact<Optional<String>> alternateExchange) {
     Check check = Check.warning("alternate-exchange", topicLocation);
-    return alternate.judge(
+    return alternateExchange.judge(
         check,
         one ->
             one.map(

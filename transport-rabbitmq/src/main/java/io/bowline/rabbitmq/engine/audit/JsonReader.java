@@ -28,15 +28,15 @@ final class JsonReader {
     return new JsonReader(text).readValue(0);
   }
 
-  private @Nullable Object readValue(int level) {
-    requireValidJson(level < MAX_NESTING_DEPTH);
+  private @Nullable Object readValue(int nestingDepth) {
+    requireValidJson(nestingDepth < MAX_NESTING_DEPTH);
     if (tryConsume('{')) {
       Map<String, Object> members = new HashMap<>();
       for (boolean first = true; !tryConsume('}'); first = false) {
         requireValidJson((first || tryConsume(',')) && tryConsume('"'));
         String name = readString();
         requireValidJson(tryConsume(':'));
-        Object member = readValue(level + 1);
+        Object member = readValue(nestingDepth + 1);
         if (member != null) {
           members.put(name, member);
         }
@@ -47,7 +47,7 @@ final class JsonReader {
       List<@Nullable Object> elements = new ArrayList<>();
       while (!tryConsume(']')) {
         requireValidJson(elements.isEmpty() || tryConsume(','));
-        elements.add(readValue(level + 1));
+        elements.add(readValue(nestingDepth + 1));
       }
       return elements;
     }

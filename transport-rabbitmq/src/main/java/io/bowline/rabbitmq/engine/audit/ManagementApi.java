@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 final class ManagementApi {
   private static final int UNAUTHORIZED = 401;
   private static final int NOT_FOUND = 404;
-  private static final int HEALTH_CHECK_FAILED = 503;
+  private static final int HEALTH_CHECK_FAILED_STATUS = 503;
   private static final String ALTERNATE_EXCHANGE = "alternate-exchange";
   private static final String MONITORING_TAG_ADVICE =
       "give this user the tag monitoring, and a right on the virtual host";
@@ -52,7 +52,7 @@ final class ManagementApi {
           Predicate<Json> ofTopic = fetchQueueFilter(topic);
           List<Json> queues = client.fetch("queues", vhost).elements().filter(ofTopic).toList();
           Policies policies =
-              queues.stream().allMatch(Policies::isReported)
+              queues.stream().allMatch(Policies::reportsEffectivePolicy)
                   ? Policies.NONE
                   : fetchUserPolicies()
                       .withOperatorPolicies(client.fetch("operator-policies", vhost));
@@ -92,7 +92,10 @@ final class ManagementApi {
         .collect(Collectors.toSet());
   }
 
-  /** The topics that Bowline created: the exchanges with a claim. */
+  /**
+   * Lists the topics that Bowline created, which are the exchanges that have a companion exchange
+   * {@code <topic>.lanes}.
+   */
   Fact<List<String>> topics() {
     return fetchFact(
         "the exchanges",
@@ -105,7 +108,7 @@ final class ManagementApi {
                   .map(ManagementApi::nameOf)
                   .collect(Collectors.toSet());
           return all.stream()
-              .filter(name -> all.contains(RabbitNames.claimExchange(name)))
+              .filter(name -> all.contains(RabbitNames.laneCountGuardExchange(name)))
               .sorted()
               .toList();
         });
@@ -134,7 +137,7 @@ final class ManagementApi {
       client.fetch("health", "checks", "alarms");
       return Set.of();
     } catch (ManagementClient.Refused refused) {
-      if (refused.status != HEALTH_CHECK_FAILED) {
+      if (refused.status != HEALTH_CHECK_FAILED_STATUS) {
         throw refused;
       }
       return new Json(JsonReader.read(refused.body))
@@ -173,13 +176,14 @@ final class ManagementApi {
   }
 
   /** Where a queue sends its dead letters, by its arguments and its policy. */
-  Fact<Optional<DeadLetterRoute>> deadLetterRoute(String name) {
+  Fact<Optional<DeadLetterRoute>> deadLetterRoute(String queueName) {
     return fetchFact(
-        "queue " + name + " and its policy",
+        "queue " + queueName + " and its policy",
         POLICYMAKER_TAG_ADVICE,
         () -> {
-          Json queue = client.fetch("queues", vhost, name);
-          Policies policies = Policies.isReported(queue) ? Policies.NONE : fetchUserPolicies();
+          Json queue = client.fetch("queues", vhost, queueName);
+          Policies policies =
+              Policies.reportsEffectivePolicy(queue) ? Policies.NONE : fetchUserPolicies();
           Map<String, Object> policy = policies.userPolicySettings(queue);
           Map<String, Object> arguments = new HashMap<>();
           policy.forEach((setting, value) -> arguments.put("x-" + setting, value));
@@ -215,11 +219,11 @@ final class ManagementApi {
     return object.get("name").text();
   }
 
-  private static NodeFacts toNodeFacts(Json node, Set<String> alarmed) {
+  private static NodeFacts toNodeFacts(Json node, Set<String> alarmedNodes) {
     return new NodeFacts(
         nameOf(node),
         node.get("running").isTrue(),
-        alarmed.contains(nameOf(node))
+        alarmedNodes.contains(nameOf(node))
             || node.get("mem_alarm").isTrue()
             || node.get("disk_free_alarm").isTrue());
   }
@@ -239,23 +243,25 @@ final class ManagementApi {
    * Turns a failed request into an unknown fact. Leaves out the messages of exceptions, which may
    * quote the address and a secret in it.
    */
-  private static <T> Fact<T> fetchFact(String what, String neededRight, Question<T> question) {
+  private static <T> Fact<T> fetchFact(
+      String subject, String permissionAdvice, Question<T> question) {
     try {
       return Fact.of(question.ask());
     } catch (ManagementClient.Refused refused) {
       return Fact.unknown(
-          "the management API answered " + refused.status + " when asked for " + what,
-          refused.status == UNAUTHORIZED ? neededRight : CHECK_ADDRESS_ADVICE);
+          "the management API answered " + refused.status + " when asked for " + subject,
+          refused.status == UNAUTHORIZED ? permissionAdvice : CHECK_ADDRESS_ADVICE);
     } catch (Policies.Undecided undecided) {
       return Fact.unknown(
           String.valueOf(undecided.getMessage()), "see by hand which policy applies");
     } catch (IllegalArgumentException unreadable) {
       return Fact.unknown(
-          "the management API's answer about " + what + " is not understood", CHECK_ADDRESS_ADVICE);
+          "the management API's answer about " + subject + " is not understood",
+          CHECK_ADDRESS_ADVICE);
     } catch (IOException unreachable) {
       return Fact.unknown(
           "the management API did not answer when asked for %s (%s)"
-              .formatted(what, unreachable.getClass().getSimpleName()),
+              .formatted(subject, unreachable.getClass().getSimpleName()),
           CHECK_ADDRESS_ADVICE);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();

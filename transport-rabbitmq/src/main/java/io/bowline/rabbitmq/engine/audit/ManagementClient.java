@@ -97,12 +97,12 @@ final class ManagementClient {
   }
 
   /** The timeout of a request ends with the headers of the answer, so the body gets its own. */
-  private HttpResponse<String> send(HttpRequest question) throws IOException, InterruptedException {
+  private HttpResponse<String> send(HttpRequest request) throws IOException, InterruptedException {
     Future<HttpResponse<String>> answer =
-        http.sendAsync(question, HttpResponse.BodyHandlers.ofString());
+        http.sendAsync(request, HttpResponse.BodyHandlers.ofString());
     try {
       return answer.get(
-          question.timeout().orElseThrow().multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS);
+          request.timeout().orElseThrow().multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException late) {
       throw new HttpTimeoutException("The answer did not end");
     } catch (ExecutionException failed) {

@@ -21,10 +21,10 @@ record Policies(Json userPolicies, Json operatorPolicies, Map<String, String> po
   private static final String EFFECTIVE_POLICY_FIELD = "effective_policy_definition";
 
   /** Java compiles a class such as {@code [[:lower:]]} too, but with another meaning. */
-  private static final Pattern POSIX_CLASS = Pattern.compile("\\[:\\^?[a-z]+:]");
+  private static final Pattern POSIX_CHARACTER_CLASS = Pattern.compile("\\[:\\^?[a-z]+:]");
 
   /** The settings of an operator's policy that only classic queues have. */
-  private static final Pattern CLASSIC_SETTING = Pattern.compile("ha-.*|queue-version");
+  private static final Pattern CLASSIC_QUEUE_SETTING = Pattern.compile("ha-.*|queue-version");
 
   /** The policy that the broker applies cannot be determined; the message has the reason. */
   static final class Undecided extends RuntimeException {
@@ -36,13 +36,13 @@ record Policies(Json userPolicies, Json operatorPolicies, Map<String, String> po
   }
 
   /** Whether the description of a queue says which settings its policies have, even if none. */
-  static boolean isReported(Json queue) {
+  static boolean reportsEffectivePolicy(Json queue) {
     return queue.get(EFFECTIVE_POLICY_FIELD).value() != null;
   }
 
   /** The settings of an exchange, to which only the policies of users apply. */
-  static Map<String, Object> exchangeSettings(Json ofUsers, String name) {
-    return findDefinition(ofUsers, name, "exchanges");
+  static Map<String, Object> exchangeSettings(Json policies, String exchange) {
+    return findDefinition(policies, exchange, "exchanges");
   }
 
   Policies withOperatorPolicies(Json policies) {
@@ -52,7 +52,7 @@ record Policies(Json userPolicies, Json operatorPolicies, Map<String, String> po
   /** The settings that the policies of users and operators give a queue together. */
   Map<String, Object> queueSettings(Json queue) {
     Map<String, Object> settings = new HashMap<>(userPolicySettings(queue));
-    if (!isReported(queue)) {
+    if (!reportsEffectivePolicy(queue)) {
       findOperatorSettings(queue.get("name").text(), queue.get("type").text())
           .forEach((setting, value) -> settings.merge(setting, value, Policies::mergeValues));
     }
@@ -64,12 +64,15 @@ record Policies(Json userPolicies, Json operatorPolicies, Map<String, String> po
    * policy cannot have, such as where dead letters go.
    */
   Map<String, Object> userPolicySettings(Json queue) {
-    return isReported(queue)
+    return reportsEffectivePolicy(queue)
         ? queue.get(EFFECTIVE_POLICY_FIELD).members()
         : findAppliedUserPolicy(queue.get("name").text());
   }
 
-  /** Only statistics name the operator's policy that the broker has chosen. */
+  /**
+   * Works out the operator's policy for a queue from patterns and priorities, since only the
+   * queue's statistics name the policy that the broker has chosen.
+   */
   private Map<String, Object> findOperatorSettings(String queue, String type) {
     Map<String, Object> settings =
         findDefinition(
@@ -78,7 +81,7 @@ record Policies(Json userPolicies, Json operatorPolicies, Map<String, String> po
             "queues",
             type.equals("stream") ? "streams" : type + "_queues");
     if (!type.equals("classic")
-        && settings.keySet().stream().anyMatch(CLASSIC_SETTING.asMatchPredicate())) {
+        && settings.keySet().stream().anyMatch(CLASSIC_QUEUE_SETTING.asMatchPredicate())) {
       throw new Undecided(
           "the broker may skip the operator's policy for %s, which has settings of classic queues"
               .formatted(queue));
@@ -126,7 +129,7 @@ record Policies(Json userPolicies, Json operatorPolicies, Map<String, String> po
 
   private static boolean matches(String pattern, String name) {
     String foreign = "the pattern " + pattern + " of a policy is not understood";
-    if (POSIX_CLASS.matcher(pattern).find()) {
+    if (POSIX_CHARACTER_CLASS.matcher(pattern).find()) {
       throw new Undecided(foreign);
     }
     try {
@@ -145,10 +148,10 @@ record Policies(Json userPolicies, Json operatorPolicies, Map<String, String> po
   }
 
   /** The stricter of two limits; of other settings, the operator's value. */
-  private static Object mergeValues(Object ofUser, Object ofOperator) {
-    if (ofUser instanceof Number one && ofOperator instanceof Number other) {
+  private static Object mergeValues(Object userValue, Object operatorValue) {
+    if (userValue instanceof Number one && operatorValue instanceof Number other) {
       return QueueFacts.stricterLimit(one, other);
     }
-    return ofOperator;
+    return operatorValue;
   }
 }

@@ -21,7 +21,7 @@ final class QueueFindings {
   private static final String NEW_QUEUE_ADVICE =
       "an argument cannot be changed, so declare a new queue with ";
 
-  private static final String COST_OF_REJECTING =
+  private static final String REJECT_PUBLISH_COST_TEXT =
       "while one group's queue is full, producers pause its lane for all groups, and each probe"
           + " reaches the other groups again";
 
@@ -45,7 +45,7 @@ final class QueueFindings {
     if (!queues.stream().allMatch(QueueFacts::isQuorum)) {
       return Durability.LOCAL;
     }
-    boolean replicated = queues.stream().allMatch(queue -> queue.members().size() > 1);
+    boolean replicated = queues.stream().allMatch(queue -> queue.replicaNodes().size() > 1);
     return replicated ? Durability.REPLICATED_SYNC : Durability.LOCAL_SYNC;
   }
 
@@ -64,7 +64,7 @@ final class QueueFindings {
         checkGroupsExist(),
         checkQueueType(),
         checkDurable(),
-        checkMemberCount(),
+        checkReplicaCount(),
         checkOverflow(),
         checkNoExpiry("message-ttl", "Messages that are not read in that time are deleted."),
         checkNoExpiry(
@@ -89,8 +89,8 @@ final class QueueFindings {
         });
   }
 
-  private Finding checkNoQueueHas(Check check, String good, Fault<QueueFacts> fault) {
-    return fault.judge(check, queues, QueueFindings::formatNames, good);
+  private Finding checkNoQueueHas(Check check, String passText, Fault<QueueFacts> fault) {
+    return fault.judge(check, queues, QueueFindings::formatNames, passText);
   }
 
   static String formatNames(List<QueueFacts> queues) {
@@ -125,18 +125,18 @@ final class QueueFindings {
             NEW_QUEUE_ADVICE + "durable"));
   }
 
-  private Finding checkMemberCount() {
+  private Finding checkReplicaCount() {
     return checkNoQueueHas(
         Check.critical("members", findingLocation),
         "Messages survive the loss of one member.",
         new Fault<>(
-            queue -> queue.members().size() < RECOMMENDED_REPLICAS,
+            queue -> queue.replicaNodes().size() < RECOMMENDED_REPLICAS,
             "fewer than " + RECOMMENDED_REPLICAS + " members",
             "With one member there is one copy; with two, both must be up.",
             "rabbitmq-queues grow <node> all, in a cluster of three nodes"));
   }
 
-  private static boolean dropsHead(QueueFacts queue) {
+  private static boolean dropsOldestWhenFull(QueueFacts queue) {
     boolean bounded =
         queue.effectiveSetting("max-length").isPresent()
             || queue.effectiveSetting("max-length-bytes").isPresent();
@@ -148,24 +148,24 @@ final class QueueFindings {
     return checkNoQueueHas(
         Check.critical("overflow", findingLocation),
         "New messages do not displace older ones. The cost of a max-length with reject-publish: "
-            + COST_OF_REJECTING
+            + REJECT_PUBLISH_COST_TEXT
             + ".",
         new Fault<>(
-            QueueFindings::dropsHead,
+            QueueFindings::dropsOldestWhenFull,
             "max-length with overflow drop-head",
             "When it is full, the oldest messages are dropped, read or not.",
             "remove max-length, or set overflow=reject-publish in the policy: "
-                + COST_OF_REJECTING));
+                + REJECT_PUBLISH_COST_TEXT));
   }
 
-  private Finding checkNoExpiry(String setting, String meaning) {
+  private Finding checkNoExpiry(String setting, String consequence) {
     return checkNoQueueHas(
         Check.critical(setting, findingLocation),
         "Messages do not expire.",
         new Fault<>(
             queue -> queue.effectiveSetting(setting).isPresent(),
             setting + " is set",
-            meaning,
+            consequence,
             "remove it from the policy; if it is an argument, declare a new queue"));
   }
 
@@ -173,7 +173,7 @@ final class QueueFindings {
   private static boolean dropsAtDeliveryLimit(QueueFacts queue) {
     Object limit = queue.effectiveSetting("delivery-limit").orElse(queue.isQuorum() ? 20L : -1L);
     long returns = limit instanceof Number number ? number.longValue() : -1;
-    boolean limited = returns >= 0 && returns < GroupQueues.DELIVERY_LIMIT;
+    boolean limited = returns >= 0 && returns < GroupQueues.UNREACHABLE_DELIVERY_LIMIT;
     return limited && queue.effectiveSetting("dead-letter-exchange").isEmpty();
   }
 

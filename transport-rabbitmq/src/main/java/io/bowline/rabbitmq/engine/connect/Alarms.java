@@ -10,19 +10,19 @@ import org.jspecify.annotations.Nullable;
 final class Alarms {
   private final BrokerEvents events;
   private final Set<String> activeAlarms = new LinkedHashSet<>();
-  private volatile @Nullable String reason;
+  private volatile @Nullable String blockedReason;
 
   Alarms(BrokerEvents events) {
     this.events = events;
   }
 
   /** The broker's reason, such as {@code low on memory & disk}; null while it accepts messages. */
-  @Nullable String reason() {
-    return reason;
+  @Nullable String blockedReason() {
+    return blockedReason;
   }
 
   synchronized void onRaised(String why) {
-    reason = why;
+    blockedReason = why;
     Set<String> now = parseAlarmNames(why);
     for (String before : Set.copyOf(activeAlarms)) {
       if (!now.contains(before)) {
@@ -36,7 +36,7 @@ final class Alarms {
 
   /** Clears all alarms, because they are over or the connection ended. */
   synchronized void clear() {
-    reason = null;
+    blockedReason = null;
     activeAlarms.forEach(events::unblocked);
     activeAlarms.clear();
   }

@@ -17,8 +17,8 @@ record BrokerAnswer(OptionalInt code, String text) {
   /** The longest chain of causes that is followed, since it may be circular. */
   private static final int MAX_CAUSE_DEPTH = 8;
 
-  static BrokerAnswer fromException(@Nullable Throwable seen) {
-    Throwable at = seen;
+  static BrokerAnswer fromException(@Nullable Throwable failure) {
+    Throwable at = failure;
     for (int depth = 0; at != null && depth < MAX_CAUSE_DEPTH; depth++) {
       if (at instanceof ShutdownSignalException signal) {
         Method reason = signal.getReason();
@@ -31,26 +31,26 @@ record BrokerAnswer(OptionalInt code, String text) {
       }
       at = at.getCause();
     }
-    return new BrokerAnswer(OptionalInt.empty(), describeCauses(seen, 0));
+    return new BrokerAnswer(OptionalInt.empty(), describeCauses(failure, 0));
   }
 
   private static BrokerAnswer fromReply(int code, String text) {
     return new BrokerAnswer(OptionalInt.of(code), code + " " + text);
   }
 
-  private static String describeCauses(@Nullable Throwable seen, int depth) {
-    if (seen == null) {
+  private static String describeCauses(@Nullable Throwable failure, int depth) {
+    if (failure == null) {
       return "nothing yet";
     }
-    if (seen instanceof NoHostException none) {
+    if (failure instanceof NoHostException none) {
       return String.valueOf(none.getMessage());
     }
-    Throwable cause = seen.getCause();
+    Throwable cause = failure.getCause();
     String why =
         cause == null || depth == MAX_CAUSE_DEPTH
             ? ""
             : " (" + describeCauses(cause, depth + 1) + ")";
-    String text = seen.getMessage() == null ? "" : ": " + seen.getMessage();
-    return seen.getClass().getSimpleName() + text + why;
+    String text = failure.getMessage() == null ? "" : ": " + failure.getMessage();
+    return failure.getClass().getSimpleName() + text + why;
   }
 }

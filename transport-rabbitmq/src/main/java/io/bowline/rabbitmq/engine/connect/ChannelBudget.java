@@ -29,40 +29,40 @@ public final class ChannelBudget {
   private static final int MAX_TRIES = 16;
 
   /** The time for the broker to stop counting the channels of a closed connection. */
-  static final Duration RECOUNT_DELAY = Duration.ofSeconds(1);
+  static final Duration BROKER_RECOUNT_DELAY = Duration.ofSeconds(1);
 
   /** How long a limit refuses further consumers. After that it may have been raised. */
-  private static final Duration LIMIT_VALIDITY = Duration.ofMinutes(1);
+  private static final Duration REFUSAL_MEMORY_TIME = Duration.ofMinutes(1);
 
   private final List<Integer> subscriptionLaneCounts = new ArrayList<>();
 
-  private volatile int channelsPerConsumer;
-  private volatile int publishingChannels;
-  private volatile int requestChannels = MAX_REQUEST_CHANNELS;
+  private volatile int maxChannelsPerConsumer;
+  private volatile int maxPublishingChannels;
+  private volatile int maxRequestChannels = MAX_REQUEST_CHANNELS;
   private @Nullable Refusal lastRefusal;
 
   private record Refusal(int limit, String answer, long atNanos) {
-    boolean isWithin(Duration span) {
+    boolean isYoungerThan(Duration span) {
       return System.nanoTime() - atNanos < span.toNanos();
     }
   }
 
-  ChannelBudget(int channelsPerConsumer, int publishingChannels) {
-    this.channelsPerConsumer = channelsPerConsumer;
-    this.publishingChannels = publishingChannels;
+  ChannelBudget(int maxChannelsPerConsumer, int maxPublishingChannels) {
+    this.maxChannelsPerConsumer = maxChannelsPerConsumer;
+    this.maxPublishingChannels = maxPublishingChannels;
   }
 
   /** The most channels for the lanes of one subscription, which needs one more to count members. */
-  int channelsPerConsumer() {
-    return channelsPerConsumer;
+  int maxChannelsPerConsumer() {
+    return maxChannelsPerConsumer;
   }
 
-  public int publishingChannels() {
-    return publishingChannels;
+  public int maxPublishingChannels() {
+    return maxPublishingChannels;
   }
 
-  int requestChannels() {
-    return requestChannels;
+  int maxRequestChannels() {
+    return maxRequestChannels;
   }
 
   /**
@@ -71,9 +71,9 @@ public final class ChannelBudget {
    * @throws TransportException NOT_STORED if it cannot fit, and would only close the connection of
    *     the others again and again
    */
-  public synchronized void requireRoom() {
+  public synchronized void requireRoomForSubscriptions() {
     if (lastRefusal != null
-        && lastRefusal.isWithin(LIMIT_VALIDITY)
+        && lastRefusal.isYoungerThan(REFUSAL_MEMORY_TIME)
         && 2 * subscriptionLaneCounts.size() + 2 > lastRefusal.limit) {
       throw tooFewChannelsFailure(lastRefusal.answer, null);
     }
@@ -97,24 +97,24 @@ public final class ChannelBudget {
     if (!named.find()) {
       return false;
     }
-    if (lastRefusal == null || !lastRefusal.isWithin(RECOUNT_DELAY)) {
+    if (lastRefusal == null || !lastRefusal.isYoungerThan(BROKER_RECOUNT_DELAY)) {
       lowerChannelCounts(new Refusal(Integer.parseInt(named.group(1)), answer, System.nanoTime()));
     }
     return true;
   }
 
   private void lowerChannelCounts(Refusal refusal) {
-    requestChannels = Math.max(1, Math.min(requestChannels / 2, refusal.limit / 16));
-    publishingChannels = Math.max(1, Math.min(publishingChannels / 2, refusal.limit / 4));
+    maxRequestChannels = Math.max(1, Math.min(maxRequestChannels / 2, refusal.limit / 16));
+    maxPublishingChannels = Math.max(1, Math.min(maxPublishingChannels / 2, refusal.limit / 4));
     int consuming =
         subscriptionLaneCounts.stream()
-            .mapToInt(lanes -> 1 + Math.min(lanes, channelsPerConsumer))
+            .mapToInt(lanes -> 1 + Math.min(lanes, maxChannelsPerConsumer))
             .sum();
     // Consumers are spared at first, since lanes on one channel cannot go to different members.
     if (channelsOfLargestConsumer() > 1
         && (lastRefusal != null
-            || consuming + publishingChannels + requestChannels > refusal.limit)) {
-      channelsPerConsumer = channelsOfLargestConsumer() / 2;
+            || consuming + maxPublishingChannels + maxRequestChannels > refusal.limit)) {
+      maxChannelsPerConsumer = channelsOfLargestConsumer() / 2;
     }
     lastRefusal = refusal;
     log.warn(
@@ -122,13 +122,13 @@ public final class ChannelBudget {
             + " consuming.channels={} and publishing.channels={}, which limits how far a group"
             + " scales out. Raise the limit, or set these properties to avoid the reconnect",
         refusal.answer,
-        channelsPerConsumer,
-        publishingChannels);
+        maxChannelsPerConsumer,
+        maxPublishingChannels);
   }
 
   private int channelsOfLargestConsumer() {
     return Math.min(
-        channelsPerConsumer, subscriptionLaneCounts.stream().max(Integer::compare).orElse(1));
+        maxChannelsPerConsumer, subscriptionLaneCounts.stream().max(Integer::compare).orElse(1));
   }
 
   /**
@@ -153,7 +153,9 @@ public final class ChannelBudget {
   }
 
   private synchronized boolean isAtMinimum() {
-    return channelsOfLargestConsumer() == 1 && publishingChannels == 1 && requestChannels == 1;
+    return channelsOfLargestConsumer() == 1
+        && maxPublishingChannels == 1
+        && maxRequestChannels == 1;
   }
 
   /** The verdict is not REFUSED, since other processes may release their channels. */

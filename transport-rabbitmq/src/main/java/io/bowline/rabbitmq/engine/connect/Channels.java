@@ -51,22 +51,22 @@ public final class Channels implements AutoCloseable {
   }
 
   /** Whether something exists; the broker's reply code 404 means that it does not. */
-  public boolean exists(String what, Question question) {
+  public boolean exists(String operation, Question lookup) {
     try {
-      attemptRequest(question);
+      runRequestWithRawErrors(lookup);
       return true;
     } catch (IOException | ShutdownSignalException e) {
       if (RabbitVerdicts.replyCode(e).orElse(0) == AMQP.NOT_FOUND) {
         return false;
       }
-      throw RabbitVerdicts.requestFailure(what, e);
+      throw RabbitVerdicts.requestFailure(operation, e);
     }
   }
 
   /** Whether a queue does not exist. A queue on a stopped node exists. */
   public boolean isDeleted(String queue) {
     try {
-      attemptRequest(channel -> channel.queueDeclarePassive(queue));
+      runRequestWithRawErrors(channel -> channel.queueDeclarePassive(queue));
       return false;
     } catch (IOException | ShutdownSignalException e) {
       if (RabbitVerdicts.replyCode(e).orElse(0) != AMQP.NOT_FOUND) {
@@ -81,20 +81,20 @@ public final class Channels implements AutoCloseable {
    *
    * @throws TransportException with the broker's answer if it refuses
    */
-  public void runRequest(String operation, Question question) {
+  public void runRequest(String operation, Question request) {
     try {
-      attemptRequest(question);
+      runRequestWithRawErrors(request);
     } catch (IOException | ShutdownSignalException e) {
       throw RabbitVerdicts.requestFailure(operation, e);
     }
   }
 
   /** Sends a request; a refusal is an exception of the client with a reply code. */
-  public void attemptRequest(Question question) throws IOException {
+  public void runRequestWithRawErrors(Question request) throws IOException {
     if (channel == null || !channel.isOpen()) {
       channel = open(connection);
     }
-    question.ask(channel);
+    request.ask(channel);
   }
 
   @Override

@@ -43,48 +43,49 @@ final class ConnectFailures {
   private ConnectFailures() {}
 
   /** The exception to throw when no connection could be opened. */
-  static TransportException toTransportException(String target, Throwable seen) {
-    VerdictRule row = findRule(seen);
+  static TransportException toTransportException(String target, Throwable failure) {
+    VerdictRule row = findRule(failure);
     boolean refused = row.verdict() == Verdict.REFUSED;
     return new TransportException(
         row.verdict(),
         (refused
                 ? "RabbitMQ at " + target + " cannot be used: "
                 : "No RabbitMQ at " + target + ": ")
-            + RabbitVerdicts.describe(seen)
+            + RabbitVerdicts.describe(failure)
             + "; "
             + ADVICE_BY_RULE.getOrDefault(
                 row, "check that one runs there and that the port is AMQP's"),
-        seen);
+        failure);
   }
 
-  static VerdictRule findRule(Throwable seen) {
-    int code = RabbitVerdicts.replyCode(seen).orElse(0);
+  static VerdictRule findRule(Throwable failure) {
+    int code = RabbitVerdicts.replyCode(failure).orElse(0);
     if (code == AMQP.NOT_ALLOWED) {
       // The same code is used for a connection limit, which is temporary.
-      boolean limit = RabbitVerdicts.describe(seen).contains("limit");
+      boolean limit = RabbitVerdicts.describe(failure).contains("limit");
       return limit ? VerdictRule.LIMIT : VerdictRule.NO_VHOST;
     }
-    if (code == AMQP.ACCESS_REFUSED || Causes.include(seen, AuthenticationFailureException.class)) {
+    if (code == AMQP.ACCESS_REFUSED
+        || Causes.includeAnyOf(failure, AuthenticationFailureException.class)) {
       return VerdictRule.WRONG_CREDENTIALS;
     }
-    if (Causes.include(seen, TlsPortException.class)) {
+    if (Causes.includeAnyOf(failure, TlsPortException.class)) {
       return VerdictRule.ONLY_TLS;
     }
-    SSLException tls = Causes.find(seen, SSLException.class).orElse(null);
+    SSLException tls = Causes.find(failure, SSLException.class).orElse(null);
     if (tls != null) {
       return findTlsRule(tls);
     }
-    if (RabbitVerdicts.describe(seen).contains("No compatible authentication mechanism")) {
+    if (RabbitVerdicts.describe(failure).contains("No compatible authentication mechanism")) {
       return VerdictRule.NO_MECHANISM;
     }
-    return Causes.include(seen, PossibleAuthenticationFailureException.class)
+    return Causes.includeAnyOf(failure, PossibleAuthenticationFailureException.class)
         ? VerdictRule.CUT_AT_LOGIN
         : VerdictRule.UNREACHABLE;
   }
 
-  private static VerdictRule findTlsRule(SSLException seen) {
-    String text = String.valueOf(seen.getMessage());
+  private static VerdictRule findTlsRule(SSLException failure) {
+    String text = String.valueOf(failure.getMessage());
     if (text.contains("Unsupported or unrecognized SSL message")) {
       return VerdictRule.NO_TLS;
     }
@@ -93,7 +94,7 @@ final class ConnectFailures {
         alert >= 0
             && !TRANSIENT_TLS_ALERTS.contains(text.substring(alert + TLS_ALERT_PREFIX.length()));
     boolean ours =
-        Causes.include(seen, CertificateException.class) || text.contains("No appropriate");
+        Causes.includeAnyOf(failure, CertificateException.class) || text.contains("No appropriate");
     return refusing || ours ? VerdictRule.TLS_REFUSED : VerdictRule.UNREACHABLE;
   }
 
@@ -101,8 +102,8 @@ final class ConnectFailures {
   static final class TlsPortException extends IOException {
     private static final long serialVersionUID = 1;
 
-    TlsPortException(Throwable seen) {
-      super("this port speaks TLS", seen);
+    TlsPortException(Throwable cause) {
+      super("this port speaks TLS", cause);
     }
   }
 }

@@ -11,61 +11,65 @@ import org.slf4j.LoggerFactory;
 final class ConnectionLog {
   private static final Logger log = LoggerFactory.getLogger(ConnectionLog.class);
 
-  private final String role;
-  private final String target;
+  private final String connectionRole;
+  private final String brokerDescription;
   private final BrokerEvents events;
   private final Alarms alarms;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
-  ConnectionLog(String role, String target, BrokerEvents events) {
-    this.role = role;
-    this.target = target;
+  ConnectionLog(String connectionRole, String brokerDescription, BrokerEvents events) {
+    this.connectionRole = connectionRole;
+    this.brokerDescription = brokerDescription;
     this.events = events;
     this.alarms = new Alarms(events);
   }
 
   /** Why the broker blocks publishers, in its words; null if it does not. */
   @Nullable String blockedReason() {
-    return alarms.reason();
+    return alarms.blockedReason();
   }
 
   void onConnected(String host, boolean isReconnect) {
-    log.info("Connected to {} at {} for {}", target, host, role);
+    log.info("Connected to {} at {} for {}", brokerDescription, host, connectionRole);
     if (isReconnect) {
-      events.restored(role);
+      events.restored(connectionRole);
     }
   }
 
-  void onConnectFailed(Throwable seen) {
-    if (warnings.allows("connect")) {
-      String why = RabbitVerdicts.describe(seen);
-      log.warn("Cannot connect to {} for {}, retrying: {}", target, role, why);
+  void onConnectFailed(Throwable failure) {
+    if (warningThrottle.allows("connect")) {
+      String why = RabbitVerdicts.describe(failure);
+      log.warn("Cannot connect to {} for {}, retrying: {}", brokerDescription, connectionRole, why);
     }
   }
 
-  void onLost(Throwable seen) {
-    String why = RabbitVerdicts.describe(seen);
-    events.lost(role, why);
-    if (warnings.allows("lost")) {
-      log.warn("Lost the connection to {} for {}, reconnecting: {}", target, role, why);
+  void onLost(Throwable failure) {
+    String why = RabbitVerdicts.describe(failure);
+    events.lost(connectionRole, why);
+    if (warningThrottle.allows("lost")) {
+      log.warn(
+          "Lost the connection to {} for {}, reconnecting: {}",
+          brokerDescription,
+          connectionRole,
+          why);
     }
   }
 
   void onBlocked(String reason) {
     alarms.onRaised(reason);
-    if (warnings.allows("blocked")) {
+    if (warningThrottle.allows("blocked")) {
       log.warn(
           "RabbitMQ at {} blocked the connection for {}: {}; nothing can be published until its"
               + " alarm clears",
-          target,
-          role,
+          brokerDescription,
+          connectionRole,
           reason);
     }
   }
 
   void onUnblocked() {
     alarms.clear();
-    log.info("RabbitMQ at {} accepts messages again", target);
+    log.info("RabbitMQ at {} accepts messages again", brokerDescription);
   }
 
   /** The connection ended, and with it the alarms reported on it. */

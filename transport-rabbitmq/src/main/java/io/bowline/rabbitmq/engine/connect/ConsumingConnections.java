@@ -12,7 +12,7 @@ import java.util.Map;
  * Further connections stay open until the transport closes. Thread-safe.
  */
 public final class ConsumingConnections {
-  private static final String ROLE = "consuming";
+  private static final String CONNECTION_ROLE = "consuming";
   private static final int MAX_SPARE_CHANNELS = 64;
 
   private final RabbitConnections connections;
@@ -27,7 +27,7 @@ public final class ConsumingConnections {
   ConsumingConnections(RabbitConnections connections, ChannelBudget budget) {
     this.connections = connections;
     this.budget = budget;
-    this.primaryConnection = new SupervisedConnection(connections, ROLE);
+    this.primaryConnection = new SupervisedConnection(connections, CONNECTION_ROLE);
     reservedChannels.put(primaryConnection, 0);
   }
 
@@ -47,19 +47,21 @@ public final class ConsumingConnections {
     return reserveChannels(lanes, Channels.maxChannels(open) - spareChannels(open));
   }
 
-  private synchronized Reservation reserveChannels(int lanes, int capacity) {
+  private synchronized Reservation reserveChannels(int lanes, int channelsPerConnection) {
     budget.addSubscription(lanes);
     int forLanes =
-        Math.max(1, Math.min(Math.min(lanes, budget.channelsPerConsumer()), capacity - 1));
+        Math.max(
+            1,
+            Math.min(Math.min(lanes, budget.maxChannelsPerConsumer()), channelsPerConnection - 1));
     SupervisedConnection chosen =
         reservedChannels.entrySet().stream()
-            .filter(one -> closed || one.getValue() + forLanes + 1 <= capacity)
+            .filter(one -> closed || one.getValue() + forLanes + 1 <= channelsPerConnection)
             .map(Map.Entry::getKey)
             .findFirst()
             .orElseGet(
                 () ->
                     new SupervisedConnection(
-                        connections, ROLE + "-" + (reservedChannels.size() + 1)));
+                        connections, CONNECTION_ROLE + "-" + (reservedChannels.size() + 1)));
     reservedChannels.merge(chosen, forLanes + 1, Integer::sum);
     chosen.start();
     return new Reservation(chosen, lanes, forLanes);
@@ -89,7 +91,7 @@ public final class ConsumingConnections {
 
     /** How many channels the lanes may use now. It never grows. */
     public int laneChannels() {
-      return Math.min(laneChannels, budget.channelsPerConsumer());
+      return Math.min(laneChannels, budget.maxChannelsPerConsumer());
     }
 
     /** Gives the reserved channels back. Must be called only once. */

@@ -16,33 +16,33 @@ final class LoggingExceptions extends ForgivingExceptionHandler {
   private static final Logger log = LoggerFactory.getLogger(LoggingExceptions.class);
 
   @Override
-  public void handleUnexpectedConnectionDriverException(Connection connection, Throwable seen) {
-    log.debug("Connection {} failed", connection.getClientProvidedName(), seen);
+  public void handleUnexpectedConnectionDriverException(Connection connection, Throwable failure) {
+    log.debug("Connection {} failed", connection.getClientProvidedName(), failure);
   }
 
   @Override
-  public void handleReturnListenerException(Channel channel, Throwable seen) {
-    logAndCloseChannel(channel, "return", seen);
+  public void handleReturnListenerException(Channel channel, Throwable failure) {
+    logAndCloseChannel(channel, "return", failure);
   }
 
   @Override
-  public void handleConfirmListenerException(Channel channel, Throwable seen) {
-    logAndCloseChannel(channel, "confirm", seen);
+  public void handleConfirmListenerException(Channel channel, Throwable failure) {
+    logAndCloseChannel(channel, "confirm", failure);
   }
 
   @Override
-  public void handleBlockedListenerException(Connection connection, Throwable seen) {
-    log.warn("A listener for blocked connections failed", seen);
+  public void handleBlockedListenerException(Connection connection, Throwable failure) {
+    log.warn("A listener for blocked connections failed", failure);
   }
 
   @Override
   public void handleConsumerException(
-      Channel channel, Throwable seen, Consumer consumer, String tag, String method) {
-    logAndCloseChannel(channel, method, seen);
+      Channel channel, Throwable failure, Consumer consumer, String tag, String method) {
+    logAndCloseChannel(channel, method, failure);
   }
 
-  private static void logAndCloseChannel(Channel channel, String callback, Throwable seen) {
-    log.error("The {} callback of a channel failed; closing the channel", callback, seen);
+  private static void logAndCloseChannel(Channel channel, String callback, Throwable failure) {
+    log.error("The {} callback of a channel failed; closing the channel", callback, failure);
     // The channel is closed on another thread: closing waits for an answer that this thread has
     // to read.
     Channels.abortInBackground(channel);

@@ -14,18 +14,18 @@ final class NoHostException extends IOException {
   private static final long serialVersionUID = 1;
 
   /** Failures by {@code host:port}, in the order of the attempts; at least one. */
-  NoHostException(Map<String, Exception> seen) {
+  NoHostException(Map<String, Exception> failuresByHost) {
     super(
-        seen.entrySet().stream()
+        failuresByHost.entrySet().stream()
             .map(each -> each.getKey() + " " + RabbitVerdicts.describe(each.getValue()))
             .collect(Collectors.joining(", ")),
-        mostSpecificFailure(seen));
+        mostSpecificFailure(failuresByHost));
   }
 
-  private static Exception mostSpecificFailure(Map<String, Exception> seen) {
-    return seen.values().stream()
+  private static Exception mostSpecificFailure(Map<String, Exception> failuresByHost) {
+    return failuresByHost.values().stream()
         .filter(each -> ConnectFailures.findRule(each).verdict() == Verdict.REFUSED)
         .findFirst()
-        .orElseGet(() -> seen.values().iterator().next());
+        .orElseGet(() -> failuresByHost.values().iterator().next());
   }
 }

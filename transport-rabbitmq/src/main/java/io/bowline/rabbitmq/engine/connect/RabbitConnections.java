@@ -46,7 +46,7 @@ public final class RabbitConnections {
    * vanishes. The publishing connection lets the system fit its buffer to the link, since progress
    * inside it cannot be seen.
    */
-  private static final int SEND_BUFFER_BYTES = 4 << 20;
+  private static final int SOCKET_SEND_BUFFER_BYTES = 4 << 20;
 
   private static final String PUBLISHING_ROLE = "publishing";
 
@@ -65,7 +65,8 @@ public final class RabbitConnections {
     this.settings = settings;
     this.factory = createConnectionFactory(settings);
     this.tls = RabbitTls.forAmqp(settings);
-    this.budget = new ChannelBudget(settings.consumingChannels(), settings.publishingChannels());
+    this.budget =
+        new ChannelBudget(settings.maxChannelsPerSubscription(), settings.maxPublishingChannels());
     this.publishing = new SupervisedConnection(this, PUBLISHING_ROLE);
     this.deadLetters = new SupervisedConnection(this, "dead letters");
     this.consuming = new ConsumingConnections(this, budget);
@@ -93,7 +94,7 @@ public final class RabbitConnections {
 
   /** The hosts and the virtual host, for logs and error messages. */
   String describeTarget() {
-    return settings.hostNames() + " virtual host " + settings.vhost();
+    return settings.hostsWithPorts() + " virtual host " + settings.vhost();
   }
 
   /** Receives the states of the connections. */
@@ -172,7 +173,7 @@ public final class RabbitConnections {
   private void configureSocket(Socket socket, String role) throws SocketException {
     socket.setTcpNoDelay(true);
     if (!role.equals(PUBLISHING_ROLE)) {
-      socket.setSendBufferSize(SEND_BUFFER_BYTES);
+      socket.setSendBufferSize(SOCKET_SEND_BUFFER_BYTES);
     }
     if (socket instanceof SSLSocket secured && settings.verifiesHostname()) {
       RabbitTls.enableHostVerification(secured);
@@ -180,21 +181,21 @@ public final class RabbitConnections {
   }
 
   /** Replaces the error of a TLS port, whose answer to AMQP is unreadable. */
-  private Exception explainIfTlsPort(Address host, Exception seen) {
+  private Exception explainIfTlsPort(Address host, Exception failure) {
     boolean unexplained =
         !settings.usesTls()
-            && ConnectFailures.findRule(seen) == VerdictRule.UNREACHABLE
-            && !(seen instanceof ConnectException || seen instanceof UnknownHostException);
+            && ConnectFailures.findRule(failure) == VerdictRule.UNREACHABLE
+            && !(failure instanceof ConnectException || failure instanceof UnknownHostException);
     return unexplained && RabbitTls.isTlsPort(host, factory.getConnectionTimeout())
-        ? new TlsPortException(seen)
-        : seen;
+        ? new TlsPortException(failure)
+        : failure;
   }
 
   public void close() {
     List<SupervisedConnection> all = new ArrayList<>(consuming.beginClosing());
     all.add(publishing);
     all.add(deadLetters);
-    AtOnce.runForEach(all, SupervisedConnection::close);
+    AtOnce.runConcurrently(all, SupervisedConnection::close);
   }
 
   /**

@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
 /** The checked settings of an address, each with its default. Immutable. */
 public final class RabbitSettings {
   /** The most channels of a subscription: a connection has about 2,000 for all of them. */
-  public static final int MAX_CHANNELS = 64;
+  public static final int MAX_CHANNELS_PER_SUBSCRIPTION = 64;
 
   /** The default limit of a body: RabbitMQ 4's own {@code max_message_size}. */
-  static final int MAX_MESSAGE_BYTES = 16 << 20;
+  static final int DEFAULT_MAX_MESSAGE_BYTES = 16 << 20;
 
   /** RabbitMQ refuses a larger prefetch on quorum queues. */
   static final int MAX_PREFETCH = 2000;
@@ -103,7 +103,7 @@ public final class RabbitSettings {
     settings.hosts();
     settings.heartbeatSeconds();
     settings.maxPrefetch();
-    settings.prefetchDiskBytes();
+    settings.maxSpillFileBytes();
     settings.rpcTimeout();
     settings.foreignExchangeLanes();
     settings.queueExpiry();
@@ -112,9 +112,9 @@ public final class RabbitSettings {
     }
     settings.maxOutstandingMessages();
     settings.writeTimeout();
-    settings.consumingChannels();
-    settings.publishingChannels();
-    settings.publishingWindow();
+    settings.maxChannelsPerSubscription();
+    settings.maxPublishingChannels();
+    settings.maxUnconfirmedPerLane();
     settings.triesHostsInOrder();
     settings.usesCertificateLogin();
     settings.checkTls();
@@ -122,11 +122,11 @@ public final class RabbitSettings {
   }
 
   List<Address> hosts() {
-    return hostNames().stream().map(Address::parseAddress).toList();
+    return hostsWithPorts().stream().map(Address::parseAddress).toList();
   }
 
   /** The hosts as {@code host:port}, for logs and error messages. */
-  public List<String> hostNames() {
+  public List<String> hostsWithPorts() {
     return address().hosts(usesTls() ? TLS_PORT : DEFAULT_PORT);
   }
 
@@ -242,7 +242,7 @@ public final class RabbitSettings {
   }
 
   /** The limit of the {@link SpillFiles} of all subscriptions. */
-  public long prefetchDiskBytes() {
+  public long maxSpillFileBytes() {
     return (long) intProperty("prefetch.disk.mib", 4096, 0, 1 << 20) << 20;
   }
 
@@ -270,17 +270,18 @@ public final class RabbitSettings {
   }
 
   /** The most channels for the lanes of one subscription. */
-  int consumingChannels() {
-    return intProperty("consuming.channels", MAX_CHANNELS, 1, MAX_CHANNELS);
+  int maxChannelsPerSubscription() {
+    return intProperty(
+        "consuming.channels", MAX_CHANNELS_PER_SUBSCRIPTION, 1, MAX_CHANNELS_PER_SUBSCRIPTION);
   }
 
   /** The most channels of the publishing connection. */
-  int publishingChannels() {
+  int maxPublishingChannels() {
     return intProperty("publishing.channels", 1024, 1, 65_535);
   }
 
   /** The most unanswered messages of a lane; see {@code PendingConfirms} for the default. */
-  public int publishingWindow() {
+  public int maxUnconfirmedPerLane() {
     return intProperty("publishing.window", 200, 1, 100_000);
   }
 
@@ -289,7 +290,7 @@ public final class RabbitSettings {
   }
 
   public int maxMessageBytes() {
-    return intProperty("max.message.bytes", MAX_MESSAGE_BYTES, 1, 512 << 20);
+    return intProperty("max.message.bytes", DEFAULT_MAX_MESSAGE_BYTES, 1, 512 << 20);
   }
 
   public int maxOutstandingMessages() {
@@ -314,42 +315,41 @@ public final class RabbitSettings {
     return intProperty("lanes", 1, 1, TopicSpec.MAX_LANES);
   }
 
-  private int intProperty(String name, int defaultValue, int least, int most) {
+  private int intProperty(String name, int defaultValue, int min, int max) {
     String text = config.properties().get(name);
     if (text == null) {
       return defaultValue;
     }
     try {
       int value = Integer.parseInt(text);
-      if (value >= least && value <= most) {
+      if (value >= min && value <= max) {
         return value;
       }
     } catch (NumberFormatException notANumber) {
       // The error is reported below without the value, which may be meant for another property.
     }
-    throw invalidSettingFailure(
-        "'" + name + "' must be a whole number from " + least + " to " + most);
+    throw invalidSettingFailure("'" + name + "' must be a whole number from " + min + " to " + max);
   }
 
-  private String choiceProperty(String name, String defaultValue, String... others) {
+  private String choiceProperty(String name, String defaultValue, String... otherChoices) {
     String chosen = config.properties().get(name);
     if (chosen == null || chosen.equalsIgnoreCase(defaultValue)) {
       return defaultValue;
     }
-    for (String other : others) {
+    for (String other : otherChoices) {
       if (chosen.equalsIgnoreCase(other)) {
         return other;
       }
     }
     throw invalidSettingFailure(
-        "'" + name + "' must be " + defaultValue + " or " + String.join(" or ", others));
+        "'" + name + "' must be " + defaultValue + " or " + String.join(" or ", otherChoices));
   }
 
-  private static TransportException invalidSettingFailure(String what) {
+  private static TransportException invalidSettingFailure(String problem) {
     return new TransportException(
         Verdict.REFUSED,
         "Cannot open a RabbitMQ address: "
-            + what
+            + problem
             + "; the known properties are "
             + KNOWN_PROPERTIES);
   }

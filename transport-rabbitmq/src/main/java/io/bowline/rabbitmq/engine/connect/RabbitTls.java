@@ -27,7 +27,7 @@ public final class RabbitTls {
   private static final Logger log = LoggerFactory.getLogger(RabbitTls.class);
 
   private final Supplier<SSLContext> contextLoader;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private volatile @Nullable SSLContext lastContext;
 
   private RabbitTls(Supplier<SSLContext> contextLoader) {
@@ -62,7 +62,7 @@ public final class RabbitTls {
       if (earlier == null) {
         throw unreadable;
       }
-      if (warnings.allows("unreadable")) {
+      if (warningThrottle.allows("unreadable")) {
         log.warn("Using the certificates that were read earlier: {}", unreadable.getMessage());
       }
       return earlier;

@@ -118,14 +118,14 @@ public final class RabbitVerdicts {
   }
 
   /**
-   * The failure of a message that waited behind a failed one; {@code trouble} is the reason why
+   * The failure of a message that waited behind a failed one; {@code waitReason} is the reason why
    * sends wait.
    */
-  public static TransportException behindFailedSendFailure(Outgoing message, String trouble) {
+  public static TransportException behindFailedSendFailure(Outgoing message, String waitReason) {
     return sendFailure(
         VerdictRule.BEHIND,
         message,
-        "was not written when an earlier one of its lane failed" + trouble,
+        "was not written when an earlier one of its lane failed" + waitReason,
         "resend it after that one");
   }
 
@@ -149,13 +149,13 @@ public final class RabbitVerdicts {
 
   /** The failure of a message that was published, but that the broker did not answer in time. */
   public static TransportException confirmTimeoutFailure(
-      Outgoing message, Duration waited, String trouble) {
+      Outgoing message, Duration waited, String waitReason) {
     return sendFailure(
         VerdictRule.LATE,
         message,
         "was published, but neither it nor an earlier message was confirmed for "
             + waited
-            + trouble,
+            + waitReason,
         "it may be stored; a quorum queue without a majority answers like that");
   }
 
@@ -182,17 +182,17 @@ public final class RabbitVerdicts {
   public record Trouble(boolean blocked, String text) {}
 
   /** The failure of a message that found too many sends in flight. */
-  public static TransportException queueFullFailure(Outgoing message, String bound) {
+  public static TransportException queueFullFailure(Outgoing message, String reachedLimit) {
     return sendFailure(
         VerdictRule.FULL,
         message,
-        "found the send queue full (" + bound + ")",
+        "found the send queue full (" + reachedLimit + ")",
         "send slower, or raise max.outstanding.messages or max.outstanding.bytes");
   }
 
   /** The exception for a request or declaration that failed. */
-  public static TransportException requestFailure(String operation, Throwable seen) {
-    int code = replyCode(seen).orElse(0);
+  public static TransportException requestFailure(String operation, Throwable failure) {
+    int code = replyCode(failure).orElse(0);
     boolean refused =
         code == AMQP.NOT_FOUND
             || code == AMQP.ACCESS_REFUSED
@@ -203,24 +203,24 @@ public final class RabbitVerdicts {
         "RabbitMQ was asked to "
             + operation
             + " and answered: "
-            + describe(seen)
+            + describe(failure)
             + (code == AMQP.ACCESS_REFUSED ? "; grant it by rabbitmqctl set_permissions" : ""),
-        seen);
+        failure);
   }
 
   /** Whether the broker refused a request for lack of a permission. */
-  public static boolean isForbidden(Throwable seen) {
-    return replyCode(seen).orElse(0) == AMQP.ACCESS_REFUSED;
+  public static boolean isForbidden(Throwable failure) {
+    return replyCode(failure).orElse(0) == AMQP.ACCESS_REFUSED;
   }
 
   /** The reply code of the broker, if it sent one. */
-  public static OptionalInt replyCode(@Nullable Throwable seen) {
-    return BrokerAnswer.fromException(seen).code();
+  public static OptionalInt replyCode(@Nullable Throwable failure) {
+    return BrokerAnswer.fromException(failure).code();
   }
 
   /** The reply text of the broker, or the client's message. */
-  public static String describe(@Nullable Throwable seen) {
-    return BrokerAnswer.fromException(seen).text();
+  public static String describe(@Nullable Throwable failure) {
+    return BrokerAnswer.fromException(failure).text();
   }
 
   /** The broker's limit for a body, if it closed the channel over a larger one. */
@@ -246,7 +246,7 @@ public final class RabbitVerdicts {
 
   /** The failure of a send, with the verdict of a rule. */
   public static TransportException sendFailure(
-      VerdictRule row, Outgoing message, String seen, String advice) {
+      VerdictRule rule, Outgoing message, String whatHappened, String advice) {
     String text =
         "Message "
             + UserText.escape(message.messageId())
@@ -255,15 +255,15 @@ public final class RabbitVerdicts {
             + ", lane "
             + message.lane()
             + ", "
-            + seen
+            + whatHappened
             + "; "
             + advice;
-    if (row == VerdictRule.UNBOUND_TAG) {
+    if (rule == VerdictRule.UNBOUND_TAG) {
       return TransportException.unroutable(text);
     }
-    return row.isMessageFault()
+    return rule.isMessageFault()
         ? TransportException.ofMessage(text, null)
-        : new TransportException(row.verdict(), text);
+        : new TransportException(rule.verdict(), text);
   }
 
   /** The transport itself, not the broker, ended the channel. */

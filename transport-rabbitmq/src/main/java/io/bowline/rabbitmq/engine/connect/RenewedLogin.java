@@ -25,7 +25,7 @@ final class RenewedLogin implements CredentialsProvider {
   private static final Duration MIN_REFRESH_DELAY = Duration.ofSeconds(1);
 
   /** The delay after a login that has expired, or that names no expiry any more. */
-  private static final Duration DELAY_WITHOUT_EXPIRY = Duration.ofSeconds(30);
+  private static final Duration REFRESH_DELAY_WITHOUT_EXPIRY = Duration.ofSeconds(30);
 
   private static final Duration MAX_REFRESH_DELAY = Duration.ofDays(1);
 
@@ -37,8 +37,8 @@ final class RenewedLogin implements CredentialsProvider {
 
   private volatile Credentials login;
 
-  RenewedLogin(Credentials first, Supplier<Credentials> supplier) {
-    this.login = first;
+  RenewedLogin(Credentials initialCredentials, Supplier<Credentials> supplier) {
+    this.login = initialCredentials;
     this.supplier = supplier;
   }
 
@@ -55,14 +55,14 @@ final class RenewedLogin implements CredentialsProvider {
    * A login is renewed after half of its remaining time, so that a supplier that fails or caches is
    * asked several times.
    */
-  private static Duration refreshDelay(@Nullable Duration left) {
-    if (left == null || left.isNegative()) {
-      return DELAY_WITHOUT_EXPIRY;
+  private static Duration refreshDelay(@Nullable Duration timeUntilExpiry) {
+    if (timeUntilExpiry == null || timeUntilExpiry.isNegative()) {
+      return REFRESH_DELAY_WITHOUT_EXPIRY;
     }
     return Duration.ofSeconds(
         Math.max(
             MIN_REFRESH_DELAY.toSeconds(),
-            Math.min(left.toSeconds() / 2, MAX_REFRESH_DELAY.toSeconds())));
+            Math.min(timeUntilExpiry.toSeconds() / 2, MAX_REFRESH_DELAY.toSeconds())));
   }
 
   @Override

@@ -36,16 +36,16 @@ public final class RequestChannels {
   /**
    * Runs requests on a pooled channel. The function may be repeated, and must not call this method.
    */
-  public <T> T withChannel(String operation, Function<Channels, T> question) {
-    return budget.retryWithFewerChannels(() -> withChannelOnce(operation, question));
+  public <T> T withChannel(String operation, Function<Channels, T> requests) {
+    return budget.retryWithFewerChannels(() -> withChannelOnce(operation, requests));
   }
 
-  private <T> T withChannelOnce(String what, Function<Channels, T> question) {
+  private <T> T withChannelOnce(String operation, Function<Channels, T> requests) {
     Connection open = connection.awaitConnection(timeout);
-    Channels channels = acquireChannel(what, open);
+    Channels channels = acquireChannel(operation, open);
     boolean answered = false;
     try {
-      T answer = question.apply(channels);
+      T answer = requests.apply(channels);
       answered = true;
       return answer;
     } finally {
@@ -59,10 +59,10 @@ public final class RequestChannels {
 
   private int maxRequestChannels(Connection open) {
     return Math.max(
-        1, Math.min(budget.requestChannels(), ConsumingConnections.spareChannels(open) / 2));
+        1, Math.min(budget.maxRequestChannels(), ConsumingConnections.spareChannels(open) / 2));
   }
 
-  private Channels acquireChannel(String what, Connection open) {
+  private Channels acquireChannel(String operation, Connection open) {
     lock.lock();
     try {
       for (long left = timeout.toNanos();
@@ -72,7 +72,7 @@ public final class RequestChannels {
           throw new TransportException(
               Verdict.UNKNOWN,
               "RabbitMQ could not be asked to %s within %s, since %d earlier requests are unanswered; check its load"
-                  .formatted(what, Durations.format(timeout), busyCount));
+                  .formatted(operation, Durations.format(timeout), busyCount));
         }
       }
       busyCount++;
@@ -80,7 +80,7 @@ public final class RequestChannels {
       return idleChannels.isEmpty() ? new Channels(open) : idleChannels.pop();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting to " + what, e);
+      throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting to " + operation, e);
     } finally {
       lock.unlock();
     }

@@ -34,8 +34,8 @@ public final class Signal {
   /**
    * Waits until there are more signals than this, or the time is over; false after an interrupt.
    */
-  public boolean awaitSignalAfter(long seenCount, long nanos) {
-    return awaitWhile(() -> signalCount == seenCount, nanos);
+  public boolean awaitSignalAfter(long seenCount, long timeoutNanos) {
+    return awaitWhile(() -> signalCount == seenCount, timeoutNanos);
   }
 
   /**
@@ -43,8 +43,8 @@ public final class Signal {
    *
    * @return false if an interrupt ended the wait; the flag stays set
    */
-  public boolean awaitWhile(BooleanSupplier condition, long nanos) {
-    long left = nanos;
+  public boolean awaitWhile(BooleanSupplier condition, long timeoutNanos) {
+    long left = timeoutNanos;
     lock.lock();
     try {
       while (condition.getAsBoolean() && left > 0) {

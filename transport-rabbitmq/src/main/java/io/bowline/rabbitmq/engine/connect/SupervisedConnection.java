@@ -35,10 +35,10 @@ public final class SupervisedConnection {
   private final RabbitConnections connections;
   private final String role;
   private final Signal stateChanged = new Signal();
-  private final Thread thread;
+  private final Thread reconnectThread;
   private final ConnectionLog connectionLog;
   private final WriteBatch writeBatch = new WriteBatch();
-  private volatile @Nullable OpenConnection current;
+  private volatile @Nullable OpenConnection latestConnection;
   private volatile @Nullable Throwable lastFailure;
   private volatile boolean closed;
   private final AtomicBoolean started = new AtomicBoolean();
@@ -48,13 +48,14 @@ public final class SupervisedConnection {
     this.role = role;
     this.connectionLog =
         new ConnectionLog(role, connections.describeTarget(), connections.events());
-    this.thread = Threads.newDaemon("bowline-rabbitmq-" + role, this::reconnectUntilClosed);
+    this.reconnectThread =
+        Threads.newDaemon("bowline-rabbitmq-" + role, this::reconnectUntilClosed);
   }
 
   /** Starts connecting, if it has not yet. */
   public void start() {
     if (!started.get() && !closed && started.compareAndSet(false, true)) {
-      thread.start();
+      reconnectThread.start();
     }
   }
 
@@ -92,10 +93,11 @@ public final class SupervisedConnection {
     stateChanged.awaitSignalAfter(stateChanged.signalCount(), timeout.toNanos());
   }
 
-  private Optional<Connection> awaitOpen(Duration timeout, boolean untilRefused) {
+  private Optional<Connection> awaitOpen(Duration timeout, boolean stopIfRefused) {
     stateChanged.awaitWhile(
-        () -> !isOpen() && !closed && !(untilRefused && isPermanentlyRefused()), timeout.toNanos());
-    OpenConnection open = current;
+        () -> !isOpen() && !closed && !(stopIfRefused && isPermanentlyRefused()),
+        timeout.toNanos());
+    OpenConnection open = latestConnection;
     return open != null && open.connection().isOpen()
         ? Optional.of(open.connection())
         : Optional.empty();
@@ -127,7 +129,7 @@ public final class SupervisedConnection {
 
   /** The connection that was opened last, which may have ended; null before the first. */
   public @Nullable OpenConnection latestConnection() {
-    return current;
+    return latestConnection;
   }
 
   /**
@@ -156,7 +158,7 @@ public final class SupervisedConnection {
   void close() {
     closed = true;
     stateChanged.signalAll();
-    OpenConnection last = current;
+    OpenConnection last = latestConnection;
     if (last != null) {
       connections.closeWithTimeout(last);
     }
@@ -170,7 +172,7 @@ public final class SupervisedConnection {
       if (opened == null) {
         pauseUnlessClosed(RECONNECT_BACKOFF.delayAfter(failures, ThreadLocalRandom.current()));
       } else {
-        useUntilEnded(opened);
+        exposeAndAwaitEnd(opened);
       }
     }
   }
@@ -187,22 +189,22 @@ public final class SupervisedConnection {
   }
 
   /** Publishes the connection to waiting threads, and returns when it has ended. */
-  private void useUntilEnded(OpenConnection opened) {
+  private void exposeAndAwaitEnd(OpenConnection opened) {
     Connection connection = opened.connection();
     connection.addBlockedListener(connectionLog::onBlocked, this::onUnblocked);
-    boolean again = current != null;
-    current = opened;
+    boolean again = latestConnection != null;
+    latestConnection = opened;
     stateChanged.signalAll();
     connectionLog.onConnected(opened.host(), again);
     connection.addShutdownListener(this::onShutdown);
     while (!stateChanged.awaitWhile(() -> isOpen() && !closed, Long.MAX_VALUE)) {
-      ignoreInterrupt();
+      clearInterruptFlag();
     }
     connectionLog.onConnectionEnded();
     if (closed) {
       connections.closeWithTimeout(opened);
     } else if (budget().lowerIfLimitExceeded(connection.getCloseReason())) {
-      pauseUnlessClosed(ChannelBudget.RECOUNT_DELAY);
+      pauseUnlessClosed(ChannelBudget.BROKER_RECOUNT_DELAY);
     }
   }
 
@@ -222,7 +224,7 @@ public final class SupervisedConnection {
 
   private void pauseUnlessClosed(Duration time) {
     if (!stateChanged.awaitWhile(() -> !closed, time.toNanos())) {
-      ignoreInterrupt();
+      clearInterruptFlag();
     }
   }
 
@@ -230,12 +232,12 @@ public final class SupervisedConnection {
    * Clears the interrupt flag: only closing ends the reconnecting thread, which would not pause
    * with the flag set.
    */
-  private static void ignoreInterrupt() {
+  private static void clearInterruptFlag() {
     Thread.interrupted();
   }
 
   public boolean isOpen() {
-    OpenConnection open = current;
+    OpenConnection open = latestConnection;
     return open != null && open.connection().isOpen();
   }
 
@@ -246,7 +248,7 @@ public final class SupervisedConnection {
   private boolean isPermanentlyRefused() {
     Throwable seen = lastFailure; // read first: a later failure may follow a connect
     return seen != null
-        && current == null
+        && latestConnection == null
         && (seen instanceof TransportException
             || ConnectFailures.findRule(seen).verdict() == Verdict.REFUSED);
   }

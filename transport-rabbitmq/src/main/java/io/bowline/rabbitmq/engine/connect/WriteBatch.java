@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Combines many messages of one thread into one write to the socket. The client flushes after each
- * message; its own sockets keep the bytes until the run ends. If another thread flushes, for
- * example a heartbeat, the bytes are written then. Begun and ended by one thread; its sockets are
- * thread-safe.
+ * message; the sockets of this class keep the bytes until the batch ends. If another thread
+ * flushes, for example a heartbeat, the bytes are written then. Begun and ended by one thread; its
+ * sockets are thread-safe.
  */
 public final class WriteBatch {
   /** The size of a socket's write buffer. A full buffer is written before the batch ends. */
@@ -35,7 +35,7 @@ public final class WriteBatch {
   }
 
   /** Writes the buffer. May block as long as the socket does. */
-  public void end() throws IOException {
+  public void endAndFlush() throws IOException {
     batchingThread = null;
     RunStream stream = unflushedStream;
     unflushedStream = null;
@@ -101,9 +101,9 @@ public final class WriteBatch {
     }
 
     @Override
-    public synchronized void write(int one) throws IOException {
+    public synchronized void write(int byteValue) throws IOException {
       ensureRoom(1);
-      buffer[bufferedBytes++] = (byte) one;
+      buffer[bufferedBytes++] = (byte) byteValue;
     }
 
     @Override

@@ -23,9 +23,9 @@ public final class QueueMapping {
    * The names of the queues, each under its property's name without the prefix: {@code TOPIC} or
    * {@code TOPIC/GROUP}.
    */
-  private final Map<String, String> queuesByKey = new ConcurrentHashMap<>();
+  private final Map<String, String> queuesByPropertySuffix = new ConcurrentHashMap<>();
 
-  private final Set<String> keysFromAddress;
+  private final Set<String> propertySuffixesFromAddress;
 
   /**
    * Reads the properties with the prefix.
@@ -36,10 +36,10 @@ public final class QueueMapping {
     properties.forEach(
         (name, queue) -> {
           if (name.startsWith(PROPERTY_PREFIX)) {
-            queuesByKey.put(toValidKey(name, queue), queue);
+            queuesByPropertySuffix.put(toValidPropertySuffix(name, queue), queue);
           }
         });
-    keysFromAddress = Set.copyOf(queuesByKey.keySet());
+    propertySuffixesFromAddress = Set.copyOf(queuesByPropertySuffix.keySet());
   }
 
   /**
@@ -49,7 +49,8 @@ public final class QueueMapping {
    */
   public void add(String topic, String group, String queue) {
     String other =
-        queuesByKey.putIfAbsent(toValidKey(PROPERTY_PREFIX + topic + "/" + group, queue), queue);
+        queuesByPropertySuffix.putIfAbsent(
+            toValidPropertySuffix(PROPERTY_PREFIX + topic + "/" + group, queue), queue);
     if (other != null && !other.equals(queue)) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -62,12 +63,13 @@ public final class QueueMapping {
    * Whether a group's messages keep the ids that they were sent to other exchanges with. Not if the
    * address names its queue: released versions have stored ids with a suffix for those.
    */
-  public boolean keepsRoutedIds(String topic, String group) {
+  public boolean keepsOriginalMessageIds(String topic, String group) {
     String place = topic + "/" + group;
-    return queuesByKey.containsKey(place) && !keysFromAddress.contains(place);
+    return queuesByPropertySuffix.containsKey(place)
+        && !propertySuffixesFromAddress.contains(place);
   }
 
-  private static String toValidKey(String property, String queue) {
+  private static String toValidPropertySuffix(String property, String queue) {
     String place = property.substring(PROPERTY_PREFIX.length());
     if (place.isBlank()
         || place.endsWith("/")
@@ -84,7 +86,7 @@ public final class QueueMapping {
 
   /** The queue that receives what is sent to a topic; empty if the topic is an exchange. */
   public Optional<String> queueOfTopic(String topic) {
-    return Optional.ofNullable(queuesByKey.get(topic));
+    return Optional.ofNullable(queuesByPropertySuffix.get(topic));
   }
 
   /**
@@ -93,25 +95,25 @@ public final class QueueMapping {
    * @throws TransportException REFUSED if it can have none, because the topic is a queue
    */
   public Optional<String> queueOfGroup(String topic, String group) {
-    String queue = queuesByKey.get(topic + "/" + group);
-    if (queue == null && queuesByKey.containsKey(topic)) {
+    String queue = queuesByPropertySuffix.get(topic + "/" + group);
+    if (queue == null && queuesByPropertySuffix.containsKey(topic)) {
       throw new TransportException(
           Verdict.REFUSED,
           ("Topic '%s' is the queue '%s', which serves only one group. If that is '%s', add"
                   + " queue.%1$s/%3$s=%2$s to the address")
-              .formatted(topic, queuesByKey.get(topic), group));
+              .formatted(topic, queuesByPropertySuffix.get(topic), group));
     }
     return Optional.ofNullable(queue);
   }
 
   /** The queue of the property with this name after its prefix, or null. */
-  public @Nullable String queueOfKey(String key) {
-    return queuesByKey.get(key);
+  public @Nullable String queueOfPropertySuffix(String propertySuffix) {
+    return queuesByPropertySuffix.get(propertySuffix);
   }
 
   /** The properties that may be meant for this group: those with its name, or its topic's. */
   public List<String> similarProperties(String topic, String group) {
-    return queuesByKey.keySet().stream()
+    return queuesByPropertySuffix.keySet().stream()
         .filter(place -> place.startsWith(topic + "/") || place.endsWith("/" + group))
         .map(place -> PROPERTY_PREFIX + place)
         .sorted()
@@ -121,7 +123,7 @@ public final class QueueMapping {
   /** The group that consumes a queue for a topic; empty if none is named. */
   public Optional<String> groupOf(String topic, String queue) {
     String start = topic + "/";
-    return queuesByKey.entrySet().stream()
+    return queuesByPropertySuffix.entrySet().stream()
         .filter(one -> one.getKey().startsWith(start) && one.getValue().equals(queue))
         .map(one -> one.getKey().substring(start.length()))
         .findAny();
@@ -129,6 +131,6 @@ public final class QueueMapping {
 
   /** Whether a queue is named for a topic, or for one of its groups. */
   public boolean isMappedToTopic(String topic, String queue) {
-    return queue.equals(queuesByKey.get(topic)) || groupOf(topic, queue).isPresent();
+    return queue.equals(queuesByPropertySuffix.get(topic)) || groupOf(topic, queue).isPresent();
   }
 }

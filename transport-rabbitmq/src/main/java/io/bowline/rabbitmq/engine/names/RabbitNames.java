@@ -51,36 +51,36 @@ public final class RabbitNames {
    * The exchange that marks the queue of a group as bound by tags only. Its suffix must be none
    * that users choose, and no longer than that of {@link #membersQueue}.
    */
-  public static String tagFilterMarker(String topic, String group) {
+  public static String tagFilterMarkerExchange(String topic, String group) {
     return groupPrefix(topic, group) + "bl-tags";
   }
 
   /**
    * The exchange that marks the queues of a replay as younger than their dead-letter topic. Its
-   * suffix has the same limits as that of {@link #tagFilterMarker}.
+   * suffix has the same limits as that of {@link #tagFilterMarkerExchange}.
    */
-  public static String lateReplayMarker(String topic, String group) {
+  public static String lateReplayMarkerExchange(String topic, String group) {
     return groupPrefix(topic, group) + "bl-late";
   }
 
   /**
    * The exchange that shows that the queues of a replay have existed. Its suffix has the same
-   * limits as that of {@link #tagFilterMarker}.
+   * limits as that of {@link #tagFilterMarkerExchange}.
    */
-  public static String replayExistedMarker(String topic, String group) {
+  public static String replayExistedMarkerExchange(String topic, String group) {
     return groupPrefix(topic, group) + "bl-made";
   }
 
   /**
    * The exchange that shows that queues of a replay were deleted. Its suffix has the same limits as
-   * that of {@link #tagFilterMarker}.
+   * that of {@link #tagFilterMarkerExchange}.
    */
-  public static String replayDeletedMarker(String topic, String group) {
+  public static String replayDeletedMarkerExchange(String topic, String group) {
     return groupPrefix(topic, group) + "bl-lost";
   }
 
   /** A routing key for one queue, with more words than the patterns of other queues have. */
-  public static String replayKey(String queue) {
+  public static String replayRoutingKey(String queue) {
     return "bowline.replay.for.one.queue." + UUID.nameUUIDFromBytes(queue.getBytes(UTF_8));
   }
 
@@ -89,12 +89,12 @@ public final class RabbitNames {
   }
 
   /** The exchange that marks a lane of the topic as existing. */
-  public static String laneMarker(String topic, int lane) {
+  public static String laneMarkerExchange(String topic, int lane) {
     return topic + ".lane-" + lane;
   }
 
   /** The exchange that can be declared with one number of lanes only. */
-  public static String claimExchange(String topic) {
+  public static String laneCountGuardExchange(String topic) {
     return topic + ".lanes";
   }
 
@@ -115,8 +115,8 @@ public final class RabbitNames {
               .formatted(topic, topic));
     }
     int longest =
-        Math.max(utf8Length(claimExchange(topic)), utf8Length(membersQueue(topic, group)));
-    if (longest > MAX_NAME_BYTES || utf8Length(laneMarker(topic, 1000)) > MAX_NAME_BYTES) {
+        Math.max(utf8Length(laneCountGuardExchange(topic)), utf8Length(membersQueue(topic, group)));
+    if (longest > MAX_NAME_BYTES || utf8Length(laneMarkerExchange(topic, 1000)) > MAX_NAME_BYTES) {
       throw new TransportException(
           Verdict.REFUSED,
           "Topic '%s' with group '%s' makes names of more than %d bytes, which AMQP cannot carry;"

@@ -54,7 +54,7 @@ public final class ConsumeChannel {
   private static final SecureRandom NAME_RANDOM = new SecureRandom();
 
   /** The bytes after which a poll reads no further message of a lane from files. */
-  private static final int MAX_SPILL_READ_BYTES = 1 << 20;
+  private static final int MAX_SPILL_BYTES_PER_POLL = 1 << 20;
 
   /** How long acknowledgements are collected: a quorum queue writes each one to its log. */
   private static final long ACK_INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
@@ -65,11 +65,11 @@ public final class ConsumeChannel {
   private final ConsumeTarget target;
   private final Collection<Integer> lanes;
   private final Channel channel;
-  private final Signal signal;
+  private final Signal pollWakeUp;
   private final PrefetchLimit prefetchLimit;
   private final Version serverVersion;
   private final String name = Long.toString(NAME_RANDOM.nextLong() >>> 1, 36);
-  private final DeliveryTags tags = new DeliveryTags();
+  private final DeliveryTags deliveryTags = new DeliveryTags();
   private final Map<Integer, LaneConsumer> consumersByLane = new TreeMap<>();
   private final TreeSet<Integer> lanesWithAcks = new TreeSet<>();
   private final Set<Integer> deletedLanes = ConcurrentHashMap.newKeySet();
@@ -81,7 +81,7 @@ public final class ConsumeChannel {
   private List<RabbitDelivery> newDeliveries = new ArrayList<>();
 
   /** The messages that wait in files, by their tags. */
-  private final Map<Long, Spilled> spilledByTag = new HashMap<>();
+  private final Map<Long, Spilled> spilledByDeliveryTag = new HashMap<>();
 
   /**
    * Rejections that their lanes have not counted yet. As a lock, it keeps them from giving credit
@@ -90,11 +90,12 @@ public final class ConsumeChannel {
   private final List<RabbitDelivery> uncountedRejections = new ArrayList<>();
 
   private long lastAckFlushNanos = System.nanoTime() - ACK_INTERVAL_NANOS;
-  private boolean firstConsumer = true;
+  private boolean firstConsumerOfQueues = true;
   private @Nullable String endReason;
 
   /**
-   * The consumed queues by lane, with the two numbers of {@link PrefetchLimit}.
+   * What a subscription consumes: the queue of each lane, with the usual and the largest prefetch
+   * for {@link PrefetchLimit}.
    *
    * @param namedQueue the only queue, if the address names it
    */
@@ -105,7 +106,7 @@ public final class ConsumeChannel {
       int usualPrefetch,
       int maxPrefetch,
       Optional<String> namedQueue,
-      boolean keepsRoutedIds,
+      boolean keepsOriginalMessageIds,
       DeadLetterExchanges deadLetters) {
     public int lanes() {
       return queues.size();
@@ -127,7 +128,7 @@ public final class ConsumeChannel {
      * Whether each lane has one consumer at a time, which sees all its numbers. A named queue has
      * unknown bindings, and no count of members.
      */
-    boolean isExclusive() {
+    boolean hasOneConsumerPerLane() {
       return namedQueue.isEmpty() && queues.stream().allMatch(QueueKind::singleActiveConsumer);
     }
   }
@@ -136,12 +137,12 @@ public final class ConsumeChannel {
       ConsumeTarget target,
       Collection<Integer> lanes,
       Channel channel,
-      Signal signal,
+      Signal pollWakeUp,
       PrefetchLimit prefetchLimit) {
     this.target = target;
     this.lanes = lanes;
     this.channel = channel;
-    this.signal = signal;
+    this.pollWakeUp = pollWakeUp;
     this.prefetchLimit = prefetchLimit;
     this.serverVersion = serverVersion(channel.getConnection());
   }
@@ -179,7 +180,7 @@ public final class ConsumeChannel {
     String queue = target.queue(lane);
     QueueKind kind = target.queues.get(lane);
     AMQP.Queue.DeclareOk before = channel.queueDeclarePassive(queue);
-    firstConsumer &= before.getConsumerCount() == 0;
+    firstConsumerOfQueues &= before.getConsumerCount() == 0;
     Source source =
         new Source(
             channel,
@@ -189,11 +190,13 @@ public final class ConsumeChannel {
             (consumer, message) -> onDelivery(lane, message),
             consumer -> onConsumerCancelled(lane));
     Replacement replacement = kind.consumerReplacement(serverVersion);
-    if (replacement == Replacement.IF_ALONE && !(target.isExclusive() && source.isOnlyMember())) {
+    if (replacement == Replacement.IF_ALONE
+        && !(target.hasOneConsumerPerLane() && source.isOnlyMember())) {
       replacement = Replacement.NEVER;
     }
     LaneConsumer started =
-        new LaneConsumer(source, replacement, prefetchLimit.lane(lane), kind.needsSorting());
+        new LaneConsumer(
+            source, replacement, prefetchLimit.lane(lane), kind.needsRedeliverySorting());
     started.expectMessages(before.getConsumerCount() == 0 ? before.getMessageCount() : 0);
     consumersByLane.put(lane, started);
   }
@@ -203,7 +206,7 @@ public final class ConsumeChannel {
    * although the channel stays open.
    */
   private void onConsumerCancelled(int lane) {
-    if (target.queues.get(lane).cancelsOnlyIfDeleted(serverVersion)) {
+    if (target.queues.get(lane).cancelsConsumerOnlyIfDeleted(serverVersion)) {
       deletedLanes.add(lane);
     }
     markEnded("queue " + target.queue(lane) + " cancelled its consumer");
@@ -219,7 +222,7 @@ public final class ConsumeChannel {
   }
 
   private RabbitDelivery toRabbitDelivery(int lane, Delivery arrived) {
-    Delivery message = DeadLetterRoute.withAllDeaths(arrived);
+    Delivery message = DeadLetterRoute.withRestoredDeathHistory(arrived);
     String counter =
         target.queues.get(lane).mayCountDeliveries()
             ? QueueKind.deliveryCountHeader(serverVersion)
@@ -237,10 +240,12 @@ public final class ConsumeChannel {
             new Letter(lane, message),
             () -> {
               RawMessage raw = RabbitMessages.toRawMessage(target.topic, namedFor, lane, message);
-              return target.keepsRoutedIds ? RabbitMessages.withRoute(raw, message) : raw;
+              return target.keepsOriginalMessageIds
+                  ? RabbitMessages.withPassedExchanges(raw, message)
+                  : raw;
             });
     int returns =
-        RabbitMessages.readReturnCount(properties, message.getEnvelope().isRedeliver(), counter);
+        RabbitMessages.readRequeueCount(properties, message.getEnvelope().isRedeliver(), counter);
     return new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
   }
 
@@ -284,9 +289,9 @@ public final class ConsumeChannel {
    * A rejection gives its consumer credit, as an acknowledgement does. The caller holds the lock of
    * the rejections.
    */
-  private void countRejected() {
+  private void settlePendingRejections() {
     for (RabbitDelivery delivery : uncountedRejections) {
-      tags.removeRejected(delivery.deliveryTag());
+      deliveryTags.removeRejected(delivery.deliveryTag());
       lanesWithAcks.add(delivery.lane());
       consumerOf(delivery.lane()).onAccepted(delivery);
       consumerOf(delivery.lane()).onAcknowledged(System.nanoTime());
@@ -301,7 +306,7 @@ public final class ConsumeChannel {
     lock.lock();
     try {
       if (endReason == null
-          && (share.fitsLaneShare(delivery.size()) || !trySpill(delivery, message))) {
+          && (share.fitsLaneMemoryLimit(delivery.size()) || !trySpillToDisk(delivery, message))) {
         newDeliveries.add(delivery);
         stop = share.onArrived(delivery.size());
       }
@@ -311,7 +316,7 @@ public final class ConsumeChannel {
     if (stop != null) {
       stop.run(); // without the lock, since it may take that of another channel
     }
-    signal.signalAll();
+    pollWakeUp.signalAll();
   }
 
   /**
@@ -320,12 +325,12 @@ public final class ConsumeChannel {
    *
    * @return false if the message is to stay in memory
    */
-  private boolean trySpill(RabbitDelivery delivery, Delivery message) {
+  private boolean trySpillToDisk(RabbitDelivery delivery, Delivery message) {
     PrefetchLimit.Lane share = prefetchLimit.lane(delivery.lane());
-    boolean sorts = target.queues.get(delivery.lane()).needsSorting();
+    boolean sorts = target.queues.get(delivery.lane()).needsRedeliverySorting();
     Spilled place = prefetchLimit.spillFiles().write(message);
     if (place != null) {
-      spilledByTag.put(delivery.deliveryTag(), place);
+      spilledByDeliveryTag.put(delivery.deliveryTag(), place);
       newDeliveries.add(delivery.toSpilledPlaceholder());
     } else if (!sorts || !share.holdsDeadLetters()) {
       share.setStopAction(() -> markEnded(OUT_OF_MEMORY_REASON));
@@ -353,7 +358,7 @@ public final class ConsumeChannel {
       lock.unlock();
     }
     for (RabbitDelivery delivery : fresh) {
-      tags.addUnsettled(delivery.deliveryTag());
+      deliveryTags.addUnsettled(delivery.deliveryTag());
       consumerOf(delivery.lane()).onArrived(delivery, now);
     }
   }
@@ -385,12 +390,12 @@ public final class ConsumeChannel {
 
   /** Whether accepted messages wait for their acknowledgement. */
   boolean hasPendingAcks() {
-    return tags.hasPendingAcks();
+    return deliveryTags.hasPendingAcks();
   }
 
   private boolean areAcksDue(long now) {
     for (LaneConsumer consumer : consumersByLane.values()) {
-      if (consumer.window().needsCredit()) {
+      if (consumer.window().needsAckFlush()) {
         return true;
       }
     }
@@ -412,7 +417,7 @@ public final class ConsumeChannel {
         long now = System.nanoTime();
         distributeToLanes(now);
         synchronized (uncountedRejections) {
-          countRejected();
+          settlePendingRejections();
           step.apply(lane.getKey(), lane.getValue(), now);
         }
       }
@@ -467,7 +472,7 @@ public final class ConsumeChannel {
   }
 
   /** The unsettled messages, which the end of the channel returns to queues that count that. */
-  List<Returned> messagesToReturn() {
+  List<Returned> messagesRequeuedOnClose() {
     distributeToLanes(System.nanoTime());
     List<Returned> all = new ArrayList<>();
     consumersByLane.forEach(
@@ -479,7 +484,7 @@ public final class ConsumeChannel {
             all.add(
                 new Returned(
                     lane,
-                    consumer.window().unsettledByReturns(),
+                    consumer.window().unsettledByRequeueCount(),
                     kind.deliveryLimit(serverVersion)));
           }
         });
@@ -498,7 +503,7 @@ public final class ConsumeChannel {
 
   /** Whether there was no other consumer, so that this one is probably the active one. */
   boolean isFirstConsumer() {
-    return firstConsumer;
+    return firstConsumerOfQueues;
   }
 
   /** Why the channel ended, or null if it is open. */
@@ -512,11 +517,11 @@ public final class ConsumeChannel {
   }
 
   /** Moves received messages of a lane to a list, until it has at most this size. */
-  void drainLaneTo(int lane, int max, List<RabbitDelivery> taken) {
+  void drainLaneTo(int lane, int max, List<RabbitDelivery> output) {
     distributeToLanes(System.nanoTime());
     LaneWindow window = consumerOf(lane).window();
     if (window.hasDroppedContent() && prefetchLimit.lane(lane).settlesLetters()) {
-      if (window.collectedCount() == 0) {
+      if (window.collectedRedeliveryCount() == 0) {
         markEnded(OUT_OF_MEMORY_REASON); // returns all letters together, and so in their order
       }
       return;
@@ -525,18 +530,18 @@ public final class ConsumeChannel {
     long read = 0;
     lock.lock();
     try {
-      while (endReason == null && taken.size() < max && read < MAX_SPILL_READ_BYTES) {
+      while (endReason == null && output.size() < max && read < MAX_SPILL_BYTES_PER_POLL) {
         RabbitDelivery next = window.pollReady();
         if (next == null) {
           break;
         }
-        if (next.isSpilled()) {
+        if (next.isSpilledToDisk()) {
           next = readSpilled(next);
           read += next.size();
         } else {
           freed += next.size();
         }
-        taken.add(next);
+        output.add(next);
       }
       if (freed > 0) {
         prefetchLimit.lane(lane).onPolled(freed);
@@ -549,7 +554,7 @@ public final class ConsumeChannel {
   }
 
   private RabbitDelivery readSpilled(RabbitDelivery placeholder) throws IOException {
-    Spilled place = Objects.requireNonNull(spilledByTag.remove(placeholder.deliveryTag()));
+    Spilled place = Objects.requireNonNull(spilledByDeliveryTag.remove(placeholder.deliveryTag()));
     try {
       return toRabbitDelivery(placeholder.lane(), prefetchLimit.spillFiles().read(place));
     } finally {
@@ -561,11 +566,11 @@ public final class ConsumeChannel {
   boolean accept(RabbitDelivery delivery) {
     synchronized (uncountedRejections) {
       if (delivery.isRejected()) {
-        countRejected();
+        settlePendingRejections();
         return true;
       }
     }
-    if (endReason() != null || !tags.accept(delivery.deliveryTag())) {
+    if (endReason() != null || !deliveryTags.accept(delivery.deliveryTag())) {
       return false;
     }
     lanesWithAcks.add(delivery.lane());
@@ -579,7 +584,7 @@ public final class ConsumeChannel {
       return;
     }
     try {
-      tags.flushAcks(channel::basicAck);
+      deliveryTags.flushAcks(channel::basicAck);
       long now = System.nanoTime();
       consumersByLane.values().forEach(consumer -> consumer.onAcknowledged(now));
     } catch (IOException | AlreadyClosedException e) {
@@ -596,7 +601,7 @@ public final class ConsumeChannel {
    */
   boolean closeGracefully(DeliveryLimits limits) {
     try {
-      cancelFinished();
+      cancelFullConsumersIfSettled();
       flushAcks();
       // The broker's channel holds back acknowledgements while 32 commands to a queue are
       // unanswered. The first barrier is answered after those, which releases the others; the
@@ -605,14 +610,14 @@ public final class ConsumeChannel {
         awaitQueueBarrier(target.queue(lane));
         awaitQueueBarrier(target.queue(lane));
       }
-      ReturnCheck check = ReturnCheck.countBeforeClose(channel, target, messagesToReturn());
+      ReturnCheck check = ReturnCheck.countBeforeClose(channel, target, messagesRequeuedOnClose());
       markEnded("left");
       channel.close();
-      limits.onChannelEnded(messagesToReturn(), check.missingAfterClose());
+      limits.onChannelEnded(messagesRequeuedOnClose(), check.awaitMissingCountsByLane());
       return true;
     } catch (IOException | TimeoutException | RuntimeException e) {
       abort("leaving failed: " + RabbitVerdicts.describe(e));
-      limits.onChannelEnded(messagesToReturn(), Map.of());
+      limits.onChannelEnded(messagesRequeuedOnClose(), Map.of());
       return false;
     }
   }
@@ -623,11 +628,11 @@ public final class ConsumeChannel {
    * no barrier, which would fetch some too: their earlier acknowledgements have taken effect, and
    * one more is not held back.
    */
-  private void cancelFinished() throws IOException {
+  private void cancelFullConsumersIfSettled() throws IOException {
     distributeToLanes(System.nanoTime());
-    if (tags.areAllSettled()) {
+    if (deliveryTags.areAllSettled()) {
       for (Map.Entry<Integer, LaneConsumer> lane : consumersByLane.entrySet()) {
-        if (lane.getValue().window().isFull()) {
+        if (lane.getValue().window().isPrefetchFull()) {
           lane.getValue().cancel();
           lanesWithAcks.remove(lane.getKey());
         }
@@ -653,10 +658,10 @@ public final class ConsumeChannel {
     // The messages are freed now, since the client keeps this object until the broker has
     // answered the close, behind all that it has sent.
     distributeToLanes(System.nanoTime());
-    consumersByLane.values().forEach(consumer -> consumer.window().discardWaiting());
+    consumersByLane.values().forEach(consumer -> consumer.window().discardUnpolled());
     try {
       if (channel.isOpen()) {
-        tags.flushAcks(channel::basicAck);
+        deliveryTags.flushAcks(channel::basicAck);
       }
     } catch (IOException | AlreadyClosedException e) {
       // Without these acknowledgements, accepted messages are redelivered, as after every lost
@@ -671,12 +676,12 @@ public final class ConsumeChannel {
       if (endReason == null) {
         endReason = why;
         lanes.forEach(lane -> prefetchLimit.lane(lane).onChannelEnded());
-        spilledByTag.values().forEach(prefetchLimit.spillFiles()::release);
-        spilledByTag.clear();
+        spilledByDeliveryTag.values().forEach(prefetchLimit.spillFiles()::release);
+        spilledByDeliveryTag.clear();
       }
     } finally {
       lock.unlock();
     }
-    signal.signalAll();
+    pollWakeUp.signalAll();
   }
 }

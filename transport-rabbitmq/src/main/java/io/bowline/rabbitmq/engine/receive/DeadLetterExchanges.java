@@ -47,7 +47,7 @@ public final class DeadLetterExchanges {
   private final Function<String, Fact<Optional<DeadLetterRoute>>> routeLookup;
   private final Map<String, Executor> executorsByQueue = new ConcurrentHashMap<>();
   private final Map<String, Answer> cachedRoutesByQueue = new ConcurrentHashMap<>();
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   private record Answer(Fact<Optional<DeadLetterRoute>> route, long fetchedAtNanos) {}
 
@@ -76,7 +76,7 @@ public final class DeadLetterExchanges {
       return true;
     }
     Fact<Optional<DeadLetterRoute>> route = lookUpRoute(queue);
-    if (route.value().isEmpty() && warnings.allows("unknown " + queue)) {
+    if (route.value().isEmpty() && warningThrottle.allows("unknown " + queue)) {
       log.warn(
           "No dead-letter exchange of queue {} is known, so its rejected messages stay: {}. If it"
               + " has one, {}",
@@ -127,7 +127,9 @@ public final class DeadLetterExchanges {
             .formatted(queue, unread ? "a rejection" : "exchange '" + route.exchange() + "'");
     try {
       String obstacle =
-          unread ? "the queue's arguments cannot be read" : tryCopy(message, queue, route, what);
+          unread
+              ? "the queue's arguments cannot be read"
+              : copyOrDescribeObstacle(message, queue, route, what);
       if (obstacle != null) {
         warnOfRejections(queue, obstacle);
         reject.send();
@@ -141,8 +143,8 @@ public final class DeadLetterExchanges {
   }
 
   /** Returns null when the copy is stored, or why the exchange takes no copies. */
-  private @Nullable String tryCopy(
-      Delivery message, String queue, DeadLetterRoute route, String what)
+  private @Nullable String copyOrDescribeObstacle(
+      Delivery message, String queue, DeadLetterRoute route, String operation)
       throws IOException, TimeoutException, InterruptedException {
     connection.start();
     try {
@@ -159,7 +161,7 @@ public final class DeadLetterExchanges {
     throw new TransportException(
         Verdict.NOT_STORED,
         "RabbitMQ did not %s: no queue is bound by its routing key, or one is full. Correct that, or set deadLetters"
-            .formatted(what));
+            .formatted(operation));
   }
 
   /** Throws if the exchange does not exist. Passes if the user may not even look for it. */
@@ -177,7 +179,7 @@ public final class DeadLetterExchanges {
   }
 
   private void warnOfRejections(String queue, String obstacle) {
-    if (warnings.allows("rejects " + queue)) {
+    if (warningThrottle.allows("rejects " + queue)) {
       log.warn(
           "Dead letters of queue {} are rejected instead of copied to its dead-letter exchange: {}."
               + " RabbitMQ does not confirm that, and drops a letter that no queue takes. For a"
@@ -193,7 +195,7 @@ public final class DeadLetterExchanges {
     Channel channel = Channels.open(connection.awaitConnection(timeout));
     try {
       AtomicBoolean returned = new AtomicBoolean();
-      // Comes before the confirm.
+      // The broker returns an unroutable message before it confirms it.
       channel.addReturnListener(unroutable -> returned.set(true));
       channel.confirmSelect();
       channel.basicPublish(

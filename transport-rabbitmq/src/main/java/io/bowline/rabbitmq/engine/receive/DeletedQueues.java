@@ -22,7 +22,7 @@ final class DeletedQueues {
   private final Set<Integer> reportedLanes = new HashSet<>();
 
   private final Optional<DeletionRecord> earlierDeletion;
-  private boolean earlierReported;
+  private boolean earlierDeletionReported;
 
   /**
    * @param earlierDeletion present if the queues were deleted and created again before this member
@@ -48,8 +48,8 @@ final class DeletedQueues {
   }
 
   void reportEarlierDeletion() {
-    if (earlierDeletion.isPresent() && !earlierReported) {
-      earlierReported = true;
+    if (earlierDeletion.isPresent() && !earlierDeletionReported) {
+      earlierDeletionReported = true;
       String detail =
           ("A queue of group %s on topic %s was deleted, with any dead letters that it held, and"
                   + " was created again. Check for a policy with 'expires'. The next replay or"
@@ -62,7 +62,7 @@ final class DeletedQueues {
   /** Later members do not report the earlier deletion, if this one has. */
   void clearEarlierDeletion() {
     try {
-      earlierDeletion.filter(record -> earlierReported).ifPresent(DeletionRecord::clear);
+      earlierDeletion.filter(record -> earlierDeletionReported).ifPresent(DeletionRecord::clear);
     } catch (TransportException failure) {
       log.debug("The deletion of {} will be reported again", target.queue(0), failure);
     }

@@ -30,25 +30,25 @@ final class DeliveryLimits {
    * At most this many returns wait for the management API; further ones are judged by the declared
    * limit.
    */
-  private static final int MAX_PENDING_RETURNS = 4_096;
+  private static final int MAX_REQUEUES_AWAITING_LIMITS = 4_096;
 
   private final ConsumeTarget target;
   private final Supplier<Fact<List<QueueFacts>>> queueFactsLookup;
   private final LaneListener listener;
-  private final Deque<Returned> pendingReturns = new ArrayDeque<>();
+  private final Deque<Returned> requeuesAwaitingLimits = new ArrayDeque<>();
   private CompletableFuture<List<QueueFacts>> fetchedQueueFacts =
       CompletableFuture.completedFuture(List.of());
-  private long lastIncident;
+  private long lastIncidentId;
 
   /**
    * The unsettled messages of a lane at the end of its channel.
    *
-   * @param countsByReturns their number for each count of earlier returns
+   * @param messagesByRequeueCount their number for each count of earlier returns
    * @param declaredLimit the delivery limit without policies; negative for none
    */
-  record Returned(int lane, Map<Integer, Integer> countsByReturns, long declaredLimit) {
+  record Returned(int lane, Map<Integer, Integer> messagesByRequeueCount, long declaredLimit) {
     long messageCount() {
-      return countsByReturns.values().stream().mapToLong(Integer::longValue).sum();
+      return messagesByRequeueCount.values().stream().mapToLong(Integer::longValue).sum();
     }
 
     /**
@@ -57,9 +57,9 @@ final class DeliveryLimits {
      */
     long countDroppedBy(long limit) {
       boolean applies =
-          limit >= 0 && countsByReturns.keySet().stream().allMatch(count -> count <= limit);
+          limit >= 0 && messagesByRequeueCount.keySet().stream().allMatch(count -> count <= limit);
       return applies && limit <= Integer.MAX_VALUE
-          ? countsByReturns.getOrDefault((int) limit, 0)
+          ? messagesByRequeueCount.getOrDefault((int) limit, 0)
           : 0;
     }
   }
@@ -76,17 +76,17 @@ final class DeliveryLimits {
   /**
    * Checks whether the queues dropped messages that an ended channel has returned.
    *
-   * @param missing by lane, how many messages a {@link ReturnCheck} found missing
+   * @param missingCountsByLane by lane, how many messages a {@link ReturnCheck} found missing
    */
-  void onChannelEnded(List<Returned> lanes, Map<Integer, Long> missing) {
+  void onChannelEnded(List<Returned> lanes, Map<Integer, Long> missingCountsByLane) {
     for (Returned lane : lanes) {
-      long counted = Math.min(lane.messageCount(), missing.getOrDefault(lane.lane, 0L));
+      long counted = Math.min(lane.messageCount(), missingCountsByLane.getOrDefault(lane.lane, 0L));
       if (counted > 0) {
         reportLoss(lane.lane, counted, "they are missing in the queue");
-      } else if (lane.countsByReturns.keySet().stream().anyMatch(count -> count > 0)
-          && pendingReturns.size() < MAX_PENDING_RETURNS) {
+      } else if (lane.messagesByRequeueCount.keySet().stream().anyMatch(count -> count > 0)
+          && requeuesAwaitingLimits.size() < MAX_REQUEUES_AWAITING_LIMITS) {
         fetchLimitsInBackground();
-        pendingReturns.add(lane);
+        requeuesAwaitingLimits.add(lane);
       } else {
         reportIfDropped(lane, List.of());
       }
@@ -98,7 +98,7 @@ final class DeliveryLimits {
    * broker.
    */
   private void fetchLimitsInBackground() {
-    if (pendingReturns.isEmpty()) {
+    if (requeuesAwaitingLimits.isEmpty()) {
       fetchedQueueFacts =
           CompletableFuture.supplyAsync(
                   () -> queueFactsLookup.get().value().orElse(List.of()),
@@ -113,28 +113,28 @@ final class DeliveryLimits {
   }
 
   /** Reports the dropped messages, if the management API has answered by now. */
-  void reportIfLimitsKnown() {
-    if (!pendingReturns.isEmpty() && fetchedQueueFacts.isDone()) {
-      reportAll();
+  void reportDropsIfLimitsFetched() {
+    if (!requeuesAwaitingLimits.isEmpty() && fetchedQueueFacts.isDone()) {
+      awaitLimitsAndReportDrops();
     }
   }
 
   /** Reports all remaining dropped messages; waits for the management API, within its timeouts. */
-  void reportAll() {
-    while (!pendingReturns.isEmpty()) {
-      reportIfDropped(pendingReturns.remove(), fetchedQueueFacts.join());
+  void awaitLimitsAndReportDrops() {
+    while (!requeuesAwaitingLimits.isEmpty()) {
+      reportIfDropped(requeuesAwaitingLimits.remove(), fetchedQueueFacts.join());
     }
   }
 
   /** The limit of a queue that the management API shows, otherwise the declared one. */
-  static long effectiveLimit(String queue, List<QueueFacts> queues, long declared) {
+  static long effectiveLimit(String queue, List<QueueFacts> queues, long declaredLimit) {
     return queues.stream()
         .filter(one -> one.name().equals(queue) && one.isQuorum())
         .flatMap(one -> one.effectiveSetting("delivery-limit").stream())
         .filter(Number.class::isInstance)
         .map(number -> ((Number) number).longValue())
         .findAny()
-        .orElse(declared);
+        .orElse(declaredLimit);
   }
 
   private void reportIfDropped(Returned lane, List<QueueFacts> queues) {
@@ -147,12 +147,12 @@ final class DeliveryLimits {
   }
 
   private void reportLoss(int lane, long messages, String evidence) {
-    lastIncident = Math.max(lastIncident + 1, System.currentTimeMillis());
+    lastIncidentId = Math.max(lastIncidentId + 1, System.currentTimeMillis());
     String detail =
         ("%d unfinished messages were returned to queue %s once more than its delivery limit allows"
                 + " (%s). Take them from its dead-letter exchange if it has one, or send them"
                 + " again, and raise the limit")
             .formatted(messages, target.queue(lane), evidence);
-    listener.missed(new Loss(lane, Gap.Cause.DELIVERY_LIMIT, lastIncident, messages, detail));
+    listener.missed(new Loss(lane, Gap.Cause.DELIVERY_LIMIT, lastIncidentId, messages, detail));
   }
 }

@@ -16,7 +16,7 @@ final class DeliveryTags {
   /** The unsettled tags in ascending order, since tags increase on a channel. */
   private final Set<Long> unsettled = new LinkedHashSet<>();
 
-  private final List<Long> accepted = new ArrayList<>();
+  private final List<Long> tagsAwaitingAck = new ArrayList<>();
 
   /** Sends acknowledgements. */
   interface Acks {
@@ -32,7 +32,7 @@ final class DeliveryTags {
   boolean accept(long tag) {
     boolean ours = unsettled.remove(tag);
     if (ours) {
-      accepted.add(tag);
+      tagsAwaitingAck.add(tag);
     }
     return ours;
   }
@@ -49,24 +49,25 @@ final class DeliveryTags {
 
   /** Whether accepted tags wait for their acknowledgement. */
   boolean hasPendingAcks() {
-    return !accepted.isEmpty();
+    return !tagsAwaitingAck.isEmpty();
   }
 
   /** Acknowledges all accepted tags. */
   void flushAcks(Acks acks) throws IOException {
-    if (accepted.isEmpty()) {
+    if (tagsAwaitingAck.isEmpty()) {
       return;
     }
     long lowest = unsettled.isEmpty() ? Long.MAX_VALUE : unsettled.iterator().next();
-    long upTo = accepted.stream().filter(tag -> tag < lowest).mapToLong(tag -> tag).max().orElse(0);
+    long upTo =
+        tagsAwaitingAck.stream().filter(tag -> tag < lowest).mapToLong(tag -> tag).max().orElse(0);
     if (upTo > 0) {
       acks.ack(upTo, true);
     }
-    for (long tag : accepted) {
+    for (long tag : tagsAwaitingAck) {
       if (tag > lowest) {
         acks.ack(tag, false);
       }
     }
-    accepted.clear();
+    tagsAwaitingAck.clear();
   }
 }

@@ -29,11 +29,11 @@ record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
 
   /** Checks the queues of a replay's group, and no others; waits for the management API. */
   static DryRunCheck of(
-      ConsumeTarget target, Version server, Supplier<Fact<List<QueueFacts>>> management) {
+      ConsumeTarget target, Version server, Supplier<Fact<List<QueueFacts>>> queueFactsLookup) {
     if (!target.isReplayGroup()) {
       return PASSED;
     }
-    Fact<List<QueueFacts>> facts = fetchQueueFacts(management);
+    Fact<List<QueueFacts>> facts = fetchQueueFacts(queueFactsLookup);
     List<QueueFacts> queues = facts.value().orElse(List.of());
     String warning = null;
     for (int lane = 0; lane < target.lanes(); lane++) {
@@ -41,7 +41,7 @@ record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
       String queue = target.queue(lane);
       boolean shown = queues.stream().anyMatch(one -> one.name().equals(queue));
       long limit = DeliveryLimits.effectiveLimit(queue, queues, kind.deliveryLimit(server));
-      if (limit >= 0 && limit < GroupQueues.DELIVERY_LIMIT) {
+      if (limit >= 0 && limit < GroupQueues.UNREACHABLE_DELIVERY_LIMIT) {
         return new DryRunCheck(formatRefusal(queue, limit, shown), null);
       }
       if (warning == null && kind.mayCountDeliveries() && !shown) {
@@ -52,24 +52,26 @@ record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
   }
 
   private static Fact<List<QueueFacts>> fetchQueueFacts(
-      Supplier<Fact<List<QueueFacts>>> management) {
+      Supplier<Fact<List<QueueFacts>>> queueFactsLookup) {
     try {
-      return management.get();
+      return queueFactsLookup.get();
     } catch (RuntimeException unreadable) {
       log.debug("The delivery limits cannot be read", unreadable);
       return Fact.unknown("the management API cannot be read", "check property management");
     }
   }
 
-  private static String formatRefusal(String queue, long limit, boolean shown) {
+  private static String formatRefusal(String queue, long limit, boolean listedByManagementApi) {
     return ("Queue %s has a delivery limit of %d, so its dead letters were not fetched: each look"
             + " at them counts as a delivery, and the broker drops them at the limit. Raise the"
             + " limit of that queue to %d, or replay them without a dry run%s")
         .formatted(
             queue,
             limit,
-            GroupQueues.DELIVERY_LIMIT,
-            shown ? "" : ". Bowline sees a policy only with ?management= in the address");
+            GroupQueues.UNREACHABLE_DELIVERY_LIMIT,
+            listedByManagementApi
+                ? ""
+                : ". Bowline sees a policy only with ?management= in the address");
   }
 
   private static String formatWarning(String queue, Fact<List<QueueFacts>> facts) {
@@ -88,7 +90,7 @@ record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
   }
 
   /** Throws the refusal, or logs the warning. */
-  void enforce() {
+  void throwOrWarn() {
     if (refusal != null) {
       throw new TransportException(Verdict.REFUSED, refusal);
     }

@@ -26,30 +26,30 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupMembers {
   private static final long COUNT_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final int MAX_TRIES = 4;
+  private static final int MAX_COUNT_TRIES = 4;
 
-  private final String queue;
+  private final String membersQueue;
   private final QueueProbe probe;
-  private final Backoff backoff = LaneShare.consumeBackoff();
+  private final Backoff joinBackoff = LaneShare.consumeBackoff();
   private @Nullable Channel channel;
-  private @Nullable CompletableFuture<Integer> pendingCount;
+  private @Nullable CompletableFuture<Integer> pendingMemberCount;
   private @Nullable String joinFailure;
   private long lastRequestNanos;
 
-  GroupMembers(String queue, SupervisedConnection consuming, Signal signal) {
-    this.queue = queue;
-    this.probe = new QueueProbe(consuming, List.of(queue), signal::signalAll);
+  GroupMembers(String membersQueue, SupervisedConnection consuming, Signal signal) {
+    this.membersQueue = membersQueue;
+    this.probe = new QueueProbe(consuming, List.of(membersQueue), signal::signalAll);
   }
 
   /**
    * Whether a member that has joined this queue is the only one; waits for the answer. Each member
    * joins before it waits for a lane.
    */
-  static boolean isAlone(Channel asking, String queue) throws IOException {
+  static boolean isAlone(Channel requestChannel, String queue) throws IOException {
     long members = 0;
     // A quorum queue that answers late is reported without consumers.
-    for (int tries = 0; members == 0 && tries < MAX_TRIES; tries++) {
-      members = asking.consumerCount(queue);
+    for (int tries = 0; members == 0 && tries < MAX_COUNT_TRIES; tries++) {
+      members = requestChannel.consumerCount(queue);
     }
     return members == 1;
   }
@@ -72,7 +72,7 @@ final class GroupMembers {
   boolean isReadyToJoin() {
     Channel last = channel;
     return (last == null || !last.isOpen())
-        && backoff.isOver(System.nanoTime())
+        && joinBackoff.isWaitOver(System.nanoTime())
         && probe.canConsume();
   }
 
@@ -90,7 +90,7 @@ final class GroupMembers {
     Channel joining = null;
     try {
       joining = Channels.open(connection);
-      joining.basicConsume(queue, true, (consumer, message) -> {}, consumer -> {});
+      joining.basicConsume(membersQueue, true, (consumer, message) -> {}, consumer -> {});
     } catch (IOException | RuntimeException e) {
       if (joining != null) {
         Channels.abort(joining);
@@ -99,11 +99,11 @@ final class GroupMembers {
         return;
       }
       joinFailure = RabbitVerdicts.describe(e);
-      backoff.recordFailure(System.nanoTime());
+      joinBackoff.recordFailure(System.nanoTime());
       throw e;
     }
-    backoff.reset();
-    pendingCount = null;
+    joinBackoff.reset();
+    pendingMemberCount = null;
     channel = joining;
   }
 
@@ -111,16 +111,16 @@ final class GroupMembers {
    * The number of members if a new answer has arrived, else 0; repeats the request at intervals.
    */
   int pollMemberCount() {
-    CompletableFuture<Integer> waiting = pendingCount;
+    CompletableFuture<Integer> waiting = pendingMemberCount;
     if (waiting != null && waiting.isDone()) {
-      pendingCount = null;
+      pendingMemberCount = null;
       return waiting.exceptionally(failure -> 0).join();
     }
     Channel current = channel;
     long now = System.nanoTime();
     if (waiting == null && current != null && now - lastRequestNanos > COUNT_INTERVAL_NANOS) {
       lastRequestNanos = now;
-      pendingCount = requestMemberCount(current);
+      pendingMemberCount = requestMemberCount(current);
     }
     return 0;
   }
@@ -128,7 +128,8 @@ final class GroupMembers {
   private @Nullable CompletableFuture<Integer> requestMemberCount(Channel current) {
     try {
       return current
-          .asyncCompletableRpc(new AMQP.Queue.Declare.Builder().queue(queue).passive().build())
+          .asyncCompletableRpc(
+              new AMQP.Queue.Declare.Builder().queue(membersQueue).passive().build())
           .thenApply(
               command ->
                   command.getMethod() instanceof AMQP.Queue.DeclareOk counted

@@ -20,19 +20,19 @@ import java.util.Optional;
  */
 final class LaneConsumer {
   /** The pause after a change of the prefetch, in which the handlers' new rate can be measured. */
-  private static final long PAUSE_AFTER_CHANGE_NANOS = Duration.ofMillis(50).toNanos();
+  private static final long PREFETCH_CHANGE_PAUSE_NANOS = Duration.ofMillis(50).toNanos();
 
   /** The pause after a change of the prefetch was not needed, or not possible. */
-  private static final long PAUSE_AFTER_ATTEMPT_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long PREFETCH_CHANGE_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
   /** A backlog uses up a consumer's credit within three round trips plus this margin. */
-  private static final long FILL_MARGIN_NANOS = Duration.ofMillis(20).toNanos();
+  private static final long PREFETCH_FILL_MARGIN_NANOS = Duration.ofMillis(20).toNanos();
 
   /**
    * A queue counts as empty if nothing arrives for this much longer than a backlog needs to use up
    * the credit.
    */
-  private static final long QUIET_MARGIN_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long EMPTY_QUEUE_MARGIN_NANOS = Duration.ofMillis(100).toNanos();
 
   /** The longest wait for the next of the messages that the queue reported as ready. */
   private static final long READY_MESSAGE_TIMEOUT_NANOS = Duration.ofSeconds(10).toNanos();
@@ -42,18 +42,18 @@ final class LaneConsumer {
 
   private static final Map<String, Object> HIGH_PRIORITY_ARGUMENTS = Map.of("x-priority", 1);
 
-  private final Source source;
-  private final Replacement replacement;
-  private final PrefetchLimit.Lane limit;
+  private final Source consumedQueue;
+  private final Replacement consumerReplacementRule;
+  private final PrefetchLimit.Lane prefetchLimit;
   private final int minPrefetch;
   private final LaneWindow window;
   private final PrefetchRule prefetchRule;
   private long consumersStarted;
   private int expectedMessages;
   private long roundTripNanos;
-  private long lastCreditNanos;
+  private long lastCreditGrantNanos;
   private long lastArrivalNanos;
-  private long nextChangeNanos;
+  private long nextPrefetchChangeNanos;
   private long awaitingChangeSinceNanos;
   private boolean awaitingPrefetchChange;
   private boolean needsNewChannel;
@@ -80,18 +80,24 @@ final class LaneConsumer {
   /**
    * Starts consuming.
    *
-   * @param sorts whether redeliveries are sorted: see {@link LaneWindow}
+   * @param sortsRedeliveries whether redeliveries are sorted: see {@link LaneWindow}
    */
-  LaneConsumer(Source source, Replacement replacement, PrefetchLimit.Lane limit, boolean sorts)
+  LaneConsumer(
+      Source consumedQueue,
+      Replacement consumerReplacementRule,
+      PrefetchLimit.Lane prefetchLimit,
+      boolean sortsRedeliveries)
       throws IOException {
-    this.source = source;
-    this.replacement = replacement;
-    this.limit = limit;
+    this.consumedQueue = consumedQueue;
+    this.consumerReplacementRule = consumerReplacementRule;
+    this.prefetchLimit = prefetchLimit;
     this.minPrefetch =
-        replacement == Replacement.NEVER ? limit.fixedPrefetch(sorts) : limit.initialPrefetch();
-    this.window = new LaneWindow(sorts);
-    this.nextChangeNanos = System.nanoTime();
-    this.prefetchRule = new PrefetchRule(minPrefetch, nextChangeNanos);
+        consumerReplacementRule == Replacement.NEVER
+            ? prefetchLimit.fixedPrefetch(sortsRedeliveries)
+            : prefetchLimit.initialPrefetch();
+    this.window = new LaneWindow(sortsRedeliveries);
+    this.nextPrefetchChangeNanos = System.nanoTime();
+    this.prefetchRule = new PrefetchRule(minPrefetch, nextPrefetchChangeNanos);
     window.addConsumer(startConsumer(minPrefetch, Map.of()), minPrefetch);
   }
 
@@ -113,40 +119,45 @@ final class LaneConsumer {
   /** All accepted messages were acknowledged. */
   void onAcknowledged(long now) {
     if (window.onAcknowledged()) {
-      lastCreditNanos = now;
+      lastCreditGrantNanos = now;
     }
   }
 
   /** Whether more messages may arrive shortly without another acknowledgement. */
   boolean expectsMore(long now) {
-    return window.collectedCount() > 0 || (!window.isFull() && isRecent(lastCreditNanos, now));
+    return window.collectedRedeliveryCount() > 0
+        || (!window.isPrefetchFull() && mayStillReceiveAfter(lastCreditGrantNanos, now));
   }
 
-  private boolean isRecent(long time, long now) {
-    return now - time < fillTimeNanos() + QUIET_MARGIN_NANOS;
+  private boolean mayStillReceiveAfter(long eventNanos, long now) {
+    return now - eventNanos < prefetchFillTimeNanos() + EMPTY_QUEUE_MARGIN_NANOS;
   }
 
-  private long fillTimeNanos() {
-    return FILL_MARGIN_NANOS + 3 * roundTripNanos;
+  private long prefetchFillTimeNanos() {
+    return PREFETCH_FILL_MARGIN_NANOS + 3 * roundTripNanos;
   }
 
   /** Fetches the remaining redeliveries, as far as the limit allows. */
   void collectRedeliveries(long now) throws IOException {
-    if (window.collectedCount() == 0) {
+    if (window.collectedRedeliveryCount() == 0) {
       return;
     }
     boolean continues;
-    if (window.isFull()) {
+    if (window.isPrefetchFull()) {
       continues =
-          (roundTripNanos < SLOW_ROUND_TRIP_NANOS || collectingStep() > 0) && tryCollectMore();
+          (roundTripNanos < SLOW_ROUND_TRIP_NANOS || requeuedLettersToRequest() > 0)
+              && tryCollectMoreRedeliveries();
     } else if (expectedMessages > 0) {
       continues =
-          Math.min(now - lastArrivalNanos, now - lastCreditNanos) < READY_MESSAGE_TIMEOUT_NANOS;
+          Math.min(now - lastArrivalNanos, now - lastCreditGrantNanos)
+              < READY_MESSAGE_TIMEOUT_NANOS;
     } else {
-      continues = isRecent(lastArrivalNanos, now) || isRecent(lastCreditNanos, now);
+      continues =
+          mayStillReceiveAfter(lastArrivalNanos, now)
+              || mayStillReceiveAfter(lastCreditGrantNanos, now);
     }
     if (!continues) {
-      window.endCollecting();
+      window.releaseSortedRedeliveries();
     }
   }
 
@@ -154,52 +165,53 @@ final class LaneConsumer {
    * Requests more redeliveries in small steps, since the last one also fetches messages that
    * nothing has asked for.
    */
-  private boolean tryCollectMore() throws IOException {
-    AMQP.Queue.DeclareOk queue = source.channel.queueDeclarePassive(source.queue);
+  private boolean tryCollectMoreRedeliveries() throws IOException {
+    AMQP.Queue.DeclareOk queue = consumedQueue.channel.queueDeclarePassive(consumedQueue.queue);
     // A queue that answers late is reported as empty and without consumers.
     boolean empty = queue.getMessageCount() == 0 && queue.getConsumerCount() > 0;
     expectMessages(queue.getMessageCount());
-    boolean continues = !empty && extendToCollect();
+    boolean continues = !empty && tryRequestMoreRedeliveries();
     if (!continues && queue.getMessageCount() > 0) {
-      limit.onCollectionIncomplete(window.collectedCount(), source.queue);
+      prefetchLimit.onRedeliveryCollectionIncomplete(
+          window.collectedRedeliveryCount(), consumedQueue.queue);
     }
     return continues;
   }
 
-  private int collectingStep() {
-    return limit.collectingStep(window.hasDroppedContent());
+  private int requeuedLettersToRequest() {
+    return prefetchLimit.requeuedLettersToRequest(window.hasDroppedContent());
   }
 
-  private boolean extendToCollect() throws IOException {
-    int letters = collectingStep();
+  private boolean tryRequestMoreRedeliveries() throws IOException {
+    int letters = requeuedLettersToRequest();
     if (letters > 0) {
       return tryRequestMore(letters, Integer.MAX_VALUE);
     }
-    int most = limit.maxCollected();
+    int most = prefetchLimit.maxCollectedRedeliveries();
     int step =
         Math.min(
-            Math.max(minPrefetch, window.collectedCount() / 2),
-            Math.max(limit.maxUnsettled(), most / 2));
+            Math.max(minPrefetch, window.collectedRedeliveryCount() / 2),
+            Math.max(prefetchLimit.maxUnsettled(), most / 2));
     return tryRequestMore(step, most);
   }
 
   /** The queue has this many messages ready for this consumer. */
-  void expectMessages(int ready) {
-    expectedMessages = ready;
+  void expectMessages(int readyCount) {
+    expectedMessages = readyCount;
   }
 
   /** Changes the prefetch if that is due. A lane without room gets no larger one. */
   void adaptPrefetch(int lane, PollDemand demand, long now) throws IOException {
-    if (replacement == Replacement.NEVER
+    if (consumerReplacementRule == Replacement.NEVER
         || needsNewChannel
-        || window.collectedCount() > 0
+        || window.collectedRedeliveryCount() > 0
         || window.hasDroppedContent()) {
       awaitingPrefetchChange = false;
       return;
     }
-    if (limit.isDryRunWithFiles()) {
-      if (window.isExhausted()) {
-        tryRequestMore(dryRunStep(), Integer.MAX_VALUE);
+    if (prefetchLimit.isDryRunWithSpillFiles()) {
+      if (window.isFullAndAllPolled()) {
+        tryRequestMore(dryRunLettersToRequest(), Integer.MAX_VALUE);
       }
       return;
     }
@@ -207,55 +219,60 @@ final class LaneConsumer {
     int wanted = desiredPrefetch(demand.handlersIdle(), paused, now);
     boolean wasFilling = awaitingPrefetchChange;
     awaitingPrefetchChange = false;
-    boolean starved = !paused && window.isExhausted() && demand.isLaneStarved().test(lane);
+    boolean starved = !paused && window.isFullAndAllPolled() && demand.isLaneStarved().test(lane);
     if (starved
         && tryRequestMore(
-            Math.min(Math.max(wanted, window.unsettledCount()), limit.maxUnsettled()),
+            Math.min(Math.max(wanted, window.unsettledCount()), prefetchLimit.maxUnsettled()),
             maxUnsettled())) {
       return;
     }
-    if (wanted == window.prefetch() || now - nextChangeNanos < 0) {
+    if (wanted == window.prefetch() || now - nextPrefetchChangeNanos < 0) {
       return;
     }
-    if (window.isFull()) {
-      if (demand.hasTimeForChange(now)) {
+    if (window.isPrefetchFull()) {
+      if (demand.hasTimeForPrefetchChange(now)) {
         tryChangePrefetch(wanted, wanted > window.prefetch());
       } else {
         awaitingPrefetchChange = true; // the lane stays without credit until a poll has time
         awaitingChangeSinceNanos = now;
       }
-    } else if (wasFilling && now - awaitingChangeSinceNanos > fillTimeNanos()) {
-      nextChangeNanos =
-          now + PAUSE_AFTER_ATTEMPT_NANOS; // without a backlog the prefetch has no effect
+    } else if (wasFilling && now - awaitingChangeSinceNanos > prefetchFillTimeNanos()) {
+      nextPrefetchChangeNanos =
+          now + PREFETCH_CHANGE_RETRY_NANOS; // without a backlog the prefetch has no effect
     } else {
       awaitingChangeSinceNanos = wasFilling ? awaitingChangeSinceNanos : now;
       awaitingPrefetchChange = true;
     }
   }
 
-  private int dryRunStep() {
-    return window.canAddDryRunConsumer() ? limit.dryRunStep(window.sortsRedeliveries()) : 0;
+  private int dryRunLettersToRequest() {
+    return window.canAddDryRunConsumer()
+        ? prefetchLimit.dryRunLettersToRequest(window.sortsRedeliveries())
+        : 0;
   }
 
-  private int desiredPrefetch(boolean idle, boolean paused, long now) {
+  private int desiredPrefetch(boolean handlersIdle, boolean lanePaused, long now) {
     int present = window.prefetch();
     if (window.hasSpilled() && present > maxUnsettled()) {
       // The next member must still be able to collect all messages that this one returns.
-      return window.unsettledCount() + maxUnsettled() <= limit.maxCollected()
+      return window.unsettledCount() + maxUnsettled() <= prefetchLimit.maxCollectedRedeliveries()
           ? maxUnsettled()
           : present;
     }
     // The consumer takes three quarters of the usual prefetch only if its handlers lack
     // different keys.
     boolean lacksKeys =
-        idle && 4 * (window.unsettledCount() - window.waitingCount()) >= 3 * limit.usualPrefetch();
+        handlersIdle
+            && 4 * (window.unsettledCount() - window.unpolledCount())
+                >= 3 * prefetchLimit.usualPrefetch();
     int free =
         Math.min(
-            (lacksKeys ? maxUnsettled() : limit.usualPrefetch()) - window.waitingCount(),
+            (lacksKeys ? maxUnsettled() : prefetchLimit.usualPrefetch()) - window.unpolledCount(),
             maxUnsettled() - window.unsettledOfEarlierConsumers());
     int wanted =
-        prefetchRule.choosePrefetch(new Load(present, window.unsettledCount(), free, idle), now);
-    return (wanted > present ? !paused : window.hasSpareConsumers()) ? wanted : present;
+        prefetchRule.choosePrefetch(
+            new Load(present, window.unsettledCount(), free, handlersIdle), now);
+    return (wanted > present ? !lanePaused : window.hasSpareConsumerSlots()) ? wanted : present;
   }
 
   /**
@@ -263,23 +280,25 @@ final class LaneConsumer {
    * one could not collect more than the usual number.
    */
   private int maxUnsettled() {
-    return replacement == Replacement.IF_ALONE ? limit.usualPrefetch() : limit.maxUnsettled();
+    return consumerReplacementRule == Replacement.IF_ALONE
+        ? prefetchLimit.usualPrefetch()
+        : prefetchLimit.maxUnsettled();
   }
 
   /** The limit that keeps the queue from delivering more before a message is accepted, if any. */
   Optional<String> describeReachedLimit() {
-    if (window.isNextDropped()) {
+    if (window.isNextContentDropped()) {
       return Optional.of(
           "its letters exceed the memory, and temporary files cannot take them: check"
               + " java.io.tmpdir and prefetch.disk.mib");
     }
-    boolean fixed = replacement == Replacement.NEVER;
+    boolean fixed = consumerReplacementRule == Replacement.NEVER;
     boolean grows =
         !fixed
-            && (limit.isDryRunWithFiles()
-                ? dryRunStep() > 0
+            && (prefetchLimit.isDryRunWithSpillFiles()
+                ? dryRunLettersToRequest() > 0
                 : window.unsettledCount() < maxUnsettled() && window.canAddConsumer());
-    if (grows || !window.isExhausted()) {
+    if (grows || !window.isFullAndAllPolled()) {
       return Optional.empty();
     }
     return Optional.of(
@@ -292,7 +311,8 @@ final class LaneConsumer {
 
   /** Whether a fixed prefetch could be much larger than when the channel was opened. */
   boolean isFixedPrefetchTooSmall() {
-    return replacement == Replacement.NEVER && limit.usualPrefetch() >= 4L * minPrefetch;
+    return consumerReplacementRule == Replacement.NEVER
+        && prefetchLimit.usualPrefetch() >= 4L * minPrefetch;
   }
 
   /** Whether acknowledgements should wait for a moment, until the consumer has no credit. */
@@ -306,57 +326,68 @@ final class LaneConsumer {
   }
 
   /** Asks for up to this many more messages; false if that is not possible. */
-  private boolean tryRequestMore(int more, int unsettledLimit) throws IOException {
-    int allowed = Math.min(more, unsettledLimit - window.unsettledCount());
+  private boolean tryRequestMore(int messageCount, int unsettledLimit) throws IOException {
+    int allowed = Math.min(messageCount, unsettledLimit - window.unsettledCount());
     return allowed > 0
-        && replacement != Replacement.NEVER
+        && consumerReplacementRule != Replacement.NEVER
         && !needsNewChannel
         && tryChangePrefetch(allowed, true);
   }
 
-  private boolean tryChangePrefetch(int prefetch, boolean wider) throws IOException {
-    boolean replaced = window.canAddConsumer() && tryReplaceConsumer(prefetch, wider);
-    nextChangeNanos =
-        System.nanoTime() + (replaced ? PAUSE_AFTER_CHANGE_NANOS : PAUSE_AFTER_ATTEMPT_NANOS);
+  private boolean tryChangePrefetch(int prefetch, boolean isIncrease) throws IOException {
+    boolean replaced = window.canAddConsumer() && tryReplaceConsumer(prefetch, isIncrease);
+    nextPrefetchChangeNanos =
+        System.nanoTime() + (replaced ? PREFETCH_CHANGE_PAUSE_NANOS : PREFETCH_CHANGE_RETRY_NANOS);
     return replaced;
   }
 
-  private boolean tryReplaceConsumer(int prefetch, boolean wider) throws IOException {
-    boolean asks = replacement == Replacement.IF_ALONE;
-    if (asks && !source.isOnlyMember()) {
-      needsNewChannel = wider;
+  private boolean tryReplaceConsumer(int prefetch, boolean isIncrease) throws IOException {
+    boolean asks = consumerReplacementRule == Replacement.IF_ALONE;
+    if (asks && !consumedQueue.isOnlyMember()) {
+      needsNewChannel = isIncrease;
       return false;
     }
     String next =
         startConsumer(
-            prefetch, replacement == Replacement.BY_PRIORITY ? HIGH_PRIORITY_ARGUMENTS : Map.of());
+            prefetch,
+            consumerReplacementRule == Replacement.BY_PRIORITY
+                ? HIGH_PRIORITY_ARGUMENTS
+                : Map.of());
     if (asks
-        && !source.isOnlyMember()) { // a member that has just joined may wait ahead of the new one
-      source.channel.basicCancel(next);
-      needsNewChannel = wider;
+        && !consumedQueue
+            .isOnlyMember()) { // a member that has just joined may wait ahead of the new one
+      consumedQueue.channel.basicCancel(next);
+      needsNewChannel = isIncrease;
       return false;
     }
     cancel();
     window.addConsumer(next, prefetch);
-    lastCreditNanos = System.nanoTime();
+    lastCreditGrantNanos = System.nanoTime();
     return true;
   }
 
   /** Cancels the consumer, which must have no credit. The next waiting one becomes active. */
   void cancel() throws IOException {
-    source.channel.basicCancel(window.currentConsumerTag());
+    consumedQueue.channel.basicCancel(window.currentConsumerTag());
   }
 
   private String startConsumer(int prefetch, Map<String, Object> arguments) throws IOException {
     // RabbitMQ 3 returns the messages of a channel's consumers in the order of their names.
     String name =
-        String.format(Locale.ROOT, "%s-%012d", source.consumerTagPrefix, consumersStarted++);
-    source.channel.basicQos(prefetch, false);
+        String.format(Locale.ROOT, "%s-%012d", consumedQueue.consumerTagPrefix, consumersStarted++);
+    consumedQueue.channel.basicQos(prefetch, false);
     long start = System.nanoTime();
-    source.channel.basicConsume(
-        source.queue, false, name, false, false, arguments, source.onDelivery, source.onCancel);
-    lastCreditNanos = System.nanoTime();
-    roundTripNanos = lastCreditNanos - start;
+    consumedQueue.channel.basicConsume(
+        consumedQueue.queue,
+        false,
+        name,
+        false,
+        false,
+        arguments,
+        consumedQueue.onDelivery,
+        consumedQueue.onCancel);
+    lastCreditGrantNanos = System.nanoTime();
+    roundTripNanos = lastCreditGrantNanos - start;
     return name;
   }
 }

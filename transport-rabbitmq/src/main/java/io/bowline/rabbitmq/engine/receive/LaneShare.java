@@ -23,16 +23,16 @@ import org.jspecify.annotations.Nullable;
 final class LaneShare {
   private final ConsumeTarget target;
   private final List<Integer> lanes;
-  private final Signal signal;
+  private final Signal pollWakeUp;
   private final PrefetchLimit prefetchLimit;
   private final DeliveryLimits deliveryLimits;
   private final QueueProbe probe;
   private final Set<Integer> assignedLanes = new TreeSet<>();
-  private final Backoff backoff = consumeBackoff();
+  private final Backoff reopenBackoff = consumeBackoff();
   private @Nullable ConsumeChannel channel;
 
   /** Why the last channel ended or could not be opened; null once one is open. */
-  private @Nullable String failure;
+  private @Nullable String channelFailureReason;
 
   private boolean newlyTakenOver;
 
@@ -56,16 +56,17 @@ final class LaneShare {
       ConsumeTarget target,
       List<Integer> lanes,
       SupervisedConnection consuming,
-      Signal signal,
+      Signal pollWakeUp,
       PrefetchLimit prefetchLimit,
       DeliveryLimits deliveryLimits) {
     this.deliveryLimits = deliveryLimits;
     this.target = target;
     this.lanes = lanes;
-    this.signal = signal;
+    this.pollWakeUp = pollWakeUp;
     this.prefetchLimit = prefetchLimit;
     this.probe =
-        new QueueProbe(consuming, lanes.stream().map(target::queue).toList(), signal::signalAll);
+        new QueueProbe(
+            consuming, lanes.stream().map(target::queue).toList(), pollWakeUp::signalAll);
   }
 
   /** The channel, if it is open. */
@@ -80,18 +81,18 @@ final class LaneShare {
    * consumer.
    */
   boolean canOpenChannel() {
-    return channel == null && backoff.isOver(System.nanoTime()) && probe.canConsume();
+    return channel == null && reopenBackoff.isWaitOver(System.nanoTime()) && probe.canConsume();
   }
 
   void open(Connection connection) throws IOException {
     try {
-      channel = ConsumeChannel.open(connection, target, lanes, signal, prefetchLimit);
-      failure = null;
-      backoff.reset();
+      channel = ConsumeChannel.open(connection, target, lanes, pollWakeUp, prefetchLimit);
+      channelFailureReason = null;
+      reopenBackoff.reset();
     } catch (IOException | ShutdownSignalException e) {
-      failure = RabbitVerdicts.describe(e);
+      channelFailureReason = RabbitVerdicts.describe(e);
       if (!probe.startIfConnectionEnded(e)) {
-        backoff.recordFailure(System.nanoTime());
+        reopenBackoff.recordFailure(System.nanoTime());
         throw e;
       }
     }
@@ -103,8 +104,8 @@ final class LaneShare {
   }
 
   /** Why this share's lanes are not consumed; null if they are, or were given up in order. */
-  @Nullable String failure() {
-    return failure;
+  @Nullable String channelFailureReason() {
+    return channelFailureReason;
   }
 
   List<Integer> lanes() {
@@ -120,9 +121,9 @@ final class LaneShare {
   Set<Integer> dropChannel(String why) {
     ConsumeChannel last = channel;
     if (last != null) {
-      failure = why;
+      channelFailureReason = why;
       last.abort(why);
-      deliveryLimits.onChannelEnded(last.messagesToReturn(), Map.of());
+      deliveryLimits.onChannelEnded(last.messagesRequeuedOnClose(), Map.of());
     }
     return clearAssignment();
   }
@@ -159,17 +160,18 @@ final class LaneShare {
   }
 
   /**
-   * Whether these lanes came from another member since the last call of {@link #markEstablished}.
+   * Whether these lanes came from another member since the last call of {@link
+   * #clearNewlyTakenOver}.
    */
   boolean isNewlyTakenOver() {
     return newlyTakenOver;
   }
 
-  void markEstablished() {
+  void clearNewlyTakenOver() {
     newlyTakenOver = false;
   }
 
-  Claim claim() {
+  Claim keepPriority() {
     if (assignedLanes.isEmpty()) {
       return Claim.ASSUMED;
     }
@@ -185,13 +187,13 @@ final class LaneShare {
   }
 
   /** How many lanes belong to this member, or probably do. */
-  int heldLaneCount() {
+  int probablyAssignedLaneCount() {
     ConsumeChannel current = channel();
     return current != null && current.isFirstConsumer() ? lanes.size() : assignedLanes.size();
   }
 
   /** Whether the lane belongs to this member, or probably does. */
-  boolean isHeld() {
+  boolean isProbablyAssigned() {
     ConsumeChannel current = channel();
     return current != null && (!assignedLanes.isEmpty() || current.isFirstConsumer());
   }

@@ -29,12 +29,15 @@ final class LaneShares {
   /** The most lanes that an error message lists. */
   private static final int MAX_LISTED_LANES = 16;
 
-  private final List<LaneShare> shares = new ArrayList<>();
+  private final List<LaneShare> channelShares = new ArrayList<>();
   private final int laneCount;
   private final Function<List<Integer>, LaneShare> shareFactory;
 
-  /** The channel that is adapted first: the one after the last that had time. */
-  private int nextShareToAdapt;
+  /**
+   * The index of the channel whose prefetch is adapted first in the next poll: the one after the
+   * last for which there was time.
+   */
+  private int nextChannelIndexToAdapt;
 
   LaneShares(
       ConsumeTarget target,
@@ -48,28 +51,28 @@ final class LaneShares {
   }
 
   /** Distributes the lanes over this many channels, while none is open. */
-  void spreadOverChannels(int count) {
-    shares.clear();
-    for (int share = 0; share < count; share++) {
-      shares.add(
+  void spreadOverChannels(int channelCount) {
+    channelShares.clear();
+    for (int share = 0; share < channelCount; share++) {
+      channelShares.add(
           shareFactory.apply(
-              IntStream.iterate(share, lane -> lane < laneCount, lane -> lane + count)
+              IntStream.iterate(share, lane -> lane < laneCount, lane -> lane + channelCount)
                   .boxed()
                   .toList()));
     }
   }
 
   List<LaneShare> all() {
-    return shares;
+    return channelShares;
   }
 
-  LaneShare shareOf(int lane) {
-    return shares.get(lane % shares.size());
+  LaneShare channelShareOf(int lane) {
+    return channelShares.get(lane % channelShares.size());
   }
 
   /** Whether some channels are closed and may be opened now. */
   boolean canOpenChannels() {
-    return shares.stream().anyMatch(LaneShare::canOpenChannel);
+    return channelShares.stream().anyMatch(LaneShare::canOpenChannel);
   }
 
   /**
@@ -79,8 +82,8 @@ final class LaneShares {
    */
   void openChannels(Connection connection) throws IOException {
     AtomicReference<Exception> first = new AtomicReference<>();
-    AtOnce.runForEach(
-        shares.stream().filter(LaneShare::canOpenChannel).toList(),
+    AtOnce.runConcurrently(
+        channelShares.stream().filter(LaneShare::canOpenChannel).toList(),
         share -> {
           try {
             if (connection.isOpen()) {
@@ -97,7 +100,7 @@ final class LaneShares {
 
   /** Applies a step to the open channels, until one returns false; whether none did. */
   boolean allChannelsMatch(Predicate<ConsumeChannel> step) {
-    for (LaneShare share : shares) {
+    for (LaneShare share : channelShares) {
       ConsumeChannel channel = share.channel();
       if (channel != null && !step.test(channel)) {
         return false;
@@ -108,13 +111,13 @@ final class LaneShares {
 
   /** Adapts the open channels in turn, until the broker does not answer. */
   void adaptPrefetch(PollDemand demand) {
-    int first = nextShareToAdapt;
-    for (int i = 0; i < shares.size(); i++) {
-      int share = (first + i) % shares.size();
-      if (demand.hasTimeForChange(System.nanoTime())) {
-        nextShareToAdapt = (share + 1) % shares.size();
+    int first = nextChannelIndexToAdapt;
+    for (int i = 0; i < channelShares.size(); i++) {
+      int share = (first + i) % channelShares.size();
+      if (demand.hasTimeForPrefetchChange(System.nanoTime())) {
+        nextChannelIndexToAdapt = (share + 1) % channelShares.size();
       }
-      ConsumeChannel channel = shares.get(share).channel();
+      ConsumeChannel channel = channelShares.get(share).channel();
       if (channel != null && !channel.adaptPrefetchAndAck(demand)) {
         return;
       }
@@ -129,10 +132,10 @@ final class LaneShares {
   Optional<String> describeFailure() {
     Set<Integer> lanes = new TreeSet<>();
     String first = null;
-    for (LaneShare share : shares) {
-      if (share.failure() != null) {
+    for (LaneShare share : channelShares) {
+      if (share.channelFailureReason() != null) {
         lanes.addAll(share.lanes());
-        first = first == null ? share.failure() : first;
+        first = first == null ? share.channelFailureReason() : first;
       }
     }
     if (lanes.isEmpty()) {
@@ -145,7 +148,7 @@ final class LaneShares {
   /** The lanes whose channel ended, each with the reason. */
   Map<LaneShare, String> endReasonsByShare() {
     Map<LaneShare, String> ended = new LinkedHashMap<>();
-    for (LaneShare share : shares) {
+    for (LaneShare share : channelShares) {
       String why = share.endReason();
       if (why != null) {
         ended.put(share, why);
@@ -157,36 +160,38 @@ final class LaneShares {
   /**
    * The lanes that this member has in excess.
    *
-   * @param members the size of the group, or 0 if it was not counted again
+   * @param memberCount the size of the group, or 0 if it was not counted again
    */
-  List<LaneShare> excessShares(int members) {
-    if (members == 0) {
+  List<LaneShare> chooseSharesToGiveUp(int memberCount) {
+    if (memberCount == 0) {
       return List.of();
     }
     List<Integer> held = new ArrayList<>();
-    for (int share = 0; share < shares.size(); share++) {
-      if (shares.get(share).isHeld()) {
+    for (int share = 0; share < channelShares.size(); share++) {
+      if (channelShares.get(share).isProbablyAssigned()) {
         held.add(share);
       }
     }
     // The lanes to keep are chosen at random, so that a member does not keep all busy lanes.
     Collections.shuffle(held);
-    if (shares.stream().anyMatch(LaneShare::isNewlyTakenOver)) {
-      held.sort(Comparator.comparing(share -> shares.get(share).claim()));
+    if (channelShares.stream().anyMatch(LaneShare::isNewlyTakenOver)) {
+      held.sort(Comparator.comparing(share -> channelShares.get(share).keepPriority()));
     }
-    shares.forEach(LaneShare::markEstablished);
+    channelShares.forEach(LaneShare::clearNewlyTakenOver);
     // Members with other numbers of channels may each hold a part of one channel's lanes.
-    if (shares.size() < Math.min(RabbitSettings.MAX_CHANNELS, laneCount)
-        && shares.stream().mapToInt(LaneShare::heldLaneCount).sum()
-            <= (laneCount + members - 1) / members) {
+    if (channelShares.size() < Math.min(RabbitSettings.MAX_CHANNELS_PER_SUBSCRIPTION, laneCount)
+        && channelShares.stream().mapToInt(LaneShare::probablyAssignedLaneCount).sum()
+            <= (laneCount + memberCount - 1) / memberCount) {
       return List.of();
     }
-    return ShareRule.excessLanes(shares.size(), members, held).stream().map(shares::get).toList();
+    return ShareRule.excessLanes(channelShares.size(), memberCount, held).stream()
+        .map(channelShares::get)
+        .toList();
   }
 
   /** The lanes whose channels are open and meet a condition. */
   List<LaneShare> sharesMatching(Predicate<ConsumeChannel> condition) {
-    return shares.stream()
+    return channelShares.stream()
         .filter(
             share -> {
               ConsumeChannel channel = share.channel();

@@ -25,35 +25,37 @@ final class LaneWindow {
    * A closed channel returns the messages of its consumers in the order of an Erlang map, which is
    * sorted up to 32 entries.
    */
-  private static final int MAX_CONSUMERS = 24;
+  private static final int MAX_AMQP_CONSUMERS = 24;
 
   private final boolean sortsRedeliveries;
-  private final Deque<Consumer> consumers = new ArrayDeque<>();
+  private final Deque<Consumer> amqpConsumers = new ArrayDeque<>();
   private final Deque<RabbitDelivery> readyDeliveries = new ArrayDeque<>();
   private final List<RabbitDelivery> collectedRedeliveries = new ArrayList<>();
 
   /** The number of unsettled messages for each count of earlier deliveries. */
-  private final Map<Integer, Integer> unsettledByReturns = new HashMap<>();
+  private final Map<Integer, Integer> unsettledByRequeueCount = new HashMap<>();
 
-  private long lastTag;
+  private long lastDeliveryTag;
   private int unsettledCount;
   private int spilledCount;
   private boolean hasDroppedContent;
 
-  /** A consumer of the queue, which receives the delivery tags above {@code afterTag}. */
+  /**
+   * A consumer of the queue, which receives the delivery tags above {@code startsAfterDeliveryTag}.
+   */
   private static final class Consumer {
-    final String name;
+    final String consumerTag;
     final int prefetch;
-    final long afterTag;
+    final long startsAfterDeliveryTag;
     int unsettledCount;
 
     /** The number of messages that were accepted and not yet acknowledged. */
     int pendingAcks;
 
-    Consumer(String name, int prefetch, long afterTag) {
-      this.name = name;
+    Consumer(String consumerTag, int prefetch, long startsAfterDeliveryTag) {
+      this.consumerTag = consumerTag;
       this.prefetch = prefetch;
-      this.afterTag = afterTag;
+      this.startsAfterDeliveryTag = startsAfterDeliveryTag;
     }
   }
 
@@ -65,34 +67,37 @@ final class LaneWindow {
   }
 
   /** A consumer has started: the first one, or the next one while this window was full. */
-  void addConsumer(String name, int prefetch) {
-    consumers.addLast(new Consumer(name, prefetch, lastTag));
+  void addConsumer(String consumerTag, int prefetch) {
+    amqpConsumers.addLast(new Consumer(consumerTag, prefetch, lastDeliveryTag));
   }
 
   String currentConsumerTag() {
-    return consumers.getLast().name;
+    return amqpConsumers.getLast().consumerTag;
   }
 
   int prefetch() {
-    return consumers.getLast().prefetch;
+    return amqpConsumers.getLast().prefetch;
   }
 
   /** Whether the consumer has no credit left, which proves that no delivery is on its way. */
-  boolean isFull() {
-    Consumer present = consumers.getLast();
+  boolean isPrefetchFull() {
+    Consumer present = amqpConsumers.getLast();
     return present.unsettledCount + present.pendingAcks >= present.prefetch;
   }
 
   /** Whether all messages were taken, and no more arrive until one of them is accepted. */
-  boolean isExhausted() {
-    Consumer present = consumers.getLast();
-    return present.unsettledCount >= present.prefetch && waitingCount() == 0;
+  boolean isFullAndAllPolled() {
+    Consumer present = amqpConsumers.getLast();
+    return present.unsettledCount >= present.prefetch && unpolledCount() == 0;
   }
 
-  /** Whether accepted messages hold a quarter of the prefetch that the handlers leave. */
-  boolean needsCredit() {
-    Consumer present = consumers.getLast();
-    int taken = Math.max(0, present.unsettledCount - waitingCount());
+  /**
+   * Whether accepted but unacknowledged messages take up a quarter of the prefetch that is not in
+   * use by the handlers, so that they should be acknowledged now.
+   */
+  boolean needsAckFlush() {
+    Consumer present = amqpConsumers.getLast();
+    int taken = Math.max(0, present.unsettledCount - unpolledCount());
     return present.pendingAcks > 0 && 4 * present.pendingAcks >= present.prefetch - taken;
   }
 
@@ -104,46 +109,46 @@ final class LaneWindow {
    * A dry run leaves some consumers unused, since the next member may need more to collect as much.
    */
   boolean canAddDryRunConsumer() {
-    return consumers.size() < MAX_CONSUMERS - 3;
+    return amqpConsumers.size() < MAX_AMQP_CONSUMERS - 3;
   }
 
   boolean canAddConsumer() {
-    return consumers.size() < MAX_CONSUMERS;
+    return amqpConsumers.size() < MAX_AMQP_CONSUMERS;
   }
 
   /**
    * Whether a consumer can be spent on a smaller prefetch. Each one that received a message of a
    * failing key stays, and the others are needed to grow past that key.
    */
-  boolean hasSpareConsumers() {
-    return consumers.size() < MAX_CONSUMERS / 2;
+  boolean hasSpareConsumerSlots() {
+    return amqpConsumers.size() < MAX_AMQP_CONSUMERS / 2;
   }
 
   void onArrived(RabbitDelivery delivery) {
-    lastTag = delivery.deliveryTag();
-    consumers.getLast().unsettledCount++;
+    lastDeliveryTag = delivery.deliveryTag();
+    amqpConsumers.getLast().unsettledCount++;
     unsettledCount++;
-    spilledCount += delivery.isSpilled() ? 1 : 0;
-    hasDroppedContent |= delivery.isDropped();
-    if (delivery.returnCount() > 0) {
-      unsettledByReturns.merge(delivery.returnCount(), 1, Integer::sum);
+    spilledCount += delivery.isSpilledToDisk() ? 1 : 0;
+    hasDroppedContent |= delivery.isContentDropped();
+    if (delivery.requeueCount() > 0) {
+      unsettledByRequeueCount.merge(delivery.requeueCount(), 1, Integer::sum);
     }
-    if (sortsRedeliveries && delivery.returnCount() > 0) {
+    if (sortsRedeliveries && delivery.requeueCount() > 0) {
       collectedRedeliveries.add(delivery);
     } else {
-      endCollecting(); // a queue delivers all returned messages first
+      releaseSortedRedeliveries(); // a queue delivers all returned messages first
       readyDeliveries.addLast(delivery);
     }
   }
 
-  /** How many redeliveries wait for the rest of them. */
-  int collectedCount() {
+  /** How many redeliveries are held back until all have arrived and can be sorted. */
+  int collectedRedeliveryCount() {
     return collectedRedeliveries.size();
   }
 
-  void endCollecting() {
+  void releaseSortedRedeliveries() {
     if (!collectedRedeliveries.isEmpty()) {
-      collectedRedeliveries.sort(Comparator.comparingInt(RabbitDelivery::returnCount).reversed());
+      collectedRedeliveries.sort(Comparator.comparingInt(RabbitDelivery::requeueCount).reversed());
       readyDeliveries.addAll(collectedRedeliveries);
       collectedRedeliveries.clear();
     }
@@ -151,8 +156,8 @@ final class LaneWindow {
 
   /** Removes the next message; null if none is ready. */
   @Nullable RabbitDelivery pollReady() {
-    RabbitDelivery next = isNextDropped() ? null : readyDeliveries.pollFirst();
-    spilledCount -= next != null && next.isSpilled() ? 1 : 0;
+    RabbitDelivery next = isNextContentDropped() ? null : readyDeliveries.pollFirst();
+    spilledCount -= next != null && next.isSpilledToDisk() ? 1 : 0;
     return next;
   }
 
@@ -161,10 +166,10 @@ final class LaneWindow {
     return hasDroppedContent;
   }
 
-  boolean isNextDropped() {
+  boolean isNextContentDropped() {
     return hasDroppedContent
         && !readyDeliveries.isEmpty()
-        && readyDeliveries.getFirst().isDropped();
+        && readyDeliveries.getFirst().isContentDropped();
   }
 
   /** Whether some of the messages that have not been taken are in files. */
@@ -173,32 +178,32 @@ final class LaneWindow {
   }
 
   /** Frees the memory of the messages that have not been taken. They still count as unsettled. */
-  void discardWaiting() {
+  void discardUnpolled() {
     readyDeliveries.clear();
     collectedRedeliveries.clear();
   }
 
   /** How many messages have not been taken. */
-  int waitingCount() {
+  int unpolledCount() {
     return readyDeliveries.size() + collectedRedeliveries.size();
   }
 
   void onAccepted(RabbitDelivery delivery) {
-    Consumer receiver = consumerOfTag(delivery.deliveryTag());
+    Consumer receiver = consumerOfDeliveryTag(delivery.deliveryTag());
     receiver.unsettledCount--;
     receiver.pendingAcks++;
     unsettledCount--;
-    if (delivery.returnCount() > 0) {
-      unsettledByReturns.computeIfPresent(
-          delivery.returnCount(), (returns, n) -> n > 1 ? n - 1 : null);
+    if (delivery.requeueCount() > 0) {
+      unsettledByRequeueCount.computeIfPresent(
+          delivery.requeueCount(), (returns, n) -> n > 1 ? n - 1 : null);
     }
   }
 
-  private Consumer consumerOfTag(long tag) {
-    Consumer receiver = consumers.getLast();
-    if (tag <= receiver.afterTag) {
-      for (Consumer earlier : consumers) {
-        receiver = earlier.afterTag < tag ? earlier : receiver;
+  private Consumer consumerOfDeliveryTag(long tag) {
+    Consumer receiver = amqpConsumers.getLast();
+    if (tag <= receiver.startsAfterDeliveryTag) {
+      for (Consumer earlier : amqpConsumers) {
+        receiver = earlier.startsAfterDeliveryTag < tag ? earlier : receiver;
       }
     }
     return receiver;
@@ -206,11 +211,11 @@ final class LaneWindow {
 
   /** All accepted messages were acknowledged; returns whether that gave the consumer credit. */
   boolean onAcknowledged() {
-    Consumer present = consumers.getLast();
+    Consumer present = amqpConsumers.getLast();
     boolean credited = present.pendingAcks > 0;
     present.pendingAcks = 0;
-    if (consumers.size() > 1) {
-      consumers.removeIf(earlier -> earlier != present && earlier.unsettledCount == 0);
+    if (amqpConsumers.size() > 1) {
+      amqpConsumers.removeIf(earlier -> earlier != present && earlier.unsettledCount == 0);
     }
     return credited;
   }
@@ -220,16 +225,16 @@ final class LaneWindow {
   }
 
   boolean holdsRedeliveries() {
-    return !unsettledByReturns.isEmpty();
+    return !unsettledByRequeueCount.isEmpty();
   }
 
   int unsettledOfEarlierConsumers() {
-    return unsettledCount - consumers.getLast().unsettledCount;
+    return unsettledCount - amqpConsumers.getLast().unsettledCount;
   }
 
   /** The number of unsettled messages for each count of earlier deliveries, including 0. */
-  Map<Integer, Integer> unsettledByReturns() {
-    Map<Integer, Integer> all = new HashMap<>(unsettledByReturns);
+  Map<Integer, Integer> unsettledByRequeueCount() {
+    Map<Integer, Integer> all = new HashMap<>(unsettledByRequeueCount);
     int fresh = unsettledCount - all.values().stream().mapToInt(Integer::intValue).sum();
     if (fresh > 0) {
       all.put(0, fresh);

@@ -21,7 +21,7 @@ final class LetterLimit {
   /**
    * The most dead letters of one dry run. Each costs the next reader a few hundred bytes of memory.
    */
-  private static final int MAX_LETTERS = 250_000;
+  private static final int MAX_LETTERS_PER_DRY_RUN = 250_000;
 
   /** AMQP's largest prefetch. */
   private static final int MAX_PREFETCH_STEP = 65_535;
@@ -29,7 +29,7 @@ final class LetterLimit {
   private final SpillFiles files;
   private final int[] lettersByLane;
   private final long[] bytesByLane;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private volatile boolean dryRun;
 
   LetterLimit(int lanes, SpillFiles files) {
@@ -46,11 +46,11 @@ final class LetterLimit {
    * Whether this is a dry run that may use temporary files. Without them, it has only the usual
    * prefetch.
    */
-  boolean isDryRunWithFiles() {
+  boolean isDryRunWithSpillFiles() {
     return dryRun && files.maxBytes() > 0;
   }
 
-  boolean collectsAll() {
+  boolean collectsAllRedeliveries() {
     return dryRun || files.hasRoom();
   }
 
@@ -59,21 +59,21 @@ final class LetterLimit {
     return !dryRun;
   }
 
-  void warnOfOrder(int collected, String queue) {
-    if (warnings.allows("order")) {
+  void warnOfPossibleReordering(int collectedCount, String queue) {
+    if (warningThrottle.allows("order")) {
       log.warn(
           "Dead letters of queue {} may be read out of order: only {} of those that an earlier look"
               + " has returned can be sorted. They are in order unless a reader has ended while it"
               + " collected them. To be sure, allow temporary files, by java.io.tmpdir and"
               + " prefetch.disk.mib",
           queue,
-          collected);
+          collectedCount);
     }
   }
 
-  synchronized void onArrived(int lane, int size) {
+  synchronized void onArrived(int lane, int sizeBytes) {
     lettersByLane[lane]++;
-    bytesByLane[lane] += size;
+    bytesByLane[lane] += sizeBytes;
   }
 
   /** The channel of a lane has ended, and has returned its letters. */
@@ -86,25 +86,29 @@ final class LetterLimit {
    * How many more letters of a lane to request. A channel can take only a few steps, so they grow
    * quickly.
    *
-   * @param spills whether letters beyond the memory wait in files
+   * @param spillsToDisk whether letters beyond the memory wait in files
    */
-  synchronized int nextPrefetchStep(int lane, boolean spills) {
+  synchronized int nextPrefetchStep(int lane, boolean spillsToDisk) {
     long fitting = PrefetchLimit.MAX_BYTES / 2 / lettersByLane.length / averageLetterBytes(lane);
     long step =
-        Math.max(Math.min(3L * lettersByLane[lane], fitting), spills ? lettersByLane[lane] / 2 : 0);
+        Math.max(
+            Math.min(3L * lettersByLane[lane], fitting),
+            spillsToDisk ? lettersByLane[lane] / 2 : 0);
     return (int) Math.max(1, Math.min(MAX_PREFETCH_STEP, step));
   }
 
   /** How many more letters of a lane a dry run may request; not positive at its limit. */
-  synchronized int remainingForDryRun(int lane) {
+  synchronized int remainingLettersForDryRun(int lane) {
     long freeBytes = files.maxBytes() / 3 - Arrays.stream(bytesByLane).sum();
     return (int)
         Math.min(
-            MAX_LETTERS - Arrays.stream(lettersByLane).sum(), freeBytes / averageLetterBytes(lane));
+            MAX_LETTERS_PER_DRY_RUN - Arrays.stream(lettersByLane).sum(),
+            freeBytes / averageLetterBytes(lane));
   }
 
   private long averageLetterBytes(int lane) {
     return Math.max(
-        PrefetchLimit.MIN_MESSAGE_BYTES, bytesByLane[lane] / Math.max(1, lettersByLane[lane]));
+        PrefetchLimit.MIN_COUNTED_MESSAGE_BYTES,
+        bytesByLane[lane] / Math.max(1, lettersByLane[lane]));
   }
 }

@@ -20,13 +20,13 @@ record PollDemand(
     IntUnaryOperator roomByLane,
     boolean mustFlushAcks,
     long startNanos) {
-  private static final long CHANGE_BUDGET_NANOS = Duration.ofMillis(5).toNanos();
+  private static final long PREFETCH_CHANGE_BUDGET_NANOS = Duration.ofMillis(5).toNanos();
 
   /**
    * Whether there is time for another change of a prefetch that follows the rate. Each waits for
    * the broker while no lane is polled, so the others are left to the next poll.
    */
-  boolean hasTimeForChange(long now) {
-    return now - startNanos < CHANGE_BUDGET_NANOS;
+  boolean hasTimeForPrefetchChange(long now) {
+    return now - startNanos < PREFETCH_CHANGE_BUDGET_NANOS;
   }
 }

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class PrefetchLimit {
   /** The most memory that any member has for prefetched messages. */
-  static final long MAX_BYTES = ReadAheadMemory.MAX_BYTES;
+  static final long MAX_BYTES = ReadAheadMemory.MAX_BYTES_PER_SUBSCRIPTION;
 
   /** What a smaller message counts as, since its objects take about that much memory. */
-  static final int MIN_MESSAGE_BYTES = 1 << 10;
+  static final int MIN_COUNTED_MESSAGE_BYTES = 1 << 10;
 
   /**
    * The first prefetch of all lanes together: a message for each handler of a consumer with default
@@ -52,7 +52,7 @@ final class PrefetchLimit {
     this.lanes = IntStream.range(0, lanes).mapToObj(Lane::new).toList();
   }
 
-  /** Follows the subscription's share of the memory. */
+  /** Reads the subscription's current memory limit again from the shared memory budget. */
   void refreshMemoryLimit() {
     memoryLimitBytes = memory.currentLimitBytes();
   }
@@ -67,7 +67,7 @@ final class PrefetchLimit {
   }
 
   /** Whether the waiting messages take more than the other members leave free, or the maximum. */
-  private boolean isOverfull() {
+  private boolean exceedsHardMemoryLimit() {
     return totalWaitingBytes > Math.min(2 * memoryLimitBytes, memory.maxBytes());
   }
 
@@ -80,8 +80,8 @@ final class PrefetchLimit {
   }
 
   /** Applies further limits, to queues of dead letters. Call it before any lane is consumed. */
-  void useLetterLimit(LetterLimit wider) {
-    letterLimit = wider;
+  void useDeadLetterLimit(LetterLimit deadLetterLimit) {
+    letterLimit = deadLetterLimit;
   }
 
   /** How to stop the lane that is furthest above its share; null if none can be. */
@@ -99,36 +99,37 @@ final class PrefetchLimit {
 
   /** The share of one lane. It keeps the observed sizes when the lane gets another channel. */
   final class Lane {
-    private volatile long largestRecentBytes = MIN_MESSAGE_BYTES;
+    private volatile long largestRecentMessageBytes = MIN_COUNTED_MESSAGE_BYTES;
     private volatile long waitingBytes;
     private @Nullable Runnable stopAction;
-    private final int number;
+    private final int laneNumber;
 
-    private Lane(int number) {
-      this.number = number;
+    private Lane(int laneNumber) {
+      this.laneNumber = laneNumber;
     }
 
     /** Whether this member reads all dead letters in a dry run, with temporary files. */
-    boolean isDryRunWithFiles() {
-      return letterLimit != null && letterLimit.isDryRunWithFiles();
+    boolean isDryRunWithSpillFiles() {
+      return letterLimit != null && letterLimit.isDryRunWithSpillFiles();
     }
 
     /** How many more dead letters a dry run may request; not positive at its limit. */
-    int dryRunStep(boolean spills) {
+    int dryRunLettersToRequest(boolean spillsToDisk) {
       return letterLimit == null
           ? 0
           : Math.min(
-              letterLimit.nextPrefetchStep(number, spills), letterLimit.remainingForDryRun(number));
+              letterLimit.nextPrefetchStep(laneNumber, spillsToDisk),
+              letterLimit.remainingLettersForDryRun(laneNumber));
     }
 
     /**
-     * How many more returned letters to request; 0 if {@link #maxCollected} applies.
+     * How many more returned letters to request; 0 if {@link #maxCollectedRedeliveries} applies.
      *
-     * @param returns whether this member must return them, which keeps the order only of all
+     * @param mustRequeueAll whether this member must return them, which keeps the order only of all
      */
-    int collectingStep(boolean returns) {
-      return letterLimit != null && (returns || letterLimit.collectsAll())
-          ? letterLimit.nextPrefetchStep(number, true)
+    int requeuedLettersToRequest(boolean mustRequeueAll) {
+      return letterLimit != null && (mustRequeueAll || letterLimit.collectsAllRedeliveries())
+          ? letterLimit.nextPrefetchStep(laneNumber, true)
           : 0;
     }
 
@@ -149,9 +150,9 @@ final class PrefetchLimit {
     }
 
     /** No more redeliveries can be collected, although the queue has further messages. */
-    void onCollectionIncomplete(int count, String queue) {
+    void onRedeliveryCollectionIncomplete(int count, String queue) {
       if (letterLimit != null) {
-        letterLimit.warnOfOrder(count, queue);
+        letterLimit.warnOfPossibleReordering(count, queue);
       }
     }
 
@@ -160,38 +161,39 @@ final class PrefetchLimit {
      * what other members hold lowers this only if files cannot take an excess.
      */
     int maxUnsettled() {
-      return countFitting(files.hasRoom() ? memory.maxBytes() / lanes.size() : bytesPerLane());
+      return messagesFittingIn(files.hasRoom() ? memory.maxBytes() / lanes.size() : bytesPerLane());
     }
 
-    private int countFitting(long bytes) {
-      return (int) Math.max(1, Math.min(maxPrefetch, bytes / largestRecentBytes));
+    private int messagesFittingIn(long bytes) {
+      return (int) Math.max(1, Math.min(maxPrefetch, bytes / largestRecentMessageBytes));
     }
 
     /** The most unsettled messages of this size that any member has, whatever its heap. */
-    private int maxUnsettledOfSize(long bytes) {
-      return (int) Math.max(1, Math.min(maxPrefetch, MAX_BYTES / lanes.size() / bytes));
+    private int maxUnsettledOfSize(long messageBytes) {
+      return (int) Math.max(1, Math.min(maxPrefetch, MAX_BYTES / lanes.size() / messageBytes));
     }
 
     /** The largest prefetch while the handlers have enough work. */
     int usualPrefetch() {
-      return Math.min(usualPrefetch, countFitting(bytesPerLane()));
+      return Math.min(usualPrefetch, messagesFittingIn(bytesPerLane()));
     }
 
     /**
      * The prefetch of a lane that cannot change it.
      *
-     * @param sorts whether it must collect all that another member returns, whatever the sizes
+     * @param sortsRedeliveries whether it must collect all that another member returns, whatever
+     *     the sizes
      */
-    int fixedPrefetch(boolean sorts) {
+    int fixedPrefetch(boolean sortsRedeliveries) {
       if (!files.hasRoom()) {
         return usualPrefetch();
       }
       // A fixed prefetch ignores how much memory the other members hold at this moment, since
       // it lasts longer.
       long fitting =
-          sorts
-              ? maxUnsettledOfSize(MIN_MESSAGE_BYTES)
-              : memory.maxBytes() / lanes.size() / largestRecentBytes;
+          sortsRedeliveries
+              ? maxUnsettledOfSize(MIN_COUNTED_MESSAGE_BYTES)
+              : memory.maxBytes() / lanes.size() / largestRecentMessageBytes;
       return (int) Math.max(1, Math.min(usualPrefetch, Math.min(maxPrefetch, fitting)));
     }
 
@@ -204,17 +206,17 @@ final class PrefetchLimit {
      * The most redeliveries to collect, since only all of them together can be sorted. A member
      * that changes its prefetch holds up to twice the limit, and may return that many.
      */
-    int maxCollected() {
+    int maxCollectedRedeliveries() {
       if (files.hasRoom()) {
-        return 2 * maxUnsettledOfSize(MIN_MESSAGE_BYTES);
+        return 2 * maxUnsettledOfSize(MIN_COUNTED_MESSAGE_BYTES);
       }
       return PrefetchLimit.this.totalWaitingBytes < MAX_BYTES / 2
-          ? 2 * maxUnsettledOfSize(largestRecentBytes)
-          : maxUnsettledOfSize(largestRecentBytes);
+          ? 2 * maxUnsettledOfSize(largestRecentMessageBytes)
+          : maxUnsettledOfSize(largestRecentMessageBytes);
     }
 
     /** Whether another message of this size is within the share, or the only one. */
-    boolean fitsLaneShare(int bytes) {
+    boolean fitsLaneMemoryLimit(int bytes) {
       long held = waitingBytes;
       return held == 0 || held + bytes <= bytesPerLane();
     }
@@ -222,10 +224,11 @@ final class PrefetchLimit {
     /** Records the size of a message. Called by one thread at a time. */
     void recordSize(int bytes) {
       if (letterLimit != null) {
-        letterLimit.onArrived(number, bytes);
+        letterLimit.onArrived(laneNumber, bytes);
       }
-      long before = largestRecentBytes;
-      largestRecentBytes = Math.max(Math.max(MIN_MESSAGE_BYTES, bytes), before - before / 64);
+      long before = largestRecentMessageBytes;
+      largestRecentMessageBytes =
+          Math.max(Math.max(MIN_COUNTED_MESSAGE_BYTES, bytes), before - before / 64);
     }
 
     /** Registers the action that stops this lane, which holds more than its share of the memory. */
@@ -245,7 +248,7 @@ final class PrefetchLimit {
       synchronized (PrefetchLimit.this) {
         addWaitingBytes(bytes);
         recordSize(bytes);
-        return isOverfull() ? stopActionOfFullestLane() : null;
+        return exceedsHardMemoryLimit() ? stopActionOfFullestLane() : null;
       }
     }
 
@@ -259,7 +262,7 @@ final class PrefetchLimit {
     /** Forgets the waiting messages of a lane whose channel has ended. */
     void onChannelEnded() {
       if (letterLimit != null) {
-        letterLimit.onChannelEnded(number);
+        letterLimit.onChannelEnded(laneNumber);
       }
       synchronized (PrefetchLimit.this) {
         addWaitingBytes(-waitingBytes);

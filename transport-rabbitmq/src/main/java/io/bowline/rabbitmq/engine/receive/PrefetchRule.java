@@ -10,10 +10,10 @@ import java.time.Duration;
  * times are nanoseconds of a monotonic clock.
  */
 final class PrefetchRule {
-  static final long PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
+  static final long MEASUREMENT_PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
 
   /** Multiplies the prefetch while handlers are idle, since more messages may bring more keys. */
-  private static final int IDLE_FACTOR = 3;
+  private static final int IDLE_HANDLERS_GROWTH_FACTOR = 3;
 
   /** Limits the extrapolation, since the first messages may be quicker than the rest. */
   private static final int MAX_EXTRAPOLATION_FACTOR = 4;
@@ -32,8 +32,8 @@ final class PrefetchRule {
   private int acceptedInPreviousPeriod;
   private int minUnsettledInPeriod;
   private int minUnsettledInPreviousPeriod;
-  private boolean idleInPeriod;
-  private boolean idleInPreviousPeriod;
+  private boolean handlersIdleInPeriod;
+  private boolean handlersIdleInPreviousPeriod;
 
   /**
    * The state of a lane.
@@ -67,8 +67,10 @@ final class PrefetchRule {
     long scale =
         Math.max(
             1,
-            Math.min(MAX_EXTRAPOLATION_FACTOR, PERIOD_NANOS / Math.max(1, now - busySinceNanos)));
-    long needed = load.handlersIdle ? recent * scale * IDLE_FACTOR : recent;
+            Math.min(
+                MAX_EXTRAPOLATION_FACTOR,
+                MEASUREMENT_PERIOD_NANOS / Math.max(1, now - busySinceNanos)));
+    long needed = load.handlersIdle ? recent * scale * IDLE_HANDLERS_GROWTH_FACTOR : recent;
     long wider = Math.min(load.maxPrefetch, Math.max(minPrefetch, needed));
     boolean lastStep = wider == load.maxPrefetch && 4 * wider > 5L * load.prefetch;
     if (wider >= 2L * load.prefetch || lastStep) {
@@ -76,7 +78,11 @@ final class PrefetchRule {
       return (int) (quick ? wider : Math.min(wider, (long) MAX_GROWTH_FACTOR * load.prefetch));
     }
     long narrower =
-        Math.max(minPrefetch, idleInPeriod || idleInPreviousPeriod ? recent * IDLE_FACTOR : recent);
+        Math.max(
+            minPrefetch,
+            handlersIdleInPeriod || handlersIdleInPreviousPeriod
+                ? recent * IDLE_HANDLERS_GROWTH_FACTOR
+                : recent);
     // A low count says nothing about the handlers unless they had work for a whole period.
     boolean busy =
         2L * Math.min(minUnsettledInPeriod, minUnsettledInPreviousPeriod) >= load.prefetch;
@@ -87,17 +93,17 @@ final class PrefetchRule {
 
   private void recordLoad(Load load, long now) {
     long elapsed = now - periodStartNanos;
-    if (elapsed >= PERIOD_NANOS) {
-      boolean adjacent = elapsed < 2 * PERIOD_NANOS;
+    if (elapsed >= MEASUREMENT_PERIOD_NANOS) {
+      boolean adjacent = elapsed < 2 * MEASUREMENT_PERIOD_NANOS;
       acceptedInPreviousPeriod = adjacent ? acceptedInPeriod : 0;
       minUnsettledInPreviousPeriod = adjacent ? minUnsettledInPeriod : 0;
-      idleInPreviousPeriod = idleInPeriod;
+      handlersIdleInPreviousPeriod = handlersIdleInPeriod;
       acceptedInPeriod = 0;
       minUnsettledInPeriod = load.unsettled;
-      idleInPeriod = false;
+      handlersIdleInPeriod = false;
       periodStartNanos = now;
     }
     minUnsettledInPeriod = Math.min(minUnsettledInPeriod, load.unsettled);
-    idleInPeriod |= load.handlersIdle;
+    handlersIdleInPeriod |= load.handlersIdle;
   }
 }

@@ -32,26 +32,27 @@ final class QueueProbe {
 
   private final SupervisedConnection consumingConnection;
   private final List<String> queues;
-  private final Runnable onPassed;
-  private @Nullable Trial trial;
+  private final Runnable onQueuesConsumable;
+  private @Nullable Trial runningProbe;
 
   /**
    * Assumes that the queues work until {@link #startIfConnectionEnded} is called.
    *
-   * @param onPassed called by any thread
+   * @param onQueuesConsumable called by any thread
    */
-  QueueProbe(SupervisedConnection consumingConnection, List<String> queues, Runnable onPassed) {
+  QueueProbe(
+      SupervisedConnection consumingConnection, List<String> queues, Runnable onQueuesConsumable) {
     this.consumingConnection = consumingConnection;
     this.queues = List.copyOf(queues);
-    this.onPassed = onPassed;
+    this.onQueuesConsumable = onQueuesConsumable;
   }
 
   /** Whether the queues may be consumed now. */
   boolean canConsume() {
-    if (trial != null && trial.passed) {
-      trial = null;
+    if (runningProbe != null && runningProbe.passed) {
+      runningProbe = null;
     }
-    return trial == null;
+    return runningProbe == null;
   }
 
   /**
@@ -59,34 +60,34 @@ final class QueueProbe {
    *
    * @return whether it did
    */
-  boolean startIfConnectionEnded(Exception seen) {
-    if (!endsConnection(seen)) {
+  boolean startIfConnectionEnded(Exception failure) {
+    if (!endsConnection(failure)) {
       return false;
     }
-    if (trial == null) {
+    if (runningProbe == null) {
       log.warn(
           "Consuming {} failed, and RabbitMQ closed the connection for it: {}. They are tried on"
               + " another connection every {} s; see that they have a leader (rabbitmq-queues"
               + " quorum_status)",
           queues,
-          RabbitVerdicts.describe(seen),
+          RabbitVerdicts.describe(failure),
           PROBE_INTERVAL.toSeconds());
-      trial = new Trial();
-      Threads.runInBackground("bowline-rabbitmq-trial", trial);
+      runningProbe = new Trial();
+      Threads.runInBackground("bowline-rabbitmq-trial", runningProbe);
     }
     return true;
   }
 
   /** If no answer arrives in time, the broker's error comes later and closes the connection. */
-  private static boolean endsConnection(Exception seen) {
-    return RabbitVerdicts.replyCode(seen).orElse(0) == AMQP.INTERNAL_ERROR
-        || seen instanceof ChannelContinuationTimeoutException;
+  private static boolean endsConnection(Exception failure) {
+    return RabbitVerdicts.replyCode(failure).orElse(0) == AMQP.INTERNAL_ERROR
+        || failure instanceof ChannelContinuationTimeoutException;
   }
 
   /** Stops probing the queues in the background. */
   void close() {
-    if (trial != null) {
-      trial.closed.countDown();
+    if (runningProbe != null) {
+      runningProbe.closed.countDown();
     }
   }
 
@@ -100,7 +101,7 @@ final class QueueProbe {
         while (!closed.await(PROBE_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)) {
           if (tryConsumeQueues()) {
             passed = true;
-            onPassed.run();
+            onQueuesConsumable.run();
             return;
           }
         }

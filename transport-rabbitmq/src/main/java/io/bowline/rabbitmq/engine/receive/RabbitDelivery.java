@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
  * settled is known to the polling thread only.
  */
 final class RabbitDelivery implements Delivery {
-  private static final byte[] SPILLED_BODY = new byte[0];
-  private static final byte[] DROPPED_BODY = new byte[0];
+  private static final byte[] SPILLED_BODY_SENTINEL = new byte[0];
+  private static final byte[] DROPPED_BODY_SENTINEL = new byte[0];
 
   private final String channelName;
   private final long deliveryTag;
   private final Content content;
-  private final int returnCount;
+  private final int requeueCount;
   private final int sizeBytes;
   private boolean settled;
   private boolean rejected;
@@ -53,11 +53,12 @@ final class RabbitDelivery implements Delivery {
   }
 
   /**
-   * @param returnCount how often the message was returned to its queue, as far as the broker counts
+   * @param requeueCount how often the message was returned to its queue, as far as the broker
+   *     counts
    */
-  RabbitDelivery(String channelName, long deliveryTag, Content content, int returnCount) {
+  RabbitDelivery(String channelName, long deliveryTag, Content content, int requeueCount) {
 
-    this.returnCount = returnCount;
+    this.requeueCount = requeueCount;
     this.channelName = channelName;
     this.deliveryTag = deliveryTag;
     this.content = content;
@@ -66,33 +67,33 @@ final class RabbitDelivery implements Delivery {
 
   /** A delivery without content, which takes the place of this one while it is in a file. */
   RabbitDelivery toSpilledPlaceholder() {
-    return toPlaceholder(SPILLED_BODY);
+    return toPlaceholder(SPILLED_BODY_SENTINEL);
   }
 
   /** A delivery without content, which only keeps the place of this one until it is returned. */
   RabbitDelivery toDroppedPlaceholder() {
-    return toPlaceholder(DROPPED_BODY);
+    return toPlaceholder(DROPPED_BODY_SENTINEL);
   }
 
-  private RabbitDelivery toPlaceholder(byte[] kind) {
+  private RabbitDelivery toPlaceholder(byte[] sentinelBody) {
     Supplier<RawMessage> none = () -> RawMessage.ofText(null, Map.of());
     return new RabbitDelivery(
         channelName,
         deliveryTag,
-        new Content(content.topic, content.lane, null, Map.of(), kind, null, null, none),
-        returnCount);
+        new Content(content.topic, content.lane, null, Map.of(), sentinelBody, null, null, none),
+        requeueCount);
   }
 
-  boolean isSpilled() {
-    return content.body == SPILLED_BODY;
+  boolean isSpilledToDisk() {
+    return content.body == SPILLED_BODY_SENTINEL;
   }
 
-  boolean isDropped() {
-    return content.body == DROPPED_BODY;
+  boolean isContentDropped() {
+    return content.body == DROPPED_BODY_SENTINEL;
   }
 
   /** Marks the delivery as settled; returns false if it was settled before. */
-  boolean trySettle() {
+  boolean tryMarkSettled() {
     boolean first = !settled;
     settled = true;
     return first;
@@ -121,8 +122,8 @@ final class RabbitDelivery implements Delivery {
     return deliveryTag;
   }
 
-  int returnCount() {
-    return returnCount;
+  int requeueCount() {
+    return requeueCount;
   }
 
   @Override
@@ -174,7 +175,7 @@ final class RabbitDelivery implements Delivery {
 
   @Override
   public int attempt() {
-    return returnCount + 1;
+    return requeueCount + 1;
   }
 
   /** The position includes the name of the channel, because tags start at 1 on each one. */

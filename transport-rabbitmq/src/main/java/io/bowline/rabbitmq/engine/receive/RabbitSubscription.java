@@ -44,30 +44,30 @@ import org.slf4j.LoggerFactory;
 public final class RabbitSubscription
     implements Subscription, LanePausing, LossFacts, Prefetching, DryRunning {
   private static final Logger log = LoggerFactory.getLogger(RabbitSubscription.class);
-  private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+  private static final Duration POLL_RECHECK_INTERVAL = Duration.ofMillis(100);
 
   /** The interval of checks while a lane waits for deliveries that are on their way. */
-  private static final Duration SHORT_CHECK_INTERVAL = Duration.ofMillis(5);
+  private static final Duration SHORT_POLL_RECHECK_INTERVAL = Duration.ofMillis(5);
 
   private static final long PREFETCH_REVIEW_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-  private final Reservation reservation;
+  private final Reservation channelReservation;
   private final SupervisedConnection consumingConnection;
   private final GroupQueues.Membership membership;
   private final ConsumeTarget target;
   private final LaneListener listener;
-  private final Signal signal = new Signal();
-  private final MemoryBudget.Share memory;
+  private final Signal pollWakeUp = new Signal();
+  private final MemoryBudget.Share readAheadBudget;
   private final PrefetchLimit prefetchLimit;
-  private final LaneShares shares;
+  private final LaneShares channelShares;
   private final LetterLimit letterLimit;
   private final GroupMembers members;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private final long startNanos = System.nanoTime();
   private final DeliveryLimits deliveryLimits;
   private final DeletedQueues deletedQueues;
-  private final boolean exclusive;
-  private final boolean filtered;
+  private final boolean oneConsumerPerLane;
+  private final boolean filteredByBroker;
   private boolean handlersIdle;
 
   /**
@@ -89,35 +89,35 @@ public final class RabbitSubscription
   private boolean closed;
 
   public RabbitSubscription(
-      Reservation reservation,
+      Reservation channelReservation,
       GroupQueues.Membership membership,
       ConsumeTarget target,
-      boolean filtered,
+      boolean filteredByBroker,
       SpillFiles files,
       MemoryBudget.Share readAhead,
       LaneListener listener) {
-    this.reservation = reservation;
-    this.consumingConnection = reservation.connection();
+    this.channelReservation = channelReservation;
+    this.consumingConnection = channelReservation.connection();
     this.membership = membership;
     this.target = target;
-    this.filtered = filtered;
+    this.filteredByBroker = filteredByBroker;
     this.listener = listener;
-    this.exclusive = target.isExclusive();
+    this.oneConsumerPerLane = target.hasOneConsumerPerLane();
     this.deliveryLimits = new DeliveryLimits(target, membership.queueFacts(), listener);
     this.deletedQueues = new DeletedQueues(target, membership.earlierDeletion(), listener);
-    this.memory =
+    this.readAheadBudget =
         target.isReplayGroup() ? new MemoryBudget().fixedShare(PrefetchLimit.MAX_BYTES) : readAhead;
     this.prefetchLimit =
         new PrefetchLimit(
-            target.usualPrefetch(), target.maxPrefetch(), target.lanes(), memory, files);
+            target.usualPrefetch(), target.maxPrefetch(), target.lanes(), readAheadBudget, files);
     this.letterLimit = new LetterLimit(target.lanes(), files);
     if (target.isReplayGroup()) {
-      prefetchLimit.useLetterLimit(letterLimit);
+      prefetchLimit.useDeadLetterLimit(letterLimit);
     }
-    this.shares =
-        new LaneShares(target, consumingConnection, signal, prefetchLimit, deliveryLimits);
-    shares.spreadOverChannels(reservation.laneChannels());
-    this.members = new GroupMembers(target.membersQueue(), consumingConnection, signal);
+    this.channelShares =
+        new LaneShares(target, consumingConnection, pollWakeUp, prefetchLimit, deliveryLimits);
+    channelShares.spreadOverChannels(channelReservation.laneChannels());
+    this.members = new GroupMembers(target.membersQueue(), consumingConnection, pollWakeUp);
   }
 
   /**
@@ -131,7 +131,7 @@ public final class RabbitSubscription
     if (!dryRunCheck.isRefused()) {
       startConsuming(connection);
     }
-    memory.trackUsage(prefetchLimit::waitingBytes);
+    readAheadBudget.trackUsage(prefetchLimit::waitingBytes);
   }
 
   private void startConsuming(Connection connection) {
@@ -139,7 +139,7 @@ public final class RabbitSubscription
       joinAndOpenChannels(connection);
       log.debug("Consuming {} for {}", target.topic(), target.group());
     } catch (IOException | ShutdownSignalException e) {
-      shares.all().forEach(share -> share.dropChannel("never opened"));
+      channelShares.all().forEach(share -> share.dropChannel("never opened"));
       members.leave();
       throw RabbitVerdicts.requestFailure("consume the queues of group " + target.group(), e);
     }
@@ -147,7 +147,7 @@ public final class RabbitSubscription
 
   @Override
   public void beginDryRun() {
-    dryRunCheck.enforce();
+    dryRunCheck.throwOrWarn();
     letterLimit.beginDryRun();
   }
 
@@ -156,17 +156,17 @@ public final class RabbitSubscription
   public boolean mayStayAway() {
     Connection connection = consumingConnection.awaitOpen(Duration.ZERO).orElse(null);
     return connection != null
-        && target.queues().stream().allMatch(QueueKind::outlastsConsumers)
+        && target.queues().stream().allMatch(QueueKind::keepsMessagesWithoutConsumers)
         && GroupMembers.hasSeveralConsumers(
-            connection, exclusive ? target.membersQueue() : target.queue(0));
+            connection, oneConsumerPerLane ? target.membersQueue() : target.queue(0));
   }
 
   private void joinAndOpenChannels(Connection connection) throws IOException {
-    if (exclusive) {
+    if (oneConsumerPerLane) {
       members.join(connection);
     }
     if (members.joinFailure() == null) {
-      shares.openChannels(connection);
+      channelShares.openChannels(connection);
     }
   }
 
@@ -176,12 +176,12 @@ public final class RabbitSubscription
   }
 
   @Override
-  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
-    return poll(max, room, timeout, max == 0);
+  public List<Delivery> poll(int max, IntUnaryOperator capacityOfLane, Duration timeout) {
+    return poll(max, capacityOfLane, timeout, max == 0);
   }
 
   private List<Delivery> poll(
-      int max, IntUnaryOperator room, Duration timeout, boolean mustFlushAcks) {
+      int max, IntUnaryOperator capacityOfLane, Duration timeout, boolean mustFlushAcks) {
     if (closed) {
       throw new IllegalStateException(
           "The subscription of " + target.group() + " to " + target.topic() + " is closed");
@@ -189,7 +189,7 @@ public final class RabbitSubscription
     long end = elapsedNanos() + Math.max(0, timeout.toNanos());
     prefetchLimit.refreshMemoryLimit();
     releaseExcessLanes();
-    deliveryLimits.reportIfLimitsKnown();
+    deliveryLimits.reportDropsIfLimitsFetched();
     deletedQueues.reportEarlierDeletion();
     List<Delivery> polled = new ArrayList<>();
     Set<Integer> reported = starvedLanes;
@@ -198,18 +198,19 @@ public final class RabbitSubscription
     long heard;
     boolean filling;
     do {
-      heard = signal.signalCount();
+      heard = pollWakeUp.signalCount();
       reopenChannels();
-      shares.adaptPrefetch(
-          new PollDemand(handlersIdle, wanted, room, mustFlushAcks, System.nanoTime()));
-      takeFromLanes(max, room, polled);
+      channelShares.adaptPrefetch(
+          new PollDemand(handlersIdle, wanted, capacityOfLane, mustFlushAcks, System.nanoTime()));
+      takeFromLanes(max, capacityOfLane, polled);
       // An empty poll promises that no acknowledgement waits.
       filling =
-          polled.isEmpty() && shares.anyChannelMatches(ConsumeChannel::isAwaitingPrefetchChange);
+          polled.isEmpty()
+              && channelShares.anyChannelMatches(ConsumeChannel::isAwaitingPrefetchChange);
     } while (polled.isEmpty()
         && (filling || elapsedNanos() < end)
-        && signal.awaitSignalAfter(
-            heard, filling ? SHORT_CHECK_INTERVAL.toNanos() : nanosUntilNextCheck(end)));
+        && pollWakeUp.awaitSignalAfter(
+            heard, filling ? SHORT_POLL_RECHECK_INTERVAL.toNanos() : nanosUntilNextCheck(end)));
     return polled;
   }
 
@@ -218,10 +219,10 @@ public final class RabbitSubscription
    * redeliveries sends a signal.
    */
   private long nanosUntilNextCheck(long deadlineNanos) {
-    boolean acksWait = shares.anyChannelMatches(ConsumeChannel::hasPendingAcks);
+    boolean acksWait = channelShares.anyChannelMatches(ConsumeChannel::hasPendingAcks);
     return Math.min(
         deadlineNanos - elapsedNanos(),
-        (acksWait ? SHORT_CHECK_INTERVAL : CHECK_INTERVAL).toNanos());
+        (acksWait ? SHORT_POLL_RECHECK_INTERVAL : POLL_RECHECK_INTERVAL).toNanos());
   }
 
   @Override
@@ -231,7 +232,7 @@ public final class RabbitSubscription
 
   @Override
   public Optional<String> laneLimit(int lane) {
-    ConsumeChannel channel = shares.shareOf(lane).channel();
+    ConsumeChannel channel = channelShares.channelShareOf(lane).channel();
     return channel == null ? Optional.empty() : channel.describeReachedLimit(lane);
   }
 
@@ -243,10 +244,10 @@ public final class RabbitSubscription
               + consumingConnection.whySendsWait().text()
               + "; check that RabbitMQ runs, can be reached and accepts the login");
     }
-    String refused = shares.canOpenChannels() ? members.joinFailure() : null;
+    String refused = channelShares.canOpenChannels() ? members.joinFailure() : null;
     return Optional.ofNullable(refused)
         .map(seen -> "the queues of the group cannot be consumed: " + seen)
-        .or(shares::describeFailure)
+        .or(channelShares::describeFailure)
         .map(
             seen ->
                 seen + "; check that they exist and have a leader (rabbitmq-queues quorum_status)");
@@ -264,28 +265,28 @@ public final class RabbitSubscription
     List<Delivery> polled = new ArrayList<>();
     long heard;
     do {
-      heard = signal.signalCount();
+      heard = pollWakeUp.signalCount();
       dropEndedChannels();
-      if (!shares.allChannelsMatch(ConsumeChannel::collectRedeliveries)) {
+      if (!channelShares.allChannelsMatch(ConsumeChannel::collectRedeliveries)) {
         return polled;
       }
       takeFromLanes(max, lane -> isLaneLeaving.test(lane) ? max : 0, polled);
     } while (polled.isEmpty()
         && max > 0
-        && shares.anyChannelMatches(channel -> channel.expectsMore(isLaneLeaving))
-        && signal.awaitSignalAfter(heard, SHORT_CHECK_INTERVAL.toNanos()));
+        && channelShares.anyChannelMatches(channel -> channel.expectsMore(isLaneLeaving))
+        && pollWakeUp.awaitSignalAfter(heard, SHORT_POLL_RECHECK_INTERVAL.toNanos()));
     return polled;
   }
 
   /** Fills an empty list from the lanes in turn. */
-  private void takeFromLanes(int max, IntUnaryOperator room, List<Delivery> polled) {
+  private void takeFromLanes(int max, IntUnaryOperator capacityOfLane, List<Delivery> polled) {
     Set<Integer> ours = new TreeSet<>();
     List<RabbitDelivery> fresh = new ArrayList<>();
     int first = nextLaneToPoll;
     for (int i = 0; i < target.lanes() && polled.size() < max; i++) {
       int lane = (first + i) % target.lanes();
-      int wanted = Math.min(max - polled.size(), room.applyAsInt(lane));
-      ConsumeChannel channel = shares.shareOf(lane).channel();
+      int wanted = Math.min(max - polled.size(), capacityOfLane.applyAsInt(lane));
+      ConsumeChannel channel = channelShares.channelShareOf(lane).channel();
       if (wanted <= 0 || channel == null) {
         continue;
       }
@@ -296,7 +297,7 @@ public final class RabbitSubscription
       }
       polled.addAll(fresh);
       nextLaneToPoll = (lane + 1) % target.lanes();
-      if (shares.shareOf(lane).markAssigned(lane)) {
+      if (channelShares.channelShareOf(lane).markAssigned(lane)) {
         ours.add(lane);
       }
     }
@@ -317,35 +318,35 @@ public final class RabbitSubscription
     }
     if (hasTooManyChannels()) {
       dropEndedChannels();
-      revokeShares(shares.all());
-      shares.spreadOverChannels(reservation.laneChannels());
+      revokeLanesAndCloseChannels(channelShares.all());
+      channelShares.spreadOverChannels(channelReservation.laneChannels());
     }
     try {
       joinAndOpenChannels(connection.get());
-      if (shares.describeFailure().isEmpty()) {
+      if (channelShares.describeFailure().isEmpty()) {
         deletedQueues.onAllQueuesConsumed();
       }
     } catch (IOException | ShutdownSignalException e) {
-      renewQueues(e);
+      handleConsumeFailure(e);
     }
   }
 
   private boolean hasChannelsToReopen() {
-    return shares.canOpenChannels()
-        || (exclusive && members.isReadyToJoin())
+    return channelShares.canOpenChannels()
+        || (oneConsumerPerLane && members.isReadyToJoin())
         || hasTooManyChannels();
   }
 
   private boolean hasTooManyChannels() {
-    return shares.all().size() > reservation.laneChannels();
+    return channelShares.all().size() > channelReservation.laneChannels();
   }
 
   private void dropEndedChannels() {
-    Map<LaneShare, String> ended = shares.endReasonsByShare();
+    Map<LaneShare, String> ended = channelShares.endReasonsByShare();
     Set<Integer> lost = new TreeSet<>();
     ended.keySet().forEach(share -> deletedQueues.reportDeleted(share.deletedLanes()));
     ended.forEach((share, why) -> lost.addAll(share.dropChannel(why)));
-    if (!ended.isEmpty() && warnings.allows("lost")) {
+    if (!ended.isEmpty() && warningThrottle.allows("lost")) {
       log.warn(
           "Lost lanes of {} for {}, consuming them again: {}; unsettled messages will be"
               + " redelivered",
@@ -358,18 +359,21 @@ public final class RabbitSubscription
     }
   }
 
-  /** Creates a deleted queue again: an operator may have deleted it with its messages. */
-  private void renewQueues(Exception seen) {
-    if (warnings.allows("consume")) {
+  /**
+   * Logs a failure to consume, and throws if it is a refusal. A missing queue is reported as
+   * deleted and created again, since an operator may have deleted it with its messages.
+   */
+  private void handleConsumeFailure(Exception failure) {
+    if (warningThrottle.allows("consume")) {
       log.warn(
           "Cannot consume {} for {}, retrying: {}",
           target.topic(),
           target.group(),
-          RabbitVerdicts.describe(seen));
+          RabbitVerdicts.describe(failure));
     }
-    int code = RabbitVerdicts.replyCode(seen).orElse(0);
+    int code = RabbitVerdicts.replyCode(failure).orElse(0);
     if (code == AMQP.ACCESS_REFUSED) {
-      throw RabbitVerdicts.requestFailure("consume the queues of group " + target.group(), seen);
+      throw RabbitVerdicts.requestFailure("consume the queues of group " + target.group(), failure);
     }
     try {
       if (code == AMQP.NOT_FOUND) {
@@ -386,18 +390,21 @@ public final class RabbitSubscription
   /** Releases lanes to other members if this one has more than its share. */
   private void releaseExcessLanes() {
     // One channel is never too many, so the members need not be counted then.
-    revokeShares(shares.excessShares(shares.all().size() > 1 ? members.pollMemberCount() : 0));
+    revokeLanesAndCloseChannels(
+        channelShares.chooseSharesToGiveUp(
+            channelShares.all().size() > 1 ? members.pollMemberCount() : 0));
     // Channels whose prefetch is too small are closed, and reopened at once with a larger one.
-    if (shares.anyChannelMatches(ConsumeChannel::needsNewChannel)) {
-      revokeShares(shares.sharesMatching(ConsumeChannel::needsNewChannel));
+    if (channelShares.anyChannelMatches(ConsumeChannel::needsNewChannel)) {
+      revokeLanesAndCloseChannels(channelShares.sharesMatching(ConsumeChannel::needsNewChannel));
     }
     if (elapsedNanos() - lastPrefetchReviewNanos > PREFETCH_REVIEW_INTERVAL_NANOS) {
       lastPrefetchReviewNanos = elapsedNanos();
-      revokeShares(shares.sharesMatching(ConsumeChannel::isFixedPrefetchTooSmall));
+      revokeLanesAndCloseChannels(
+          channelShares.sharesMatching(ConsumeChannel::isFixedPrefetchTooSmall));
     }
   }
 
-  private void revokeShares(List<LaneShare> released) {
+  private void revokeLanesAndCloseChannels(List<LaneShare> released) {
     Set<Integer> lanes = new TreeSet<>();
     released.forEach(share -> lanes.addAll(share.assignedLanes()));
     if (!lanes.isEmpty()) {
@@ -411,11 +418,11 @@ public final class RabbitSubscription
   @Override
   public boolean accept(Delivery delivery) {
     RabbitDelivery ours = asUnsettledDelivery(delivery);
-    ConsumeChannel channel = shares.shareOf(delivery.lane()).channel();
+    ConsumeChannel channel = channelShares.channelShareOf(delivery.lane()).channel();
     if (ours == null || channel == null || !channel.accept(ours)) {
       return false;
     }
-    return ours.trySettle();
+    return ours.tryMarkSettled();
   }
 
   /** Whether this member could still accept a delivery. */
@@ -425,7 +432,7 @@ public final class RabbitSubscription
 
   /** The delivery, if it was received on an open channel and is not settled. */
   private @Nullable RabbitDelivery asUnsettledDelivery(Delivery delivery) {
-    ConsumeChannel channel = shares.shareOf(delivery.lane()).channel();
+    ConsumeChannel channel = channelShares.channelShareOf(delivery.lane()).channel();
     return channel != null
             && delivery instanceof RabbitDelivery ours
             && ours.isFromChannel(channel.name())
@@ -436,12 +443,12 @@ public final class RabbitSubscription
 
   @Override
   public boolean isFiltered() {
-    return filtered;
+    return filteredByBroker;
   }
 
   @Override
   public boolean holdsLanesAlone() {
-    return exclusive;
+    return oneConsumerPerLane;
   }
 
   /**
@@ -461,13 +468,13 @@ public final class RabbitSubscription
     closed = true;
     try {
       dropEndedChannels();
-      revokeShares(shares.all());
+      revokeLanesAndCloseChannels(channelShares.all());
       members.leave(); // last, so that a member that counts only itself has the queues to itself
     } finally {
-      memory.close();
-      reservation.release();
+      readAheadBudget.close();
+      channelReservation.release();
     }
-    deliveryLimits.reportAll();
+    deliveryLimits.awaitLimitsAndReportDrops();
     if (letterLimit.settlesLetters()) {
       deletedQueues.clearEarlierDeletion();
     }

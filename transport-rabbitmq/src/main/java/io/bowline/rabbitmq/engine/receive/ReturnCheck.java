@@ -23,7 +23,7 @@ import java.util.OptionalLong;
  */
 final class ReturnCheck {
   /** The longest wait until the queues have noticed the end of the channel. */
-  private static final Duration MAX_WAIT = Duration.ofSeconds(3);
+  private static final Duration MAX_REQUEUE_WAIT = Duration.ofSeconds(3);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
 
@@ -46,7 +46,7 @@ final class ReturnCheck {
       Channel closing, ConsumeTarget target, List<Returned> returned) throws IOException {
     ReturnCheck check = new ReturnCheck(closing.getConnection(), target);
     if (!returned.isEmpty()
-        && target.isExclusive()
+        && target.hasOneConsumerPerLane()
         && GroupMembers.isAlone(closing, target.membersQueue())) {
       for (Returned lane : returned) {
         long ready = closing.messageCount(target.queue(lane.lane()));
@@ -57,12 +57,12 @@ final class ReturnCheck {
   }
 
   /** How many messages are missing, for the lanes in which that could be counted. */
-  Map<Integer, Long> missingAfterClose() {
+  Map<Integer, Long> awaitMissingCountsByLane() {
     Map<Integer, Long> missing = new HashMap<>();
     if (expectedReadyByLane.isEmpty()) {
       return missing;
     }
-    long end = System.nanoTime() + MAX_WAIT.toNanos();
+    long end = System.nanoTime() + MAX_REQUEUE_WAIT.toNanos();
     try {
       Channel asking = Channels.open(connection);
       try {
@@ -82,11 +82,12 @@ final class ReturnCheck {
   }
 
   /** The ready messages once the queue has no consumer; empty if it still has one at the end. */
-  private static OptionalLong awaitReadyCount(Channel asking, String queue, long deadlineNanos)
+  private static OptionalLong awaitReadyCount(
+      Channel requestChannel, String queue, long deadlineNanos)
       throws IOException, InterruptedException {
     do {
       long start = System.nanoTime();
-      AMQP.Queue.DeclareOk seen = asking.queueDeclarePassive(queue);
+      AMQP.Queue.DeclareOk seen = requestChannel.queueDeclarePassive(queue);
       boolean real =
           seen.getMessageCount() > 0 || System.nanoTime() - start < QUEUE_ANSWER_TIMEOUT.toNanos();
       if (seen.getConsumerCount() == 0 && real) {

@@ -17,15 +17,15 @@ final class ShareRule {
   /**
    * The lanes to give up.
    *
-   * @param held the lanes of this member, starting with those that it would rather keep
+   * @param assignedLanes the lanes of this member, starting with those that it would rather keep
    */
-  static List<Integer> excessLanes(int lanes, int members, List<Integer> held) {
-    int share = lanes / members;
+  static List<Integer> excessLanes(int laneCount, int memberCount, List<Integer> assignedLanes) {
+    int share = laneCount / memberCount;
     int even = 0;
     int remaining = 0;
     List<Integer> excess = new ArrayList<>();
-    for (int lane : held) {
-      if (lane < share * members ? ++even > share : ++remaining > 1) {
+    for (int lane : assignedLanes) {
+      if (lane < share * memberCount ? ++even > share : ++remaining > 1) {
         excess.add(lane);
       }
     }

@@ -33,7 +33,7 @@ public final class SpillFiles {
   private static final long PAUSE_AFTER_FAILURE_NANOS = Duration.ofMinutes(10).toNanos();
 
   private final long maxBytes;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private @Nullable Segment currentSegment;
   private long usedBytes;
   private volatile boolean nearlyFull;
@@ -78,7 +78,7 @@ public final class SpillFiles {
       return appendToSegment(message);
     } catch (IOException | RuntimeException e) {
       pausedUntilNanos = System.nanoTime() + PAUSE_AFTER_FAILURE_NANOS;
-      if (warnings.allows("write")) {
+      if (warningThrottle.allows("write")) {
         log.warn(
             "Cannot keep large prefetched messages in java.io.tmpdir: {}. Their lane may be"
                 + " returned, which repeats messages and can change their order; allow more space,"
@@ -144,8 +144,8 @@ public final class SpillFiles {
     }
   }
 
-  private void addUsedBytes(long more) {
-    usedBytes += more;
+  private void addUsedBytes(long deltaBytes) {
+    usedBytes += deltaBytes;
     nearlyFull = usedBytes > maxBytes / 3 * 2;
   }
 }

@@ -30,8 +30,8 @@ final class Outstanding {
   }
 
   /** Returns null if another send is accepted, else the limit that is reached. */
-  @Nullable String tryAcquire(int size) {
-    String full = tryAcquire(size, maxMessages, maxBytes);
+  @Nullable String acquireOrDescribeLimit(int bodyBytes) {
+    String full = acquireOrDescribeLimit(bodyBytes, maxMessages, maxBytes);
     if (full == null && fullSinceNanos != null) {
       fullSinceNanos = null;
     }
@@ -39,36 +39,37 @@ final class Outstanding {
   }
 
   /**
-   * Accepts a send that {@link #tryAcquire} did not, if its lane has none left from the time before
-   * the limit was reached.
+   * Accepts a send that {@link #acquireOrDescribeLimit} did not, if its lane has none left from the
+   * time before the limit was reached.
    *
-   * @param oldest when the oldest unanswered send of its lane was accepted
+   * @param oldestLaneSendNanos when the oldest unanswered send of its lane was accepted
    */
-  boolean tryAcquireReserve(int size, OptionalLong oldest, long now) {
+  boolean tryAcquireReserve(int bodyBytes, OptionalLong oldestLaneSendNanos, long now) {
     Long known = fullSinceNanos;
     long since = known == null ? now : known;
     if (known == null) {
       fullSinceNanos = now;
     }
-    return (oldest.isEmpty() || oldest.getAsLong() - since >= 0)
-        && tryAcquire(size, maxMessages + maxMessages / 4, maxBytes + maxBytes / 4) == null;
+    return (oldestLaneSendNanos.isEmpty() || oldestLaneSendNanos.getAsLong() - since >= 0)
+        && acquireOrDescribeLimit(bodyBytes, maxMessages + maxMessages / 4, maxBytes + maxBytes / 4)
+            == null;
   }
 
-  private @Nullable String tryAcquire(int size, int messageLimit, long byteLimit) {
+  private @Nullable String acquireOrDescribeLimit(int bodyBytes, int messageLimit, long byteLimit) {
     if (messages.incrementAndGet() > messageLimit) {
       decrementMessages();
       return messageLimit + " messages";
     }
-    if (bytes.addAndGet(size) > byteLimit) {
-      bytes.addAndGet(-size);
+    if (bytes.addAndGet(bodyBytes) > byteLimit) {
+      bytes.addAndGet(-bodyBytes);
       decrementMessages();
       return byteLimit + " bytes";
     }
     return null;
   }
 
-  void release(int size) {
-    bytes.addAndGet(-size);
+  void release(int bodyBytes) {
+    bytes.addAndGet(-bodyBytes);
     decrementMessages();
   }
 

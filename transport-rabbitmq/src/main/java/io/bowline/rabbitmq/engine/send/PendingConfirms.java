@@ -28,13 +28,13 @@ final class PendingConfirms {
   private final Deque<Publication> unanswered = new ArrayDeque<>();
 
   /** The unanswered messages that have not timed out. */
-  private int awaitedCount;
+  private int notTimedOutCount;
 
   /** How many more messages the window allows. */
   private int remainingWindow;
 
   /** The number of the last message. */
-  private long lastNumber;
+  private long lastConfirmNumber;
 
   /** The destination of a message, to match returned messages, which have no number. */
   record Address(String exchange, String routingKey, @Nullable String messageId) {
@@ -57,7 +57,7 @@ final class PendingConfirms {
 
   /** Whether a send in flight has no result yet. */
   boolean hasAwaitedSends() {
-    return awaitedCount > 0;
+    return notTimedOutCount > 0;
   }
 
   /** Whether no further message can be added before the broker answers. */
@@ -69,18 +69,18 @@ final class PendingConfirms {
   /**
    * Assigns the next number to a message that is about to be published; false if there is no room.
    *
-   * @param draining whether the channel is to become empty before its window is renewed
+   * @param mustDrainChannel whether the channel is to become empty before its window is renewed
    */
-  boolean tryAdd(Publication publication, long sequence, boolean draining) {
-    if (unanswered.size() < (draining ? 1 : WINDOW_RENEWAL_THRESHOLD)) {
+  boolean tryAdd(Publication publication, long writeSequence, boolean mustDrainChannel) {
+    if (unanswered.size() < (mustDrainChannel ? 1 : WINDOW_RENEWAL_THRESHOLD)) {
       remainingWindow = windowSize - unanswered.size();
     }
     if (remainingWindow <= 0) {
       return false;
     }
     remainingWindow--;
-    awaitedCount++;
-    publication.markInFlight(++lastNumber, sequence);
+    notTimedOutCount++;
+    publication.markInFlight(++lastConfirmNumber, writeSequence);
     unanswered.addLast(publication);
     return true;
   }
@@ -90,26 +90,26 @@ final class PendingConfirms {
    * has timed out meanwhile.
    */
   boolean withdrawLast() {
-    lastNumber--;
+    lastConfirmNumber--;
     remainingWindow++;
-    return countRemoval(unanswered.removeLast());
+    return decrementUnlessTimedOut(unanswered.removeLast());
   }
 
   /** Whether nothing was published after this message. */
   boolean isLast(Publication publication) {
-    return publication.confirmNumber() == lastNumber;
+    return publication.confirmNumber() == lastConfirmNumber;
   }
 
   /** The sequence of the last unanswered message, if there is one. */
-  long lastSequence() {
+  long lastWriteSequence() {
     return unanswered.getLast().writeSequence();
   }
 
   /** The oldest send in flight that has no result yet, or null. */
   @Nullable Publication oldestAwaited() {
-    if (awaitedCount > 0) {
+    if (notTimedOutCount > 0) {
       for (Publication each : unanswered) {
-        if (!each.isPlaceholder()) {
+        if (!each.isTimedOutPlaceholder()) {
           return each;
         }
       }
@@ -131,17 +131,17 @@ final class PendingConfirms {
   }
 
   /** Removes and returns answered messages and placeholders: one number, or all up to it. */
-  List<Publication> removeAnswered(long number, boolean multiple) {
+  List<Publication> removeAnswered(long confirmNumber, boolean multiple) {
     List<Publication> answered = new ArrayList<>();
     Iterator<Publication> all = unanswered.iterator();
     while (all.hasNext()) {
       Publication each = all.next();
-      if (each.confirmNumber() > number) {
+      if (each.confirmNumber() > confirmNumber) {
         break;
       }
-      if (multiple || each.confirmNumber() == number) {
+      if (multiple || each.confirmNumber() == confirmNumber) {
         all.remove();
-        countRemoval(each);
+        decrementUnlessTimedOut(each);
         answered.add(each);
       }
     }
@@ -153,27 +153,27 @@ final class PendingConfirms {
     List<Publication> late = new ArrayList<>();
     for (int left = unanswered.size(); left > 0; left--) {
       Publication each = unanswered.removeFirst();
-      boolean overdue = !each.isPlaceholder() && isLate.test(each);
+      boolean overdue = !each.isTimedOutPlaceholder() && isLate.test(each);
       if (overdue) {
         late.add(each);
       }
-      unanswered.addLast(overdue ? each.toPlaceholder() : each);
+      unanswered.addLast(overdue ? each.toTimedOutPlaceholder() : each);
     }
-    awaitedCount -= late.size();
+    notTimedOutCount -= late.size();
     return late;
   }
 
   /** Removes everything, and returns the sends without a result in the order of publishing. */
   List<Publication> removeAll() {
-    List<Publication> rest = removeAnswered(lastNumber, true);
-    rest.removeIf(Publication::isPlaceholder);
+    List<Publication> rest = removeAnswered(lastConfirmNumber, true);
+    rest.removeIf(Publication::isTimedOutPlaceholder);
     return rest;
   }
 
-  private boolean countRemoval(Publication publication) {
-    boolean wasAwaited = !publication.isPlaceholder();
+  private boolean decrementUnlessTimedOut(Publication publication) {
+    boolean wasAwaited = !publication.isTimedOutPlaceholder();
     if (wasAwaited) {
-      awaitedCount--;
+      notTimedOutCount--;
     }
     return wasAwaited;
   }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Publication {
   private static final byte[] NO_BODY = new byte[0];
-  private static final Route UNROUTED = new Route("", List.of(), false);
+  private static final Route ROUTE_NOT_CHOSEN = new Route("", List.of(), false);
 
   private final Outgoing message;
   private final long acceptedAtNanos;
@@ -27,9 +27,9 @@ public final class Publication {
    * The limit that this send counts against. Null in a placeholder, whose result is already
    * reported.
    */
-  private final @Nullable Outstanding outstanding;
+  private final @Nullable Outstanding outstandingLimit;
 
-  private Route route = UNROUTED;
+  private Route route = ROUTE_NOT_CHOSEN;
   private long confirmNumber;
   private long writeSequence;
   private @Nullable Returned returnReason;
@@ -37,13 +37,18 @@ public final class Publication {
   /** Why the broker returned a message. */
   record Returned(int code, String text) {}
 
-  /** A send that {@code outstanding} accepted, at this time of {@link System#nanoTime}. */
+  /**
+   * Creates a send that {@code outstandingLimit} accepted, at this time of {@link System#nanoTime}.
+   */
   Publication(
-      Outgoing message, long now, @Nullable Outstanding outstanding, BooleanSupplier withdrawn) {
+      Outgoing message,
+      long now,
+      @Nullable Outstanding outstandingLimit,
+      BooleanSupplier withdrawn) {
     this.withdrawn = withdrawn;
     this.message = message;
     this.acceptedAtNanos = now;
-    this.outstanding = outstanding;
+    this.outstandingLimit = outstandingLimit;
   }
 
   Outgoing message() {
@@ -91,7 +96,7 @@ public final class Publication {
   /**
    * A copy without a body, which takes this send's place after a timeout until the broker answers.
    */
-  Publication toPlaceholder() {
+  Publication toTimedOutPlaceholder() {
     Outgoing address =
         new Outgoing(message.messageId(), message.topic(), message.lane(), null, Map.of(), NO_BODY);
     Publication placeholder = new Publication(address, acceptedAtNanos, null, () -> false);
@@ -101,8 +106,8 @@ public final class Publication {
     return placeholder;
   }
 
-  boolean isPlaceholder() {
-    return outstanding == null;
+  boolean isTimedOutPlaceholder() {
+    return outstandingLimit == null;
   }
 
   /** Records a return, on the thread that reads the confirm afterwards. */
@@ -129,8 +134,8 @@ public final class Publication {
    * caller may cancel the future.
    */
   private void releaseOutstanding() {
-    if (outstanding != null) {
-      outstanding.release(message.body().length);
+    if (outstandingLimit != null) {
+      outstandingLimit.release(message.body().length);
     }
   }
 }

@@ -31,8 +31,9 @@ final class PublishChannel {
     this.pendingConfirms = new PendingConfirms(window);
   }
 
-  static PublishChannel of(Channel channel, PublishChannels all, int window) throws IOException {
-    PublishChannel opened = new PublishChannel(channel, all, window);
+  static PublishChannel of(Channel channel, PublishChannels channelPool, int window)
+      throws IOException {
+    PublishChannel opened = new PublishChannel(channel, channelPool, window);
     channel.addReturnListener(opened::onReturn);
     channel.addConfirmListener(opened::onAck, opened::onNack);
     // The client's confirmSelect would wait a round trip, and store each number.
@@ -50,15 +51,15 @@ final class PublishChannel {
    * Takes the channel from its lane, if that has nothing in flight, and returns whether the channel
    * is free.
    */
-  boolean tryRelease() {
+  boolean tryDetachFromLane() {
     PublishLane user = lane;
     return user == null || user.tryDetach(this);
   }
 
   /** Gives a free channel to a lane, if that still needs one. */
-  void assignTo(PublishLane user) {
-    lane = user;
-    if (!user.tryAttach(this)) {
+  void assignTo(PublishLane newLane) {
+    lane = newLane;
+    if (!newLane.tryAttach(this)) {
       lane = null;
     }
   }
@@ -67,7 +68,7 @@ final class PublishChannel {
    * Whether the channel is open; if not, its end is reported, which the client may not have done
    * yet.
    */
-  boolean checkOpen() {
+  boolean checkOpenOrReportEnd() {
     ShutdownSignalException reason = endReason == null ? channel.getCloseReason() : endReason;
     if (reason != null) {
       onShutdown(reason);
@@ -81,7 +82,7 @@ final class PublishChannel {
    *
    * @throws IOException if the broker may have received a part of it
    */
-  void publish(PublishLane user, Publication publication) throws IOException {
+  void publish(PublishLane sendingLane, Publication publication) throws IOException {
     Outgoing message = publication.message();
     try {
       channel.basicPublish(
@@ -93,33 +94,33 @@ final class PublishChannel {
     } catch (AlreadyClosedException e) {
       // Nothing was written: the client checks that the channel is open before it writes the
       // first byte.
-      user.withdraw(publication, this);
-      checkOpen();
+      sendingLane.requeueUnwritten(publication, this);
+      checkOpenOrReportEnd();
     } catch (IllegalArgumentException e) {
       // Nothing was written: the client refuses names and headers that do not fit into a frame
       // before the first byte.
-      user.withdraw(publication, this);
-      user.refuseFirst(publication, RabbitVerdicts.encodingFailure(message, e));
+      sendingLane.requeueUnwritten(publication, this);
+      sendingLane.failFirstWaiting(publication, RabbitVerdicts.encodingFailure(message, e));
     }
   }
 
-  private void onReturn(Return back) {
+  private void onReturn(Return returnedMessage) {
     PublishLane user = lane;
     if (user != null) {
-      String id = back.getProperties().getMessageId();
+      String id = returnedMessage.getProperties().getMessageId();
       user.onReturned(
           this,
-          new Address(back.getExchange(), back.getRoutingKey(), id),
-          new Returned(back.getReplyCode(), back.getReplyText()));
+          new Address(returnedMessage.getExchange(), returnedMessage.getRoutingKey(), id),
+          new Returned(returnedMessage.getReplyCode(), returnedMessage.getReplyText()));
     }
   }
 
-  private void onAck(long number, boolean multiple) {
+  private void onAck(long confirmNumber, boolean multiple) {
     PublishLane user = lane;
     if (user == null) {
       return;
     }
-    for (Publication each : user.onAcked(this, number, multiple)) {
+    for (Publication each : user.onAcked(this, confirmNumber, multiple)) {
       pool.onAnswered(each);
       Returned returned = each.returnReason();
       if (returned == null) {
@@ -127,7 +128,7 @@ final class PublishChannel {
           user.routesByTag = true;
         }
         each.confirm();
-      } else if (returned.code() == AMQP.NO_ROUTE && isMessageFault(each, user)) {
+      } else if (returned.code() == AMQP.NO_ROUTE && isUnroutableByTag(each, user)) {
         each.fail(RabbitVerdicts.unboundTagFailure(each.message()));
       } else {
         each.fail(RabbitVerdicts.returnedFailure(each.message(), returned.code(), returned.text()));
@@ -139,14 +140,14 @@ final class PublishChannel {
    * Whether a message is unroutable because of its tag. An untagged one waits for the first group
    * instead, unless the exchange is known to route by tags.
    */
-  private static boolean isMessageFault(Publication unroutable, PublishLane lane) {
+  private static boolean isUnroutableByTag(Publication unroutable, PublishLane lane) {
     return unroutable.route().byTag() || (lane.routesByTag && unroutable.message().tag() == null);
   }
 
-  private void onNack(long number, boolean multiple) {
+  private void onNack(long confirmNumber, boolean multiple) {
     PublishLane user = lane;
     if (user != null) {
-      user.onNacked(this, number, multiple).forEach(pool::onAnswered);
+      user.onNacked(this, confirmNumber, multiple).forEach(pool::onAnswered);
     }
   }
 

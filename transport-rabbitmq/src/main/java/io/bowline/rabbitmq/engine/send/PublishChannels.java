@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PublishChannels {
   /** Bodies up to this size are assumed to be within the broker's limit, in bytes. */
-  private static final int SMALL_BODY_BYTES = 4096;
+  private static final int ASSUMED_SAFE_BODY_BYTES = 4096;
 
   private final OpenConnection openConnection;
   private final Connection connection;
@@ -41,12 +41,12 @@ final class PublishChannels {
   private final Set<PublishChannel> openChannels = ConcurrentHashMap.newKeySet();
   private final Queue<PublishChannel> unassignedChannels = new ConcurrentLinkedQueue<>();
   private final AtomicInteger channelsBeingOpened = new AtomicInteger();
-  private final Set<PublishLane> waitingLanes = new LinkedHashSet<>();
+  private final Set<PublishLane> lanesAwaitingChannel = new LinkedHashSet<>();
   private boolean channelsScarce;
   private volatile boolean abandoned;
 
   /** The largest body that this broker is known to accept. */
-  private volatile int safeBodyBytes = SMALL_BODY_BYTES;
+  private volatile int largestSafeBodyBytes = ASSUMED_SAFE_BODY_BYTES;
 
   /** The broker's limit for a body, once it has named it. */
   private volatile int maxBodyBytes = Integer.MAX_VALUE;
@@ -76,11 +76,11 @@ final class PublishChannels {
     this.progress = progress;
     this.openExecutor = openExecutor;
     this.budget = budget;
-    this.windowSize = settings.publishingWindow();
+    this.windowSize = settings.maxUnconfirmedPerLane();
   }
 
   private int maxChannels() {
-    return Math.min(budget.publishingChannels(), Channels.maxChannels(connection));
+    return Math.min(budget.maxPublishingChannels(), Channels.maxChannels(connection));
   }
 
   /**
@@ -105,17 +105,17 @@ final class PublishChannels {
 
   /** Whether the broker may close the channel over the size of this message. */
   boolean mayBeTooLarge(Publication publication) {
-    return publication.message().body().length > safeBodyBytes;
+    return publication.message().body().length > largestSafeBodyBytes;
   }
 
   /** Notes that a lane needs a channel; it is woken when it has one. */
   void requestChannel(PublishLane lane) {
-    waitingLanes.add(lane);
+    lanesAwaitingChannel.add(lane);
   }
 
   /** Whether a lane waits for a channel. */
-  boolean hasWaitingLanes() {
-    return !waitingLanes.isEmpty();
+  boolean hasLanesAwaitingChannel() {
+    return !lanesAwaitingChannel.isEmpty();
   }
 
   /** Whether a lane waits for the channel of another one. */
@@ -125,11 +125,11 @@ final class PublishChannels {
 
   /** Gives channels to the lanes that wait, the longest waiting first, and opens more. */
   void assignChannels() {
-    if (waitingLanes.isEmpty()) {
+    if (lanesAwaitingChannel.isEmpty()) {
       return;
     }
-    waitingLanes.removeIf(lane -> !lane.needsChannel());
-    Iterator<PublishLane> lanes = waitingLanes.iterator();
+    lanesAwaitingChannel.removeIf(lane -> !lane.needsChannel());
+    Iterator<PublishLane> lanes = lanesAwaitingChannel.iterator();
     Iterator<PublishChannel> used = openChannels.iterator();
     while (lanes.hasNext()) {
       PublishChannel free = takeFreeChannel(used);
@@ -139,25 +139,25 @@ final class PublishChannels {
       free.assignTo(lanes.next());
       lanes.remove();
     }
-    while (channelsBeingOpened.get() + unassignedChannels.size() < waitingLanes.size()
+    while (channelsBeingOpened.get() + unassignedChannels.size() < lanesAwaitingChannel.size()
         && channelsBeingOpened.get() + openChannels.size() < maxChannels()) {
       channelsBeingOpened.incrementAndGet();
       openExecutor.execute(this::openChannel);
     }
-    channelsScarce = !waitingLanes.isEmpty() && openChannels.size() >= maxChannels();
+    channelsScarce = !lanesAwaitingChannel.isEmpty() && openChannels.size() >= maxChannels();
   }
 
   private @Nullable PublishChannel takeFreeChannel(Iterator<PublishChannel> used) {
     for (PublishChannel next = unassignedChannels.poll();
         next != null;
         next = unassignedChannels.poll()) {
-      if (next.tryRelease()) {
+      if (next.tryDetachFromLane()) {
         return next;
       }
     }
     while (openChannels.size() >= maxChannels() && used.hasNext()) {
       PublishChannel next = used.next();
-      if (next.tryRelease()) {
+      if (next.tryDetachFromLane()) {
         return next;
       }
     }
@@ -168,7 +168,7 @@ final class PublishChannels {
     try {
       PublishChannel opened = PublishChannel.of(newChannel(), this, windowSize);
       openChannels.add(opened);
-      if (opened.checkOpen()) {
+      if (opened.checkOpenOrReportEnd()) {
         unassignedChannels.add(opened);
       }
     } catch (IOException | RuntimeException e) {
@@ -198,7 +198,7 @@ final class PublishChannels {
   void onAnswered(Publication publication) {
     progress.onAnswered(publication.writeSequence());
     if (mayBeTooLarge(publication)) {
-      safeBodyBytes = publication.message().body().length;
+      largestSafeBodyBytes = publication.message().body().length;
     }
   }
 
@@ -208,7 +208,7 @@ final class PublishChannels {
         .ifPresent(
             bytes -> {
               maxBodyBytes = bytes;
-              safeBodyBytes = bytes;
+              largestSafeBodyBytes = bytes;
             });
     if (lane != null && openChannels.contains(channel)) {
       events.onChannelEnded(lane.name().topic(), reason);
@@ -229,8 +229,8 @@ final class PublishChannels {
   }
 
   /** Hands all lanes over to the next connection, after this one has ended. */
-  void handOverLanes() {
+  void releaseLanesForNextConnection() {
     endAllChannels(connection.getCloseReason());
-    waitingLanes.forEach(PublishLane::scheduleIfWaiting);
+    lanesAwaitingChannel.forEach(PublishLane::scheduleIfWaiting);
   }
 }

@@ -32,10 +32,10 @@ final class PublishLane {
   private long lastProgressNanos;
 
   /** The threads that are reporting failures; nothing is written until they have finished. */
-  private int reportingThreads;
+  private int threadsReportingFailures;
 
   /** Whether the broker accepts messages of this lane; until then they are written one by one. */
-  private boolean brokerAccepts;
+  private boolean pipeliningAllowed;
 
   /** Whether the last message was written alone, so that the next one waits for its result. */
   private boolean lastWrittenAlone;
@@ -43,8 +43,8 @@ final class PublishLane {
   /** Whether nothing was written yet on the lane's channel. */
   private boolean channelUnused;
 
-  private boolean scheduled;
-  private boolean lookingUp;
+  private boolean scheduledForPublishing;
+  private boolean pausedForLookUp;
   private boolean retired;
 
   /** Whether a tag has led a message of this lane to a queue. */
@@ -81,8 +81,8 @@ final class PublishLane {
 
   /** Schedules this lane on the publishing thread, if a send waits. */
   synchronized void scheduleIfWaiting() {
-    if (!scheduled && !waitingSends.isEmpty()) {
-      scheduled = true;
+    if (!scheduledForPublishing && !waitingSends.isEmpty()) {
+      scheduledForPublishing = true;
       queue.schedule(this);
     }
   }
@@ -91,13 +91,13 @@ final class PublishLane {
    * Called when the publishing thread takes up this scheduled lane; returns {@link #nextToWrite}.
    */
   synchronized @Nullable Publication beginPublishing() {
-    scheduled = false;
+    scheduledForPublishing = false;
     return nextToWrite();
   }
 
   /** The send that is to be written next, or null. */
   synchronized @Nullable Publication nextToWrite() {
-    return reportingThreads > 0 || lookingUp ? null : waitingSends.peekFirst();
+    return threadsReportingFailures > 0 || pausedForLookUp ? null : waitingSends.peekFirst();
   }
 
   /** When the oldest send without a result was accepted, if there is one. */
@@ -112,7 +112,7 @@ final class PublishLane {
   }
 
   /** Fails the first send, unless it has a result already. Those behind it continue. */
-  void refuseFirst(Publication first, TransportException why) {
+  void failFirstWaiting(Publication first, TransportException why) {
     synchronized (this) {
       if (waitingSends.peekFirst() != first) {
         return;
@@ -122,18 +122,18 @@ final class PublishLane {
     first.fail(why);
   }
 
-  /** Holds all sends until {@link #endLookUp}. */
-  synchronized void beginLookUp() {
-    lookingUp = true;
+  /** Holds all sends until {@link #resumeAfterLookUp}. */
+  synchronized void pauseForLookUp() {
+    pausedForLookUp = true;
   }
 
-  synchronized void endLookUp() {
-    lookingUp = false;
+  synchronized void resumeAfterLookUp() {
+    pausedForLookUp = false;
     scheduleIfWaiting();
   }
 
   /** Fails the waiting sends that were accepted up to this time. */
-  void refuseUpTo(long cutoffNanos, TransportException why) {
+  void failWaitingAcceptedUpTo(long cutoffNanos, TransportException why) {
     List<Publication> refused = new ArrayList<>();
     synchronized (this) {
       while (!waitingSends.isEmpty()
@@ -179,20 +179,24 @@ final class PublishLane {
   /**
    * Moves the first send into flight; false if it has to wait until the lane is woken.
    *
-   * @param risky whether the broker may close the channel over it, which would lose the confirms of
-   *     other messages in flight
-   * @param draining whether other lanes wait for a channel
+   * @param mayCloseChannel whether the broker may close the channel over it, which would lose the
+   *     confirms of other messages in flight
+   * @param othersAwaitChannel whether other lanes wait for a channel
    */
   synchronized boolean tryBeginSend(
-      Publication first, PublishChannel on, long sequence, boolean risky, boolean draining) {
-    if (channel != on || nextToWrite() != first) {
+      Publication first,
+      PublishChannel sendChannel,
+      long sequence,
+      boolean mayCloseChannel,
+      boolean othersAwaitChannel) {
+    if (channel != sendChannel || nextToWrite() != first) {
       scheduleIfWaiting();
       return false;
     }
-    boolean single = risky || !brokerAccepts;
-    PendingConfirms pending = on.pendingConfirms();
+    boolean single = mayCloseChannel || !pipeliningAllowed;
+    PendingConfirms pending = sendChannel.pendingConfirms();
     if (((single || lastWrittenAlone) && pending.hasAwaitedSends())
-        || !pending.tryAdd(first, sequence, draining)) {
+        || !pending.tryAdd(first, sequence, othersAwaitChannel)) {
       return false;
     }
     waitingSends.removeFirst();
@@ -204,26 +208,28 @@ final class PublishLane {
   /**
    * Undoes {@link #tryBeginSend} for a send of which no byte was written, unless it has a result.
    */
-  synchronized void withdraw(Publication last, PublishChannel on) {
-    if (channel == on && on.pendingConfirms().withdrawLast()) {
+  synchronized void requeueUnwritten(Publication last, PublishChannel sendChannel) {
+    if (channel == sendChannel && sendChannel.pendingConfirms().withdrawLast()) {
       waitingSends.addFirst(last);
     }
   }
 
-  synchronized void onReturned(PublishChannel on, Address address, Returned why) {
-    if (channel == on) {
-      on.pendingConfirms().markReturned(address, why);
+  synchronized void onReturned(PublishChannel sendChannel, Address address, Returned why) {
+    if (channel == sendChannel) {
+      sendChannel.pendingConfirms().markReturned(address, why);
     }
   }
 
   /** Removes and returns acknowledged messages, whose results the caller reports. */
-  synchronized List<Publication> onAcked(PublishChannel on, long number, boolean multiple) {
-    if (channel != on) {
+  synchronized List<Publication> onAcked(
+      PublishChannel sendChannel, long confirmNumber, boolean multiple) {
+    if (channel != sendChannel) {
       return List.of();
     }
-    List<Publication> answered = on.pendingConfirms().removeAnswered(number, multiple);
-    brokerAccepts |= lastWrittenAlone;
-    if (!on.pendingConfirms().isFull()) {
+    List<Publication> answered =
+        sendChannel.pendingConfirms().removeAnswered(confirmNumber, multiple);
+    pipeliningAllowed |= lastWrittenAlone;
+    if (!sendChannel.pendingConfirms().isFull()) {
       scheduleIfWaiting();
     }
     return answered;
@@ -233,13 +239,13 @@ final class PublishLane {
    * Fails and returns messages that a queue refused. The waiting ones fail without being written,
    * since each would reach the other groups now, and again at its next attempt.
    */
-  List<Publication> onNacked(PublishChannel on, long number, boolean multiple) {
+  List<Publication> onNacked(PublishChannel sendChannel, long confirmNumber, boolean multiple) {
     List<Publication> refused;
     synchronized (this) {
-      if (channel != on) {
+      if (channel != sendChannel) {
         return List.of();
       }
-      refused = on.pendingConfirms().removeAnswered(number, multiple);
+      refused = sendChannel.pendingConfirms().removeAnswered(confirmNumber, multiple);
       suspendWrites();
     }
     reportFailures(refused, each -> RabbitVerdicts.nackFailure(each.message()));
@@ -247,14 +253,14 @@ final class PublishLane {
   }
 
   /** Fails the sends in flight on a channel that has ended. Further calls have no effect. */
-  void onChannelEnded(PublishChannel on, ShutdownSignalException reason) {
+  void onChannelEnded(PublishChannel endedChannel, ShutdownSignalException reason) {
     List<Publication> cut;
     synchronized (this) {
-      if (channel != on) {
+      if (channel != endedChannel) {
         return;
       }
       channel = null;
-      cut = on.pendingConfirms().removeAll();
+      cut = endedChannel.pendingConfirms().removeAll();
       suspendWrites();
     }
     // The broker discards the message that it refuses and all later ones, so the last one is
@@ -262,7 +268,7 @@ final class PublishLane {
     reportFailures(
         cut,
         each ->
-            on.pendingConfirms().isLast(each)
+            endedChannel.pendingConfirms().isLast(each)
                     && RabbitVerdicts.isCausedByExchange(
                         reason, each.route().exchange(each.message()))
                 ? RabbitVerdicts.exchangeRefusedFailure(each.message(), reason)
@@ -272,13 +278,13 @@ final class PublishLane {
   /**
    * Fails sends that have waited this long since the last answer to something ahead of them.
    *
-   * @param lowestAnswered the lowest sequence that was answered since the last call
+   * @param lowestAnsweredSequence the lowest sequence that was answered since the last call
    */
-  void failOverdue(long now, long lowestAnswered, long timeoutNanos, Timeouts timeouts) {
+  void failOverdue(long now, long lowestAnsweredSequence, long timeoutNanos, Timeouts timeouts) {
     List<Publication> late;
     boolean written;
     synchronized (this) {
-      if (lowestAnswered < progressSequence()) {
+      if (lowestAnsweredSequence < progressSequenceBound()) {
         lastProgressNanos = now;
       }
       OptionalLong oldest = oldestAcceptedNanos();
@@ -311,15 +317,15 @@ final class PublishLane {
   }
 
   /** Answers to lower sequences than this are progress for this lane. */
-  private long progressSequence() {
+  private long progressSequenceBound() {
     Publication inFlight = oldestInFlight();
     if (inFlight != null) {
       return inFlight.writeSequence();
     }
     if (channel != null && channel.pendingConfirms().isFull()) {
-      return channel.pendingConfirms().lastSequence() + 1;
+      return channel.pendingConfirms().lastWriteSequence() + 1;
     }
-    return lookingUp ? Long.MIN_VALUE : Long.MAX_VALUE;
+    return pausedForLookUp ? Long.MIN_VALUE : Long.MAX_VALUE;
   }
 
   /**
@@ -327,8 +333,8 @@ final class PublishLane {
    * #reportFailures}.
    */
   private void suspendWrites() {
-    reportingThreads++;
-    brokerAccepts = false;
+    threadsReportingFailures++;
+    pipeliningAllowed = false;
     lastWrittenAlone = false;
   }
 
@@ -337,12 +343,12 @@ final class PublishLane {
    * meanwhile. That ends, because a caller that receives a failure holds back later messages.
    */
   private void reportFailures(
-      List<Publication> failed, Function<Publication, TransportException> why) {
+      List<Publication> failed, Function<Publication, TransportException> failureFactory) {
     boolean repeated = false;
     try {
       for (Publication each : failed) {
-        TransportException failure = why.apply(each);
-        repeated |= failure.verdict() != Verdict.REFUSED && !each.isPlaceholder();
+        TransportException failure = failureFactory.apply(each);
+        repeated |= failure.verdict() != Verdict.REFUSED && !each.isTimedOutPlaceholder();
         each.fail(failure);
       }
     } finally {
@@ -358,7 +364,7 @@ final class PublishLane {
   private synchronized List<Publication> drainWaitingOrResume(boolean failWaiting) {
     List<Publication> behind = failWaiting ? removeWaiting() : List.of();
     if (behind.isEmpty()) {
-      reportingThreads--;
+      threadsReportingFailures--;
       scheduleIfWaiting();
     }
     return behind;
@@ -372,8 +378,12 @@ final class PublishLane {
 
   /** Ends this lane if it holds nothing, and returns whether it did. */
   synchronized boolean retireIfIdle() {
-    retired = channel == null && waitingSends.isEmpty() && reportingThreads == 0 && !lookingUp;
-    if (retired && scheduled) {
+    retired =
+        channel == null
+            && waitingSends.isEmpty()
+            && threadsReportingFailures == 0
+            && !pausedForLookUp;
+    if (retired && scheduledForPublishing) {
       queue.unschedule(this);
     }
     return retired;

@@ -47,39 +47,40 @@ final class PublishLoop implements PublishChannels.Events {
   private static final int MAX_MESSAGES_PER_WRITE = 64;
 
   /** The most channels that are being opened at a time; each takes a round trip. */
-  private static final int MAX_CONCURRENT_OPENS = 16;
+  private static final int MAX_CONCURRENT_CHANNEL_OPENS = 16;
 
   /** The most lanes of dead letters whose queues are looked for at a time. */
-  private static final int MAX_CONCURRENT_QUEUE_CHECKS = 4;
+  private static final int MAX_CONCURRENT_REPLAY_QUEUE_CHECKS = 4;
 
   private final SupervisedConnection publishingConnection;
   private final RabbitTopics topics;
-  private final RabbitLetters letters;
+  private final RabbitLetters deadLetterQueues;
   private final RabbitSettings settings;
   private final PublishQueue queue;
   private final WriteProgress progress;
   private final WriteWatch writeWatch;
-  private final Refusals refusals = new Refusals();
-  private final OncePerMinute warnings = new OncePerMinute();
-  private final ExecutorService openExecutor =
-      Threads.newPool("bowline-rabbitmq-open", MAX_CONCURRENT_OPENS, THREAD_IDLE_TIMEOUT);
+  private final Refusals recentExchangeRefusals = new Refusals();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final ExecutorService channelOpenExecutor =
+      Threads.newPool("bowline-rabbitmq-open", MAX_CONCURRENT_CHANNEL_OPENS, THREAD_IDLE_TIMEOUT);
   private final ExecutorService lookupExecutor =
       Threads.newPool("bowline-rabbitmq-lookup", 1, THREAD_IDLE_TIMEOUT);
-  private final ExecutorService queueCheckExecutor =
-      Threads.newPool("bowline-rabbitmq-letters", MAX_CONCURRENT_QUEUE_CHECKS, THREAD_IDLE_TIMEOUT);
+  private final ExecutorService replayQueueCheckExecutor =
+      Threads.newPool(
+          "bowline-rabbitmq-letters", MAX_CONCURRENT_REPLAY_QUEUE_CHECKS, THREAD_IDLE_TIMEOUT);
   private volatile @Nullable PublishChannels channels;
 
   PublishLoop(
       SupervisedConnection publishingConnection,
       RabbitTopics topics,
-      RabbitLetters letters,
+      RabbitLetters deadLetterQueues,
       RabbitSettings settings,
       PublishQueue queue,
       WriteProgress progress,
       WriteWatch writeWatch) {
     this.publishingConnection = publishingConnection;
     this.topics = topics;
-    this.letters = letters;
+    this.deadLetterQueues = deadLetterQueues;
     this.settings = settings;
     this.queue = queue;
     this.progress = progress;
@@ -88,25 +89,25 @@ final class PublishLoop implements PublishChannels.Events {
 
   /** Publishes until the queue is closed. */
   void run() {
-    while (queue.awaitWork(isChannelWanted() ? FREE_CHANNEL_CHECK_INTERVAL : null)) {
+    while (queue.awaitWork(hasLanesAwaitingChannel() ? FREE_CHANNEL_CHECK_INTERVAL : null)) {
       try {
         publishBatch();
       } catch (IOException e) {
         cutConnection(e);
       } catch (RuntimeException | Error e) {
-        log.error("Publishing to {} failed; closing the connection", settings.hostNames(), e);
+        log.error("Publishing to {} failed; closing the connection", settings.hostsWithPorts(), e);
         cutConnection(e);
         publishingConnection.awaitChange(RETRY_DELAY);
       }
     }
-    openExecutor.shutdownNow();
+    channelOpenExecutor.shutdownNow();
     lookupExecutor.shutdownNow();
-    queueCheckExecutor.shutdownNow();
+    replayQueueCheckExecutor.shutdownNow();
   }
 
-  private boolean isChannelWanted() {
+  private boolean hasLanesAwaitingChannel() {
     PublishChannels current = channels;
-    return current != null && current.hasWaitingLanes();
+    return current != null && current.hasLanesAwaitingChannel();
   }
 
   /** Whether the connection that this thread writes to is open. */
@@ -148,7 +149,7 @@ final class PublishLoop implements PublishChannels.Events {
       publishingConnection.awaitChange(RETRY_DELAY);
       return;
     }
-    PublishChannels open = openChannels();
+    PublishChannels open = awaitChannelPool();
     if (open == null) {
       return;
     }
@@ -166,7 +167,7 @@ final class PublishLoop implements PublishChannels.Events {
       }
     } finally {
       try {
-        publishingConnection.writeBatch().end();
+        publishingConnection.writeBatch().endAndFlush();
       } finally {
         writeWatch.endWrite();
       }
@@ -182,8 +183,8 @@ final class PublishLoop implements PublishChannels.Events {
     }
     Topic topic = topics.cachedTopic(lane.name().topic());
     if (topic == null) {
-      lane.beginLookUp();
-      lookupExecutor.execute(() -> lookUp(lane, topics::findTopic));
+      lane.pauseForLookUp();
+      lookupExecutor.execute(() -> runLookUpAndResume(lane, topics::findTopic));
       return 0;
     }
     ExchangeType type = topics.cachedExchangeType(lane.name().topic());
@@ -193,25 +194,26 @@ final class PublishLoop implements PublishChannels.Events {
       if (done == maxMessages
           || publishingConnection.blockedReason() != null
           || !open.isOpen()
-          || (channel != null && !channel.checkOpen())) {
+          || (channel != null && !channel.checkOpenOrReportEnd())) {
         lane.scheduleIfWaiting();
         break;
       }
       if (type == null && Route.needsExchangeType(first.message(), topic)) {
-        lane.beginLookUp();
-        lookupExecutor.execute(() -> lookUp(lane, this::findType));
+        lane.pauseForLookUp();
+        lookupExecutor.execute(() -> runLookUpAndResume(lane, this::loadExchangeTypeIfUncached));
         break;
       }
-      if (letters.needsQueueCheck(first)) {
+      if (deadLetterQueues.needsReplayQueueCheck(first)) {
         Publication letter = first;
-        lane.beginLookUp();
-        queueCheckExecutor.execute(() -> lookUp(lane, name -> letters.checkReplayQueue(letter)));
+        lane.pauseForLookUp();
+        replayQueueCheckExecutor.execute(
+            () -> runLookUpAndResume(lane, name -> deadLetterQueues.checkReplayQueue(letter)));
         break;
       }
-      first.setRoute(letters.chooseRoute(first.message(), topic, type));
+      first.setRoute(deadLetterQueues.chooseRoute(first.message(), topic, type));
       TransportException refusal = findRefusal(first, topic, open);
       if (refusal != null) {
-        lane.refuseFirst(first, refusal);
+        lane.failFirstWaiting(first, refusal);
       } else if (channel == null) {
         open.requestChannel(lane);
         break;
@@ -229,27 +231,27 @@ final class PublishLoop implements PublishChannels.Events {
     return done;
   }
 
-  private void findType(String topic) {
+  private void loadExchangeTypeIfUncached(String topic) {
     if (topics.cachedExchangeType(topic) == null) {
       topics.loadExchangeType(topic);
     }
   }
 
   /** If the broker does not answer, the sends wait until it does or their time is over. */
-  private void lookUp(PublishLane lane, Consumer<String> question) {
+  private void runLookUpAndResume(PublishLane lane, Consumer<String> topicLookup) {
     long asked = System.nanoTime();
     try {
-      question.accept(lane.name().topic());
+      topicLookup.accept(lane.name().topic());
     } catch (RuntimeException e) {
       TransportException failure = TransportException.of(e);
       if (failure.verdict() == Verdict.REFUSED) {
-        lane.refuseUpTo(asked, failure);
+        lane.failWaitingAcceptedUpTo(asked, failure);
       } else {
         log.debug("Cannot look up topic {}", lane.name().topic(), e);
         publishingConnection.awaitChange(RETRY_DELAY);
       }
     } finally {
-      lane.endLookUp();
+      lane.resumeAfterLookUp();
     }
   }
 
@@ -280,7 +282,7 @@ final class PublishLoop implements PublishChannels.Events {
     if (message.body().length > open.maxBodyBytes()) {
       return RabbitVerdicts.tooLargeFailure(message, open.maxBodyBytes());
     }
-    String before = refusals.recentRefusal(publication.route().exchange(message));
+    String before = recentExchangeRefusals.recentRefusal(publication.route().exchange(message));
     if (before != null) {
       return RabbitVerdicts.sendFailure(
           VerdictRule.REFUSED_BEFORE,
@@ -298,7 +300,7 @@ final class PublishLoop implements PublishChannels.Events {
             "choose one below " + lanes);
   }
 
-  private @Nullable PublishChannels openChannels() {
+  private @Nullable PublishChannels awaitChannelPool() {
     PublishChannels last = channels;
     if (last != null && last.isOpen()) {
       return last;
@@ -315,26 +317,31 @@ final class PublishLoop implements PublishChannels.Events {
         publishingConnection.awaitChange(RETRY_DELAY);
         return null;
       }
-      last.handOverLanes();
+      last.releaseLanesForNextConnection();
     }
     PublishChannels next =
         new PublishChannels(
-            connection, settings, publishingConnection.budget(), progress, openExecutor, this);
+            connection,
+            settings,
+            publishingConnection.budget(),
+            progress,
+            channelOpenExecutor,
+            this);
     channels = next;
     return next;
   }
 
   @Override
   public void onChannelOpened() {
-    queue.signal();
+    queue.wakePublishingThread();
   }
 
   @Override
   public void onOpenFailed(Exception why) {
-    if (warnings.allows("channel")) {
+    if (warningThrottle.allows("channel")) {
       log.warn(
           "Cannot open a channel for publishing on {}, retrying: {}",
-          settings.hostNames(),
+          settings.hostsWithPorts(),
           RabbitVerdicts.describe(why));
     }
     publishingConnection.awaitChange(RETRY_DELAY);
@@ -349,15 +356,16 @@ final class PublishLoop implements PublishChannels.Events {
             : topic;
     if (RabbitVerdicts.isCausedByExchange(reason, exchange)) {
       if (code == AMQP.ACCESS_REFUSED) {
-        refusals.recordRefusal(exchange, RabbitVerdicts.describe(reason), System.nanoTime());
+        recentExchangeRefusals.recordRefusal(
+            exchange, RabbitVerdicts.describe(reason), System.nanoTime());
       } else {
         topics.evictFromCache(topic);
       }
     }
-    if (code != 0 && code != AMQP.REPLY_SUCCESS && warnings.allows("ended " + code)) {
+    if (code != 0 && code != AMQP.REPLY_SUCCESS && warningThrottle.allows("ended " + code)) {
       log.warn(
           "RabbitMQ at {} closed a channel for publishing to {}: {}",
-          settings.hostNames(),
+          settings.hostsWithPorts(),
           topic,
           RabbitVerdicts.describe(reason));
     }

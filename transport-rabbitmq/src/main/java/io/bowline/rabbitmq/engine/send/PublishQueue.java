@@ -85,7 +85,7 @@ final class PublishQueue {
   }
 
   /** Ends the present or next {@link #awaitWork}. */
-  void signal() {
+  void wakePublishingThread() {
     lock.lock();
     try {
       signalled = true;
@@ -96,9 +96,10 @@ final class PublishQueue {
   }
 
   /**
-   * Waits until a lane is scheduled; false once this is closed.
+   * Waits until a lane is scheduled, {@link #wakePublishingThread} is called, the queue is closed
+   * or the timeout has passed. Returns false only if the queue is closed.
    *
-   * @param timeout null for no limit
+   * @param timeout the longest wait, or null for no limit
    */
   boolean awaitWork(@Nullable Duration timeout) {
     lock.lock();
@@ -132,8 +133,10 @@ final class PublishQueue {
   }
 
   /** Calls {@link PublishLane#failOverdue} on all lanes, and removes those that hold nothing. */
-  void failOverdue(long now, long lowestAnswered, long timeoutNanos, Timeouts timeouts) {
-    lanes.values().forEach(lane -> lane.failOverdue(now, lowestAnswered, timeoutNanos, timeouts));
+  void failOverdue(long now, long lowestAnsweredSequence, long timeoutNanos, Timeouts timeouts) {
+    lanes
+        .values()
+        .forEach(lane -> lane.failOverdue(now, lowestAnsweredSequence, timeoutNanos, timeouts));
     lanes.values().removeIf(PublishLane::retireIfIdle);
   }
 
@@ -147,9 +150,9 @@ final class PublishQueue {
   }
 
   /** Accepts no more sends, and returns those that wait. */
-  List<Publication> close() {
+  List<Publication> closeAndDrain() {
     closed = true;
-    signal();
+    wakePublishingThread();
     List<Publication> rest = new ArrayList<>();
     lanes.values().forEach(lane -> rest.addAll(lane.removeWaiting()));
     return rest;

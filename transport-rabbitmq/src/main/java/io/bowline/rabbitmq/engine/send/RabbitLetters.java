@@ -31,8 +31,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A letter is copied to the replay queues of all groups, and each replay removes the letters of
  * the others. That needs evidence of their own copy. So the queue is looked for before a letter is
- * published, and the header {@link #KEPT_FOR_HEADER} records that it was there. A letter without
- * the header is removed only if its group's queues are not {@linkplain
+ * published, and the header {@link #VERIFIED_REPLAY_QUEUE_HEADER} records that it was there. A
+ * letter without the header is removed only if its group's queues are not {@linkplain
  * GroupQueues#mayHaveMissedLetters late}.
  */
 public final class RabbitLetters implements LetterQueues {
@@ -42,7 +42,7 @@ public final class RabbitLetters implements LetterQueues {
    * Marks a dead letter whose replay queue was verified. Its value names topic and group, since
    * further copies of the letter keep the header.
    */
-  static final String KEPT_FOR_HEADER = DeadLetterHeaders.PREFIX + "kept-for";
+  static final String VERIFIED_REPLAY_QUEUE_HEADER = DeadLetterHeaders.PREFIX + "kept-for";
 
   /** The most groups about which one replay remembers the broker's answer. */
   private static final int MAX_CACHED_GROUPS = 1_000;
@@ -51,10 +51,10 @@ public final class RabbitLetters implements LetterQueues {
   private final GroupQueues groups;
   private final QueueMapping mapping;
   private final ReplayRoutes replayRoutes;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /** The last check of the replay queues of each group whose letters this transport sends. */
-  private final Map<TopicGroup, Look> lastQueueChecks = new ConcurrentHashMap<>();
+  private final Map<TopicGroup, Look> lastReplayQueueChecks = new ConcurrentHashMap<>();
 
   /**
    * One check of a group's replay queues.
@@ -74,7 +74,7 @@ public final class RabbitLetters implements LetterQueues {
   @Override
   public void keepLetters(String topic, String group) {
     TopicGroup owner = new TopicGroup(topic, group);
-    String named = namedQueue(owner);
+    String named = configuredReplayQueue(owner);
     if (named == null) {
       ensureReplayQueues(owner, true);
     } else {
@@ -83,15 +83,15 @@ public final class RabbitLetters implements LetterQueues {
   }
 
   /** The existing queue from which the group's letters are replayed, if the address names one. */
-  private @Nullable String namedQueue(TopicGroup owner) {
-    String named = mapping.queueOfKey(owner.replayGroup().toString());
-    return named == null ? mapping.queueOfKey(owner.topic()) : named;
+  private @Nullable String configuredReplayQueue(TopicGroup owner) {
+    String named = mapping.queueOfPropertySuffix(owner.replayGroup().toString());
+    return named == null ? mapping.queueOfPropertySuffix(owner.topic()) : named;
   }
 
   /** Whether a send is a dead letter that was accepted after the last check of its replay queue. */
-  boolean needsQueueCheck(Publication publication) {
+  boolean needsReplayQueueCheck(Publication publication) {
     TopicGroup owner = owningGroup(publication.message());
-    Look last = owner == null ? null : lastQueueChecks.get(owner);
+    Look last = owner == null ? null : lastReplayQueueChecks.get(owner);
     return last != null && publication.acceptedAtNanos() - last.startedAtNanos > 0;
   }
 
@@ -100,15 +100,16 @@ public final class RabbitLetters implements LetterQueues {
    * all letters that wait.
    */
   void checkReplayQueue(Publication publication) {
-    if (needsQueueCheck(publication)) {
+    if (needsReplayQueueCheck(publication)) {
       ensureReplayQueues(Objects.requireNonNull(owningGroup(publication.message())), false);
     }
   }
 
   /**
-   * @param first whether existing queues are bound too, since their creator may not have finished
+   * @param bindExistingQueues whether existing queues are bound too, since their creator may not
+   *     have finished
    */
-  private void ensureReplayQueues(TopicGroup owner, boolean first) {
+  private void ensureReplayQueues(TopicGroup owner, boolean bindExistingQueues) {
     long began = System.nanoTime();
     Topic topic = topics.findTopic(owner.topic());
     String reader = owner.replayGroup().group();
@@ -118,9 +119,10 @@ public final class RabbitLetters implements LetterQueues {
     try {
       missing = !groups.findMissingLanes(owner.topic(), reader, topic.lanes()).isEmpty();
       found = !missing;
-      if (missing || (first && !lastQueueChecks.containsKey(owner))) {
+      if (missing || (bindExistingQueues && !lastReplayQueueChecks.containsKey(owner))) {
         groups.ensureQueues(owner.topic(), reader, topic, GroupQueues.Keys.LANE);
-        groups.watchForDeletion(owner.topic(), reader); // also if an earlier version made them
+        groups.recordReplayQueuesExist(
+            owner.topic(), reader); // also if an earlier version made them
         found = true;
       }
     } catch (TransportException failure) {
@@ -135,7 +137,7 @@ public final class RabbitLetters implements LetterQueues {
         warnUnverified(owner, failure);
       }
     }
-    lastQueueChecks.put(owner, new Look(began, found));
+    lastReplayQueueChecks.put(owner, new Look(began, found));
   }
 
   private static TransportException missingQueueFailure(
@@ -150,7 +152,7 @@ public final class RabbitLetters implements LetterQueues {
   }
 
   private void warnUnverified(TopicGroup owner, TransportException failure) {
-    if (warnings.allows(owner.toString())) {
+    if (warningThrottle.allows(owner.toString())) {
       log.warn(
           "Cannot verify that topic {} has a queue for group {}, from which the dead letters of {}"
               + " are replayed. They are sent to the queues that it has: {}",
@@ -163,7 +165,7 @@ public final class RabbitLetters implements LetterQueues {
 
   private @Nullable TopicGroup owningGroup(Outgoing message) {
     String group =
-        lastQueueChecks.isEmpty() ? null : message.headers().get(DeadLetterHeaders.GROUP);
+        lastReplayQueueChecks.isEmpty() ? null : message.headers().get(DeadLetterHeaders.GROUP);
     return group == null ? null : new TopicGroup(message.topic(), group);
   }
 
@@ -171,9 +173,9 @@ public final class RabbitLetters implements LetterQueues {
   Route chooseRoute(Outgoing message, Topic topic, @Nullable ExchangeType type) {
     Route usual = Route.of(message, topic, type, mapping);
     TopicGroup owner = owningGroup(message);
-    Look last = owner == null ? null : lastQueueChecks.get(owner);
+    Look last = owner == null ? null : lastReplayQueueChecks.get(owner);
     return last != null && last.verified
-        ? usual.withKeptFor(String.valueOf(owner))
+        ? usual.withVerifiedReplayOwner(String.valueOf(owner))
         : replayRoutes.chooseRoute(message, topic, usual);
   }
 
@@ -184,22 +186,23 @@ public final class RabbitLetters implements LetterQueues {
 
   @Override
   public Predicate<Received> lastCopies(String topic, String group) {
-    String read = namedQueue(new TopicGroup(topic, group));
+    String read = configuredReplayQueue(new TopicGroup(topic, group));
     Map<TopicGroup, Boolean> lacking = new BoundedMap<>(MAX_CACHED_GROUPS);
     return letter -> {
       TopicGroup owner =
           new TopicGroup(topic, letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group));
-      String named = namedQueue(owner);
+      String named = configuredReplayQueue(owner);
       if (named != null) {
         return named.equals(read);
       }
-      return !hasOwnCopy(letter, owner)
-          && lacking.computeIfAbsent(owner, unseen -> mayLackLetters(owner, read != null));
+      return !ownerHasCopy(letter, owner)
+          && lacking.computeIfAbsent(
+              owner, unseen -> ensureQueuesIfLettersMissed(owner, read != null));
     };
   }
 
-  private static boolean hasOwnCopy(Received letter, TopicGroup owner) {
-    return owner.toString().equals(letter.headers().get(KEPT_FOR_HEADER))
+  private static boolean ownerHasCopy(Received letter, TopicGroup owner) {
+    return owner.toString().equals(letter.headers().get(VERIFIED_REPLAY_QUEUE_HEADER))
         || letter
             .stamp()
             .filter(stamp -> stamp.source().equals(owner.replayGroup().group()))
@@ -207,13 +210,18 @@ public final class RabbitLetters implements LetterQueues {
   }
 
   /**
-   * @param shared whether the letters are read from a named queue, which the owner may use too
+   * Returns whether the owner's replay queues may lack dead letters. If they are missing or younger
+   * than the topic, it also ensures them, unless their names are too long or the owner may be using
+   * the named queue.
+   *
+   * @param readsNamedQueue whether the letters are read from a named queue, which the owner may use
+   *     too
    */
-  private boolean mayLackLetters(TopicGroup owner, boolean shared) {
+  private boolean ensureQueuesIfLettersMissed(TopicGroup owner, boolean readsNamedQueue) {
     int lanes = topics.findTopic(owner.topic()).lanes();
     String reader = owner.replayGroup().group();
     if (!RabbitNames.isShortEnough(RabbitNames.membersQueue(owner.topic(), reader))
-        || (shared && !groups.findMissingLanes(owner.topic(), reader, lanes).isEmpty())) {
+        || (readsNamedQueue && !groups.findMissingLanes(owner.topic(), reader, lanes).isEmpty())) {
       return true;
     }
     boolean late = groups.mayHaveMissedLetters(owner.topic(), reader, lanes);

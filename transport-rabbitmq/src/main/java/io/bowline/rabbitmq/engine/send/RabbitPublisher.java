@@ -31,7 +31,7 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
   private static final Duration DEADLINE_CHECK_INTERVAL = Duration.ofMillis(25);
 
   /** How long a write may continue after its connection has ended. */
-  private static final long WRITE_GRACE_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long DISCONNECTED_WRITE_GRACE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final SupervisedConnection publishingConnection;
   private final RabbitSettings settings;
@@ -90,7 +90,7 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
     }
     long now = System.nanoTime();
     int size = message.body().length;
-    String full = outstanding.tryAcquire(size);
+    String full = outstanding.acquireOrDescribeLimit(size);
     if (full != null
         && !outstanding.tryAcquireReserve(size, queue.oldestAcceptedNanos(message), now)) {
       return CompletableFuture.failedFuture(RabbitVerdicts.queueFullFailure(message, full));
@@ -107,14 +107,14 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
   public void close() {
     closed = true;
     outstanding.awaitDrained(settings.confirmTimeout());
-    failWaiting();
+    closeQueueAndFailWaiting();
     loop.failSendsInFlight(new ClosedHereException("the transport was closed"));
-    failWaiting(); // a send may have been withdrawn from its channel meanwhile
+    closeQueueAndFailWaiting(); // a send may have been withdrawn from its channel meanwhile
     timer.shutdown();
   }
 
-  private void failWaiting() {
-    queue.close().forEach(each -> each.fail(unpublishedFailure(each.message())));
+  private void closeQueueAndFailWaiting() {
+    queue.closeAndDrain().forEach(each -> each.fail(unpublishedFailure(each.message())));
   }
 
   private @Nullable TransportException findRefusal(Outgoing message) {
@@ -145,13 +145,13 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
   private void checkDeadlines() {
     long now = System.nanoTime();
     long answered =
-        progress.takeProgress(
+        progress.takeLowestProgressSequence(
             writeWatch.isWriting(), publishingConnection.writeBatch().writtenBytes());
     if (answered != WriteProgress.NO_SEQUENCE || publishingConnection.blockedReason() != null) {
       writeWatch.onProgress(now);
     }
     queue.failOverdue(now, answered, sendTimeoutNanos, this);
-    cutStuckWrite(now);
+    cutConnectionIfWriteStuck(now);
     loop.enforceChannelBudget();
   }
 
@@ -159,8 +159,9 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
    * During an alarm the broker does not read, so a write may take as long, but only while
    * heartbeats arrive.
    */
-  private void cutStuckWrite(long now) {
-    if (writeWatch.isStuckFor(now, loop.isConnected() ? writeTimeoutNanos : WRITE_GRACE_NANOS)) {
+  private void cutConnectionIfWriteStuck(long now) {
+    if (writeWatch.isStuckFor(
+        now, loop.isConnected() ? writeTimeoutNanos : DISCONNECTED_WRITE_GRACE_NANOS)) {
       writeWatch.endWrite();
       loop.cutConnection(new StuckWriteException("a write made no progress within write.timeout"));
     }

@@ -37,7 +37,7 @@ final class ReplayRoutes {
   private final QueueMapping mapping;
 
   /** The targets of prepared replays, by the topic and the source of the replayed messages. */
-  private final Map<TopicGroup, Target> targets = new ConcurrentHashMap<>();
+  private final Map<TopicGroup, Target> targetsByReplayGroup = new ConcurrentHashMap<>();
 
   private enum Way {
     /** Bowline's own exchange has a binding for the lane. */
@@ -60,22 +60,23 @@ final class ReplayRoutes {
   }
 
   /**
-   * Finds the way to a group.
+   * Decides and remembers how replayed messages are routed to a group's queues.
    *
    * @throws TransportException REFUSED if it has no queue
    */
   void prepareRoute(TopicGroup group) {
     Optional<String> named =
-        Optional.ofNullable(mapping.queueOfKey(group.toString()))
+        Optional.ofNullable(mapping.queueOfPropertySuffix(group.toString()))
             .or(() -> mapping.queueOfTopic(group.topic()));
     if (named.isPresent()) {
-      targets.put(group.replayGroup(), new Target(Way.QUEUE, lane -> named.get()));
+      targetsByReplayGroup.put(group.replayGroup(), new Target(Way.QUEUE, lane -> named.get()));
     } else {
-      targets.put(group.replayGroup(), new Target(chooseWay(group), group::queue));
+      targetsByReplayGroup.put(
+          group.replayGroup(), new Target(chooseAndBindRouting(group), group::queue));
     }
   }
 
-  private Way chooseWay(TopicGroup group) {
+  private Way chooseAndBindRouting(TopicGroup group) {
     RabbitNames.requireValidNames(group.topic(), group.group());
     Topic topic = topics.reloadTopic(group.topic());
     try {
@@ -122,7 +123,7 @@ final class ReplayRoutes {
       String queue = group.queue(lane);
       topics.runRequest(
           "bind queue " + queue,
-          on -> on.queueBind(queue, group.topic(), RabbitNames.replayKey(queue)));
+          on -> on.queueBind(queue, group.topic(), RabbitNames.replayRoutingKey(queue)));
     }
     return Way.OWN_KEY;
   }
@@ -140,18 +141,19 @@ final class ReplayRoutes {
       // Another client's key may lead to another lane, which would get a second copy.
       case OWN_KEY ->
           byLane || topic.lanes() == 1
-              ? usual.withHiddenKey(RabbitNames.replayKey(queue))
+              ? usual.withBccKey(RabbitNames.replayRoutingKey(queue))
               : Route.toQueue(queue);
       case QUEUE -> Route.toQueue(queue);
     };
   }
 
   private @Nullable Target findTarget(Outgoing message) {
-    if (targets.isEmpty() || !message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)) {
+    if (targetsByReplayGroup.isEmpty()
+        || !message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN)) {
       return null;
     }
     return StampCodec.read(message.headers().getOrDefault(StampCodec.HEADER, ""))
-        .map(stamp -> targets.get(new TopicGroup(message.topic(), stamp.source())))
+        .map(stamp -> targetsByReplayGroup.get(new TopicGroup(message.topic(), stamp.source())))
         .orElse(null);
   }
 }

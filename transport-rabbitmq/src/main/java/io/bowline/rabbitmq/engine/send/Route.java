@@ -22,47 +22,51 @@ import org.jspecify.annotations.Nullable;
  * tag as a hidden key, and others by the tag.
  *
  * @param key the routing key
- * @param hiddenKeys further keys, for the header {@code BCC}, which the broker removes. They reach
- *     the queues of groups that are not bound by the tag
+ * @param bccKeys further keys, for the header {@code BCC}, which the broker removes. They reach the
+ *     queues of groups that are not bound by the tag
  * @param byTag whether the key is the tag
  * @param toQueue whether the key names a queue, for the default exchange
- * @param keptFor the value of {@link RabbitLetters#KEPT_FOR_HEADER}, if it leads to a verified
- *     replay queue
+ * @param verifiedReplayOwner the value of {@link RabbitLetters#VERIFIED_REPLAY_QUEUE_HEADER}, if it
+ *     leads to a verified replay queue
  */
 record Route(
-    String key, List<String> hiddenKeys, boolean byTag, boolean toQueue, @Nullable String keptFor) {
+    String key,
+    List<String> bccKeys,
+    boolean byTag,
+    boolean toQueue,
+    @Nullable String verifiedReplayOwner) {
 
-  Route(String key, List<String> hiddenKeys, boolean byTag) {
-    this(key, hiddenKeys, byTag, false, null);
+  Route(String key, List<String> bccKeys, boolean byTag) {
+    this(key, bccKeys, byTag, false, null);
   }
 
   static Route toQueue(String queue) {
     return new Route(queue, List.of(), false, true, null);
   }
 
-  /** A copy with a further hidden key. */
-  Route withHiddenKey(String further) {
-    List<String> more = new ArrayList<>(hiddenKeys);
-    more.add(further);
-    return new Route(key, more, byTag, toQueue, keptFor);
+  /** Returns a copy of this route with a further routing key for the {@code BCC} header. */
+  Route withBccKey(String routingKey) {
+    List<String> more = new ArrayList<>(bccKeys);
+    more.add(routingKey);
+    return new Route(key, more, byTag, toQueue, verifiedReplayOwner);
   }
 
-  Route withKeptFor(String owner) {
-    return new Route(key, hiddenKeys, byTag, toQueue, owner);
+  Route withVerifiedReplayOwner(String owner) {
+    return new Route(key, bccKeys, byTag, toQueue, owner);
   }
 
   boolean hasKey(String routingKey) {
-    return key.equals(routingKey) || hiddenKeys.contains(routingKey);
+    return key.equals(routingKey) || bccKeys.contains(routingKey);
   }
 
   /** The headers that this route adds to the message. */
   Map<String, Object> headers() {
-    if (keptFor == null) {
-      return hiddenKeys.isEmpty() ? Map.of() : Map.of("BCC", hiddenKeys);
+    if (verifiedReplayOwner == null) {
+      return bccKeys.isEmpty() ? Map.of() : Map.of("BCC", bccKeys);
     }
-    return hiddenKeys.isEmpty()
-        ? Map.of(RabbitLetters.KEPT_FOR_HEADER, keptFor)
-        : Map.of(RabbitLetters.KEPT_FOR_HEADER, keptFor, "BCC", hiddenKeys);
+    return bccKeys.isEmpty()
+        ? Map.of(RabbitLetters.VERIFIED_REPLAY_QUEUE_HEADER, verifiedReplayOwner)
+        : Map.of(RabbitLetters.VERIFIED_REPLAY_QUEUE_HEADER, verifiedReplayOwner, "BCC", bccKeys);
   }
 
   String exchange(Outgoing message) {
@@ -71,11 +75,13 @@ record Route(
 
   /** Whether the route depends on the type of the exchange. */
   static boolean needsExchangeType(Outgoing message, Topic topic) {
-    return !topic.createdByBowline() && topic.queue() == null && tagOrKey(message) != null;
+    return !topic.createdByBowline()
+        && topic.queue() == null
+        && tagOrOriginalRoutingKey(message) != null;
   }
 
   /** The copy of a message that was sent to a queue is routed by that queue's name, as by a tag. */
-  private static @Nullable String tagOrKey(Outgoing message) {
+  private static @Nullable String tagOrOriginalRoutingKey(Outgoing message) {
     String tag = message.tag();
     return tag != null
         ? tag
@@ -110,7 +116,7 @@ record Route(
   static Route of(
       Outgoing message, Topic topic, @Nullable ExchangeType type, QueueMapping mapping) {
     String place = namedQueueReplayKey(message);
-    String named = place == null ? null : mapping.queueOfKey(place);
+    String named = place == null ? null : mapping.queueOfPropertySuffix(place);
     String queue = named == null ? topic.queue() : named;
     return queue == null ? toExchange(message, topic, type) : toQueue(queue);
   }
@@ -124,11 +130,11 @@ record Route(
       // Another client's message takes the way that it took before.
       boolean replaysToQueue =
           topic.createdByBowline()
-              && RabbitMessages.keyNamesQueue(original)
+              && RabbitMessages.isRoutingKeyAQueueName(original)
               && message.headers().containsKey(DeadLetterHeaders.REPLAY_RUN);
       return replaysToQueue ? toQueue(earlierKey) : new Route(earlierKey, List.of(), false);
     }
-    String tag = tagOrKey(message);
+    String tag = tagOrOriginalRoutingKey(message);
     if (topic.createdByBowline()) {
       // Other applications may have bound queues by the tag. A replay omits the tag, since they
       // have already received the message.

@@ -30,9 +30,9 @@ final class WriteWatch {
     return writeStartNanos.get() != NOT_WRITING;
   }
 
-  boolean isStuckFor(long now, long nanos) {
+  boolean isStuckFor(long now, long thresholdNanos) {
     long since = writeStartNanos.get();
-    return since != NOT_WRITING && now - since >= nanos;
+    return since != NOT_WRITING && now - since >= thresholdNanos;
   }
 
   private static long avoidSentinel(long now) {

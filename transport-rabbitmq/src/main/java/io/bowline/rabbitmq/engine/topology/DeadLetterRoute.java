@@ -70,7 +70,7 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
     death.put("routing-keys", List.of(message.getEnvelope().getRoutingKey()));
     Optional.ofNullable(original.getExpiration())
         .ifPresent(millis -> death.put("original-expiration", millis));
-    List<Map<?, ?>> deaths = mergeDeaths(List.of(death), toTables(headers.get(DEATHS_HEADER)));
+    List<Map<?, ?>> deaths = mergeDeaths(List.of(death), toAmqpTables(headers.get(DEATHS_HEADER)));
     headers.put(DEATHS_HEADER, deaths);
     headers.put(EARLIER_DEATHS_HEADER, deaths);
     return original
@@ -83,14 +83,14 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
   }
 
   /** Restores the counts of a dead letter that has come back, by which listeners limit retries. */
-  public static Delivery withAllDeaths(Delivery message) {
+  public static Delivery withRestoredDeathHistory(Delivery message) {
     Map<String, Object> found = message.getProperties().getHeaders();
     if (found == null || !found.containsKey(EARLIER_DEATHS_HEADER)) {
       return message;
     }
     Map<String, Object> headers = new HashMap<>(found);
-    List<Map<?, ?>> earlier = toTables(headers.remove(EARLIER_DEATHS_HEADER));
-    List<Map<?, ?>> later = toTables(headers.get(DEATHS_HEADER));
+    List<Map<?, ?>> earlier = toAmqpTables(headers.remove(EARLIER_DEATHS_HEADER));
+    List<Map<?, ?>> later = toAmqpTables(headers.get(DEATHS_HEADER));
     if (!earlier.isEmpty() && indexOf(earlier.get(0), later) < 0) {
       headers.put(DEATHS_HEADER, mergeDeaths(later, earlier));
     }
@@ -133,7 +133,7 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
     return death.get("count") instanceof Number count ? count.longValue() : 1;
   }
 
-  static List<Map<?, ?>> toTables(@Nullable Object header) {
+  static List<Map<?, ?>> toAmqpTables(@Nullable Object header) {
     return header instanceof List<?> all
         ? all.stream().filter(Map.class::isInstance).<Map<?, ?>>map(one -> (Map<?, ?>) one).toList()
         : List.of();

@@ -20,52 +20,57 @@ public final class DeletionRecord {
   private static final Logger log = LoggerFactory.getLogger(DeletionRecord.class);
 
   private final RabbitTopics topics;
-  private final String existedMarker;
-  private final String deletedMarker;
-  private final String firstQueue;
+  private final String existedMarkerExchange;
+  private final String deletedMarkerExchange;
+  private final String firstLaneQueue;
 
   /**
-   * @param reader the group of the replay
+   * @param replayGroup the group of the replay
    */
-  public DeletionRecord(RabbitTopics topics, String topic, String reader) {
+  public DeletionRecord(RabbitTopics topics, String topic, String replayGroup) {
     this.topics = topics;
-    this.existedMarker = RabbitNames.replayExistedMarker(topic, reader);
-    this.deletedMarker = RabbitNames.replayDeletedMarker(topic, reader);
-    this.firstQueue = RabbitNames.queue(topic, reader, 0);
+    this.existedMarkerExchange = RabbitNames.replayExistedMarkerExchange(topic, replayGroup);
+    this.deletedMarkerExchange = RabbitNames.replayDeletedMarkerExchange(topic, replayGroup);
+    this.firstLaneQueue = RabbitNames.queue(topic, replayGroup, 0);
   }
 
   /** Records that the replay's queues have existed. Call it when all of them do. */
-  void markExisting() {
-    declareMarker(existedMarker, false);
+  void recordQueuesExisted() {
+    declareMarkerExchange(existedMarkerExchange, false);
   }
 
   boolean haveQueuesExisted() {
-    return markerExists(existedMarker);
+    return markerExists(existedMarkerExchange);
   }
 
   /**
    * Records a deletion. Call it before the queues are created again, so that a crash cannot hide
    * the deletion.
    */
-  void markDeleted() {
-    declareMarker(deletedMarker, true);
+  void recordQueuesDeleted() {
+    declareMarkerExchange(deletedMarkerExchange, true);
   }
 
-  /** Lets the broker delete the mark with the new queue. */
-  void bindToQueue() {
+  /**
+   * Binds the exchange that records the deletion to the new queue, so that the broker deletes it
+   * together with that queue.
+   */
+  void bindDeletedMarkerToQueue() {
     runIfPermitted(
-        "bind exchange " + deletedMarker, on -> on.queueBind(firstQueue, deletedMarker, ""));
+        "bind exchange " + deletedMarkerExchange,
+        on -> on.queueBind(firstLaneQueue, deletedMarkerExchange, ""));
   }
 
   public boolean showsDeletion() {
-    return markerExists(deletedMarker);
+    return markerExists(deletedMarkerExchange);
   }
 
   public void clear() {
-    runIfPermitted("delete exchange " + deletedMarker, on -> on.exchangeDelete(deletedMarker));
+    runIfPermitted(
+        "delete exchange " + deletedMarkerExchange, on -> on.exchangeDelete(deletedMarkerExchange));
   }
 
-  private void declareMarker(String name, boolean autoDelete) {
+  private void declareMarkerExchange(String name, boolean autoDelete) {
     runIfPermitted(
         "declare exchange " + name,
         on ->
@@ -82,9 +87,9 @@ public final class DeletionRecord {
     }
   }
 
-  private void runIfPermitted(String what, Channels.Question request) {
+  private void runIfPermitted(String operation, Channels.Question request) {
     try {
-      topics.runRequest(what, request);
+      topics.runRequest(operation, request);
     } catch (TransportException failure) {
       rethrowUnlessForbidden(failure);
     }
@@ -94,6 +99,6 @@ public final class DeletionRecord {
     if (!RabbitVerdicts.isForbidden(failure)) {
       throw failure;
     }
-    log.debug("This user cannot keep the record of deletions of {}", firstQueue, failure);
+    log.debug("This user cannot keep the record of deletions of {}", firstLaneQueue, failure);
   }
 }

@@ -30,7 +30,7 @@ public enum ExchangeType {
   static ExchangeType readFromBroker(Channels channels, String exchange) {
     Map<String, Object> invalid = Map.of("alternate-exchange", 0);
     try {
-      channels.attemptRequest(
+      channels.runRequestWithRawErrors(
           channel -> channel.exchangeDeclare(exchange, "topic", true, false, invalid));
       return TOPIC;
     } catch (IOException | ShutdownSignalException refused) {

@@ -28,7 +28,7 @@ final class ExistingQueue {
    * Matches a refusal such as {@code inequivalent arg 'x-expires' for queue 'q' in vhost '/':
    * received … but …}.
    */
-  private static final Pattern DIFFERENCE_PATTERN =
+  private static final Pattern INEQUIVALENT_ARGUMENT_PATTERN =
       Pattern.compile(
           "inequivalent arg '([^']+)' for .* but current is"
               + " (?:none|'([^']*)'|the value '(.*)' of type '(\\w+)')");
@@ -53,7 +53,8 @@ final class ExistingQueue {
         }
         return found;
       } catch (IOException | ShutdownSignalException refused) {
-        Matcher difference = DIFFERENCE_PATTERN.matcher(RabbitVerdicts.describe(refused));
+        Matcher difference =
+            INEQUIVALENT_ARGUMENT_PATTERN.matcher(RabbitVerdicts.describe(refused));
         if (!difference.find() || !named.add(difference.group(1))) {
           throw refused;
         }
@@ -62,21 +63,21 @@ final class ExistingQueue {
     }
   }
 
-  private static void declareQueue(Channels channels, String queue, Map<String, Object> found)
-      throws IOException {
-    Map<String, Object> arguments = new HashMap<>(found);
+  private static void declareQueue(
+      Channels channels, String queue, Map<String, Object> argumentsAndFlags) throws IOException {
+    Map<String, Object> arguments = new HashMap<>(argumentsAndFlags);
     boolean durable = !Boolean.FALSE.equals(arguments.remove(DURABLE));
     boolean autoDelete = Boolean.TRUE.equals(arguments.remove(AUTO_DELETE));
-    channels.attemptRequest(
+    channels.runRequestWithRawErrors(
         channel -> channel.queueDeclare(queue, durable, false, autoDelete, arguments));
   }
 
-  private static void adoptCurrentValue(Matcher difference, Map<String, Object> found) {
+  private static void adoptCurrentValue(Matcher difference, Map<String, Object> argumentsAndFlags) {
     Object value = parseCurrentValue(difference);
     if (value == null) {
-      found.remove(difference.group(1));
+      argumentsAndFlags.remove(difference.group(1));
     } else {
-      found.put(difference.group(1), value);
+      argumentsAndFlags.put(difference.group(1), value);
     }
   }
 

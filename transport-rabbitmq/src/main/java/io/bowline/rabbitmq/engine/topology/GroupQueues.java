@@ -46,7 +46,7 @@ public final class GroupQueues {
    * default 20 times from RabbitMQ 4.0 on; and without any limit it moves returned messages to its
    * end.
    */
-  public static final int DELIVERY_LIMIT = 1_000_000_000;
+  public static final int UNREACHABLE_DELIVERY_LIMIT = 1_000_000_000;
 
   private static final String SINGLE_ACTIVE_CONSUMER = "x-single-active-consumer";
 
@@ -57,7 +57,7 @@ public final class GroupQueues {
           SINGLE_ACTIVE_CONSUMER,
           true,
           "x-delivery-limit",
-          DELIVERY_LIMIT);
+          UNREACHABLE_DELIVERY_LIMIT);
 
   private static final Map<String, Object> MEMBERS_QUEUE_ARGUMENTS =
       Map.of("x-queue-type", "quorum");
@@ -76,7 +76,7 @@ public final class GroupQueues {
   private final Optional<Duration> queueExpiry;
   private final QueueMapping mapping;
   private final LateGroups lateGroups = new LateGroups();
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /** Queues on exchanges that Bowline did not create, each with whether it was created here. */
   private final Map<String, Boolean> createdHereByQueue = new ConcurrentHashMap<>();
@@ -150,8 +150,8 @@ public final class GroupQueues {
   }
 
   /** Creates missing queues, and returns the kind of each lane's queue. */
-  public List<QueueKind> ensureQueues(String topic, String group, Topic kind, Keys keys) {
-    Provided provided = addGroup(topic, group, kind, keys);
+  public List<QueueKind> ensureQueues(String topic, String group, Topic topicInfo, Keys keys) {
+    Provided provided = addGroup(topic, group, topicInfo, keys);
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
       log.info(
           "Group {} is new on topic {}, and receives what is sent from now on. If it should not be"
@@ -172,7 +172,8 @@ public final class GroupQueues {
   }
 
   /**
-   * False if the group's first queue is one that {@link #requireKnownBindings} would not create.
+   * False if the group's first queue is one that {@link #refuseToRecreateForeignQueue} would not
+   * create.
    */
   public boolean mayCreate(String topic, String group) {
     return createdHereByQueue.getOrDefault(RabbitNames.queue(topic, group, 0), true);
@@ -184,20 +185,20 @@ public final class GroupQueues {
    * @param newTopic whether the topic is created with them, so that they have missed nothing
    */
   public Provided provideQueues(
-      String topic, String group, Topic kind, Mode mode, boolean newTopic) {
+      String topic, String group, Topic topicInfo, Mode mode, boolean newTopic) {
     Provided provided =
         mode == Mode.MAKE && !newTopic
-            ? addGroup(topic, group, kind, Keys.ALL)
-            : provideQueues(topic, group, kind, mode, Keys.ALL);
+            ? addGroup(topic, group, topicInfo, Keys.ALL)
+            : provideQueues(topic, group, topicInfo, mode, Keys.ALL);
     if (mode == Mode.MAKE) {
-      watchForDeletion(topic, group);
+      recordReplayQueuesExist(topic, group);
     }
     return provided;
   }
 
   /** If these are the existing queues of a replay, their deletion is noticed from now on. */
-  public void watchForDeletion(String topic, String group) {
-    deletionRecord(topic, group).ifPresent(DeletionRecord::markExisting);
+  public void recordReplayQueuesExist(String topic, String group) {
+    deletionRecord(topic, group).ifPresent(DeletionRecord::recordQueuesExisted);
   }
 
   /**
@@ -211,27 +212,27 @@ public final class GroupQueues {
   }
 
   /** Whether the queues of a replay may have missed dead letters, or do not exist. */
-  public boolean mayHaveMissedLetters(String topic, String reader, int lanes) {
-    String marker = RabbitNames.lateReplayMarker(topic, reader);
-    return !findMissingLanes(topic, reader, lanes).isEmpty()
+  public boolean mayHaveMissedLetters(String topic, String replayGroup, int lanes) {
+    String marker = RabbitNames.lateReplayMarkerExchange(topic, replayGroup);
+    return !findMissingLanes(topic, replayGroup, lanes).isEmpty()
         || topics.withChannel(
             "look for exchange " + marker, channels -> topics.exchangeExists(channels, marker));
   }
 
   /** Adds a group to an existing topic. New queues of a replay are first marked as late. */
-  private Provided addGroup(String topic, String group, Topic kind, Keys keys) {
+  private Provided addGroup(String topic, String group, Topic topicInfo, Keys keys) {
     RabbitNames.requireValidNames(topic, group);
     if (!ReplayGroups.isReplayGroup(group)) {
-      Provided provided = provideQueues(topic, group, kind, Mode.MAKE, keys);
+      Provided provided = provideQueues(topic, group, topicInfo, Mode.MAKE, keys);
       // The owner of a foreign exchange knows RabbitMQ, and expects no history.
-      if (kind.createdByBowline()
+      if (topicInfo.createdByBowline()
           && provided.parts().stream().allMatch(part -> part.state() == State.MADE)) {
         lateGroups.onGroupAdded(topic, group);
       }
       return provided;
     }
-    if (findMissingLanes(topic, group, kind.lanes()).isEmpty()) {
-      return provideQueues(topic, group, kind, Mode.MAKE, keys);
+    if (findMissingLanes(topic, group, topicInfo.lanes()).isEmpty()) {
+      return provideQueues(topic, group, topicInfo, Mode.MAKE, keys);
     }
     // The queues are looked for again, since another process may just have created them.
     Optional<DeletionRecord> lost =
@@ -239,20 +240,20 @@ public final class GroupQueues {
             .filter(
                 record ->
                     record.haveQueuesExisted()
-                        && !findMissingLanes(topic, group, kind.lanes()).isEmpty());
-    lost.ifPresent(DeletionRecord::markDeleted);
-    String marker = RabbitNames.lateReplayMarker(topic, group);
+                        && !findMissingLanes(topic, group, topicInfo.lanes()).isEmpty());
+    lost.ifPresent(DeletionRecord::recordQueuesDeleted);
+    String marker = RabbitNames.lateReplayMarkerExchange(topic, group);
     topics.runRequest(
         "declare exchange " + marker,
         on -> on.exchangeDeclare(marker, BuiltinExchangeType.FANOUT, true, true, true, Map.of()));
-    Provided provided = provideQueues(topic, group, kind, Mode.MAKE, keys);
+    Provided provided = provideQueues(topic, group, topicInfo, Mode.MAKE, keys);
     // The broker deletes the marker with its last binding, and so with the queue.
     topics.runRequest(
         "bind exchange " + marker,
         on -> on.queueBind(RabbitNames.queue(topic, group, 0), marker, ""));
-    watchForDeletion(topic, group);
+    recordReplayQueuesExist(topic, group);
     if (lost.isPresent()) {
-      lost.get().bindToQueue();
+      lost.get().bindDeletedMarkerToQueue();
       log.warn(
           "A queue of group {} on topic {} was deleted, with any dead letters that it held, and is"
               + " created again. If a policy with 'expires' matches it, exclude it from that"
@@ -263,18 +264,19 @@ public final class GroupQueues {
     return provided;
   }
 
-  private Provided provideQueues(String topic, String group, Topic kind, Mode mode, Keys keys) {
+  private Provided provideQueues(
+      String topic, String group, Topic topicInfo, Mode mode, Keys keys) {
     RabbitNames.requireValidNames(topic, group);
     String what = (mode == Mode.MAKE ? "create" : "look for") + " the queues of group " + group;
-    Declared[] lanes = new Declared[kind.lanes()];
-    AtOnce.runForEach(
+    Declared[] lanes = new Declared[topicInfo.lanes()];
+    AtOnce.runConcurrently(
         IntStream.range(0, lanes.length)
             .mapToObj(lane -> new Place(topic, group, lane, keys))
             .toList(),
         place ->
             lanes[place.lane()] =
                 topics.withChannel(
-                    what, channels -> provideLaneQueue(channels, place, kind, mode)));
+                    what, channels -> provideLaneQueue(channels, place, topicInfo, mode)));
     List<Part> parts = new ArrayList<>(Stream.of(lanes).map(Declared::part).toList());
     List<QueueKind> kinds = Stream.of(lanes).map(Declared::kind).toList();
     if (kinds.stream().allMatch(QueueKind::singleActiveConsumer)) {
@@ -289,13 +291,13 @@ public final class GroupQueues {
                           members,
                           replicasByTopic.get(topic),
                           MEMBERS_QUEUE_ARGUMENTS,
-                          kind,
+                          topicInfo,
                           mode))
               .part());
     }
     Provided provided = new Provided(parts, kinds);
     if (provided.parts().stream().anyMatch(part -> part.state() == State.MADE)) {
-      // No event shows that they are on disk.
+      // This waits a fixed time, since no event shows that the new queues are on disk.
       new Signal().awaitSignalAfter(0, WAIT_AFTER_CREATION.toNanos());
     }
     return provided;
@@ -322,48 +324,52 @@ public final class GroupQueues {
     }
   }
 
-  private Declared provideLaneQueue(Channels channels, Place place, Topic kind, Mode mode) {
+  private Declared provideLaneQueue(
+      Channels channels, Place laneQueue, Topic topicInfo, Mode mode) {
     Declared queue =
         declareQueue(
             channels,
-            place.queue(),
-            replicasByTopic.get(place.topic()),
+            laneQueue.queue(),
+            replicasByTopic.get(laneQueue.topic()),
             LANE_QUEUE_ARGUMENTS,
-            kind,
+            topicInfo,
             mode);
     State state = queue.part().state();
     boolean made =
-        state == State.MADE || (mode == Mode.MAKE && unboundQueues.contains(place.queue()));
+        state == State.MADE || (mode == Mode.MAKE && unboundQueues.contains(laneQueue.queue()));
     // Foreign queues on a foreign exchange keep their bindings. A user who may not declare a queue
     // of ours may not bind it either, but it was bound when it was created.
-    if ((made && place.keys() != Keys.NONE)
-        || (kind.createdByBowline() && mode == Mode.MAKE && state != State.UNREAD)) {
-      bindQueue(channels, place, RabbitNames.routingKey(place.lane()));
+    if ((made && laneQueue.keys() != Keys.NONE)
+        || (topicInfo.createdByBowline() && mode == Mode.MAKE && state != State.UNREAD)) {
+      bindQueue(channels, laneQueue, RabbitNames.routingKey(laneQueue.lane()));
     }
-    if (made && !kind.createdByBowline() && place.lane() == 0) {
-      warnOfResemblingProperties(place.topic(), place.group());
+    if (made && !topicInfo.createdByBowline() && laneQueue.lane() == 0) {
+      warnOfResemblingProperties(laneQueue.topic(), laneQueue.group());
     }
-    if (made && place.keys() == Keys.ALL && !kind.createdByBowline() && kind.lanes() == 1) {
-      bindQueue(channels, place, MATCH_ALL_KEY);
+    if (made
+        && laneQueue.keys() == Keys.ALL
+        && !topicInfo.createdByBowline()
+        && topicInfo.lanes() == 1) {
+      bindQueue(channels, laneQueue, MATCH_ALL_KEY);
       log.info(
           "Created queue {} on exchange {}, bound by '{}' and '{}'. A topic exchange then returns"
               + " no message and gives none to its alternate exchange; on a direct one bind the"
               + " routing keys of other writers yourself",
-          place.queue(),
-          place.topic(),
-          place.lane(),
+          laneQueue.queue(),
+          laneQueue.topic(),
+          laneQueue.lane(),
           MATCH_ALL_KEY);
     }
     if (made) {
-      unboundQueues.remove(place.queue());
+      unboundQueues.remove(laneQueue.queue());
     }
     return queue;
   }
 
-  private static void bindQueue(Channels channels, Place place, String key) {
+  private static void bindQueue(Channels channels, Place laneQueue, String key) {
     channels.runRequest(
-        "bind queue " + place.queue() + " to exchange " + place.topic(),
-        channel -> channel.queueBind(place.queue(), place.topic(), key));
+        "bind queue " + laneQueue.queue() + " to exchange " + laneQueue.topic(),
+        channel -> channel.queueBind(laneQueue.queue(), laneQueue.topic(), key));
   }
 
   private Map<String, Object> withExpiry(Map<String, Object> arguments) {
@@ -379,19 +385,19 @@ public final class GroupQueues {
       Channels channels,
       String queue,
       @Nullable Integer replicaCount,
-      Map<String, Object> kind,
+      Map<String, Object> baseArguments,
       Topic topic,
       Mode mode) {
-    Map<String, Object> arguments = withExpiry(kind);
+    Map<String, Object> arguments = withExpiry(baseArguments);
     String what = "queue " + queue;
     String wanted = new TreeMap<>(arguments).toString();
     boolean old =
         channels.exists("look for queue " + queue, channel -> channel.queueDeclarePassive(queue));
     if (!old && mode == Mode.LOOK) {
-      return new Declared(Part.absent(mode, what, wanted), QueueKind.of(kind));
+      return new Declared(Part.absent(mode, what, wanted), QueueKind.of(baseArguments));
     }
-    if (!topic.createdByBowline() && kind.equals(LANE_QUEUE_ARGUMENTS)) {
-      requireKnownBindings(queue, old);
+    if (!topic.createdByBowline() && baseArguments.equals(LANE_QUEUE_ARGUMENTS)) {
+      refuseToRecreateForeignQueue(queue, old);
       if (!old) {
         unboundQueues.add(queue);
       }
@@ -409,7 +415,7 @@ public final class GroupQueues {
       Part part = Part.compared(what, wanted, new TreeMap<>(found).toString());
       if (mode == Mode.MAKE && part.state() == State.DIFFERENT) {
         warnOfDifference(
-            part, actual.singleActiveConsumer() || kind.equals(MEMBERS_QUEUE_ARGUMENTS));
+            part, actual.singleActiveConsumer() || baseArguments.equals(MEMBERS_QUEUE_ARGUMENTS));
       }
       return new Declared(part, actual);
     } catch (IOException | ShutdownSignalException e) {
@@ -433,26 +439,27 @@ public final class GroupQueues {
   }
 
   /** Assumes that a queue of ours is unchanged if its arguments cannot be read. */
-  private Declared unreadableQueue(String what, String wanted, Topic topic, String answer) {
-    if (!topic.createdByBowline() && warnings.allows(what)) {
+  private Declared unreadableQueue(
+      String queueLabel, String wantedArguments, Topic topic, String answer) {
+    if (!topic.createdByBowline() && warningThrottle.allows(queueLabel)) {
       log.warn(
           "Whether {} has a single active consumer cannot be read, so it is used as if it had none:"
               + " without order and gap detection. Grant configure on it: {}",
-          what,
+          queueLabel,
           answer);
     }
     return new Declared(
-        new Part(what, State.UNREAD, wanted, answer),
+        new Part(queueLabel, State.UNREAD, wantedArguments, answer),
         topic.createdByBowline() ? QueueKind.of(LANE_QUEUE_ARGUMENTS) : QueueKind.UNKNOWN);
   }
 
-  private void warnOfDifference(Part part, boolean exclusive) {
-    if (warnings.allows(part.what())) {
+  private void warnOfDifference(Part part, boolean keepsOrder) {
+    if (warningThrottle.allows(part.what())) {
       log.warn(
           "The {} exists with other arguments than Bowline sets, and is used as it is{}. Found {},"
               + " not {}",
           part.what(),
-          exclusive
+          keepsOrder
               ? ""
               : ": without a single active consumer there is no order and no gap detection",
           part.found(),
@@ -463,7 +470,7 @@ public final class GroupQueues {
   /**
    * Does not create a deleted queue on a foreign exchange again, because its bindings are unknown.
    */
-  private void requireKnownBindings(String queue, boolean exists) {
+  private void refuseToRecreateForeignQueue(String queue, boolean exists) {
     boolean ours = createdHereByQueue.computeIfAbsent(queue, unseen -> !exists);
     if (!exists && !ours) {
       throw new TransportException(

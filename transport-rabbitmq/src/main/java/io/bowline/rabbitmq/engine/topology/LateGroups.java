@@ -15,10 +15,11 @@ import org.slf4j.LoggerFactory;
 public final class LateGroups {
   private static final Logger log = LoggerFactory.getLogger(LateGroups.class);
 
-  private static final int MAX_GROUPS = 10_000;
+  private static final int MAX_REMEMBERED_GROUPS = 10_000;
 
   /** By topic and group: whether its next member is to warn. */
-  private final Map<List<String>, Boolean> shouldWarnByGroup = new BoundedMap<>(MAX_GROUPS);
+  private final Map<List<String>, Boolean> shouldWarnByGroup =
+      new BoundedMap<>(MAX_REMEMBERED_GROUPS);
 
   LateGroups() {}
 
@@ -28,7 +29,7 @@ public final class LateGroups {
   }
 
   /** Suppresses the warning for a group that wants no earlier messages. */
-  public synchronized void markStartsAtNewest(SubscriptionSpec spec) {
+  public synchronized void suppressLateWarning(SubscriptionSpec spec) {
     shouldWarnByGroup.put(List.of(spec.topic(), spec.group()), false);
   }
 

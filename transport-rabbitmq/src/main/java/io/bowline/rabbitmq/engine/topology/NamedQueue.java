@@ -76,7 +76,7 @@ public record NamedQueue(String name) {
         group,
         topic,
         name,
-        String.join("; ", missingPromises(kind, declared)));
+        String.join("; ", missingGuarantees(kind, declared)));
     return kind;
   }
 
@@ -92,7 +92,8 @@ public record NamedQueue(String name) {
     return QueueKind.ofRefusal(RabbitVerdicts.describe(refused));
   }
 
-  private static List<String> missingPromises(QueueKind kind, Map<String, Object> declared) {
+  private static List<String> missingGuarantees(
+      QueueKind kind, Map<String, Object> queueArguments) {
     List<String> missing = new ArrayList<>();
     missing.add("gap detection by numbers");
     missing.add("order of messages without the header " + RabbitMessages.KEY_HEADER);
@@ -112,13 +113,13 @@ public record NamedQueue(String name) {
         kind.mayCountDeliveries()
             ? "redelivery beyond its delivery limit"
             : "delivery counts above 2 and replication, since it is a classic queue");
-    if (declared.containsKey(ExistingQueue.DURABLE)) {
+    if (queueArguments.containsKey(ExistingQueue.DURABLE)) {
       missing.add("survival of a restart, since it is not durable");
     }
-    if (declared.containsKey(ExistingQueue.AUTO_DELETE)) {
+    if (queueArguments.containsKey(ExistingQueue.AUTO_DELETE)) {
       missing.add("survival of a reconnect, since it is deleted with its last consumer");
     }
-    if (declared.keySet().stream()
+    if (queueArguments.keySet().stream()
         .anyMatch(one -> one.matches("x-(message-ttl|expires|max-length.*)"))) {
       missing.add("messages beyond its limit of time or length");
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
  * @param type in lower case: quorum, classic, stream
  * @param arguments its arguments from the declaration
  * @param policy the definition of the matching policies
- * @param members the nodes that have a replica
+ * @param replicaNodes the nodes that have a replica
  */
 public record QueueFacts(
     String name,
@@ -20,13 +20,13 @@ public record QueueFacts(
     boolean durable,
     Map<String, Object> arguments,
     Map<String, Object> policy,
-    List<String> members) {
+    List<String> replicaNodes) {
 
   public QueueFacts {
     type = type.toLowerCase(Locale.ROOT);
     arguments = Map.copyOf(arguments);
     policy = Map.copyOf(policy);
-    members = List.copyOf(members);
+    replicaNodes = List.copyOf(replicaNodes);
   }
 
   /** The effective value of a setting, by its name in policies: of two limits the stricter. */

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
  * @param singleActiveConsumer whether it is known to have a single active consumer
  * @param deadLetterRoute empty unless it is known to have a dead-letter exchange
  * @param temporary whether it is known to be deleted when it has no consumer
- * @param declaredLimit its argument {@code x-delivery-limit}
+ * @param declaredDeliveryLimit its argument {@code x-delivery-limit}
  * @param replicas how many it was declared with; it has at most one on each node
  */
 public record QueueKind(
@@ -22,7 +22,7 @@ public record QueueKind(
     boolean singleActiveConsumer,
     Optional<DeadLetterRoute> deadLetterRoute,
     boolean temporary,
-    OptionalLong declaredLimit,
+    OptionalLong declaredDeliveryLimit,
     int replicas) {
   /** A queue whose arguments cannot be read. */
   static final QueueKind UNKNOWN =
@@ -116,8 +116,8 @@ public record QueueKind(
   }
 
   /** Whether the queue's declaration lets it keep messages that consumers return in an outage. */
-  public boolean outlastsConsumers() {
-    long limit = declaredLimit.orElse(-1);
+  public boolean keepsMessagesWithoutConsumers() {
+    long limit = declaredDeliveryLimit.orElse(-1);
     return type != Type.UNKNOWN && !temporary && (limit < 0 || limit >= MIN_SAFE_DELIVERY_LIMIT);
   }
 
@@ -125,7 +125,7 @@ public record QueueKind(
    * Whether the queue's order is promised, and returned messages can change it: see {@code
    * LaneWindow}.
    */
-  public boolean needsSorting() {
+  public boolean needsRedeliverySorting() {
     return singleActiveConsumer && mayCountDeliveries();
   }
 
@@ -142,13 +142,13 @@ public record QueueKind(
   /**
    * Whether only its deletion makes the queue cancel a consumer. From 4.3 on a timeout does too.
    */
-  public boolean cancelsOnlyIfDeleted(Version server) {
+  public boolean cancelsConsumerOnlyIfDeleted(Version server) {
     return type == Type.QUORUM && server.compareTo(V4_3) < 0;
   }
 
   /** How often a message may be returned unless a policy says otherwise; negative for no limit. */
   public long deliveryLimit(Version server) {
     boolean byDefault = type == Type.QUORUM && server.compareTo(V4) >= 0;
-    return declaredLimit.orElse(byDefault ? DEFAULT_DELIVERY_LIMIT : -1);
+    return declaredDeliveryLimit.orElse(byDefault ? DEFAULT_DELIVERY_LIMIT : -1);
   }
 }

@@ -165,20 +165,23 @@ public final class RabbitMessages {
   }
 
   private static void copyProperties(
-      Map<String, String> of, AMQP.BasicProperties.Builder to, Map<String, Object> headers) {
-    to.contentType(of.get(CONTENT_TYPE))
-        .contentEncoding(of.get(CONTENT_ENCODING))
-        .correlationId(of.get(CORRELATION_ID))
-        .replyTo(of.get(REPLY_TO))
-        .type(of.get(TYPE))
-        .appId(of.get(APP_ID));
-    String seconds = of.get(TIMESTAMP);
+      Map<String, String> original,
+      AMQP.BasicProperties.Builder builder,
+      Map<String, Object> headers) {
+    builder
+        .contentType(original.get(CONTENT_TYPE))
+        .contentEncoding(original.get(CONTENT_ENCODING))
+        .correlationId(original.get(CORRELATION_ID))
+        .replyTo(original.get(REPLY_TO))
+        .type(original.get(TYPE))
+        .appId(original.get(APP_ID));
+    String seconds = original.get(TIMESTAMP);
     if (seconds != null) {
-      to.timestamp(Date.from(Instant.ofEpochSecond(Long.parseLong(seconds))));
+      builder.timestamp(Date.from(Instant.ofEpochSecond(Long.parseLong(seconds))));
     }
     for (String name : PROPERTIES_KEPT_IN_HEADERS) {
-      if (of.containsKey(name)) {
-        headers.put(PROPERTY_HEADER_PREFIX + name, of.get(name));
+      if (original.containsKey(name)) {
+        headers.put(PROPERTY_HEADER_PREFIX + name, original.get(name));
       }
     }
   }
@@ -186,10 +189,10 @@ public final class RabbitMessages {
   /**
    * Reads a message that was received from this lane of a topic.
    *
-   * @param namedFor the group, if it consumes a {@link NamedQueue}
+   * @param namedQueueGroup the group, if it consumes a {@link NamedQueue}
    */
   public static RawMessage toRawMessage(
-      String topic, @Nullable String namedFor, int lane, Delivery message) {
+      String topic, @Nullable String namedQueueGroup, int lane, Delivery message) {
     AMQP.BasicProperties from = message.getProperties();
     Map<String, String> properties = new HashMap<>();
     putIfNotNull(properties, CONTENT_TYPE, from.getContentType());
@@ -219,8 +222,8 @@ public final class RabbitMessages {
               }
             });
     keys.addTagProperties(properties);
-    if (namedFor != null && !message.getEnvelope().getExchange().equals(topic)) {
-      properties.put(NAMED_QUEUE_PROPERTY, topic + "/" + namedFor);
+    if (namedQueueGroup != null && !message.getEnvelope().getExchange().equals(topic)) {
+      properties.put(NAMED_QUEUE_PROPERTY, topic + "/" + namedQueueGroup);
     }
     String text = readKey(from);
     return new RawMessage(
@@ -228,15 +231,15 @@ public final class RabbitMessages {
   }
 
   /** Whether the {@link #ROUTING_KEY} among these properties is only the name of a queue. */
-  public static boolean keyNamesQueue(Map<String, String> properties) {
+  public static boolean isRoutingKeyAQueueName(Map<String, String> properties) {
     return "".equals(properties.get(RoutingKeys.TAG_PROPERTY));
   }
 
   /** Adds the exchanges that a message has passed; a queue stands for the default exchange. */
-  public static RawMessage withRoute(RawMessage raw, Delivery message) {
+  public static RawMessage withPassedExchanges(RawMessage raw, Delivery message) {
     List<String> passed = new ArrayList<>(List.of(message.getEnvelope().getExchange()));
     for (Map<?, ?> death :
-        DeadLetterRoute.toTables(
+        DeadLetterRoute.toAmqpTables(
             headersOrEmpty(message.getProperties()).get(DeadLetterRoute.DEATHS_HEADER))) {
       String exchange = toText(death.get(EXCHANGE));
       passed.add(exchange.isEmpty() ? toText(death.get("queue")) : exchange);
@@ -259,8 +262,9 @@ public final class RabbitMessages {
   }
 
   /** An escaped header gives way to one that the broker has since written under its name. */
-  private static boolean isProducerHeader(String header, AMQP.BasicProperties of) {
-    boolean replaced = isEscaped(header) && headersOrEmpty(of).containsKey(unescapeName(header));
+  private static boolean isProducerHeader(String header, AMQP.BasicProperties properties) {
+    boolean replaced =
+        isEscaped(header) && headersOrEmpty(properties).containsKey(unescapeName(header));
     return !header.equals(KEY_HEADER)
         && !BROKER_HEADERS.contains(header)
         && !isPropertyHeader(header)
@@ -308,16 +312,16 @@ public final class RabbitMessages {
    * How often a message was returned to its queue. A count is the broker's only in a redelivery;
    * before that, it is what the publisher wrote.
    *
-   * @param header the header in which the queue counts, or null if it does not
+   * @param countHeader the header in which the queue counts, or null if it does not
    */
-  public static int readReturnCount(
-      AMQP.BasicProperties properties, boolean redelivered, @Nullable String header) {
+  public static int readRequeueCount(
+      AMQP.BasicProperties properties, boolean redelivered, @Nullable String countHeader) {
     if (!redelivered) {
       return 0;
     }
-    Object count = header == null ? null : headersOrEmpty(properties).get(header);
+    Object count = countHeader == null ? null : headersOrEmpty(properties).get(countHeader);
     long counted = count instanceof Number number ? number.longValue() : 1;
-    return (int) Math.max(1, Math.min(counted, GroupQueues.DELIVERY_LIMIT));
+    return (int) Math.max(1, Math.min(counted, GroupQueues.UNREACHABLE_DELIVERY_LIMIT));
   }
 
   private static Map<String, Object> headersOrEmpty(AMQP.BasicProperties properties) {

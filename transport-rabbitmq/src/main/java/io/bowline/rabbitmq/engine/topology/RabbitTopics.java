@@ -154,8 +154,8 @@ public final class RabbitTopics {
   }
 
   /** Runs requests on a channel of the consuming connection, which no alarm blocks. */
-  public <T> T withChannel(String operation, Function<Channels, T> question) {
-    return requests.withChannel(operation, question);
+  public <T> T withChannel(String operation, Function<Channels, T> action) {
+    return requests.withChannel(operation, action);
   }
 
   /** Sends one request, as {@link Channels#runRequest} does. */
@@ -170,11 +170,12 @@ public final class RabbitTopics {
 
   /** The lanes of a topic whose exchange exists. */
   public Topic readTopic(Channels channels, String topic) {
-    if (!exchangeExists(channels, RabbitNames.claimExchange(topic))) {
+    if (!exchangeExists(channels, RabbitNames.laneCountGuardExchange(topic))) {
       return new Topic(settings.foreignExchangeLanes(), false);
     }
     return new Topic(
-        countLanes(lane -> exchangeExists(channels, RabbitNames.laneMarker(topic, lane))), true);
+        countLanes(lane -> exchangeExists(channels, RabbitNames.laneMarkerExchange(topic, lane))),
+        true);
   }
 
   public boolean exchangeExists(Channels channels, String exchange) {
@@ -183,17 +184,17 @@ public final class RabbitTopics {
   }
 
   /** Finds the number of lanes, which have no gaps, by doubling and then halving. */
-  static int countLanes(IntPredicate exists) {
+  static int countLanes(IntPredicate laneExists) {
     int known = 0;
     int missing = 1;
-    while (missing <= TopicSpec.MAX_LANES && exists.test(missing - 1)) {
+    while (missing <= TopicSpec.MAX_LANES && laneExists.test(missing - 1)) {
       known = missing;
       missing *= 2;
     }
     missing = Math.min(missing, TopicSpec.MAX_LANES + 1);
     while (missing - known > 1) {
       int middle = (known + missing) >>> 1;
-      if (exists.test(middle - 1)) {
+      if (laneExists.test(middle - 1)) {
         known = middle;
       } else {
         missing = middle;
@@ -206,7 +207,7 @@ public final class RabbitTopics {
     return new TransportException(
         Verdict.REFUSED,
         "Topic '%s': no exchange of that name in virtual host %s of %s; create it by bowline.create-topics=always or bowline.topics in Spring Boot, bowline ensure ADDRESS TOPIC, or admin().ensure(…)"
-                .formatted(topic, settings.vhost(), settings.hostNames())
+                .formatted(topic, settings.vhost(), settings.hostsWithPorts())
             + ", or declare the exchange yourself. For an existing queue, add queue.TOPIC=QUEUE to"
             + " the address for sending, and queue.TOPIC/GROUP=QUEUE for consuming");
   }

@@ -69,7 +69,8 @@ record RoutingKeys(Envelope envelope, Map<String, Object> headers) {
   /** The other routing keys that the message had when a queue dead-lettered it. */
   private Set<String> keysBeforeDeadLettering() {
     Set<String> keys = new TreeSet<>();
-    for (Map<?, ?> death : DeadLetterRoute.toTables(headers.get(DeadLetterRoute.DEATHS_HEADER))) {
+    for (Map<?, ?> death :
+        DeadLetterRoute.toAmqpTables(headers.get(DeadLetterRoute.DEATHS_HEADER))) {
       if (death.get("routing-keys") instanceof List<?> all && !all.isEmpty()) {
         keys.add(RabbitMessages.toText(all.get(0))); // the others are from the header CC
       }

@@ -37,7 +37,7 @@ public final class TagBindings {
   private final TagFilter filter;
   private final ExchangeType type;
   private final String queue;
-  private final String markerExchange;
+  private final String tagBoundMarkerExchange;
 
   public TagBindings(
       RabbitTopics topics, Topic topic, String group, String exchange, TagFilter filter) {
@@ -50,11 +50,11 @@ public final class TagBindings {
     this.type =
         routesByTag && !filter.passesAll() ? topics.loadExchangeType(exchange) : ExchangeType.OTHER;
     this.queue = RabbitNames.queue(exchange, group, 0);
-    this.markerExchange = RabbitNames.tagFilterMarker(exchange, group);
+    this.tagBoundMarkerExchange = RabbitNames.tagFilterMarkerExchange(exchange, group);
   }
 
   /** Whether the patterns alone route all that this member needs. */
-  private boolean patternsSuffice() {
+  private boolean canBindByTagsOnly() {
     return filter.atBroker()
         && (type == ExchangeType.TOPIC || (type == ExchangeType.DIRECT && filter.isExact()));
   }
@@ -65,18 +65,19 @@ public final class TagBindings {
    *
    * @return whether the queue is missing, and is to be bound by tags only
    */
-  public boolean markIfNew() {
-    return patternsSuffice() && topics.withChannel("look for queue " + queue, this::markIfNew);
+  public boolean markQueueTagBoundIfMissing() {
+    return canBindByTagsOnly()
+        && topics.withChannel("look for queue " + queue, this::markQueueTagBoundIfMissing);
   }
 
-  private boolean markIfNew(Channels channels) {
+  private boolean markQueueTagBoundIfMissing(Channels channels) {
     boolean missing = channels.isDeleted(queue);
     if (missing) {
       channels.runRequest(
-          "declare exchange " + markerExchange,
+          "declare exchange " + tagBoundMarkerExchange,
           on ->
               on.exchangeDeclare(
-                  markerExchange, BuiltinExchangeType.FANOUT, true, true, true, Map.of()));
+                  tagBoundMarkerExchange, BuiltinExchangeType.FANOUT, true, true, true, Map.of()));
     }
     return missing;
   }
@@ -96,7 +97,7 @@ public final class TagBindings {
   }
 
   private boolean addBindings(Channels channels, QueueKind kind) {
-    boolean marked = isMarked(channels);
+    boolean marked = markerExchangeExists(channels);
     // On a direct exchange, messages of other clients arrive only by their own keys.
     boolean mayBeDirect = type == ExchangeType.DIRECT || type == ExchangeType.UNREAD;
     if (marked || (mayBeDirect && kind.singleActiveConsumer())) {
@@ -110,10 +111,10 @@ public final class TagBindings {
           filter,
           exchange);
     }
-    if (!marked || !tryBindMarker(channels)) {
+    if (!marked || !tryBindMarkerExchange(channels)) {
       return false;
     }
-    if (patternsSuffice()) {
+    if (canBindByTagsOnly()) {
       bindQueue(channels, exchange, LEGACY_REPLAY_KEY);
       return true;
     }
@@ -125,16 +126,16 @@ public final class TagBindings {
             + " gives none to its alternate exchange",
         queue,
         exchange);
-    return !unmarkIfIdle(channels);
+    return !deleteMarkerIfQueueIdle(channels);
   }
 
   /** Makes the marker last as long as the queue; false if another member has just deleted it. */
-  private boolean tryBindMarker(Channels channels) {
+  private boolean tryBindMarkerExchange(Channels channels) {
     try {
-      bindQueue(channels, markerExchange, "");
+      bindQueue(channels, tagBoundMarkerExchange, "");
       return true;
     } catch (TransportException failure) {
-      if (isMarked(channels)) {
+      if (markerExchangeExists(channels)) {
         throw failure;
       }
       return false;
@@ -145,15 +146,15 @@ public final class TagBindings {
    * Deletes the marker of a queue without messages and consumers, in which nothing is left that the
    * earlier bindings selected.
    */
-  private boolean unmarkIfIdle(Channels channels) {
+  private boolean deleteMarkerIfQueueIdle(Channels channels) {
     boolean[] idle = {false};
     channels.runRequest(
-        "delete exchange " + markerExchange,
+        "delete exchange " + tagBoundMarkerExchange,
         on -> {
           AMQP.Queue.DeclareOk seen = on.queueDeclarePassive(queue);
           idle[0] = seen.getMessageCount() == 0 && seen.getConsumerCount() == 0;
           if (idle[0]) {
-            on.exchangeDelete(markerExchange);
+            on.exchangeDelete(tagBoundMarkerExchange);
           }
         });
     return idle[0];
@@ -162,21 +163,22 @@ public final class TagBindings {
   /**
    * Whether the marker exchange exists. A user who may not look for it has not created it either.
    */
-  private boolean isMarked(Channels channels) {
+  private boolean markerExchangeExists(Channels channels) {
     try {
-      channels.attemptRequest(on -> on.exchangeDeclarePassive(markerExchange));
+      channels.runRequestWithRawErrors(on -> on.exchangeDeclarePassive(tagBoundMarkerExchange));
       return true;
     } catch (IOException | ShutdownSignalException e) {
       int code = RabbitVerdicts.replyCode(e).orElse(0);
       if (code != AMQP.NOT_FOUND && code != AMQP.ACCESS_REFUSED) {
-        throw RabbitVerdicts.requestFailure("look for exchange " + markerExchange, e);
+        throw RabbitVerdicts.requestFailure("look for exchange " + tagBoundMarkerExchange, e);
       }
       return false;
     }
   }
 
-  private void bindQueue(Channels channels, String to, String key) {
+  private void bindQueue(Channels channels, String exchangeName, String key) {
     channels.runRequest(
-        "bind queue " + queue + " to exchange " + to, on -> on.queueBind(queue, to, key));
+        "bind queue " + queue + " to exchange " + exchangeName,
+        on -> on.queueBind(queue, exchangeName, key));
   }
 }

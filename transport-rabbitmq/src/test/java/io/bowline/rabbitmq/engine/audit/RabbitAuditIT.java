@@ -162,7 +162,7 @@ final class RabbitAuditIT {
       throws Exception {
     Map<String, Object> arguments = new HashMap<>();
     arguments.put("x-queue-type", "quorum");
-    arguments.put("x-delivery-limit", GroupQueues.DELIVERY_LIMIT);
+    arguments.put("x-delivery-limit", GroupQueues.UNREACHABLE_DELIVERY_LIMIT);
     arguments.put(argument, value);
     TopicAudit audit = auditOnce(queue(true, arguments), one -> has(one, "groups", Status.PASS));
     assertEquals(Status.FAIL, status(audit, check), audit::toString);
@@ -214,7 +214,12 @@ final class RabbitAuditIT {
   void policiesAreAudited() throws Exception {
     String name =
         queue(
-            true, Map.of("x-queue-type", "quorum", "x-delivery-limit", GroupQueues.DELIVERY_LIMIT));
+            true,
+            Map.of(
+                "x-queue-type",
+                "quorum",
+                "x-delivery-limit",
+                GroupQueues.UNREACHABLE_DELIVERY_LIMIT));
     management.policy(
         name, "^" + name, "{\"max-length\":100,\"dead-letter-exchange\":\"elsewhere\"}");
     TopicAudit audit = auditOnce(name, one -> has(one, "overflow", Status.FAIL));

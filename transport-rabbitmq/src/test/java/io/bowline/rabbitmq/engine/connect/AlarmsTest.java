@@ -15,11 +15,11 @@ final class AlarmsTest {
   @Test
   void eachAlarmIsReportedAndEndedByItsName() {
     alarms.onRaised("low on memory");
-    assertEquals("low on memory", alarms.reason());
+    assertEquals("low on memory", alarms.blockedReason());
     alarms.onRaised("low on memory & disk");
     alarms.onRaised("low on disk");
     alarms.clear();
-    assertNull(alarms.reason());
+    assertNull(alarms.blockedReason());
     assertEquals(
         List.of(
             "blocked memory alarm",

@@ -95,7 +95,7 @@ final class RabbitFailuresIT {
     env.ensure(1);
     SentLedger ledger = new SentLedger(env.open(Map.of("max.message.bytes", "33554432")));
     load(ledger, "a", LOAD / 2);
-    byte[] body = new byte[RabbitSettings.MAX_MESSAGE_BYTES + 1];
+    byte[] body = new byte[RabbitSettings.DEFAULT_MAX_MESSAGE_BYTES + 1];
     ledger.add(new Outgoing("large", env.topic(), 0, null, Map.of(), body));
     load(ledger, "b", LOAD / 2);
     Patience.until("all sends ended", ledger::allEnded);

@@ -124,7 +124,7 @@ final class RabbitSendingIT {
         env.server().origin().contains("RabbitMQ 3"), "RabbitMQ 3 takes 128 MiB");
     env.ensure(1);
     Transport generous = env.open(Map.of("max.message.bytes", "33554432"));
-    byte[] body = new byte[RabbitSettings.MAX_MESSAGE_BYTES + 1];
+    byte[] body = new byte[RabbitSettings.DEFAULT_MAX_MESSAGE_BYTES + 1];
     Outgoing large = new Outgoing("large", env.topic(), 0, null, Map.of(), body);
     TransportException first =
         assertThrows(
@@ -137,7 +137,7 @@ final class RabbitSendingIT {
             TransportException.class, () -> RabbitEnvironment.result(generous.send(large)));
     assertFalse(
         errorText(second).contains("PRECONDITION_FAILED"), "it was sent: " + second.getMessage());
-    byte[] most = new byte[RabbitSettings.MAX_MESSAGE_BYTES];
+    byte[] most = new byte[RabbitSettings.DEFAULT_MAX_MESSAGE_BYTES];
     Outgoing taken = new Outgoing("most", env.topic(), 0, null, Map.of(), most);
     // What comes at the very moment of the failure may fail as having waited behind it.
     Patience.until(
@@ -234,9 +234,9 @@ final class RabbitSendingIT {
   void aHalfMadeTopicIsCompletedByItsOwnNumberOnly() throws IOException {
     // As a crash of ensure leaves it, or the other of two that run at once.
     Map<String, Object> claim =
-        Map.of("alternate-exchange", RabbitNames.laneMarker(env.topic(), 5));
-    declareInternal(RabbitNames.claimExchange(env.topic()), claim);
-    declareInternal(RabbitNames.laneMarker(env.topic(), 5), Map.of());
+        Map.of("alternate-exchange", RabbitNames.laneMarkerExchange(env.topic(), 5));
+    declareInternal(RabbitNames.laneCountGuardExchange(env.topic()), claim);
+    declareInternal(RabbitNames.laneMarkerExchange(env.topic(), 5), Map.of());
     TransportException refused = assertThrows(TransportException.class, () -> env.ensure(3));
     assertEquals(Verdict.REFUSED, refused.verdict(), refused.getMessage());
     env.ensure(6);

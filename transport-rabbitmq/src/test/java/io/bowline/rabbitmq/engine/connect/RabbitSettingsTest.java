@@ -21,7 +21,7 @@ final class RabbitSettingsTest {
   @Test
   void aBareAddressHasTheDefaults() {
     RabbitSettings settings = settings("rabbitmq://localhost");
-    assertEquals(List.of("localhost:5672"), settings.hostNames());
+    assertEquals(List.of("localhost:5672"), settings.hostsWithPorts());
     assertEquals("guest", settings.login().user());
     assertEquals("guest", settings.login().password());
     assertEquals("/", settings.vhost());
@@ -38,7 +38,7 @@ final class RabbitSettingsTest {
   void everyPartOfAnAddressIsRead() {
     RabbitSettings settings =
         settings("rabbitmq://u%40x:p%2Fw@a:1,b/my%2Fhost?heartbeat=5&connection.name=shop");
-    assertEquals(List.of("a:1", "b:5672"), settings.hostNames());
+    assertEquals(List.of("a:1", "b:5672"), settings.hostsWithPorts());
     assertEquals(List.of(1, 5672), settings.hosts().stream().map(h -> h.getPort()).toList());
     assertEquals("u@x", settings.login().user());
     assertEquals("p/w", settings.login().password());
@@ -80,7 +80,7 @@ final class RabbitSettingsTest {
         settings(
             "amqps://a,b:1?ssl.trust.store=ca.pem&ssl.trust.store.type=pem"
                 + "&ssl.key.store=me.p12&ssl.key.store.password=hunter2&sasl.mechanism=external");
-    assertEquals(List.of("a:5671", "b:1"), settings.hostNames());
+    assertEquals(List.of("a:5671", "b:1"), settings.hostsWithPorts());
     assertTrue(
         settings.usesTls() && settings.verifiesHostname() && settings.usesCertificateLogin());
     assertEquals("ssl.trust.store=ca.pem (PEM)", String.valueOf(settings.trustStore()));

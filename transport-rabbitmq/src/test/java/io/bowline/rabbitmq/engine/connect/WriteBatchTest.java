@@ -46,7 +46,7 @@ final class WriteBatchTest {
     write(1, 2);
     write(3);
     assertEquals(0, in.available());
-    run.end();
+    run.endAndFlush();
     assertArrayEquals(new byte[] {1, 2, 3}, in.readNBytes(3));
   }
 
@@ -55,7 +55,7 @@ final class WriteBatchTest {
     write(1);
     assertEquals(1, in.read());
     run.begin();
-    run.end();
+    run.endAndFlush();
     write(2);
     assertEquals(2, in.read());
   }
@@ -74,7 +74,7 @@ final class WriteBatchTest {
             })
         .join();
     assertArrayEquals(new byte[] {1, 2}, in.readNBytes(2));
-    run.end();
+    run.endAndFlush();
   }
 
   @Test
@@ -95,7 +95,7 @@ final class WriteBatchTest {
     write(1);
     out.write(large, 0, large.length);
     write(4);
-    run.end();
+    run.endAndFlush();
     byte[] got = read.join();
     assertArrayEquals(
         new byte[] {1, 2, 3, 4}, new byte[] {got[0], got[1], got[200_000], got[200_001]});

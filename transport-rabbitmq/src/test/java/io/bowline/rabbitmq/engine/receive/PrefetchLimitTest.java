@@ -39,11 +39,12 @@ final class PrefetchLimitTest {
   void onlyAPrefetchThatCanChangeFollowsWhatOtherMembersHold() {
     MemoryBudget budget = new MemoryBudget(384 * MIB);
     PrefetchLimit shared =
-        new PrefetchLimit(1_000, 2_000, 8, budget.share(32 * MIB, 16), new SpillFiles(MIB));
+        new PrefetchLimit(
+            1_000, 2_000, 8, budget.newMessageShare(32 * MIB, 16), new SpillFiles(MIB));
     Lane lane = shared.lane(0);
     assertEquals(2_000, lane.maxUnsettled());
 
-    budget.share(Long.MAX_VALUE, 1).trackUsage(() -> 124 * MIB);
+    budget.newMessageShare(Long.MAX_VALUE, 1).trackUsage(() -> 124 * MIB);
     shared.refreshMemoryLimit();
 
     assertEquals(256, lane.usualPrefetch());
@@ -93,19 +94,19 @@ final class PrefetchLimitTest {
     SpillFiles files = new SpillFiles(MIB);
     Lane lane = new PrefetchLimit(1_000, 2_000, 2, MEMORY, files).lane(0);
     lane.recordSize(4 * MIB);
-    assertEquals(4_000, lane.maxCollected());
+    assertEquals(4_000, lane.maxCollectedRedeliveries());
     assertEquals(1_000, lane.fixedPrefetch(true));
     assertEquals(4, lane.fixedPrefetch(false));
     Envelope envelope = new Envelope(1, false, "", "");
     assertNull(files.write(new Delivery(envelope, new BasicProperties(), new byte[MIB])));
-    assertEquals(8, lane.maxCollected());
+    assertEquals(8, lane.maxCollectedRedeliveries());
     assertEquals(4, lane.fixedPrefetch(true));
   }
 
   @Test
   void moreRedeliveriesAreCollectedWhileThereIsMemory() {
-    assertEquals(4_000, small.maxCollected());
+    assertEquals(4_000, small.maxCollectedRedeliveries());
     large.onArrived(16 * MIB);
-    assertEquals(2_000, small.maxCollected());
+    assertEquals(2_000, small.maxCollectedRedeliveries());
   }
 }

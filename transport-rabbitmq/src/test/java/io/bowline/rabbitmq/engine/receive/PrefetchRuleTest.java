@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.receive;
 
-import static io.bowline.rabbitmq.engine.receive.PrefetchRule.PERIOD_NANOS;
+import static io.bowline.rabbitmq.engine.receive.PrefetchRule.MEASUREMENT_PERIOD_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.rabbitmq.engine.receive.PrefetchRule.Load;
@@ -19,17 +19,22 @@ final class PrefetchRuleTest {
   @Test
   void idleHandlersGetMoreKeys() {
     accept(16);
-    assertEquals(48, rule.choosePrefetch(new Load(8, 8, 1_000, true), PERIOD_NANOS - 1));
+    assertEquals(
+        48, rule.choosePrefetch(new Load(8, 8, 1_000, true), MEASUREMENT_PERIOD_NANOS - 1));
   }
 
   @Test
   void idleHandlersAtTheStartOfABacklogGetWhatTheirRateSoFarNeeds() {
-    rule.choosePrefetch(new Load(8, 0, 1_000, true), 10 * PERIOD_NANOS);
+    rule.choosePrefetch(new Load(8, 0, 1_000, true), 10 * MEASUREMENT_PERIOD_NANOS);
     accept(50);
-    assertEquals(600, rule.choosePrefetch(new Load(128, 128, 1_000, true), 10 * PERIOD_NANOS + 1));
+    assertEquals(
+        600,
+        rule.choosePrefetch(new Load(128, 128, 1_000, true), 10 * MEASUREMENT_PERIOD_NANOS + 1));
     assertEquals(
         300,
-        rule.choosePrefetch(new Load(128, 128, 1_000, true), 10 * PERIOD_NANOS + PERIOD_NANOS / 2));
+        rule.choosePrefetch(
+            new Load(128, 128, 1_000, true),
+            10 * MEASUREMENT_PERIOD_NANOS + MEASUREMENT_PERIOD_NANOS / 2));
   }
 
   @Test
@@ -43,24 +48,26 @@ final class PrefetchRuleTest {
   void onlyALinkThatWasQuickGetsTheLimitInOneStep() {
     accept(100);
     assertEquals(1_000, rule.choosePrefetch(new Load(8, 8, 1_000, true), 1));
-    assertEquals(64, rule.choosePrefetch(new Load(8, 8, 1_000, true), PERIOD_NANOS / 2));
+    assertEquals(
+        64, rule.choosePrefetch(new Load(8, 8, 1_000, true), MEASUREMENT_PERIOD_NANOS / 2));
   }
 
   @Test
   void handlersThatBecameSlowGetLess() {
     Load full = new Load(1_000, 1_000, 1_000, false);
     accept(5_000);
-    assertEquals(1_000, rule.choosePrefetch(full, PERIOD_NANOS));
+    assertEquals(1_000, rule.choosePrefetch(full, MEASUREMENT_PERIOD_NANOS));
     accept(30);
-    assertEquals(30, rule.choosePrefetch(full, 2 * PERIOD_NANOS));
+    assertEquals(30, rule.choosePrefetch(full, 2 * MEASUREMENT_PERIOD_NANOS));
   }
 
   @Test
   void aBurstAfterAQuietTimeKeepsThePrefetch() {
-    rule.choosePrefetch(new Load(1_000, 0, 1_000, true), PERIOD_NANOS);
-    rule.choosePrefetch(new Load(1_000, 0, 1_000, true), 2 * PERIOD_NANOS);
+    rule.choosePrefetch(new Load(1_000, 0, 1_000, true), MEASUREMENT_PERIOD_NANOS);
+    rule.choosePrefetch(new Load(1_000, 0, 1_000, true), 2 * MEASUREMENT_PERIOD_NANOS);
     assertEquals(
-        1_000, rule.choosePrefetch(new Load(1_000, 1_000, 1_000, false), 3 * PERIOD_NANOS));
+        1_000,
+        rule.choosePrefetch(new Load(1_000, 1_000, 1_000, false), 3 * MEASUREMENT_PERIOD_NANOS));
   }
 
   private void accept(int messages) {

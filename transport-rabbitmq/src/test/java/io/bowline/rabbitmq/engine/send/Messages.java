@@ -34,7 +34,7 @@ public final class Messages {
 
   static Publication publication(Outgoing message, long came) {
     Outstanding outstanding = new Outstanding(10, 1000);
-    outstanding.tryAcquire(1);
+    outstanding.acquireOrDescribeLimit(1);
     Publication publication = new Publication(message, came, outstanding, () -> false);
     publication.setRoute(
         Route.of(message, new RabbitTopics.Topic(4, true), null, new QueueMapping(Map.of())));

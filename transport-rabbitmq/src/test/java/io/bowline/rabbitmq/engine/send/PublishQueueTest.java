@@ -68,7 +68,7 @@ final class PublishQueueTest implements PublishLane.Timeouts {
   @Test
   void answersToOthersDoNotProlongTheWaitForALookup() {
     Publication waiting = added(3, 0);
-    nextLane().beginLookUp();
+    nextLane().pauseForLookUp();
     check(PATIENCE, 1);
     assertEquals(NOT_STORED, Messages.verdict(waiting.outcome()));
   }
@@ -89,7 +89,7 @@ final class PublishQueueTest implements PublishLane.Timeouts {
   void aMissingTopicRefusesOnlySendsFromBeforeTheLookup() {
     Publication before = added(3, 1);
     Publication after = added(3, 3);
-    nextLane().refuseUpTo(2, new TransportException(Verdict.REFUSED, "missing"));
+    nextLane().failWaitingAcceptedUpTo(2, new TransportException(Verdict.REFUSED, "missing"));
     assertEquals(Optional.of(Verdict.REFUSED), Messages.verdict(before.outcome()));
     assertFalse(after.outcome().isDone());
   }
@@ -97,7 +97,7 @@ final class PublishQueueTest implements PublishLane.Timeouts {
   @Test
   void aClosedQueueHandsOutAllAndTakesNothing() {
     List<Publication> all = List.of(added(3, 1), added(3, 2));
-    assertEquals(all, queue.close());
+    assertEquals(all, queue.closeAndDrain());
     assertFalse(queue.tryAdd(Messages.publication("m", 5)));
     assertFalse(queue.awaitWork(null));
   }

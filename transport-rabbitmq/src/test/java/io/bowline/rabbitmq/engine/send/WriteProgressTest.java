@@ -13,15 +13,15 @@ final class WriteProgressTest {
     progress.onAnswered(7);
     progress.onAnswered(3);
     progress.onAnswered(9);
-    assertEquals(3, progress.takeProgress(false, 0));
-    assertEquals(WriteProgress.NO_SEQUENCE, progress.takeProgress(false, 0));
+    assertEquals(3, progress.takeLowestProgressSequence(false, 0));
+    assertEquals(WriteProgress.NO_SEQUENCE, progress.takeLowestProgressSequence(false, 0));
   }
 
   @Test
   void writesThatABufferAcceptsAreNoProgress() {
     for (int i = 1; i < 10; i++) {
       progress.onWriteBegun(i);
-      assertEquals(WriteProgress.NO_SEQUENCE, progress.takeProgress(true, i * 100L));
+      assertEquals(WriteProgress.NO_SEQUENCE, progress.takeLowestProgressSequence(true, i * 100L));
     }
   }
 
@@ -29,10 +29,10 @@ final class WriteProgressTest {
   void aBlockedWriteThatContinuesIsProgressForItsMessage() {
     progress.onWriteBegun(5);
     for (int i = 0; i < 3; i++) {
-      assertEquals(WriteProgress.NO_SEQUENCE, progress.takeProgress(true, 100));
+      assertEquals(WriteProgress.NO_SEQUENCE, progress.takeLowestProgressSequence(true, 100));
     }
-    assertEquals(4, progress.takeProgress(true, 200));
-    assertEquals(WriteProgress.NO_SEQUENCE, progress.takeProgress(true, 200));
-    assertEquals(4, progress.takeProgress(false, 300));
+    assertEquals(4, progress.takeLowestProgressSequence(true, 200));
+    assertEquals(WriteProgress.NO_SEQUENCE, progress.takeLowestProgressSequence(true, 200));
+    assertEquals(4, progress.takeLowestProgressSequence(false, 300));
   }
 }

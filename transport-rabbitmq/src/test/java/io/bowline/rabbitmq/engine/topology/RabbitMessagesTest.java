@@ -83,14 +83,14 @@ final class RabbitMessagesTest {
   void onlyTheCountOfARedeliveryInTheQueuesOwnHeaderIsBelieved() {
     BasicProperties both = with(Map.of("x-delivery-count", 3L, "x-acquired-count", 7L));
     String old = QueueKind.deliveryCountHeader(new Version(4, 2, 6));
-    assertEquals(0, RabbitMessages.readReturnCount(both, false, old));
-    assertEquals(3, RabbitMessages.readReturnCount(both, true, old));
+    assertEquals(0, RabbitMessages.readRequeueCount(both, false, old));
+    assertEquals(3, RabbitMessages.readRequeueCount(both, true, old));
     assertEquals(
         7,
-        RabbitMessages.readReturnCount(
+        RabbitMessages.readRequeueCount(
             both, true, QueueKind.deliveryCountHeader(new Version(4, 3, 0))));
-    assertEquals(1, RabbitMessages.readReturnCount(both, true, null));
-    assertEquals(1, RabbitMessages.readReturnCount(new BasicProperties(), true, old));
+    assertEquals(1, RabbitMessages.readRequeueCount(both, true, null));
+    assertEquals(1, RabbitMessages.readRequeueCount(new BasicProperties(), true, old));
   }
 
   @Test

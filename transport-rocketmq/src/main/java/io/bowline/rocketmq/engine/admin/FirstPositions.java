@@ -39,8 +39,9 @@ final class FirstPositions {
   /**
    * Stores the group's start positions. Returns false if it already has a position in any queue.
    */
-  boolean storeStart(Collection<BrokerData> brokers, Optional<Instant> time) throws Exception {
-    List<Start> starts = findStarts(brokers, time);
+  boolean storeStartIfNewGroup(Collection<BrokerData> brokers, Optional<Instant> startTime)
+      throws Exception {
+    List<Start> starts = findStarts(brokers, startTime);
     // The positions are checked after the offsets were read. These then precede the start of
     // every other member, so overwriting its positions skips nothing.
     int stored = countStored(starts);
@@ -64,7 +65,7 @@ final class FirstPositions {
     return true;
   }
 
-  private List<Start> findStarts(Collection<BrokerData> brokers, Optional<Instant> time)
+  private List<Start> findStarts(Collection<BrokerData> brokers, Optional<Instant> startTime)
       throws Exception {
     List<Start> starts = new ArrayList<>();
     for (String master : Brokers.availableMasters(brokers)) {
@@ -72,13 +73,14 @@ final class FirstPositions {
           admin.examineTopicStats(master, topic).getOffsetTable().entrySet()) {
         TopicOffset range = each.getValue();
         long offset = range.getMaxOffset();
-        if (time.isPresent() && range.getLastUpdateTimestamp() >= time.get().toEpochMilli()) {
+        if (startTime.isPresent()
+            && range.getLastUpdateTimestamp() >= startTime.get().toEpochMilli()) {
           long found =
               Brokers.internalApi(admin)
                   .searchOffset(
                       master,
                       each.getKey(),
-                      time.get().toEpochMilli(),
+                      startTime.get().toEpochMilli(),
                       Brokers.REQUEST_TIMEOUT_MILLIS);
           offset = Math.max(range.getMinOffset(), Math.min(found, offset));
         }
@@ -92,8 +94,8 @@ final class FirstPositions {
    * Positions are stored one by one. Queues that are left out start at their oldest message, as
    * added ones must; so a member that is storing them right now gets the time to finish.
    */
-  private void awaitOtherMembers(List<Start> starts, int atFirst) throws Exception {
-    int stored = atFirst;
+  private void awaitOtherMembers(List<Start> starts, int initialStoredCount) throws Exception {
+    int stored = initialStoredCount;
     long since = System.nanoTime();
     while (stored < starts.size() && System.nanoTime() - since < OTHER_MEMBER_TIMEOUT.toNanos()) {
       RocketClient.pauseBeforeRetry();

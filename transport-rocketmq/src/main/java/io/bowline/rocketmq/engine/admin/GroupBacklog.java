@@ -47,7 +47,7 @@ final class GroupBacklog {
   private final List<String> heldBackReasons = new ArrayList<>();
   private long messageCount;
   private boolean groupExists;
-  private boolean ordered = true;
+  private boolean groupOrderly = true;
   private boolean countComplete = true;
 
   GroupBacklog(DefaultMQAdminExt admin, String topic, String group) {
@@ -57,16 +57,16 @@ final class GroupBacklog {
   }
 
   /** Counts the group's backlog on these brokers. */
-  Backlog count(Collection<BrokerData> brokers) throws Exception {
+  Backlog fetchBacklog(Collection<BrokerData> brokers) throws Exception {
     RetryTopics retries = new RetryTopics(admin, topic, group);
     for (BrokerData broker : brokers) {
       countOnBroker(Brokers.requireMaster(broker));
       for (GroupQueue queue : retries.popQueues(broker)) {
-        countRetries(queue, ordered);
+        addRetryQueueBacklog(queue, groupOrderly);
       }
     }
     for (GroupQueue queue : retries.classicQueues()) {
-      countRetries(queue, true);
+      addRetryQueueBacklog(queue, true);
     }
     if (!groupExists) {
       throw new TransportException(
@@ -75,14 +75,14 @@ final class GroupBacklog {
                   .formatted(group, topic)
               + " with the topic, by TopicSpec.groups, or by its first member");
     }
-    Quality quality = ordered && countComplete ? Quality.AT_MOST : Quality.ESTIMATE;
+    Quality quality = groupOrderly && countComplete ? Quality.AT_MOST : Quality.ESTIMATE;
     Backlog all = Backlog.ofAll(topic, group, messageCount, quality);
     if (queuesWithBacklog.isEmpty()) {
       // The reasons explain the whole backlog.
       return all.heldBack(String.join("; ", heldBackReasons));
     }
     // The position of an unordered group does not show its oldest message.
-    return ordered ? withAge(all) : all;
+    return groupOrderly ? withAge(all) : all;
   }
 
   private void countOnBroker(String broker) throws Exception {
@@ -92,7 +92,7 @@ final class GroupBacklog {
       return;
     }
     groupExists = true;
-    ordered &= config.isConsumeMessageOrderly();
+    groupOrderly &= config.isConsumeMessageOrderly();
     Map<MessageQueue, TopicOffset> queues =
         new HashMap<>(admin.examineTopicStats(broker, topic).getOffsetTable());
     for (Map.Entry<MessageQueue, TopicOffset> queue : queues.entrySet()) {
@@ -110,7 +110,7 @@ final class GroupBacklog {
   }
 
   /** The count of a classic retry topic includes the messages of the group's other topics. */
-  private void countRetries(GroupQueue queue, boolean hiddenFromProxies) throws Exception {
+  private void addRetryQueueBacklog(GroupQueue queue, boolean hiddenFromProxies) throws Exception {
     Page bounds = fetchOffsetRange(queue);
     if (bounds == null) {
       countComplete = false;
@@ -160,7 +160,7 @@ final class GroupBacklog {
    * Adds the backlog's age, using only the brokers' clocks: each reports how long ago it stored the
    * next message.
    */
-  private Backlog withAge(Backlog all) throws Exception {
+  private Backlog withAge(Backlog backlog) throws Exception {
     return admin.queryConsumeTimeSpan(topic, group).stream()
         .filter(span -> queuesWithBacklog.contains(span.getMessageQueue()))
         .mapToLong(QueueTimeSpan::getDelayTime)
@@ -168,8 +168,8 @@ final class GroupBacklog {
         .max()
         .stream()
         .mapToObj(Duration::ofMillis)
-        .map(all::age)
+        .map(backlog::age)
         .findFirst()
-        .orElse(all);
+        .orElse(backlog);
   }
 }

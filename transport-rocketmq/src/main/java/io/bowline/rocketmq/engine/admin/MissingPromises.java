@@ -16,17 +16,21 @@ final class MissingPromises {
   /**
    * One line for the log; empty if all promises hold.
    *
-   * @param normal whether the topic has the type NORMAL
-   * @param differing by broker, the settings of the group where they are not Bowline's
+   * @param isNormalTopic whether the topic has the type NORMAL
+   * @param differingConfigsByBroker by broker, the settings of the group where they are not
+   *     Bowline's
    */
   static Optional<String> describe(
-      String topic, boolean normal, String group, Map<String, SubscriptionGroupConfig> differing) {
+      String topic,
+      boolean isNormalTopic,
+      String group,
+      Map<String, SubscriptionGroupConfig> differingConfigsByBroker) {
     List<String> parts = new ArrayList<>();
-    if (normal) {
+    if (isNormalTopic) {
       parts.add("The topic has message.type NORMAL: " + NormalTopics.NO_ORDER_EXPLANATION);
     }
-    if (!differing.isEmpty()) {
-      parts.add(describeGroup(group, differing));
+    if (!differingConfigsByBroker.isEmpty()) {
+      parts.add(describeGroup(group, differingConfigsByBroker));
     }
     return parts.isEmpty()
         ? Optional.empty()
@@ -36,11 +40,12 @@ final class MissingPromises {
   }
 
   private static String describeGroup(
-      String group, Map<String, SubscriptionGroupConfig> differing) {
+      String group, Map<String, SubscriptionGroupConfig> differingConfigsByBroker) {
     boolean orderly =
-        differing.values().stream().allMatch(SubscriptionGroupConfig::isConsumeMessageOrderly);
+        differingConfigsByBroker.values().stream()
+            .allMatch(SubscriptionGroupConfig::isConsumeMessageOrderly);
     long retries =
-        differing.values().stream()
+        differingConfigsByBroker.values().stream()
             .mapToLong(SubscriptionGroupConfig::getRetryMaxTimes)
             .min()
             .orElseThrow();
@@ -54,7 +59,7 @@ final class MissingPromises {
             retries + 1,
             group,
             GroupSetup.UNREACHABLE_RETRY_LIMIT,
-            String.join(", then with -b ", differing.keySet()),
+            String.join(", then with -b ", differingConfigsByBroker.keySet()),
             orderly ? "" : ". " + GroupSetup.WAITING_RETRIES_WARNING);
   }
 }

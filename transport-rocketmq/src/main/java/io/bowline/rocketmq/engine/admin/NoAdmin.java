@@ -62,7 +62,7 @@ final class NoAdmin implements TopicAdmin {
   }
 
   @Override
-  public boolean storeGroupStart(String topic, String group, Optional<Instant> time) {
+  public boolean storeGroupStart(String topic, String group, Optional<Instant> startTime) {
     throw new TransportException(
         Verdict.REFUSED,
         "The proxy at %s cannot choose where group %s of topic %s starts: add namesrv=host:9876 to the address"

@@ -71,7 +71,7 @@ final class RocketAdmin implements TopicAdmin {
   private final RocketSettings settings;
   private final RocketClient client;
   private final DefaultMQAdminExt admin;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private final Object changeLock = new Object();
   private final WatchSchedule watchSchedule;
   private boolean started;
@@ -98,17 +98,17 @@ final class RocketAdmin implements TopicAdmin {
    * Runs one change at a time, with the latest credentials, since a broker has the same code for
    * outdated ones and for a missing permission.
    */
-  private <T> T runChange(String what, Call<T> call) {
+  private <T> T runExclusiveChange(String operation, Call<T> call) {
     synchronized (changeLock) {
       client.login().renewAndWait();
-      return runRequest(what, call);
+      return runRequest(operation, call);
     }
   }
 
-  private synchronized void ensureStarted(String what) throws MQClientException {
+  private synchronized void ensureStarted(String operation) throws MQClientException {
     if (closed) {
       throw new TransportException(
-          Verdict.REFUSED, what + " failed: the transport is closed. Open another");
+          Verdict.REFUSED, operation + " failed: the transport is closed. Open another");
     }
     if (!started) {
       admin.start();
@@ -116,19 +116,19 @@ final class RocketAdmin implements TopicAdmin {
     }
   }
 
-  private <T> T runRequest(String what, Call<T> call) {
+  private <T> T runRequest(String operation, Call<T> call) {
     try {
-      ensureStarted(what);
+      ensureStarted(operation);
       return callWithLoginRetry(call);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw requestFailure(Verdict.UNKNOWN, what, e);
+      throw requestFailure(Verdict.UNKNOWN, operation, e);
     } catch (TransportException e) {
       throw e;
     } catch (MQBrokerException e) {
-      throw requestFailure(Verdict.REFUSED, what, e);
+      throw requestFailure(Verdict.REFUSED, operation, e);
     } catch (Exception e) {
-      throw requestFailure(Verdict.UNKNOWN, what, e);
+      throw requestFailure(Verdict.UNKNOWN, operation, e);
     }
   }
 
@@ -139,7 +139,7 @@ final class RocketAdmin implements TopicAdmin {
       return callWithFailover(call);
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
-      if (!client.login().replaceRefused(used).join()) {
+      if (!client.login().renewRefusedCredentials(used).join()) {
         throw e;
       }
       return callWithFailover(call);
@@ -161,17 +161,19 @@ final class RocketAdmin implements TopicAdmin {
     }
   }
 
-  private TransportException requestFailure(Verdict verdict, String what, Exception cause) {
+  private TransportException requestFailure(Verdict verdict, String operation, Exception cause) {
     return new TransportException(
         verdict,
         "%s by name server %s failed: %s"
-            .formatted(what, settings.nameServers().orElse(""), RocketVerdicts.describe(cause)),
+            .formatted(
+                operation, settings.nameServers().orElse(""), RocketVerdicts.describe(cause)),
         cause);
   }
 
   @Override
   public OptionalInt storedLaneCount(String topic) {
-    return runRequest("Asking for the lanes of " + topic, admin -> LaneRecord.read(admin, topic));
+    return runRequest(
+        "Asking for the lanes of " + topic, admin -> LaneRecord.readLaneCount(admin, topic));
   }
 
   @Override
@@ -193,7 +195,8 @@ final class RocketAdmin implements TopicAdmin {
   @Override
   public Optional<QueueLayout> registeredLayout(String topic) {
     return runRequest(
-        "Asking for the masters of " + topic, admin -> LayoutRecord.fetchRegistered(admin, topic));
+        "Asking for the masters of " + topic,
+        admin -> LayoutRecord.fetchLiveWritableLayout(admin, topic));
   }
 
   @Override
@@ -202,8 +205,8 @@ final class RocketAdmin implements TopicAdmin {
     String what = (mode == Mode.MAKE ? "Creating topic " : "Checking topic ") + topic;
     Provisioning found = runRequest(what, admin -> describeProvisioning(admin, spec, mode));
     if (mode == Mode.MAKE && found.lanes() == spec.lanes()) {
-      runChange(what, admin -> ensureTopic(admin, topic, spec.lanes()));
-      awaitVisible(topic);
+      runExclusiveChange(what, admin -> ensureTopic(admin, topic, spec.lanes()));
+      awaitTopicVisibleAtProxy(topic);
       spec.groups().forEach(group -> prepareGroup(topic, RocketNames.toBrokerGroup(group)));
     }
     return found;
@@ -213,7 +216,7 @@ final class RocketAdmin implements TopicAdmin {
   public void delete(TopicSpec spec) {
     String topic = RocketNames.toBrokerTopic(spec.topic());
     List<String> groups = spec.groups().stream().map(RocketNames::toBrokerGroup).toList();
-    runChange(
+    runExclusiveChange(
         "Deleting topic " + topic,
         admin -> {
           TopicDeletion.deleteWithGroups(admin, clusterMasters(admin), topic, groups);
@@ -230,7 +233,7 @@ final class RocketAdmin implements TopicAdmin {
     if (brokers.isEmpty()) {
       return provision.describeNewTopic(clusterMasters(admin));
     }
-    int lanes = LaneRecord.read(admin, topic).orElse(settings.defaultLanes());
+    int lanes = LaneRecord.readLaneCount(admin, topic).orElse(settings.defaultLanes());
     return provision.describeExistingTopic(
         lanes, Brokers.availableMasters(brokers), Brokers.namesWithoutMaster(brokers));
   }
@@ -266,7 +269,7 @@ final class RocketAdmin implements TopicAdmin {
   private void createTopic(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
     Set<String> masters = clusterMasters(admin);
     if (!LayoutRecord.read(admin, topic).queuesByMaster().isEmpty()) {
-      // Clears that of a deleted namesake.
+      // Clears the layout record left by a deleted topic of the same name.
       LayoutRecord.write(admin, topic, QueueLayout.NONE);
     }
     for (String master : masters) {
@@ -304,7 +307,7 @@ final class RocketAdmin implements TopicAdmin {
   }
 
   /** Waits until the proxy reports a new topic. */
-  private void awaitVisible(String topic) {
+  private void awaitTopicVisibleAtProxy(String topic) {
     long end = System.nanoTime() + settings.connectTimeout().toNanos();
     while (!client.topicExists(topic)) {
       if (System.nanoTime() - end > 0) {
@@ -319,11 +322,11 @@ final class RocketAdmin implements TopicAdmin {
 
   @Override
   public Predicate<String> prepareGroup(String topic, String group) {
-    return this.<Predicate<String>>runChange(
+    return this.<Predicate<String>>runExclusiveChange(
         "Preparing group " + group + " for topic " + topic,
         admin -> {
           try {
-            return prepareAtMasters(admin, topic, group)::contains;
+            return prepareGroupAtMasters(admin, topic, group)::contains;
           } catch (MQBrokerException e) {
             Brokers.rethrowUnlessForbidden(e);
             log.warn(
@@ -339,7 +342,7 @@ final class RocketAdmin implements TopicAdmin {
   }
 
   /** Returns the names of the masters at which the group has its start. */
-  private List<String> prepareAtMasters(DefaultMQAdminExt admin, String topic, String group)
+  private List<String> prepareGroupAtMasters(DefaultMQAdminExt admin, String topic, String group)
       throws Exception {
     Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
     if (brokers.isEmpty()) {
@@ -349,13 +352,13 @@ final class RocketAdmin implements TopicAdmin {
         new GroupSetup(admin, group).ensureGroup(Brokers.mastersOfSameClusters(admin, brokers));
     boolean normal = false;
     for (String master : Brokers.availableMasters(brokers)) {
-      new GroupPositions(admin, master).ensureStart(topic, group);
+      new GroupPositions(admin, master).ensureOldestStartPositions(topic, group);
       normal |=
           OrderedTopic.messageTypeOf(admin.examineTopicConfig(master, topic))
               .equals(NormalTopics.TYPE);
     }
     MissingPromises.describe(topic, normal, group, differing)
-        .filter(warnings::allows)
+        .filter(warningThrottle::allows)
         .ifPresent(line -> log.warn("{}", line));
     List<String> headless = Brokers.namesWithoutMaster(brokers);
     if (!headless.isEmpty()) {
@@ -373,10 +376,12 @@ final class RocketAdmin implements TopicAdmin {
   }
 
   @Override
-  public boolean storeGroupStart(String topic, String group, Optional<Instant> time) {
-    return runChange(
+  public boolean storeGroupStart(String topic, String group, Optional<Instant> startTime) {
+    return runExclusiveChange(
         "Storing the start of group " + group + " in topic " + topic,
-        admin -> new FirstPositions(admin, topic, group).storeStart(requireBrokers(topic), time));
+        admin ->
+            new FirstPositions(admin, topic, group)
+                .storeStartIfNewGroup(requireBrokers(topic), startTime));
   }
 
   @Override
@@ -397,7 +402,7 @@ final class RocketAdmin implements TopicAdmin {
             "Counting what is left of topic " + asked + " for group " + reader,
             admin ->
                 new GroupBacklog(admin, asked, reader)
-                    .count(
+                    .fetchBacklog(
                         LayoutRecord.requireAllRecordedBrokers(
                             admin, asked, requireBrokers(asked))));
     return new Backlog(

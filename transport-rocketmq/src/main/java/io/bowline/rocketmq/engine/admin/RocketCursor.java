@@ -45,7 +45,7 @@ final class RocketCursor implements BacklogCursor {
   private record Range(GroupQueue queue, long from, long end) {}
 
   private final SubscribedTopic topic;
-  private final RocketMessages messages;
+  private final RocketMessages messageConverter;
   private final BiFunction<GroupQueue, Long, Page> pageReader;
   private final Deque<Range> remainingRanges = new ArrayDeque<>();
   private final List<Range> retainedRanges = new ArrayList<>();
@@ -54,7 +54,7 @@ final class RocketCursor implements BacklogCursor {
   private final Map<String, Long> positionsByQueue = new HashMap<>();
 
   private final List<Loss> losses = new ArrayList<>();
-  private long size;
+  private long totalMessageCount;
 
   /**
    * A cursor that must be {@linkplain #open opened}.
@@ -63,10 +63,10 @@ final class RocketCursor implements BacklogCursor {
    */
   RocketCursor(
       SubscribedTopic topic,
-      RocketMessages messages,
+      RocketMessages messageConverter,
       BiFunction<GroupQueue, Long, Page> pageReader) {
     this.topic = topic;
-    this.messages = messages;
+    this.messageConverter = messageConverter;
     this.pageReader = pageReader;
   }
 
@@ -115,7 +115,7 @@ final class RocketCursor implements BacklogCursor {
   }
 
   private void updateSize() {
-    size = remainingRanges.stream().mapToLong(range -> range.end - range.from).sum();
+    totalMessageCount = remainingRanges.stream().mapToLong(range -> range.end - range.from).sum();
   }
 
   @Override
@@ -147,7 +147,7 @@ final class RocketCursor implements BacklogCursor {
 
   @Override
   public long size() {
-    return size;
+    return totalMessageCount;
   }
 
   @Override
@@ -174,7 +174,7 @@ final class RocketCursor implements BacklogCursor {
   private Delivery toDelivery(GroupQueue queue, MessageExt message) {
     MessagePosition place =
         new MessagePosition(queueName(queue), message.getQueueOffset(), message.getMsgId());
-    return messages.toDelivery(StoredMessages.toContent(message), place, 1, topic);
+    return messageConverter.toDelivery(StoredMessages.toContent(message), place, 1, topic);
   }
 
   @Override

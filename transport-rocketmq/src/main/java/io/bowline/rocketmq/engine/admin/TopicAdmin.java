@@ -46,9 +46,12 @@ public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
   Predicate<String> prepareGroup(String topic, String group);
 
   /** Implements {@link io.bowline.transport.Transport#startGroup}. */
-  boolean storeGroupStart(String topic, String group, Optional<Instant> time);
+  boolean storeGroupStart(String topic, String group, Optional<Instant> startTime);
 
-  /** Starts to look for a member's retries and losses at the brokers, until its news are closed. */
+  /**
+   * Starts checking the brokers for a member's waiting retries and lost messages, and passes them
+   * to {@code news} until that is closed.
+   */
   void startGroupWatch(RocketMember member, RocketMessages messages, GroupNews news);
 
   /** Implements {@link #browse(String, String)}; empty by default. */

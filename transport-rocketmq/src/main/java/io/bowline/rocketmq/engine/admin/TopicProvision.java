@@ -30,7 +30,7 @@ final class TopicProvision {
   private final String topic;
   private final TopicSpec spec;
   private final Mode mode;
-  private final List<Part> parts = new ArrayList<>();
+  private final List<Part> reportParts = new ArrayList<>();
 
   TopicProvision(DefaultMQAdminExt admin, TopicSpec spec, Mode mode) {
     this.admin = admin;
@@ -41,14 +41,14 @@ final class TopicProvision {
 
   /** Lists the parts of a topic that does not exist yet. */
   Provisioning describeNewTopic(Set<String> masters) {
-    parts.add(
+    reportParts.add(
         Part.absent(
             mode,
             "topic " + topic,
             "%d lanes, %s".formatted(spec.lanes(), OrderedTopic.TYPE_DESCRIPTION)));
     for (String group : spec.groups()) {
       for (String master : masters) {
-        parts.add(missingGroupPart(RocketNames.toBrokerGroup(group), master));
+        reportParts.add(missingGroupPart(RocketNames.toBrokerGroup(group), master));
       }
     }
     return toProvisioning(spec.lanes());
@@ -62,15 +62,15 @@ final class TopicProvision {
    */
   Provisioning describeExistingTopic(
       int lanes, Set<String> masters, List<String> brokersWithoutMaster) throws Exception {
-    parts.add(
+    reportParts.add(
         Part.compared("topic " + topic, Plural.of(spec.lanes(), "lane"), Plural.of(lanes, "lane")));
     for (String master : masters) {
       TopicConfig config = admin.examineTopicConfig(master, topic);
       String where = "message.type of topic %s at %s".formatted(topic, master);
-      parts.add(Part.compared(where, OrderedTopic.TYPE, OrderedTopic.messageTypeOf(config)));
+      reportParts.add(Part.compared(where, OrderedTopic.TYPE, OrderedTopic.messageTypeOf(config)));
     }
     for (String broker : brokersWithoutMaster) {
-      parts.add(
+      reportParts.add(
           new Part(
               "topic %s at %s".formatted(topic, broker),
               State.UNREAD,
@@ -80,7 +80,7 @@ final class TopicProvision {
     if (lanes == spec.lanes()) {
       for (String group : spec.groups()) {
         for (String master : masters) {
-          parts.add(compareGroup(RocketNames.toBrokerGroup(group), master));
+          reportParts.add(compareGroup(RocketNames.toBrokerGroup(group), master));
         }
       }
     }
@@ -88,7 +88,7 @@ final class TopicProvision {
   }
 
   private Provisioning toProvisioning(int lanes) {
-    return new Provisioning(spec.topic(), lanes, parts);
+    return new Provisioning(spec.topic(), lanes, reportParts);
   }
 
   private Part missingGroupPart(String group, String master) {
@@ -105,7 +105,7 @@ final class TopicProvision {
             .formatted(config.isConsumeMessageOrderly(), config.getRetryMaxTimes());
     return new Part(
         describeGroupAt(group, master),
-        GroupSetup.hasBowlineSettings(config) ? State.PRESENT : State.DIFFERENT,
+        GroupSetup.isOrderedWithoutRetryLimit(config) ? State.PRESENT : State.DIFFERENT,
         wantedGroupSettings(),
         found);
   }

@@ -8,13 +8,13 @@ import java.util.Properties;
  * A broker of a topic, as its master reports it. Immutable.
  *
  * @param name the name that the master shares with its replicas
- * @param memberCount how many of them the name server knows at present
+ * @param masterAndReplicaCount how many of them the name server knows at present
  * @param electsUnclean whether a lagging replica may become its master
  * @param topicType the message type of the topic on this broker
  */
 public record BrokerFacts(
     String name,
-    int memberCount,
+    int masterAndReplicaCount,
     Properties settings,
     Fact<Boolean> electsUnclean,
     String topicType) {
@@ -42,7 +42,7 @@ public record BrokerFacts(
         isTrue("enableControllerMode")
             && isTrue("allAckInSyncStateSet")
             && intSetting("minInSyncReplicas") > 1;
-    return memberCount > 1 && (byRole || byController);
+    return masterAndReplicaCount > 1 && (byRole || byController);
   }
 
   boolean flushesSynchronously() {

@@ -26,7 +26,7 @@ public final class BrokerFindings {
 
   /** The durability of a topic's weakest broker. */
   static Durability durability(List<BrokerFacts> brokers) {
-    if (brokers.isEmpty() || brokers.stream().anyMatch(BrokerFindings::keepsInMemory)) {
+    if (brokers.isEmpty() || brokers.stream().anyMatch(BrokerFindings::confirmsFromProcessMemory)) {
       return Durability.UNVERIFIED;
     }
     boolean flushed = brokers.stream().allMatch(BrokerFacts::flushesSynchronously);
@@ -56,8 +56,8 @@ public final class BrokerFindings {
         brokers.stream().mapToInt(one -> one.intSetting("fileReservedTime")).min().orElse(0));
   }
 
-  private Finding checkNoBrokerHas(Check check, String good, Fault<BrokerFacts> fault) {
-    return fault.judge(check, brokers, BrokerFindings::formatNames, good);
+  private Finding checkNoBrokerHas(Check check, String passText, Fault<BrokerFacts> fault) {
+    return fault.judge(check, brokers, BrokerFindings::formatNames, passText);
   }
 
   private static String formatNames(List<BrokerFacts> brokers) {
@@ -77,7 +77,7 @@ public final class BrokerFindings {
                 + IN_BROKER_CONF_ADVICE));
   }
 
-  private static boolean keepsInMemory(BrokerFacts broker) {
+  private static boolean confirmsFromProcessMemory(BrokerFacts broker) {
     return broker.isTrue("transientStorePoolEnable") && !broker.flushesSynchronously();
   }
 
@@ -86,7 +86,7 @@ public final class BrokerFindings {
         Check.critical("transient-store-pool", findingLocation),
         "Confirmed messages survive a crash of the broker's process.",
         new Fault<>(
-            BrokerFindings::keepsInMemory,
+            BrokerFindings::confirmsFromProcessMemory,
             "transientStorePoolEnable with ASYNC_FLUSH",
             "Confirmed messages are in the broker's memory, and are lost if it crashes.",
             "transientStorePoolEnable=false" + IN_BROKER_CONF_ADVICE));
@@ -113,9 +113,9 @@ public final class BrokerFindings {
    * A controller that is known to allow unclean elections is reported rather than one whose setting
    * cannot be verified.
    */
-  private static Finding judgeUncleanElection(Check check, List<BrokerFacts> all) {
+  private static Finding judgeUncleanElection(Check check, List<BrokerFacts> topicBrokers) {
     List<BrokerFacts> unclean =
-        all.stream().filter(one -> one.electsUnclean().value().orElse(false)).toList();
+        topicBrokers.stream().filter(one -> one.electsUnclean().value().orElse(false)).toList();
     if (!unclean.isEmpty()) {
       return check.fail(
           "enableElectUncleanMaster on a controller of " + formatNames(unclean),
@@ -123,7 +123,7 @@ public final class BrokerFindings {
           "mqadmin updateControllerConfig -k enableElectUncleanMaster -v false, on each controller,"
               + " and in its configuration file");
     }
-    for (BrokerFacts one : all) {
+    for (BrokerFacts one : topicBrokers) {
       if (one.electsUnclean().value().isEmpty()) {
         return check.unverifiable(one.electsUnclean().why(), one.electsUnclean().remedy());
       }

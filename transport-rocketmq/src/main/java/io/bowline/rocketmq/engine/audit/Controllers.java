@@ -16,7 +16,7 @@ final class Controllers {
   private static final String UNCLEAN_ELECTION_SETTING = "enableElectUncleanMaster";
 
   private final DefaultMQAdminExt admin;
-  private final Map<String, Fact<Boolean>> settingByAddress = new HashMap<>();
+  private final Map<String, Fact<Boolean>> uncleanElectionByAddress = new HashMap<>();
 
   Controllers(DefaultMQAdminExt admin) {
     this.admin = admin;
@@ -38,7 +38,7 @@ final class Controllers {
     }
     Fact<Boolean> all = Fact.of(false);
     for (String address : Arrays.asList(addresses.split("\\s*;\\s*"))) {
-      Fact<Boolean> one = getOrFetchSetting(address);
+      Fact<Boolean> one = getOrFetchUncleanElection(address);
       if (one.value().orElse(false)) {
         return one;
       }
@@ -47,16 +47,16 @@ final class Controllers {
     return all;
   }
 
-  private Fact<Boolean> getOrFetchSetting(String address) throws Exception {
-    Fact<Boolean> known = settingByAddress.get(address);
+  private Fact<Boolean> getOrFetchUncleanElection(String address) throws Exception {
+    Fact<Boolean> known = uncleanElectionByAddress.get(address);
     if (known == null) {
-      known = fetchSetting(address);
-      settingByAddress.put(address, known);
+      known = fetchUncleanElectionSetting(address);
+      uncleanElectionByAddress.put(address, known);
     }
     return known;
   }
 
-  private Fact<Boolean> fetchSetting(String address) throws Exception {
+  private Fact<Boolean> fetchUncleanElectionSetting(String address) throws Exception {
     try {
       Properties settings = admin.getControllerConfig(List.of(address)).get(address);
       String unclean = settings == null ? null : settings.getProperty(UNCLEAN_ELECTION_SETTING);

@@ -56,7 +56,7 @@ public final class GroupPositions {
    * Gives a group the first offset in each queue of a topic where it has no position. A proxy would
    * start it near the end of such a queue, and so skip existing messages.
    */
-  public void ensureStart(String topic, String group) throws Exception {
+  public void ensureOldestStartPositions(String topic, String group) throws Exception {
     Map<MessageQueue, TopicOffset> queues =
         admin.examineTopicStats(brokerAddress, topic).getOffsetTable();
     for (Map.Entry<MessageQueue, TopicOffset> queue : queues.entrySet()) {

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A queue of a topic that a broker keeps for a group, for retries or dead letters. It is read by
  * the broker's own port, as classic consumers do: a proxy acknowledges such messages in the wrong
- * topic. For a retry topic, every request but {@link #peek} needs only Sub on the group.
+ * topic. For a retry topic, every request but {@link #peekPopRetries} needs only Sub on the group.
  *
  * @param master the address of its broker
  */
@@ -129,7 +129,7 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
    *     without messages begins at the position, and ends later only if the broker has counted
    *     messages and found none at all
    */
-  public Page peek(String topic, long position, int maxMessages) throws Exception {
+  public Page peekPopRetries(String topic, long position, int maxMessages) throws Exception {
     PeekMessageRequestHeader request = new PeekMessageRequestHeader();
     request.setConsumerGroup(group);
     request.setTopic(topic);

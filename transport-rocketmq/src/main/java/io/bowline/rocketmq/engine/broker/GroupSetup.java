@@ -70,7 +70,7 @@ public final class GroupSetup {
         createOrderedGroup(each.getKey(), inOrder);
       } else if (inOrder && !config.isConsumeMessageOrderly()) {
         correctToOrdered(each.getKey(), config);
-      } else if (!hasBowlineSettings(config)) {
+      } else if (!isOrderedWithoutRetryLimit(config)) {
         differing.put(each.getKey(), config);
       }
     }
@@ -78,7 +78,7 @@ public final class GroupSetup {
   }
 
   /** Whether a group's delivery is ordered, and never drops messages. */
-  public static boolean hasBowlineSettings(SubscriptionGroupConfig config) {
+  public static boolean isOrderedWithoutRetryLimit(SubscriptionGroupConfig config) {
     return config.isConsumeMessageOrderly() && config.getRetryMaxTimes() >= UNREACHABLE_RETRY_LIMIT;
   }
 

@@ -17,32 +17,34 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
  */
 public final class LaneRecord {
 
-  static final String NAMESPACE = "BOWLINE_LANES";
+  static final String NAME_SERVER_KV_NAMESPACE = "BOWLINE_LANES";
 
   /** The bits of a topic's system flags that RocketMQ itself uses. */
   private static final int ROCKETMQ_FLAGS_MASK = 0xFF;
 
   private static final int LANE_COUNT_SHIFT = 8;
   private static final int LANE_COUNT_MASK = 0xFFFF;
-  private static final int BOWLINE_MARKER = 0x42 << 24;
-  private static final int MARKER_MASK = 0xFF << 24;
+  private static final int LANE_COUNT_PRESENT_BITS = 0x42 << 24;
+  private static final int LANE_COUNT_PRESENT_MASK = 0xFF << 24;
 
   private LaneRecord() {}
 
   /** Adds the number of lanes to a topic's system flags. */
-  static int encodeInFlags(int before, int lanes) {
-    return (before & ROCKETMQ_FLAGS_MASK) | (lanes << LANE_COUNT_SHIFT) | BOWLINE_MARKER;
+  static int encodeInFlags(int existingFlags, int lanes) {
+    return (existingFlags & ROCKETMQ_FLAGS_MASK)
+        | (lanes << LANE_COUNT_SHIFT)
+        | LANE_COUNT_PRESENT_BITS;
   }
 
   /** The number of lanes in a topic's system flags; empty if there is none. */
   public static OptionalInt decodeFromFlags(int flags) {
-    return (flags & MARKER_MASK) == BOWLINE_MARKER
+    return (flags & LANE_COUNT_PRESENT_MASK) == LANE_COUNT_PRESENT_BITS
         ? OptionalInt.of((flags >> LANE_COUNT_SHIFT) & LANE_COUNT_MASK)
         : OptionalInt.empty();
   }
 
   /** The number of lanes of a topic; empty if there is no record, or no such topic. */
-  public static OptionalInt read(DefaultMQAdminExt admin, String topic) throws Exception {
+  public static OptionalInt readLaneCount(DefaultMQAdminExt admin, String topic) throws Exception {
     OptionalInt kept = readFromTopicFlags(admin, topic);
     return kept.isPresent() ? kept : readFromNameServer(admin, topic);
   }
@@ -60,7 +62,7 @@ public final class LaneRecord {
 
   private static OptionalInt readFromNameServer(DefaultMQAdminExt admin, String topic)
       throws Exception {
-    String number = NameServerRecords.read(admin, NAMESPACE, topic);
+    String number = NameServerRecords.read(admin, NAME_SERVER_KV_NAMESPACE, topic);
     return number.matches("\\d{1,4}")
         ? OptionalInt.of(Integer.parseInt(number))
         : OptionalInt.empty();
@@ -86,7 +88,8 @@ public final class LaneRecord {
 
   private static Set<String> topicsAtNameServer(DefaultMQAdminExt admin) throws Exception {
     return Brokers.lookUpOptional(
-            ResponseCode.QUERY_NOT_FOUND, () -> admin.getKVListByNamespace(NAMESPACE))
+            ResponseCode.QUERY_NOT_FOUND,
+            () -> admin.getKVListByNamespace(NAME_SERVER_KV_NAMESPACE))
         .map(found -> found.getTable().keySet())
         .orElse(Set.of());
   }
@@ -94,6 +97,6 @@ public final class LaneRecord {
   /** Writes the name servers' copy of a topic's number of lanes. */
   public static void writeToNameServers(DefaultMQAdminExt admin, String topic, int lanes)
       throws Exception {
-    NameServerRecords.write(admin, NAMESPACE, topic, Integer.toString(lanes));
+    NameServerRecords.write(admin, NAME_SERVER_KV_NAMESPACE, topic, Integer.toString(lanes));
   }
 }

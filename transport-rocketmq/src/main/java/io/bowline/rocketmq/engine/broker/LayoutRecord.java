@@ -21,22 +21,25 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
  * so only a stored layout shows a new process that one is missing.
  */
 public final class LayoutRecord {
-  static final String NAMESPACE = "BOWLINE_QUEUES";
+  static final String NAME_SERVER_KV_NAMESPACE = "BOWLINE_QUEUES";
 
   private LayoutRecord() {}
 
   public static QueueLayout read(DefaultMQAdminExt admin, String topic) throws Exception {
-    return QueueLayout.parse(NameServerRecords.read(admin, NAMESPACE, topic));
+    return QueueLayout.parse(NameServerRecords.read(admin, NAME_SERVER_KV_NAMESPACE, topic));
   }
 
   public static void write(DefaultMQAdminExt admin, String topic, QueueLayout layout)
       throws Exception {
     NameServerRecords.write(
-        admin, NAMESPACE, topic, layout.queuesByMaster().isEmpty() ? "none" : layout.toString());
+        admin,
+        NAME_SERVER_KV_NAMESPACE,
+        topic,
+        layout.queuesByMaster().isEmpty() ? "none" : layout.toString());
   }
 
   /** The writable queues of the masters that are registered now; empty for an unknown topic. */
-  public static Optional<QueueLayout> fetchRegistered(DefaultMQAdminExt admin, String topic)
+  public static Optional<QueueLayout> fetchLiveWritableLayout(DefaultMQAdminExt admin, String topic)
       throws Exception {
     return Brokers.lookUpOptional(
             ResponseCode.TOPIC_NOT_EXIST,
@@ -72,7 +75,7 @@ public final class LayoutRecord {
           Verdict.UNKNOWN,
           ("The messages of topic %s on the masters %s cannot be read: retry when they are back. If"
                   + " they were removed for good, run mqadmin deleteKvConfig -s %s -k %s")
-              .formatted(topic, absent, NAMESPACE, topic));
+              .formatted(topic, absent, NAME_SERVER_KV_NAMESPACE, topic));
     }
     return brokers;
   }

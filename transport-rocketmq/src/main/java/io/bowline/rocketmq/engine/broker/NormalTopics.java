@@ -27,13 +27,13 @@ public final class NormalTopics {
       "the broker spreads the messages that Bowline sends to it over all queues, so they have no"
           + " order per key and no gap detection by numbers";
 
-  private final ClientServiceProvider client;
+  private final ClientServiceProvider serviceProvider;
 
   /** The topics known to have the type NORMAL. Bounded by the topics of the broker. */
   private final Set<String> topics = ConcurrentHashMap.newKeySet();
 
-  public NormalTopics(ClientServiceProvider client) {
-    this.client = client;
+  public NormalTopics(ClientServiceProvider serviceProvider) {
+    this.serviceProvider = serviceProvider;
   }
 
   /** The message as its topic accepts it. */
@@ -42,7 +42,7 @@ public final class NormalTopics {
       return message;
     }
     MessageBuilder builder =
-        client
+        serviceProvider
             .newMessageBuilder()
             .setTopic(message.getTopic())
             .setKeys(message.getKeys().toArray(String[]::new))
@@ -54,7 +54,7 @@ public final class NormalTopics {
 
   /** Records the type that a refusal names; false for any other failure. */
   public boolean recordTypeFromRefusal(String topic, Throwable failure) {
-    Matcher wanted = RocketVerdicts.matchExpectedType(failure);
+    Matcher wanted = RocketVerdicts.matchExpectedTopicType(failure);
     if (!wanted.find()) {
       return false;
     }

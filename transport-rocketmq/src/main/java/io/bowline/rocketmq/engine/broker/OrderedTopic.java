@@ -35,9 +35,9 @@ public final class OrderedTopic {
   /**
    * The configuration of an existing topic, with its number of lanes; everything else is unchanged.
    */
-  public static TopicConfig withLanes(TopicConfig found, int lanes) {
-    TopicConfig config = new TopicConfig(found);
-    config.setTopicSysFlag(LaneRecord.encodeInFlags(found.getTopicSysFlag(), lanes));
+  public static TopicConfig withLanes(TopicConfig existingConfig, int lanes) {
+    TopicConfig config = new TopicConfig(existingConfig);
+    config.setTopicSysFlag(LaneRecord.encodeInFlags(existingConfig.getTopicSysFlag(), lanes));
     config.setAttributes(new HashMap<>()); // attributes are sent as changes
     return config;
   }

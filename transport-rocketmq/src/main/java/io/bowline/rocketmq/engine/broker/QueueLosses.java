@@ -11,7 +11,7 @@ import io.bowline.transport.Loss;
  * so its loss is reported once, for the lane of its number. Pure.
  */
 public final class QueueLosses {
-  private static final int OFFSET_BITS = 40;
+  private static final int INCIDENT_ID_OFFSET_BITS = 40;
 
   private QueueLosses() {}
 
@@ -27,21 +27,22 @@ public final class QueueLosses {
   }
 
   /** The broker deleted the messages from the group's position to the oldest that is left. */
-  public static Loss byRetention(SubscribedTopic topic, String queue, long position, long oldest) {
+  public static Loss byRetention(
+      SubscribedTopic topic, String queue, long position, long oldestOffset) {
     return of(
         topic,
         Cause.RETENTION,
         queue,
         position,
-        oldest - position,
+        oldestOffset - position,
         ("The broker removed offsets %d to %d of queue %s, of any lane, before the group received"
                 + " them. Have them sent again, and check the broker's fileReservedTime and free"
                 + " disk space")
-            .formatted(position, oldest - 1, queue));
+            .formatted(position, oldestOffset - 1, queue));
   }
 
   /** A number that is equal for each member, and different for the same offset in another queue. */
   public static long computeIncidentId(String queue, long offset) {
-    return (((long) queue.hashCode() << OFFSET_BITS) + offset) & Long.MAX_VALUE;
+    return (((long) queue.hashCode() << INCIDENT_ID_OFFSET_BITS) + offset) & Long.MAX_VALUE;
   }
 }

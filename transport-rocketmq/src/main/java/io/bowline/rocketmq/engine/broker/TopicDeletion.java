@@ -38,7 +38,8 @@ public final class TopicDeletion {
       }
     }
     deleteTopic(admin, topic);
-    for (String namespace : List.of(LaneRecord.NAMESPACE, LayoutRecord.NAMESPACE)) {
+    for (String namespace :
+        List.of(LaneRecord.NAME_SERVER_KV_NAMESPACE, LayoutRecord.NAME_SERVER_KV_NAMESPACE)) {
       admin.deleteKvConfig(namespace, topic);
     }
   }

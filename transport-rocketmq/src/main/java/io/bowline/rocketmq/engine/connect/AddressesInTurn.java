@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class AddressesInTurn extends NameResolver.Factory {
   private final NameResolver.Factory delegate;
-  private final int rotation;
+  private final int firstAddressIndex;
 
-  AddressesInTurn(NameResolver.Factory delegate, int rotation) {
+  AddressesInTurn(NameResolver.Factory delegate, int firstAddressIndex) {
     this.delegate = delegate;
-    this.rotation = rotation;
+    this.firstAddressIndex = firstAddressIndex;
   }
 
   @Override
@@ -53,7 +53,7 @@ final class AddressesInTurn extends NameResolver.Factory {
             @Override
             public void onResult(ResolutionResult result) {
               List<EquivalentAddressGroup> addresses = new ArrayList<>(result.getAddresses());
-              Collections.rotate(addresses, -rotation);
+              Collections.rotate(addresses, -firstAddressIndex);
               listener.onResult(result.toBuilder().setAddresses(addresses).build());
             }
 

@@ -34,14 +34,14 @@ final class Channels {
 
   private final RocketSettings settings;
   private final Workers workers;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
   private volatile @Nullable SslContext lastTlsContext;
 
   /** Throws REFUSED if the trust store cannot be read. */
   Channels(RocketSettings settings, Workers workers) {
     this.settings = settings;
     this.workers = workers;
-    lastTlsContext = settings.sslEnabled() ? readTls(settings) : null;
+    lastTlsContext = settings.sslEnabled() ? loadTlsContext(settings) : null;
   }
 
   /**
@@ -84,16 +84,16 @@ final class Channels {
    */
   private @Nullable SslContext reloadTlsContext() {
     try {
-      lastTlsContext = readTls(settings);
+      lastTlsContext = loadTlsContext(settings);
     } catch (TransportException e) {
-      if (warnings.allows("trust")) {
+      if (warningThrottle.allows("trust")) {
         log.warn("{}. The authorities that were read before stay trusted", e.getMessage());
       }
     }
     return lastTlsContext;
   }
 
-  private static SslContext readTls(RocketSettings settings) {
+  private static SslContext loadTlsContext(RocketSettings settings) {
     try {
       // The JDK's engine, so that the JVM and its settings verify the certificate.
       return GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)

@@ -34,7 +34,7 @@ public final class ClientJar {
    */
   public static void requireCompatible() {
     checkVersion(String.valueOf(MetadataUtils.getVersion())).ifPresent(log::warn);
-    if (!hasItsOwnProtocol()) {
+    if (!usesShadedProtocolClasses()) {
       throw new TransportException(
           Verdict.REFUSED,
           "RocketMQ's client cannot start: org.apache.rocketmq:rocketmq-proto is before"
@@ -70,7 +70,7 @@ public final class ClientJar {
   }
 
   /** The jar rocketmq-proto has classes of the same names for another Protobuf. */
-  private static boolean hasItsOwnProtocol() {
+  private static boolean usesShadedProtocolClasses() {
     try {
       return ProtocolMessageEnum.class.isAssignableFrom(Code.class);
     } catch (NoClassDefFoundError otherProtobufIsMissing) {

@@ -22,7 +22,7 @@ public final class Login {
 
   private final @Nullable Supplier<Credentials> supplier;
   private final Workers workers;
-  private volatile @Nullable Credentials current;
+  private volatile @Nullable Credentials cachedCredentials;
   private volatile long suppliedAtNanos;
   private volatile long renewAtNanos;
   private CompletableFuture<Void> renewal = CompletableFuture.completedFuture(null);
@@ -31,7 +31,7 @@ public final class Login {
     this.workers = workers;
     supplier = settings.suppliedCredentials().orElse(null);
     if (supplier == null) {
-      current = settings.fixedCredentials().orElse(null);
+      cachedCredentials = settings.fixedCredentials().orElse(null);
     } else {
       cacheCredentials(supplier.get());
     }
@@ -50,30 +50,33 @@ public final class Login {
     if (supplier != null && System.nanoTime() - renewAtNanos >= 0) {
       var unused = startRenewal(supplier);
     }
-    return current;
+    return cachedCredentials;
   }
 
   /** Completes with whether there are other credentials than these refused ones. */
-  public CompletableFuture<Boolean> replaceRefused(@Nullable Credentials refused) {
-    if (supplier == null || !Objects.equals(refused, current)) {
+  public CompletableFuture<Boolean> renewRefusedCredentials(@Nullable Credentials refused) {
+    if (supplier == null || !Objects.equals(refused, cachedCredentials)) {
       return CompletableFuture.completedFuture(supplier != null);
     }
-    return startRenewal(supplier).handle((done, failure) -> !Objects.equals(refused, current));
+    return startRenewal(supplier)
+        .handle((done, failure) -> !Objects.equals(refused, cachedCredentials));
   }
 
   /** Waits for new credentials from the supplier, unless it has just been asked. */
   public void renewAndWait() {
     if (System.nanoTime() - suppliedAtNanos >= MIN_RENEWAL_INTERVAL.toNanos()) {
-      replaceRefused(current).join();
+      renewRefusedCredentials(cachedCredentials).join();
     }
   }
 
-  private synchronized CompletableFuture<Void> startRenewal(Supplier<Credentials> from) {
+  private synchronized CompletableFuture<Void> startRenewal(
+      Supplier<Credentials> credentialsSupplier) {
     if (renewal.isDone()) {
       long delay = suppliedAtNanos + MIN_RENEWAL_INTERVAL.toNanos() - System.nanoTime();
       renewal =
           CompletableFuture.runAsync(
-              () -> cacheCredentials(from.get()), workers.delayedBlockingExecutor(delay));
+              () -> cacheCredentials(credentialsSupplier.get()),
+              workers.delayedBlockingExecutor(delay));
     }
     return renewal;
   }
@@ -84,7 +87,7 @@ public final class Login {
             .expiry()
             .map(end -> Duration.between(Instant.now(), end).dividedBy(2))
             .orElse(MAX_RENEWAL_INTERVAL);
-    current = supplied;
+    cachedCredentials = supplied;
     suppliedAtNanos = System.nanoTime();
     renewAtNanos =
         suppliedAtNanos

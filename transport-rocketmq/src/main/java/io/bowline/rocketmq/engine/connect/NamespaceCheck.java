@@ -19,7 +19,7 @@ public final class NamespaceCheck {
   private final RocketClient client;
   private final RocketSettings settings;
   private volatile boolean checked;
-  private volatile List<String> risks = List.of();
+  private volatile List<String> ignoredNamespaceWarnings = List.of();
 
   public NamespaceCheck(RocketClient client) {
     this.client = client;
@@ -31,12 +31,12 @@ public final class NamespaceCheck {
    * Tests with an existing topic whether the proxy ignores namespaces, unless that is already
    * known. Never throws.
    */
-  public void checkWithTopic(String topic) {
+  public void checkWithTopic(String existingTopic) {
     if (checked) {
       return;
     }
     try {
-      if (client.topicExists(topic, NONEXISTENT_NAMESPACE)) {
+      if (client.topicExists(existingTopic, NONEXISTENT_NAMESPACE)) {
         reportNamespaceIgnored();
       }
       checked = true;
@@ -53,19 +53,19 @@ public final class NamespaceCheck {
   }
 
   private synchronized void reportNamespaceIgnored() {
-    if (risks.isEmpty()) {
+    if (ignoredNamespaceWarnings.isEmpty()) {
       String risk =
           ("RocketMQ at %s ignores the option namespace=%s, so services of all namespaces share"
                   + " the same topics and groups, and take each other's messages. Remove the"
                   + " option, and separate them by the names of their topics and groups")
               .formatted(settings.endpoints(), settings.namespace());
-      risks = List.of(risk);
+      ignoredNamespaceWarnings = List.of(risk);
       log.warn("{}", risk);
     }
   }
 
   /** One warning if the option {@code namespace} is known to have no effect; otherwise empty. */
-  public List<String> risks() {
-    return risks;
+  public List<String> ignoredNamespaceWarnings() {
+    return ignoredNamespaceWarnings;
   }
 }

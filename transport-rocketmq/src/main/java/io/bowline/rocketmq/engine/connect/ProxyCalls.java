@@ -49,8 +49,10 @@ public final class ProxyCalls {
   }
 
   /** The calls of a client in this namespace, on the same connections. */
-  ProxyCalls inNamespace(String other) {
-    return other.equals(namespace) ? this : new ProxyCalls(settings, login, connections, other);
+  ProxyCalls inNamespace(String otherNamespace) {
+    return otherNamespace.equals(namespace)
+        ? this
+        : new ProxyCalls(settings, login, connections, otherNamespace);
   }
 
   /**
@@ -144,7 +146,7 @@ public final class ProxyCalls {
     }
 
     private ClientCall.Listener<A> createListener(
-        Connection connection, Context signed, long askedAt) {
+        Connection connection, Context signed, long sentAtNanos) {
       return new ClientCall.Listener<>() {
         @Override
         public void onMessage(A answer) {
@@ -159,10 +161,10 @@ public final class ProxyCalls {
             return;
           }
           if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
-            connection.onRequestUnanswered(askedAt);
+            connection.onRequestUnanswered(sentAtNanos);
           }
           if (status.getCode() == Status.Code.UNAVAILABLE) {
-            connection.retire();
+            connection.markForReplacement();
           }
           onFailed(
               RocketVerdicts.withExplanation(status, request.proxy).asRuntimeException(trailers));
@@ -185,7 +187,7 @@ public final class ProxyCalls {
       if (firstAttempt && RocketVerdicts.isLoginRefused(failure)) {
         var unused =
             login
-                .replaceRefused(credentials)
+                .renewRefusedCredentials(credentials)
                 .thenAccept(renewed -> retryIfRenewed(failure, renewed));
       } else {
         request.result.completeExceptionally(failure);

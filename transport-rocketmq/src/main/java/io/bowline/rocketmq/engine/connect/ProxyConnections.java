@@ -35,7 +35,7 @@ public final class ProxyConnections {
     private final int firstAddressIndex;
     private final long openedAtNanos = System.nanoTime();
     private volatile long lastAnswerNanos = openedAtNanos;
-    private volatile boolean silent;
+    private volatile boolean unresponsive;
     private volatile boolean everAnswered;
     private volatile boolean retired;
 
@@ -50,10 +50,10 @@ public final class ProxyConnections {
     }
 
     /** A request was given up. The connection is silent if no other was answered meanwhile. */
-    void onRequestUnanswered(long askedAt) {
-      if (askedAt - lastAnswerNanos >= 0
-          && System.nanoTime() - askedAt >= MIN_RECONNECT_INTERVAL_NANOS) {
-        silent = true;
+    void onRequestUnanswered(long sentAtNanos) {
+      if (sentAtNanos - lastAnswerNanos >= 0
+          && System.nanoTime() - sentAtNanos >= MIN_RECONNECT_INTERVAL_NANOS) {
+        unresponsive = true;
       }
     }
 
@@ -61,7 +61,7 @@ public final class ProxyConnections {
      * Marks the connection for replacement, although it may stay open: its proxy is unavailable or
      * asks its clients to reconnect.
      */
-    void retire() {
+    void markForReplacement() {
       retired = true;
     }
 
@@ -71,7 +71,7 @@ public final class ProxyConnections {
           retired
               || state == ConnectivityState.TRANSIENT_FAILURE
               || (everAnswered && state == ConnectivityState.IDLE);
-      return !silent
+      return !unresponsive
           && !channel.isShutdown()
           && (!broken || System.nanoTime() - openedAtNanos < MIN_RECONNECT_INTERVAL_NANOS);
     }
@@ -93,7 +93,7 @@ public final class ProxyConnections {
     }
     if (last != null) {
       last.channel.shutdown();
-      if (last.silent) {
+      if (last.unresponsive) {
         log.info("No answer from RocketMQ at {}: continuing with a new connection", proxy);
       }
     }

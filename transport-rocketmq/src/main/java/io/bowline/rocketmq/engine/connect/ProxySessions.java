@@ -30,7 +30,7 @@ import org.apache.rocketmq.shaded.io.grpc.Status;
  */
 public final class ProxySessions {
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(10);
-  private static final Duration LEAVE_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration UNREGISTER_TIMEOUT = Duration.ofSeconds(1);
 
   private final ProxyCalls calls;
   private final Workers workers;
@@ -98,7 +98,7 @@ public final class ProxySessions {
     closed = true;
     return CompletableFuture.allOf(
         List.copyOf(sessions.values()).stream()
-            .map(Session::leave)
+            .map(Session::endAndUnregister)
             .toArray(CompletableFuture<?>[]::new));
   }
 
@@ -147,7 +147,7 @@ public final class ProxySessions {
       if (command.hasSettings()) {
         registered.complete(command.getSettings());
       } else if (command.hasReconnectEndpointsCommand()) {
-        connection.retire();
+        connection.markForReplacement();
       } else if (command.hasPrintThreadStackTraceCommand()) {
         String nonce = command.getPrintThreadStackTraceCommand().getNonce();
         replyNotImplemented(
@@ -166,7 +166,7 @@ public final class ProxySessions {
     @Override
     public void onClose(Status status, Metadata trailers) {
       if (status.getCode() == Status.Code.UNAVAILABLE) {
-        connection.retire();
+        connection.markForReplacement();
       }
       failSession(
           status.isOk()
@@ -202,21 +202,21 @@ public final class ProxySessions {
               .call(proxy, Rpc.HEARTBEAT, request.build(), requestTimeout)
               .whenComplete(
                   (answer, failure) -> {
-                    if (failure != null && RocketVerdicts.isUnregistered(failure)) {
+                    if (failure != null && RocketVerdicts.isClientUnknownToProxy(failure)) {
                       end();
                     }
                   });
       workers.runAfter(HEARTBEAT_INTERVAL, this::sendHeartbeat);
     }
 
-    CompletableFuture<?> leave() {
+    CompletableFuture<?> endAndUnregister() {
       end();
       var request = NotifyClientTerminationRequest.newBuilder();
       if (clientSettings.hasSubscription()) {
         request.setGroup(clientSettings.getSubscription().getGroup());
       }
       return calls
-          .call(proxy, Rpc.LEAVE, request.build(), LEAVE_TIMEOUT)
+          .call(proxy, Rpc.NOTIFY_CLIENT_TERMINATION, request.build(), UNREGISTER_TIMEOUT)
           .exceptionally(failure -> List.of());
     }
 
@@ -235,7 +235,7 @@ public final class ProxySessions {
           ended = true;
           sessions.remove(proxy, this);
           stream.halfClose();
-          workers.runAfter(LEAVE_TIMEOUT, () -> stream.cancel("the session has ended", null));
+          workers.runAfter(UNREGISTER_TIMEOUT, () -> stream.cancel("the session has ended", null));
         }
       }
     }

@@ -16,53 +16,56 @@ import org.apache.rocketmq.shaded.com.google.common.hash.Hashing;
  * The writable queues of a topic, over which message groups are hashed. Pure and immutable.
  *
  * @param queuesByMaster their number by the name of their master, in the order of the route
- * @param localProxies whether each master has its own proxy. Then the client selects the master of
- *     a message; otherwise the proxy does, whatever the client asks for
+ * @param hasProxyPerMaster whether each master has its own proxy. Then the client selects the
+ *     master of a message; otherwise the proxy does, whatever the client asks for
  */
-public record QueueLayout(Map<String, Integer> queuesByMaster, boolean localProxies) {
+public record QueueLayout(Map<String, Integer> queuesByMaster, boolean hasProxyPerMaster) {
   public static final QueueLayout NONE = new QueueLayout(Map.of(), false);
 
-  private static final String LOCAL_PREFIX = "local;";
-  private static final Pattern MASTER_PATTERN = Pattern.compile("([^;]+):([1-9]\\d{0,5})");
+  private static final String PROXY_PER_MASTER_PREFIX = "local;";
+  private static final Pattern MASTER_QUEUE_COUNT_PATTERN =
+      Pattern.compile("([^;]+):([1-9]\\d{0,5})");
 
   /** Reads what {@link #toString} wrote. */
   public static QueueLayout parse(String text) {
     Map<String, Integer> queues = new LinkedHashMap<>();
-    MASTER_PATTERN
+    MASTER_QUEUE_COUNT_PATTERN
         .matcher(text)
         .results()
         .forEach(each -> queues.put(each.group(1), Integer.parseInt(each.group(2))));
-    return new QueueLayout(queues, text.startsWith(LOCAL_PREFIX));
+    return new QueueLayout(queues, text.startsWith(PROXY_PER_MASTER_PREFIX));
   }
 
   /** The masters of this layout that are not among the given ones. */
-  public List<String> mastersMissingFrom(Collection<String> present) {
+  public List<String> mastersMissingFrom(Collection<String> presentMasters) {
     return queuesByMaster.keySet().stream()
-        .filter(name -> !present.contains(name))
+        .filter(name -> !presentMasters.contains(name))
         .sorted()
         .toList();
   }
 
   /** The master to whose proxy RocketMQ's own client sends a message group. */
-  public String masterOf(String group) {
-    long hash = Hashing.sipHash24().hashBytes(group.getBytes(UTF_8)).asLong();
+  public String masterOf(String messageGroup) {
+    long hash = Hashing.sipHash24().hashBytes(messageGroup.getBytes(UTF_8)).asLong();
     return queueAt(queuesByMaster, Math.floorMod(hash, queueCount())).master;
   }
 
   /** Whether a message group reaches the same queue in the given layout as in this one. */
-  public boolean mapsToSameQueue(String group, QueueLayout present) {
-    if (localProxies) {
-      return present.queuesByMaster.containsKey(masterOf(group));
+  public boolean mapsToSameQueue(String messageGroup, QueueLayout present) {
+    if (hasProxyPerMaster) {
+      return present.queuesByMaster.containsKey(masterOf(messageGroup));
     }
     return queuesByMaster.equals(present.queuesByMaster)
         || (!present.queuesByMaster.isEmpty()
-            && queueSelectedByProxy(group).equals(present.queueSelectedByProxy(group)));
+            && queueSelectedByProxy(messageGroup)
+                .equals(present.queueSelectedByProxy(messageGroup)));
   }
 
   /** Selects the queue of a message group as the proxy's SendMessageQueueSelector does. */
-  private Queue queueSelectedByProxy(String group) {
+  private Queue queueSelectedByProxy(String messageGroup) {
     return queueAt(
-        new TreeMap<>(queuesByMaster), Hashing.consistentHash(group.hashCode(), queueCount()));
+        new TreeMap<>(queuesByMaster),
+        Hashing.consistentHash(messageGroup.hashCode(), queueCount()));
   }
 
   private int queueCount() {
@@ -87,6 +90,6 @@ public record QueueLayout(Map<String, Integer> queuesByMaster, boolean localProx
   public String toString() {
     return queuesByMaster.entrySet().stream()
         .map(each -> each.getKey() + ":" + each.getValue())
-        .collect(Collectors.joining(";", localProxies ? LOCAL_PREFIX : "", ""));
+        .collect(Collectors.joining(";", hasProxyPerMaster ? PROXY_PER_MASTER_PREFIX : "", ""));
   }
 }

@@ -37,12 +37,12 @@ public final class RocketClient {
   /** A topic that does not exist, requested only to see whether a proxy answers. */
   private static final String PROBE_TOPIC = "bowline-is-anybody-there";
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
 
   private final RocketSettings settings;
   private final ClientServiceProvider serviceProvider = loadServiceProvider();
   private final Workers workers = new Workers();
-  private final ProxyAddress accessPoint;
+  private final ProxyAddress configuredProxyAddress;
   private final Login login;
   private final ProxyConnections sendingConnections;
   private final SharedConnections consumingConnections;
@@ -50,7 +50,7 @@ public final class RocketClient {
 
   public RocketClient(RocketSettings settings) {
     this.settings = settings;
-    accessPoint = new ProxyAddress(new Endpoints(settings.endpoints()));
+    configuredProxyAddress = new ProxyAddress(new Endpoints(settings.endpoints()));
     login = new Login(settings, workers);
     Channels channels = new Channels(settings, workers);
     sendingConnections = new ProxyConnections(channels);
@@ -105,7 +105,7 @@ public final class RocketClient {
     Settings.Builder announced =
         Settings.newBuilder()
             .setClientType(type)
-            .setAccessPoint(accessPoint.endpoints.toProtobuf())
+            .setAccessPoint(configuredProxyAddress.endpoints.toProtobuf())
             .setUserAgent(UserAgent.INSTANCE.toProtoBuf());
     announced
         .getRequestTimeoutBuilder()
@@ -159,14 +159,15 @@ public final class RocketClient {
     try {
       topicExists(PROBE_TOPIC);
     } catch (TransportException e) {
-      if (e.getCause() == null || !RocketVerdicts.isDenied(e.getCause())) {
+      if (e.getCause() == null || !RocketVerdicts.isDeniedByGrpcStatus(e.getCause())) {
         throw e;
       }
       HeartbeatRequest request =
           HeartbeatRequest.newBuilder().setClientType(ClientType.PRODUCER).build();
       awaitRequest(
           "checking the credentials",
-          () -> calls.call(accessPoint, Rpc.HEARTBEAT, request, settings.lookupTimeout()));
+          () ->
+              calls.call(configuredProxyAddress, Rpc.HEARTBEAT, request, settings.lookupTimeout()));
     }
   }
 
@@ -205,11 +206,11 @@ public final class RocketClient {
     QueryRouteRequest request =
         QueryRouteRequest.newBuilder()
             .setTopic(Resource.newBuilder().setResourceNamespace(namespace).setName(topic))
-            .setEndpoints(accessPoint.endpoints.toProtobuf())
+            .setEndpoints(configuredProxyAddress.endpoints.toProtobuf())
             .build();
     return calls
         .inNamespace(namespace)
-        .call(accessPoint, Rpc.QUERY_ROUTE, request, settings.lookupTimeout())
+        .call(configuredProxyAddress, Rpc.QUERY_ROUTE, request, settings.lookupTimeout())
         .thenApply(answers -> Route.of(answers.get(0).getMessageQueuesList()));
   }
 
@@ -254,18 +255,18 @@ public final class RocketClient {
     }
   }
 
-  private TransportException requestFailure(String what, Throwable cause) {
+  private TransportException requestFailure(String operation, Throwable cause) {
     return new TransportException(
         RocketVerdicts.verdictOf(cause, false),
         "RocketMQ at %s: %s failed: %s"
-            .formatted(settings.endpoints(), what, RocketVerdicts.describe(cause)),
+            .formatted(settings.endpoints(), operation, RocketVerdicts.describe(cause)),
         cause);
   }
 
   /** Waits a moment, before something that has no signal is asked for again. */
   public static void pauseBeforeRetry() {
     try {
-      Threads.pause(Machine.REAL, POLL_INTERVAL);
+      Threads.pause(Machine.REAL, RETRY_PAUSE);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new TransportException(Verdict.UNKNOWN, "Interrupted while waiting for RocketMQ", e);

@@ -25,12 +25,12 @@ public final class RocketSettings {
   static final int DEFAULT_PORT = 8081;
 
   /** The most messages that a proxy returns at once. */
-  public static final int MAX_BATCH = 32;
+  public static final int MAX_MESSAGES_PER_RECEIVE = 32;
 
   /** The time for a request of a member, besides its long polling; proxies require 5 s. */
   public static final Duration CONSUMER_REQUEST_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final int CONFIRM_TIMEOUTS_PER_REQUEST = 10;
+  private static final int SEND_DEADLINE_IN_CONFIRM_TIMEOUTS = 10;
   private static final Duration MAX_INVISIBLE_TIME = Duration.ofHours(12);
   private static final List<String> LOOPBACK_HOSTS =
       List.of("127.0.0.1", "localhost", "[::1]", "::1");
@@ -57,10 +57,10 @@ public final class RocketSettings {
   private final TransportConfig config;
   private final int defaultLanes;
   private final int queuesPerBroker;
-  private final int receivesPerMaster;
+  private final int maxOpenReceivesPerMaster;
   private final Duration invisibleTime;
   private final Duration longPollTimeout;
-  private final Duration masterWait;
+  private final Duration maxWaitForAbsentMaster;
   private final String endpoints;
   private final boolean sslEnabled;
   private final boolean verifiesCertificates;
@@ -69,10 +69,10 @@ public final class RocketSettings {
     this.config = config;
     defaultLanes = intOption("lanes", TopicSpec.MAX_LANES);
     queuesPerBroker = intOption("queues", TopicSpec.MAX_LANES);
-    receivesPerMaster = intOption("receivers", 64);
+    maxOpenReceivesPerMaster = intOption("receivers", 64);
     invisibleTime = durationOption("invisible", MAX_INVISIBLE_TIME);
     longPollTimeout = durationOption("await", Duration.ofSeconds(20));
-    masterWait = durationOption("master.wait", Duration.ofDays(365));
+    maxWaitForAbsentMaster = durationOption("master.wait", Duration.ofDays(365));
     endpoints = String.join(";", config.address().hosts(DEFAULT_PORT));
     sslEnabled = shouldUseTls();
     verifiesCertificates = sslEnabled && choiceOption("ssl.verify", "true", "false").equals("true");
@@ -147,8 +147,8 @@ public final class RocketSettings {
   }
 
   /** How many receives a subscription may have open at each master. */
-  public int receivesPerMaster() {
-    return receivesPerMaster;
+  public int maxOpenReceivesPerMaster() {
+    return maxOpenReceivesPerMaster;
   }
 
   /** How long a received message is invisible to other members without a renewal. */
@@ -195,8 +195,8 @@ public final class RocketSettings {
   }
 
   /** How long lanes wait for an absent master, before they move to the others. */
-  public Duration masterWait() {
-    return masterWait;
+  public Duration maxWaitForAbsentMaster() {
+    return maxWaitForAbsentMaster;
   }
 
   /** The time for a request that shares its connection with sends, and may wait behind them. */
@@ -229,7 +229,7 @@ public final class RocketSettings {
    * answered all this time; others are cancelled when they are overdue.
    */
   public Duration sendRequestTimeout() {
-    return config.confirmTimeout().multipliedBy(CONFIRM_TIMEOUTS_PER_REQUEST);
+    return config.confirmTimeout().multipliedBy(SEND_DEADLINE_IN_CONFIRM_TIMEOUTS);
   }
 
   private Optional<String> textOption(String option) {
@@ -237,27 +237,27 @@ public final class RocketSettings {
     return Optional.ofNullable(value).map(String::strip).filter(given -> !given.isEmpty());
   }
 
-  private int intOption(String option, int most) {
+  private int intOption(String option, int max) {
     String value = textOption(option).orElse("");
     if (value.matches("\\d{1,9}")) {
       int number = Integer.parseInt(value);
-      if (number >= 1 && number <= most) {
+      if (number >= 1 && number <= max) {
         return number;
       }
     }
     throw invalidOptionFailure(
-        "RocketMQ option '" + option + "' must be 1 to " + most + ", but it was '" + value + "'");
+        "RocketMQ option '" + option + "' must be 1 to " + max + ", but it was '" + value + "'");
   }
 
-  private Duration durationOption(String option, Duration most) {
+  private Duration durationOption(String option, Duration max) {
     String value = textOption(option).orElse("");
     Duration given = Durations.parse(value).orElse(null);
-    if (given != null && given.compareTo(most) <= 0) {
+    if (given != null && given.compareTo(max) <= 0) {
       return given;
     }
     throw invalidOptionFailure(
         "RocketMQ option '%s' must be a time such as 500ms, 30s or 2m, at most %ds, but it was '%s'"
-            .formatted(option, most.toSeconds(), value));
+            .formatted(option, max.toSeconds(), value));
   }
 
   /** The client's default is TLS, except for loopback addresses. */

@@ -45,7 +45,7 @@ public final class RocketVerdicts {
    * Matches a proxy's refusal of a message that does not fit its topic's type. It comes before
    * anything is stored.
    */
-  private static final Pattern EXPECTED_TYPE_PATTERN =
+  private static final Pattern EXPECTED_TOPIC_TYPE_PATTERN =
       Pattern.compile("the expected type is (NORMAL|FIFO),");
 
   private static final Set<Code> MESSAGE_FAULTS =
@@ -63,23 +63,24 @@ public final class RocketVerdicts {
   /**
    * Returns what a failure of the client proves.
    *
-   * @param topicSeen whether the topic is known to have existed: then "not found" means that its
-   *     brokers are unavailable, since a restarted broker needs seconds to report its topics again
+   * @param topicHasExisted whether the topic is known to have existed: then "not found" means that
+   *     its brokers are unavailable, since a restarted broker needs seconds to report its topics
+   *     again
    */
-  public static Verdict verdictOf(Throwable failure, boolean topicSeen) {
+  public static Verdict verdictOf(Throwable failure, boolean topicHasExisted) {
     Throwable cause = unwrap(failure);
     if (cause instanceof TransportException ours) {
       return ours.verdict();
     }
-    if (isMessageFault(cause) || isDenied(cause)) {
+    if (isMessageFault(cause) || isDeniedByGrpcStatus(cause)) {
       return Verdict.REFUSED;
     }
     // Client and proxy disagree for a while after the type of a topic was changed.
-    if (cause instanceof TooManyRequestsException || matchExpectedType(cause).find()) {
+    if (cause instanceof TooManyRequestsException || matchExpectedTopicType(cause).find()) {
       return Verdict.NOT_STORED;
     }
     if (cause instanceof NotFoundException || isTopicTypeUnspecified(cause)) {
-      return topicSeen ? Verdict.NOT_STORED : Verdict.REFUSED;
+      return topicHasExisted ? Verdict.NOT_STORED : Verdict.REFUSED;
     }
     if (cause instanceof ForbiddenException && messageContains(cause, "no writable queue")) {
       return Verdict.NOT_STORED;
@@ -120,7 +121,7 @@ public final class RocketVerdicts {
   public static boolean isAnswerFromProxy(Throwable failure) {
     Throwable cause = unwrap(failure);
     return (cause instanceof ClientException && cause.getClass() != ClientException.class)
-        || isDenied(cause)
+        || isDeniedByGrpcStatus(cause)
         || isThrottled(cause);
   }
 
@@ -140,7 +141,7 @@ public final class RocketVerdicts {
    * Whether access was denied by a status of gRPC, before the proxy read the request. ACL 1.0
    * answers PERMISSION_DENIED without a reason, both to wrong credentials and to missing rights.
    */
-  static boolean isDenied(Throwable failure) {
+  static boolean isDeniedByGrpcStatus(Throwable failure) {
     return hasStatus(failure, Status.Code.PERMISSION_DENIED)
         || hasStatus(failure, Status.Code.UNAUTHENTICATED);
   }
@@ -160,14 +161,14 @@ public final class RocketVerdicts {
     String text = String.valueOf(unwrap(failure).getMessage());
     return (text.contains("subscription group") && text.contains("does not exist"))
         || text.contains("group not found")
-        || isUnregistered(failure);
+        || isClientUnknownToProxy(failure);
   }
 
   /**
    * Whether the proxy does not know the client. It has a code for that only for heartbeats; other
    * requests fail on the missing entry, with a text that depends on its JVM.
    */
-  public static boolean isUnregistered(Throwable failure) {
+  public static boolean isClientUnknownToProxy(Throwable failure) {
     Throwable cause = unwrap(failure);
     return hasCode(cause, Code.UNRECOGNIZED_CLIENT_TYPE)
         || messageContains(cause, "\"settings\" is null")
@@ -179,14 +180,14 @@ public final class RocketVerdicts {
   public static boolean isConnectionFailure(Throwable failure) {
     return isUnavailable(failure)
         || isDeadlineExceeded(failure)
-        || isUnregistered(failure)
+        || isClientUnknownToProxy(failure)
         || isLoginRefused(failure);
   }
 
   /** Whether the credentials may be wrong, rather than known to lack a permission. */
   public static boolean isLoginRefused(Throwable failure) {
     Throwable cause = unwrap(failure);
-    return (cause instanceof UnauthorizedException || isDenied(cause))
+    return (cause instanceof UnauthorizedException || isDeniedByGrpcStatus(cause))
         && !messageContains(cause, "permission");
   }
 
@@ -194,12 +195,12 @@ public final class RocketVerdicts {
    * Whether no later receive can succeed. A request that waited so long in the proxy that too
    * little of its time is left is refused as invalid, although the proxy is only slow.
    */
-  public static boolean endsReceiving(Throwable cause) {
+  public static boolean isFatalForReceiving(Throwable cause) {
     return (cause instanceof BadRequestException
             && !hasCode(cause, Code.ILLEGAL_POLLING_TIME)
-            && !isUnregistered(cause))
+            && !isClientUnknownToProxy(cause))
         || cause instanceof UnauthorizedException
-        || isDenied(cause)
+        || isDeniedByGrpcStatus(cause)
         || (cause instanceof ForbiddenException && !messageContains(cause, "no readable queue"));
   }
 
@@ -225,7 +226,7 @@ public final class RocketVerdicts {
    */
   private static boolean wasNeverSent(Throwable cause) {
     return isUnavailable(cause)
-        && (Causes.include(
+        && (Causes.includeAnyOf(
                 cause,
                 ConnectException.class,
                 NoRouteToHostException.class,
@@ -260,7 +261,7 @@ public final class RocketVerdicts {
    * of the other side proves nothing, because it may arrive after the first request.
    */
   public static boolean isCertificateRejected(Throwable failure) {
-    return Causes.include(
+    return Causes.includeAnyOf(
         failure,
         CertificateException.class,
         CertPathBuilderException.class,
@@ -298,7 +299,7 @@ public final class RocketVerdicts {
   }
 
   /** Finds the type of the topic, if a send was refused only because it did not fit that type. */
-  public static Matcher matchExpectedType(Throwable failure) {
-    return EXPECTED_TYPE_PATTERN.matcher(String.valueOf(unwrap(failure).getMessage()));
+  public static Matcher matchExpectedTopicType(Throwable failure) {
+    return EXPECTED_TOPIC_TYPE_PATTERN.matcher(String.valueOf(unwrap(failure).getMessage()));
   }
 }

@@ -23,7 +23,7 @@ public record Route(
     Map<String, MessageQueue> readableQueues,
     QueueLayout writableQueues,
     boolean ordered) {
-  private static final int MASTER_ID = 0;
+  private static final int MASTER_BROKER_ID = 0;
 
   public static Route of(List<MessageQueue> queues) {
     Map<String, ProxyAddress> proxies = new HashMap<>();
@@ -31,7 +31,7 @@ public record Route(
     Map<String, Integer> writable = new LinkedHashMap<>();
     boolean ordered = true;
     for (MessageQueue queue : queues) {
-      if (queue.getBroker().getId() != MASTER_ID) {
+      if (queue.getBroker().getId() != MASTER_BROKER_ID) {
         continue;
       }
       String master = queue.getBroker().getName();

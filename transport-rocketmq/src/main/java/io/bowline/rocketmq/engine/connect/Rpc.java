@@ -40,14 +40,15 @@ public record Rpc<Q, A>(MethodDescriptor<Q, A> method, Function<List<A>, Status>
   public static final Rpc<AckMessageRequest, AckMessageResponse> ACKNOWLEDGE =
       unaryRpc(MessagingServiceGrpc.getAckMessageMethod(), AckMessageResponse::getStatus);
   public static final Rpc<ChangeInvisibleDurationRequest, ChangeInvisibleDurationResponse>
-      CHANGE_LEASE =
+      CHANGE_INVISIBLE_DURATION =
           unaryRpc(
               MessagingServiceGrpc.getChangeInvisibleDurationMethod(),
               ChangeInvisibleDurationResponse::getStatus);
-  static final Rpc<NotifyClientTerminationRequest, NotifyClientTerminationResponse> LEAVE =
-      unaryRpc(
-          MessagingServiceGrpc.getNotifyClientTerminationMethod(),
-          NotifyClientTerminationResponse::getStatus);
+  static final Rpc<NotifyClientTerminationRequest, NotifyClientTerminationResponse>
+      NOTIFY_CLIENT_TERMINATION =
+          unaryRpc(
+              MessagingServiceGrpc.getNotifyClientTerminationMethod(),
+              NotifyClientTerminationResponse::getStatus);
 
   public static final Rpc<ReceiveMessageRequest, ReceiveMessageResponse> RECEIVE =
       new Rpc<>(MessagingServiceGrpc.getReceiveMessageMethod(), Rpc::statusOfReceive);

@@ -10,7 +10,7 @@ public final class SharedConnections {
    * A proxy would accept any number of members on one connection. But each member keeps a few
    * requests open, and load balancers often allow only 100 or 128 of them on a connection.
    */
-  static final int MEMBERS_PER_CONNECTION = 16;
+  static final int MAX_MEMBERS_PER_CONNECTION = 16;
 
   private final Channels channels;
   private final Map<ProxyConnections, Integer> memberCounts = new LinkedHashMap<>();
@@ -22,7 +22,7 @@ public final class SharedConnections {
   public synchronized ProxyConnections acquire() {
     ProxyConnections free =
         memberCounts.entrySet().stream()
-            .filter(each -> each.getValue() < MEMBERS_PER_CONNECTION)
+            .filter(each -> each.getValue() < MAX_MEMBERS_PER_CONNECTION)
             .map(Map.Entry::getKey)
             .findFirst()
             .orElseGet(() -> new ProxyConnections(channels));

@@ -68,7 +68,7 @@ public final class WireMessages {
     return view instanceof MessageViewImpl received ? received.getReceiptHandle() : "";
   }
 
-  public static void replaceHandle(MessageView view, String handle) {
+  public static void replaceReceiptHandle(MessageView view, String handle) {
     ((MessageViewImpl) view).setReceiptHandle(handle);
   }
 

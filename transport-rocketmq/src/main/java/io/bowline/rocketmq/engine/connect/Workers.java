@@ -32,7 +32,7 @@ public final class Workers {
   }
 
   /** An executor that passes its tasks to {@link #blockingExecutor} after a delay. */
-  public Executor delayedBlockingExecutor(long nanos) {
-    return CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, blockingExecutor);
+  public Executor delayedBlockingExecutor(long delayNanos) {
+    return CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS, blockingExecutor);
   }
 }

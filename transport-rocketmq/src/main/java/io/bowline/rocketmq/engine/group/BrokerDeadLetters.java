@@ -25,20 +25,23 @@ import org.apache.rocketmq.common.message.MessageExt;
 final class BrokerDeadLetters {
   private final RetryTopics topics;
   private final RocketMember member;
-  private final RocketMessages messages;
-  private final GroupNews news;
+  private final RocketMessages messageConverter;
+  private final GroupNews pollThreadMailbox;
 
   /** For each queue, the offset of the first message that was not looked at. */
   private final Map<String, Long> nextOffsetsByQueue = new HashMap<>();
 
-  private boolean started;
+  private boolean initialOffsetsRecorded;
 
   BrokerDeadLetters(
-      RetryTopics topics, RocketMember member, RocketMessages messages, GroupNews news) {
+      RetryTopics topics,
+      RocketMember member,
+      RocketMessages messageConverter,
+      GroupNews pollThreadMailbox) {
     this.topics = topics;
     this.member = member;
-    this.messages = messages;
-    this.news = news;
+    this.messageConverter = messageConverter;
+    this.pollThreadMailbox = pollThreadMailbox;
   }
 
   /**
@@ -50,23 +53,23 @@ final class BrokerDeadLetters {
     boolean more = false;
     String name = MixAll.getDLQTopic(topics.group());
     for (GroupQueue queue : GroupQueue.findAll(topics.admin(), name, topics.group())) {
-      if (started) {
-        more |= reportNew(queue);
+      if (initialOffsetsRecorded) {
+        more |= reportNewLettersAsLosses(queue);
       } else {
         nextOffsetsByQueue.put(queue.toString(), queue.read(0, 1).endOffset());
       }
     }
-    started = true;
+    initialOffsetsRecorded = true;
     return more;
   }
 
-  private boolean reportNew(GroupQueue queue) throws Exception {
+  private boolean reportNewLettersAsLosses(GroupQueue queue) throws Exception {
     long next = nextOffsetsByQueue.getOrDefault(queue.toString(), 0L);
-    Page page = queue.read(next, RocketSettings.MAX_BATCH);
+    Page page = queue.read(next, RocketSettings.MAX_MESSAGES_PER_RECEIVE);
     List<MessageExt> found = page.messages();
     found.stream()
         .filter(topics::isFromThisTopic)
-        .forEach(each -> news.addLoss(toLoss(queue, each)));
+        .forEach(each -> pollThreadMailbox.addLoss(toLoss(queue, each)));
     boolean outside = next < page.firstOffset() || next > page.endOffset();
     nextOffsetsByQueue.put(queue.toString(), outside ? page.firstOffset() : next + found.size());
     return !found.isEmpty();
@@ -75,7 +78,9 @@ final class BrokerDeadLetters {
   private Loss toLoss(GroupQueue queue, MessageExt message) {
     MessagePosition place = StoredMessages.positionOf(queue, message);
     return new Loss(
-        messages.toDelivery(StoredMessages.toContent(message), place, 1, member.topic()).lane(),
+        messageConverter
+            .toDelivery(StoredMessages.toContent(message), place, 1, member.topic())
+            .lane(),
         Cause.DELIVERY_LIMIT,
         QueueLosses.computeIncidentId(place.queue(), place.offset()),
         1,

@@ -21,11 +21,11 @@ public final class GroupNews {
    * The losses that the polling thread has yet to report. Bounded, since the watch makes no check
    * while any is left.
    */
-  private final Queue<Loss> losses = new ConcurrentLinkedQueue<>();
+  private final Queue<Loss> unreportedLosses = new ConcurrentLinkedQueue<>();
 
   private final CountDownLatch closedLatch = new CountDownLatch(1);
   private volatile RetryBatch retryBatch = new RetryBatch(List.of());
-  private boolean queueLockInUse;
+  private boolean retryQueueLockInUse;
 
   /**
    * Starts without retries and losses.
@@ -37,15 +37,15 @@ public final class GroupNews {
   }
 
   void addLoss(Loss loss) {
-    losses.add(loss);
+    unreportedLosses.add(loss);
   }
 
   boolean hasLosses() {
-    return !losses.isEmpty();
+    return !unreportedLosses.isEmpty();
   }
 
-  public @Nullable Loss nextLoss() {
-    return losses.poll();
+  public @Nullable Loss pollLoss() {
+    return unreportedLosses.poll();
   }
 
   /**
@@ -66,8 +66,8 @@ public final class GroupNews {
   }
 
   /** Records whether the watch has a queue's lock, or asks for it. */
-  synchronized void setQueueLockInUse(boolean inUse) {
-    queueLockInUse = inUse;
+  synchronized void setRetryQueueLockInUse(boolean inUse) {
+    retryQueueLockInUse = inUse;
     notifyAll();
   }
 
@@ -81,11 +81,11 @@ public final class GroupNews {
   }
 
   /** Ends the watch, and waits at most this long until it has committed and unlocked its queue. */
-  public synchronized void close(Duration timeout) throws InterruptedException {
+  public synchronized void closeAndAwaitUnlock(Duration timeout) throws InterruptedException {
     closedLatch.countDown();
     retryBatch.abandon();
     long end = System.nanoTime() + timeout.toNanos();
-    while (queueLockInUse && end - System.nanoTime() > 0) {
+    while (retryQueueLockInUse && end - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
     }
   }

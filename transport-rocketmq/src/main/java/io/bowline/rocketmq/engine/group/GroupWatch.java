@@ -31,27 +31,27 @@ public final class GroupWatch {
 
   private final RetryTopics topics;
   private final RocketMember member;
-  private final GroupNews news;
+  private final GroupNews pollThreadMailbox;
   private final RetryReader retryReader;
   private final BrokerDeadLetters deadLetters;
   private final WatchSchedule schedule;
   private int consecutiveFailures;
-  private boolean warnedOfDeadLetters;
+  private boolean warnedOfUnreadableDeadLetters;
   private boolean checkAgainSoon;
-  private @Nullable Exception failure;
+  private @Nullable Exception currentCheckFailure;
 
   public GroupWatch(
       RetryTopics topics,
       RocketMember member,
       RocketMessages messages,
-      GroupNews news,
+      GroupNews pollThreadMailbox,
       WatchSchedule schedule) {
     this.schedule = schedule;
     this.topics = topics;
     this.member = member;
-    this.news = news;
-    retryReader = new RetryReader(topics, member, messages, news);
-    deadLetters = new BrokerDeadLetters(topics, member, messages, news);
+    this.pollThreadMailbox = pollThreadMailbox;
+    retryReader = new RetryReader(topics, member, messages, pollThreadMailbox);
+    deadLetters = new BrokerDeadLetters(topics, member, messages, pollThreadMailbox);
   }
 
   /**
@@ -59,23 +59,23 @@ public final class GroupWatch {
    * deleted messages without a trace.
    */
   public void start() {
-    runAndRecordFailure(this::checkRetention);
+    runAndRecordFailure(this::reportRetentionLosses);
     runAndRecordFailure(this::checkDeadLetters);
     schedule.runNow(this::checkAndReschedule);
   }
 
   private void checkAndReschedule() {
     checkAgainSoon = false;
-    failure = null;
-    if (!news.hasLosses()) {
+    currentCheckFailure = null;
+    if (!pollThreadMailbox.hasLosses()) {
       checkBrokers();
     }
-    if (news.isClosed()) {
+    if (pollThreadMailbox.isClosed()) {
       return;
     }
-    consecutiveFailures = failure == null ? 0 : consecutiveFailures + 1;
-    if (failure != null && consecutiveFailures >= FAILURES_BEFORE_WARNING) {
-      warnOfFailedChecks(failure);
+    consecutiveFailures = currentCheckFailure == null ? 0 : consecutiveFailures + 1;
+    if (currentCheckFailure != null && consecutiveFailures >= FAILURES_BEFORE_WARNING) {
+      warnOfFailedChecks(currentCheckFailure);
     }
     if (checkAgainSoon) {
       schedule.runSoon(this::checkAndReschedule);
@@ -89,7 +89,7 @@ public final class GroupWatch {
     runAndRecordFailure(
         () -> {
           for (BrokerData broker : Brokers.ofTopic(topics.admin(), topics.topic())) {
-            runAndRecordFailure(() -> readPopRetries(broker));
+            runAndRecordFailure(() -> deliverPopRetries(broker));
           }
         });
     runAndRecordFailure(
@@ -100,7 +100,7 @@ public final class GroupWatch {
         });
   }
 
-  private void readPopRetries(BrokerData broker) throws Exception {
+  private void deliverPopRetries(BrokerData broker) throws Exception {
     for (GroupQueue queue : topics.popQueues(broker)) {
       retryReader.deliverPopRetries(queue);
     }
@@ -111,10 +111,10 @@ public final class GroupWatch {
       checkAgainSoon |= deadLetters.checkForNewLetters();
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
-      if (warnedOfDeadLetters) {
+      if (warnedOfUnreadableDeadLetters) {
         return;
       }
-      warnedOfDeadLetters = true;
+      warnedOfUnreadableDeadLetters = true;
       log.warn(
           "The broker has dead letters of its own for group {}, and new ones cannot be reported:"
               + " {}. Grant Sub on topic %DLQ%{}",
@@ -126,7 +126,7 @@ public final class GroupWatch {
    * Reports unread messages that retention has deleted. This needs Get on the topic; without it,
    * the next delivery of a queue shows such a loss.
    */
-  private void checkRetention() throws Exception {
+  private void reportRetentionLosses() throws Exception {
     DefaultMQAdminExt admin = topics.admin();
     for (String master : Brokers.availableMasters(Brokers.ofTopic(admin, topics.topic()))) {
       for (Map.Entry<MessageQueue, TopicOffset> each :
@@ -138,7 +138,8 @@ public final class GroupWatch {
               new GroupPositions(admin, master).fetchPosition(topics.group(), queue).orElse(oldest);
           if (position < oldest) {
             String name = queue.getBrokerName() + "/" + queue.getQueueId();
-            news.addLoss(QueueLosses.byRetention(member.topic(), name, position, oldest));
+            pollThreadMailbox.addLoss(
+                QueueLosses.byRetention(member.topic(), name, position, oldest));
           }
         }
       }
@@ -152,14 +153,14 @@ public final class GroupWatch {
   /** A failure of one broker or topic does not keep the others from being read. */
   private void runAndRecordFailure(Step step) {
     try {
-      if (!news.isClosed()) {
+      if (!pollThreadMailbox.isClosed()) {
         step.run();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (Exception e) {
       log.debug("A check of the brokers of {} failed", member.topicAndGroup(), e);
-      failure = e;
+      currentCheckFailure = e;
     }
   }
 

@@ -44,7 +44,7 @@ public final class ProxyConsumer {
   private static final Duration REQUEST_TIMEOUT = RocketSettings.CONSUMER_REQUEST_TIMEOUT;
 
   /** A proxy asks a random master for a group, and calls it missing if that master is down. */
-  private static final int MAX_GROUP_LOOKUPS = 20;
+  private static final int MAX_JOIN_ATTEMPTS = 20;
 
   private final RocketClient client;
   private final Resource topic;
@@ -109,7 +109,7 @@ public final class ProxyConsumer {
             () -> sessions.ensureRegistered(proxy));
         return;
       } catch (TransportException e) {
-        if (tried == MAX_GROUP_LOOKUPS || !RocketVerdicts.isGroupMissing(e)) {
+        if (tried == MAX_JOIN_ATTEMPTS || !RocketVerdicts.isGroupMissing(e)) {
           throw e;
         }
         RocketClient.pauseBeforeRetry();
@@ -157,7 +157,7 @@ public final class ProxyConsumer {
     }
     CompletableFuture<Set<String>> confirmed =
         answered
-            .thenApply(answers -> confirmedHandles(answers.get(0)))
+            .thenApply(answers -> acknowledgedReceiptHandles(answers.get(0)))
             .exceptionallyCompose(
                 failure ->
                     RocketVerdicts.isAnswerFromProxy(failure)
@@ -168,7 +168,7 @@ public final class ProxyConsumer {
         .toList();
   }
 
-  private static Set<String> confirmedHandles(AckMessageResponse answer) {
+  private static Set<String> acknowledgedReceiptHandles(AckMessageResponse answer) {
     return answer.getEntriesList().stream()
         .filter(entry -> entry.getStatus().getCode() == Code.OK)
         .map(AckMessageResultEntry::getReceiptHandle)
@@ -176,27 +176,30 @@ public final class ProxyConsumer {
   }
 
   private CompletableFuture<Void> acknowledgeUnlessConfirmed(
-      Set<String> confirmed, MessageView view) {
-    return confirmed.contains(WireMessages.receiptHandle(view))
+      Set<String> acknowledgedHandles, MessageView view) {
+    return acknowledgedHandles.contains(WireMessages.receiptHandle(view))
         ? CompletableFuture.completedFuture(null)
         : acknowledge(List.of(view)).get(0);
   }
 
   /** Lets the lease of a message end after this time, and gives it its new handle. */
-  public CompletableFuture<Void> changeInvisibleTime(MessageView view, Duration span) {
+  public CompletableFuture<Void> changeInvisibleTime(MessageView view, Duration invisibleTime) {
     ChangeInvisibleDurationRequest request =
         ChangeInvisibleDurationRequest.newBuilder()
             .setGroup(group)
             .setTopic(topic)
             .setMessageId(view.getMessageId().toString())
             .setReceiptHandle(WireMessages.receiptHandle(view))
-            .setInvisibleDuration(WireMessages.toProtoDuration(span))
+            .setInvisibleDuration(WireMessages.toProtoDuration(invisibleTime))
             .build();
     return registerAndCall(
-            WireMessages.deliveringProxy(view), Rpc.CHANGE_LEASE, request, REQUEST_TIMEOUT)
+            WireMessages.deliveringProxy(view),
+            Rpc.CHANGE_INVISIBLE_DURATION,
+            request,
+            REQUEST_TIMEOUT)
         .thenAccept(
             answers ->
-                WireMessages.replaceHandle(
+                WireMessages.replaceReceiptHandle(
                     view, MessagePosition.correctRenewedHandle(answers.get(0).getReceiptHandle())));
   }
 
@@ -209,7 +212,7 @@ public final class ProxyConsumer {
         .thenCompose(registered -> calls.call(proxy, rpc, request, timeout))
         .whenComplete(
             (answers, failure) -> {
-              if (failure != null && RocketVerdicts.isUnregistered(failure)) {
+              if (failure != null && RocketVerdicts.isClientUnknownToProxy(failure)) {
                 sessions.endSession(proxy);
               }
             });
@@ -217,7 +220,7 @@ public final class ProxyConsumer {
 
   /** Whether no later receive can succeed after this failure. */
   public boolean isFatal(Throwable cause) {
-    return RocketVerdicts.endsReceiving(cause)
+    return RocketVerdicts.isFatalForReceiving(cause)
         && !(RocketVerdicts.isLoginRefused(cause) && client.login().isRenewable());
   }
 

@@ -39,14 +39,14 @@ public final class RetryBatch {
   }
 
   /** Returns the messages whose lanes have room, oldest first, and marks them as handed out. */
-  public synchronized List<Delivery> handOut(int max, IntUnaryOperator room) {
+  public synchronized List<Delivery> handOut(int max, IntUnaryOperator capacityOfLane) {
     List<Delivery> next = new ArrayList<>();
     Map<Integer, Integer> due = new HashMap<>();
     for (Entry entry : entries) {
       int lane = entry.delivery.lane();
       if (next.size() < max
           && entry.state == State.WAITING
-          && due.merge(lane, 1, Integer::sum) <= room.applyAsInt(lane)) {
+          && due.merge(lane, 1, Integer::sum) <= capacityOfLane.applyAsInt(lane)) {
         entry.state = State.OUT;
         next.add(entry.delivery);
       }
@@ -55,10 +55,12 @@ public final class RetryBatch {
   }
 
   /** Whether a message whose lane has room waits to be handed out. */
-  public synchronized boolean hasNext(IntUnaryOperator room) {
+  public synchronized boolean hasNext(IntUnaryOperator capacityOfLane) {
     return entries.stream()
         .anyMatch(
-            entry -> entry.state == State.WAITING && room.applyAsInt(entry.delivery.lane()) > 0);
+            entry ->
+                entry.state == State.WAITING
+                    && capacityOfLane.applyAsInt(entry.delivery.lane()) > 0);
   }
 
   /** Whether the batch has a message of this lane that is not accepted. */
@@ -97,14 +99,17 @@ public final class RetryBatch {
   }
 
   /**
-   * Waits until more than {@code known} messages are accepted without a gap from the first on, the
-   * batch is abandoned, or the time is over.
+   * Waits until more than {@code knownPrefixLength} messages are accepted without a gap from the
+   * first on, the batch is abandoned, or the time is over.
    *
    * @return how many are accepted without a gap
    */
-  synchronized int awaitAccepted(int known, Duration timeout) throws InterruptedException {
+  synchronized int awaitLongerAcceptedPrefix(int knownPrefixLength, Duration timeout)
+      throws InterruptedException {
     long end = System.nanoTime() + timeout.toNanos();
-    while (acceptedPrefixLength() <= known && !abandoned && end - System.nanoTime() > 0) {
+    while (acceptedPrefixLength() <= knownPrefixLength
+        && !abandoned
+        && end - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
     }
     return acceptedPrefixLength();

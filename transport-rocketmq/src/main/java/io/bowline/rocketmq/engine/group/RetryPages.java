@@ -24,10 +24,10 @@ final class RetryPages {
   private final Set<String> mastersRefusingPulls = new HashSet<>();
 
   /** By queue, the position from which this member has last committed a later one. */
-  private final Map<GroupQueue, Long> passedPositions = new HashMap<>();
+  private final Map<GroupQueue, Long> positionsBeforeLastCommit = new HashMap<>();
 
   /** By queue, the last position at which a peek has left messages out. */
-  private final Map<GroupQueue, Standstill> omissions = new HashMap<>();
+  private final Map<GroupQueue, Standstill> peekOmissionsByQueue = new HashMap<>();
 
   RetryPages(RetryTopics topics, RocketMember member) {
     this.topics = topics;
@@ -52,13 +52,13 @@ final class RetryPages {
   }
 
   /** Notes that this member has committed the position that follows a page. */
-  void markPassed(GroupQueue queue, long position) {
-    passedPositions.put(queue, position);
+  void recordCommitPastPosition(GroupQueue queue, long position) {
+    positionsBeforeLastCommit.put(queue, position);
   }
 
   private Page readByPeek(GroupQueue queue, long position, int maxMessages) throws Exception {
     // After a reset, a broker ignores commits until a pull or a pop.
-    if (passedPositions.getOrDefault(queue, -1L) == position) {
+    if (positionsBeforeLastCommit.getOrDefault(queue, -1L) == position) {
       member.warnOncePerMinute(
           "retry-reset",
           "The broker keeps {} at offset {} of {}, as it does after a reset of that position. Turn"
@@ -68,20 +68,20 @@ final class RetryPages {
           queue);
       return Page.emptyAt(position);
     }
-    passedPositions.remove(queue);
-    Page page = queue.peek(topics.topic(), position, maxMessages);
+    positionsBeforeLastCommit.remove(queue);
+    Page page = queue.peekPopRetries(topics.topic(), position, maxMessages);
     boolean omits =
         page.messages().isEmpty() ? page.endOffset() > position : page.firstOffset() > position;
     if (!omits) {
       return page;
     }
     // The omitted messages are in flight at a proxy, or deleted if the position stays before them.
-    Standstill omission = Standstill.recordPosition(omissions, queue, position);
+    Standstill omission = Standstill.recordPosition(peekOmissionsByQueue, queue, position);
     if (!omission.hasLasted(member.invisibleTime())) {
       return Page.emptyAt(position);
     }
     if (page.messages().isEmpty()) {
-      warnOfDeletion(queue, page, omission);
+      warnOfDeletedRetries(queue, page, omission);
       return Page.emptyAt(position);
     }
     return page;
@@ -91,7 +91,7 @@ final class RetryPages {
    * Only warns of deleted retries: the broker's count covers other queues too, so it neither proves
    * a loss nor gives a position to commit.
    */
-  private void warnOfDeletion(GroupQueue queue, Page page, Standstill omission) {
+  private void warnOfDeletedRetries(GroupQueue queue, Page page, Standstill omission) {
     if (!omission.reported) {
       omission.reported = true;
       member.warnOncePerMinute(

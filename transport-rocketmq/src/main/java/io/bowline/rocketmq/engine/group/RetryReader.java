@@ -36,24 +36,28 @@ final class RetryReader {
 
   private final RetryTopics topics;
   private final RocketMember member;
-  private final RocketMessages messages;
-  private final GroupNews news;
+  private final RocketMessages messageConverter;
+  private final GroupNews pollThreadMailbox;
   private final RetryPages pages;
   private final String lockOwnerId = "bowline-" + UUID.randomUUID();
   private final Map<String, Standstill> standstillsByQueue = new HashMap<>();
 
-  RetryReader(RetryTopics topics, RocketMember member, RocketMessages messages, GroupNews news) {
+  RetryReader(
+      RetryTopics topics,
+      RocketMember member,
+      RocketMessages messageConverter,
+      GroupNews pollThreadMailbox) {
     this.topics = topics;
     this.member = member;
-    this.messages = messages;
-    this.news = news;
+    this.messageConverter = messageConverter;
+    this.pollThreadMailbox = pollThreadMailbox;
     pages = new RetryPages(topics, member);
   }
 
   /** Delivers what waits in a queue of a pop retry topic, unless its broker does that. */
   void deliverPopRetries(GroupQueue queue) throws Exception {
     long position = queue.fetchPosition().orElse(0);
-    if (position != pages.read(queue, position, 1).endOffset() && isOrdered(queue, position)) {
+    if (position != pages.read(queue, position, 1).endOffset() && isGroupOrdered(queue, position)) {
       lockAndDrain(queue);
     }
   }
@@ -62,14 +66,14 @@ final class RetryReader {
    * Without the permission to read its settings, a group counts as ordered if its position stands
    * still.
    */
-  private boolean isOrdered(GroupQueue queue, long position) throws Exception {
+  private boolean isGroupOrdered(GroupQueue queue, long position) throws Exception {
     try {
       SubscriptionGroupConfig config =
           new GroupPositions(topics.admin(), queue.master()).fetchGroupConfig(topics.group());
       return config != null && config.isConsumeMessageOrderly();
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
-      return recordPosition(queue, position).hasLasted(member.invisibleTime());
+      return trackStandstillAt(queue, position).hasLasted(member.invisibleTime());
     }
   }
 
@@ -87,33 +91,33 @@ final class RetryReader {
     if (page.messages().isEmpty() || topics.isFromThisTopic(page.messages().get(0))) {
       return lockAndDrain(queue);
     }
-    Standstill standstill = recordPosition(queue, position);
+    Standstill standstill = trackStandstillAt(queue, position);
     if (!standstill.hasLasted(member.invisibleTime())) {
       return true;
     }
-    if (!standstill.reported && standstill.searchedUpTo < page.endOffset()) {
-      if (mayHaveOwnMessageAfter(queue, position)) {
-        reportStranded(queue, page.messages().get(0), page.endOffset());
+    if (!standstill.reported && standstill.searchedUpToOffset < page.endOffset()) {
+      if (mayHaveThisTopicAfter(queue, position)) {
+        reportStrandedRetries(queue, page.messages().get(0), page.endOffset());
         standstill.reported = true;
       }
-      standstill.searchedUpTo = page.endOffset();
+      standstill.searchedUpToOffset = page.endOffset();
     }
     return false;
   }
 
-  private Standstill recordPosition(GroupQueue queue, long position) {
+  private Standstill trackStandstillAt(GroupQueue queue, long position) {
     return Standstill.recordPosition(standstillsByQueue, queue.toString(), position);
   }
 
-  private void reportStranded(GroupQueue queue, MessageExt blocking, long end) {
+  private void reportStrandedRetries(GroupQueue queue, MessageExt blocking, long endOffset) {
     long position = blocking.getQueueOffset();
-    news.addLoss(
+    pollThreadMailbox.addLoss(
         QueueLosses.of(
             member.topic(),
             Cause.STRANDED,
             queue.toString(),
             position,
-            end - position,
+            endOffset - position,
             ("Retries of classic consumers wait in %s behind offset %d, a message of topic %s"
                     + " that no consumer takes. Start a consumer of that topic in group %s, with"
                     + " namesrv in its address: then they are delivered")
@@ -121,9 +125,9 @@ final class RetryReader {
   }
 
   /** Whether a message of this topic may follow a position. */
-  private boolean mayHaveOwnMessageAfter(GroupQueue queue, long position) throws Exception {
+  private boolean mayHaveThisTopicAfter(GroupQueue queue, long position) throws Exception {
     for (long next = position; next - position < MAX_SEARCHED_MESSAGES; ) {
-      List<MessageExt> page = queue.read(next, RocketSettings.MAX_BATCH).messages();
+      List<MessageExt> page = queue.read(next, RocketSettings.MAX_MESSAGES_PER_RECEIVE).messages();
       if (page.isEmpty() || page.stream().anyMatch(topics::isFromThisTopic)) {
         return !page.isEmpty();
       }
@@ -137,14 +141,14 @@ final class RetryReader {
    * advanced.
    */
   private boolean lockAndDrain(GroupQueue queue) throws Exception {
-    news.setQueueLockInUse(true);
+    pollThreadMailbox.setRetryQueueLockInUse(true);
     try {
-      if (news.isClosed() || !queue.tryLock(lockOwnerId)) {
+      if (pollThreadMailbox.isClosed() || !queue.tryLock(lockOwnerId)) {
         return false;
       }
       try {
         boolean any = false;
-        while (!news.isClosed() && deliverBatch(queue)) {
+        while (!pollThreadMailbox.isClosed() && deliverBatch(queue)) {
           any = true;
         }
         return any;
@@ -152,22 +156,22 @@ final class RetryReader {
         queue.unlock(lockOwnerId);
       }
     } finally {
-      news.setQueueLockInUse(false);
+      pollThreadMailbox.setRetryQueueLockInUse(false);
     }
   }
 
   /** Returns whether the position was advanced, and the lock is still held. */
   private boolean deliverBatch(GroupQueue queue) throws Exception {
     long position = queue.fetchPosition().orElse(-1);
-    Page page = pages.read(queue, Math.max(0, position), RocketSettings.MAX_BATCH);
+    Page page = pages.read(queue, Math.max(0, position), RocketSettings.MAX_MESSAGES_PER_RECEIVE);
     if (position < page.firstOffset() || position > page.endOffset()) {
       if (position >= 0 && position < page.firstOffset()) {
-        news.addLoss(
+        pollThreadMailbox.addLoss(
             QueueLosses.byRetention(
                 member.topic(), queue.toString(), position, page.firstOffset()));
       }
       queue.commit(page.firstOffset());
-      pages.markPassed(queue, position);
+      pages.recordCommitPastPosition(queue, position);
       return true;
     }
     List<RocketDelivery> deliveries =
@@ -188,12 +192,12 @@ final class RetryReader {
     if (!handOverAndCommit(queue, position, deliveries)) {
       return false;
     }
-    pages.markPassed(queue, position);
+    pages.recordCommitPastPosition(queue, position);
     return queue.tryLock(lockOwnerId);
   }
 
   private RocketDelivery toDelivery(GroupQueue queue, MessageExt message) {
-    return messages.toDelivery(
+    return messageConverter.toDelivery(
         StoredMessages.toContent(message),
         StoredMessages.positionOf(queue, message),
         message.getReconsumeTimes() + 1,
@@ -201,19 +205,20 @@ final class RetryReader {
   }
 
   /** Hands the messages over, and commits them as they are accepted; false if the member closes. */
-  private boolean handOverAndCommit(GroupQueue queue, long start, List<RocketDelivery> deliveries)
+  private boolean handOverAndCommit(
+      GroupQueue queue, long batchStartOffset, List<RocketDelivery> deliveries)
       throws InterruptedException {
     RetryBatch batch = new RetryBatch(deliveries);
-    news.offerRetries(batch);
+    pollThreadMailbox.offerRetries(batch);
     int committed = 0;
     boolean closed = false;
     while (committed < deliveries.size() && !closed) {
-      closed = news.isClosed(); // first, so that the last round sees every acceptance
-      int accepted = batch.awaitAccepted(committed, LOCK_RENEWAL_INTERVAL);
+      closed = pollThreadMailbox.isClosed(); // first, so that the last round sees every acceptance
+      int accepted = batch.awaitLongerAcceptedPrefix(committed, LOCK_RENEWAL_INTERVAL);
       try {
         if (accepted > committed) {
           commitIfWithinBatch(
-              queue, start, deliveries.get(accepted - 1).messagePosition().offset() + 1);
+              queue, batchStartOffset, deliveries.get(accepted - 1).messagePosition().offset() + 1);
           committed = accepted;
         } else if (!closed) {
           queue.tryLock(lockOwnerId);
@@ -228,7 +233,7 @@ final class RetryReader {
             member.topicAndGroup(),
             queue,
             RocketVerdicts.describe(e));
-        news.pauseUnlessClosed(PAUSE_AFTER_FAILURE);
+        pollThreadMailbox.pauseUnlessClosed(PAUSE_AFTER_FAILURE);
       }
     }
     return !closed;
@@ -238,11 +243,11 @@ final class RetryReader {
    * Commits the next offset, unless the group's position is outside the batch: then another member
    * has passed it, or an operator has changed it.
    */
-  private static void commitIfWithinBatch(GroupQueue queue, long start, long next)
+  private static void commitIfWithinBatch(GroupQueue queue, long batchStartOffset, long nextOffset)
       throws Exception {
     long position = queue.fetchPosition().orElse(-1);
-    if (position >= start && position < next) {
-      queue.commit(next);
+    if (position >= batchStartOffset && position < nextOffset) {
+      queue.commit(nextOffset);
     }
   }
 }

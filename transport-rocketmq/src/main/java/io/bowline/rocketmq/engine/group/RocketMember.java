@@ -17,9 +17,9 @@ import org.slf4j.LoggerFactory;
  * @param consumer its requests
  * @param topic the topic that it reads
  * @param group the group's name, for messages
- * @param filtered whether the broker leaves out unwanted tags
+ * @param filteredByBroker whether the broker leaves out unwanted tags
  * @param settings the options
- * @param warnings limits the warnings of all members of the transport
+ * @param warningThrottle limits the warnings of all members of the transport
  * @param prepareGroup creates or corrects the group at all masters, in the background, and says
  *     which of them may be read
  */
@@ -27,9 +27,9 @@ public record RocketMember(
     ProxyConsumer consumer,
     SubscribedTopic topic,
     String group,
-    boolean filtered,
+    boolean filteredByBroker,
     RocketSettings settings,
-    OncePerMinute warnings,
+    OncePerMinute warningThrottle,
     Supplier<CompletableFuture<Predicate<String>>> prepareGroup) {
   private static final Logger log = LoggerFactory.getLogger(RocketMember.class);
 
@@ -40,7 +40,7 @@ public record RocketMember(
 
   /** Logs a warning, unless this cause was logged within the last minute. */
   public void warnOncePerMinute(String cause, String format, Object... arguments) {
-    if (warnings.allows(cause)) {
+    if (warningThrottle.allows(cause)) {
       log.warn(format, arguments);
     }
   }
@@ -57,7 +57,7 @@ public record RocketMember(
    * Prepares the group again in the background, after it was deleted or a new broker has created it
    * without order.
    */
-  public void correctGroup() {
+  public void repairGroupInBackground() {
     var unused = prepareGroup.get();
   }
 }

@@ -10,7 +10,7 @@ final class Standstill {
   private final long sinceNanos = System.nanoTime();
 
   /** The end of the queue when the messages behind the position were last searched. */
-  long searchedUpTo;
+  long searchedUpToOffset;
 
   /** Whether the user has been notified of this standstill. */
   boolean reported;

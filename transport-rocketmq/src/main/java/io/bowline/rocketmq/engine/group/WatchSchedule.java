@@ -34,11 +34,11 @@ public final class WatchSchedule {
 
   /** Runs a routine check in the next free time slot. */
   void runInNextSlot(Runnable check) {
-    workers.delayedBlockingExecutor(reserveSlot(System.nanoTime())).execute(check);
+    workers.delayedBlockingExecutor(reserveSlotDelayNanos(System.nanoTime())).execute(check);
   }
 
   /** Reserves the next free time slot for a check, and returns the nanoseconds until it. */
-  public synchronized long reserveSlot(long now) {
+  public synchronized long reserveSlotDelayNanos(long now) {
     long delay =
         Math.max(
             MEMBER_CHECK_INTERVAL.toNanos(), lastSlotNanos + MIN_CHECK_SPACING.toNanos() - now);

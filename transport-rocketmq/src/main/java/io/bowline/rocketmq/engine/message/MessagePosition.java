@@ -37,7 +37,7 @@ public record MessagePosition(String queue, long offset, String messageId) {
   private static final Pattern OFFSET_PATTERN = Pattern.compile("\\d{1,18}");
 
   /** The revive queue in the handles of ordered groups. */
-  private static final String ORDERED_REVIVE_QUEUE = "999";
+  private static final String ORDERED_GROUP_REVIVE_QUEUE_ID = "999";
 
   /**
    * Reads the receipt handle: start offset, pop time, invisible time, revive queue, topic kind,
@@ -61,7 +61,7 @@ public record MessagePosition(String queue, long offset, String messageId) {
     return new Popped(
         new MessagePosition(queue, offset, id),
         parts[1],
-        parts[3].equals(ORDERED_REVIVE_QUEUE),
+        parts[3].equals(ORDERED_GROUP_REVIVE_QUEUE_ID),
         from);
   }
 
@@ -73,7 +73,7 @@ public record MessagePosition(String queue, long offset, String messageId) {
   public static String correctRenewedHandle(String handle) {
     String[] parts = handle.split(" ", -1);
     if (parts.length < 8
-        || parts[3].equals(ORDERED_REVIVE_QUEUE)
+        || parts[3].equals(ORDERED_GROUP_REVIVE_QUEUE_ID)
         || !OFFSET_PATTERN.matcher(parts[7]).matches()) {
       return handle;
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param headers as the producer set them; unmodifiable
  * @param properties what else the message has: see {@link RocketMessages}
  * @param size of body, key and headers, in bytes
- * @param orderKey the key, or the queue for {@link #inQueueOrder}
+ * @param orderKey the key, or the queue for {@link #withQueueAsOrderKey}
  */
 public record RocketDelivery(
     String topic,
@@ -31,7 +31,7 @@ public record RocketDelivery(
     implements Delivery {
 
   /** A copy that is handled in order with the others of its queue. */
-  public RocketDelivery inQueueOrder() {
+  public RocketDelivery withQueueAsOrderKey() {
     String queue = "queue " + messagePosition.queue();
     return new RocketDelivery(
         topic, lane, key, headers, body, properties, messagePosition, attempt, size, queue);

@@ -50,7 +50,7 @@ public final class RocketMessages {
   /** The keys of RocketMQ's index, separated by blanks, as a property of a raw message. */
   private static final String INDEX_KEYS_PROPERTY = "keys";
 
-  private static final byte[] PLACEHOLDER_BODY = {0};
+  private static final byte[] EMPTY_BODY_PLACEHOLDER = {0};
   private static final byte[] NO_BYTES = {};
 
   /** The names that RocketMQ or this transport uses; the broker's list differs between versions. */
@@ -63,21 +63,21 @@ public final class RocketMessages {
    */
   private static final String BROKER_PROPERTY_PREFIX = "__";
 
-  private static final Pattern LANE_GROUP_PATTERN = Pattern.compile("L\\d{1,4}");
+  private static final Pattern LANE_MESSAGE_GROUP_PATTERN = Pattern.compile("L\\d{1,4}");
 
-  private final ClientServiceProvider client;
+  private final ClientServiceProvider serviceProvider;
 
   /** The topic of the last message, whose name was checked. */
-  private volatile Topic lastTopic = new Topic("", "");
+  private volatile Topic lastValidatedTopic = new Topic("", "");
 
   private record Topic(String name, String nameAtBroker) {}
 
-  public RocketMessages(ClientServiceProvider client) {
-    this.client = client;
+  public RocketMessages(ClientServiceProvider serviceProvider) {
+    this.serviceProvider = serviceProvider;
   }
 
-  public ClientServiceProvider client() {
-    return client;
+  public ClientServiceProvider serviceProvider() {
+    return serviceProvider;
   }
 
   public static String messageGroupOf(int lane) {
@@ -85,10 +85,10 @@ public final class RocketMessages {
   }
 
   private String toBrokerTopic(String name) {
-    Topic known = lastTopic;
+    Topic known = lastValidatedTopic;
     if (!known.name.equals(name)) {
       known = new Topic(name, RocketNames.toBrokerTopic(name));
-      lastTopic = known;
+      lastValidatedTopic = known;
     }
     return known.nameAtBroker;
   }
@@ -128,11 +128,11 @@ public final class RocketMessages {
   private Message buildMessage(
       Outgoing message, String topic, @Nullable String tag, Map<String, String> properties) {
     MessageBuilder builder =
-        client
+        serviceProvider
             .newMessageBuilder()
             .setTopic(topic)
             .setMessageGroup(messageGroupOf(message.lane()))
-            .setBody(message.body().length == 0 ? PLACEHOLDER_BODY : message.body());
+            .setBody(message.body().length == 0 ? EMPTY_BODY_PLACEHOLDER : message.body());
     properties.forEach(builder::addProperty);
     if (tag != null) {
       builder.setTag(tag);
@@ -141,7 +141,7 @@ public final class RocketMessages {
     String keys = raw.isPresent() ? raw.get().properties().get(INDEX_KEYS_PROPERTY) : null;
     if (keys != null) {
       builder.setKeys(keys.split(" "));
-    } else if (raw.filter(RocketMessages::isCopy).isEmpty()
+    } else if (raw.filter(RocketMessages::wasReadFromRocketMq).isEmpty()
         && message.key() != null
         && isIndexableKey(message.key())) {
       builder.setKeys(message.key());
@@ -153,7 +153,7 @@ public final class RocketMessages {
    * Whether a raw part was read from RocketMQ, and so has a body and only text headers. A new
    * message like that has no raw part.
    */
-  private static boolean isCopy(RawMessage raw) {
+  private static boolean wasReadFromRocketMq(RawMessage raw) {
     return raw.hasBody()
         && raw.headers().stream().allMatch(header -> header.value().orElse(null) instanceof String);
   }
@@ -182,7 +182,7 @@ public final class RocketMessages {
 
   /** Reads a received message, delivered for the {@code attempt}-th time. */
   public RocketDelivery toDelivery(
-      MessageView view, MessagePosition place, int attempt, SubscribedTopic topic) {
+      MessageView view, MessagePosition position, int attempt, SubscribedTopic topic) {
     Content content =
         new Content(
             view.getTag().orElse(null),
@@ -190,7 +190,7 @@ public final class RocketMessages {
             view.getProperties(),
             view.getMessageGroup().orElse(null),
             toByteArray(view.getBody()));
-    return toDelivery(content, place, attempt, topic);
+    return toDelivery(content, position, attempt, topic);
   }
 
   /**
@@ -208,7 +208,7 @@ public final class RocketMessages {
 
   /** Converts a message that did not come from a proxy. */
   public RocketDelivery toDelivery(
-      Content content, MessagePosition place, int attempt, SubscribedTopic topic) {
+      Content content, MessagePosition position, int attempt, SubscribedTopic topic) {
     Map<String, String> headers = new LinkedHashMap<>();
     Map<String, String> beside = new HashMap<>();
     if (!content.keys.isEmpty()) {
@@ -230,7 +230,9 @@ public final class RocketMessages {
       }
     }
     String tag =
-        RocketTags.MATCH_ALL_TAG.equals(content.tag) ? headers.get(TAG_HEADER) : content.tag;
+        RocketTags.PASSES_ALL_FILTERS_TAG.equals(content.tag)
+            ? headers.get(TAG_HEADER)
+            : content.tag;
     if (tag != null) {
       beside.put(TAG_PROPERTY, tag);
     }
@@ -239,12 +241,12 @@ public final class RocketMessages {
     byte[] body = properties.containsKey(EMPTY_BODY_PROPERTY) ? NO_BYTES : content.body;
     return new RocketDelivery(
         topic.name(),
-        chooseLane(group, key, place, topic.lanes()),
+        chooseLane(group, key, position, topic.lanes()),
         key,
         Collections.unmodifiableMap(headers),
         body,
         beside,
-        place,
+        position,
         attempt,
         size + body.length + (key == null ? 0 : key.length()),
         key);
@@ -259,22 +261,25 @@ public final class RocketMessages {
   public record SubscribedTopic(String name, int lanes) {}
 
   private static int chooseLane(
-      @Nullable String group, @Nullable String key, MessagePosition place, int lanes) {
-    if (group == null) {
+      @Nullable String messageGroup, @Nullable String key, MessagePosition position, int lanes) {
+    if (messageGroup == null) {
       // On a NORMAL topic the messages of a key are in all queues.
-      return key == null ? place.queueNumber() % lanes : Lanes.of(key, lanes);
+      return key == null ? position.queueNumber() % lanes : Lanes.of(key, lanes);
     }
-    return LANE_GROUP_PATTERN.matcher(group).matches()
-        ? Integer.parseInt(group.substring(1)) % lanes
-        : Lanes.of(group, lanes);
+    return LANE_MESSAGE_GROUP_PATTERN.matcher(messageGroup).matches()
+        ? Integer.parseInt(messageGroup.substring(1)) % lanes
+        : Lanes.of(messageGroup, lanes);
   }
 
   /** Other clients order by message group, so that is the key of their messages. */
-  private static @Nullable String readKey(@Nullable String keyProperty, @Nullable String group) {
+  private static @Nullable String readKey(
+      @Nullable String keyProperty, @Nullable String messageGroup) {
     if (keyProperty != null) {
       return unescapeValue(keyProperty);
     }
-    return group == null || LANE_GROUP_PATTERN.matcher(group).matches() ? null : group;
+    return messageGroup == null || LANE_MESSAGE_GROUP_PATTERN.matcher(messageGroup).matches()
+        ? null
+        : messageGroup;
   }
 
   /** Whether RocketMQ's index of keys can contain this key; the index separates keys by blanks. */

@@ -42,13 +42,13 @@ public final class RocketNames {
     return name.replace(DOT_REPLACEMENT, ".");
   }
 
-  private static String toValidBrokerName(String what, String name, int longest) {
+  private static String toValidBrokerName(String resourceKind, String name, int maxLength) {
     String allowed = name.replace(".", DOT_REPLACEMENT);
-    if (!ALLOWED_NAME_PATTERN.matcher(allowed).matches() || allowed.length() > longest) {
+    if (!ALLOWED_NAME_PATTERN.matcher(allowed).matches() || allowed.length() > maxLength) {
       throw new TransportException(
           Verdict.REFUSED,
           "RocketMQ has no %s named '%s': 1 to %d letters, digits, dots, '_' and '-' are allowed"
-                  .formatted(what, name, longest)
+                  .formatted(resourceKind, name, maxLength)
               + " (a dot counts twice), and one '%' after a namespace");
     }
     return allowed;

@@ -16,7 +16,7 @@ public final class RocketTags {
   /**
    * The tag at the broker of messages that must pass every filter. A header keeps the sender's tag.
    */
-  static final String MATCH_ALL_TAG = "bowline-all";
+  static final String PASSES_ALL_FILTERS_TAG = "bowline-all";
 
   private RocketTags() {}
 
@@ -27,11 +27,11 @@ public final class RocketTags {
    */
   static @Nullable String tagToWrite(Outgoing message) {
     if (message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR)) {
-      return MATCH_ALL_TAG;
+      return PASSES_ALL_FILTERS_TAG;
     }
     String tag = message.tag();
     if (tag == null) {
-      return isReplayed(message) ? MATCH_ALL_TAG : null;
+      return isReplayed(message) ? PASSES_ALL_FILTERS_TAG : null;
     }
     if (isAllowed(tag)) {
       return tag;
@@ -74,7 +74,7 @@ public final class RocketTags {
 
   public static String toFilterExpression(TagFilter filter) {
     return isAppliedByBroker(filter)
-        ? String.join("||", filter.patterns()) + "||" + MATCH_ALL_TAG
+        ? String.join("||", filter.patterns()) + "||" + PASSES_ALL_FILTERS_TAG
         : "*";
   }
 

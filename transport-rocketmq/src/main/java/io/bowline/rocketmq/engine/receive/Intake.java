@@ -12,27 +12,35 @@ import java.util.Optional;
  * a member reads past the messages of stalled lanes, as far as it can keep and renew them.
  *
  * @param maxUnsettled the most messages to hold, besides those that wait in stalled lanes
- * @param readAhead the most messages that wait for a poll, besides those of stalled lanes
+ * @param maxReadAheadMessages the most messages that wait for a poll, besides those of stalled
+ *     lanes
  * @param maxLeases the most messages to hold in all
  * @param memory nothing is received while the messages that wait for a poll take this much
  */
-public record Intake(int maxUnsettled, int readAhead, int maxLeases, MemoryBudget.Share memory) {
+public record Intake(
+    int maxUnsettled, int maxReadAheadMessages, int maxLeases, MemoryBudget.Share memory) {
   /**
    * Lease renewals are limited, since each is a request, and in an unordered group two writes of
    * the broker.
    */
-  private static final int RENEWALS_PER_SECOND = 400;
+  private static final int MAX_LEASE_RENEWALS_PER_SECOND = 400;
 
-  private static final int MIN_LEASES = 1_000;
-  private static final int MAX_LEASES = 32_000;
+  private static final int LOWEST_LEASE_LIMIT = 1_000;
+  private static final int HIGHEST_LEASE_LIMIT = 32_000;
 
   /** The limits of a member with this lease and this many open receives. */
   public static Intake of(
-      int maxUnsettled, Duration invisible, int receives, MemoryBudget.Share memory) {
+      int maxUnsettled, Duration invisibleTime, int maxOpenReceives, MemoryBudget.Share memory) {
     long renewable =
-        RENEWALS_PER_SECOND * InvisibleLeases.renewalInterval(invisible).toMillis() / 1_000;
-    int maxLeases = (int) Math.max(MIN_LEASES, Math.min(MAX_LEASES, renewable));
-    return new Intake(maxUnsettled, 2 * receives * RocketSettings.MAX_BATCH, maxLeases, memory);
+        MAX_LEASE_RENEWALS_PER_SECOND
+            * InvisibleLeases.renewalInterval(invisibleTime).toMillis()
+            / 1_000;
+    int maxLeases = (int) Math.max(LOWEST_LEASE_LIMIT, Math.min(HIGHEST_LEASE_LIMIT, renewable));
+    return new Intake(
+        maxUnsettled,
+        2 * maxOpenReceives * RocketSettings.MAX_MESSAGES_PER_RECEIVE,
+        maxLeases,
+        memory);
   }
 
   /**
@@ -40,14 +48,15 @@ public record Intake(int maxUnsettled, int readAhead, int maxLeases, MemoryBudge
    *
    * @param unsettled all messages that are held and not accepted
    * @param waiting those of them that wait for a poll
-   * @param stalled how many of the waiting ones are in stalled lanes
+   * @param messagesInStalledLanes how many of the waiting ones are in stalled lanes
    */
-  int remainingCapacity(int unsettled, UndeliveredMessages waiting, int stalled) {
+  int remainingCapacity(int unsettled, UndeliveredMessages waiting, int messagesInStalledLanes) {
     if (waiting.bytes() >= memory.currentLimitBytes()) {
       return 0;
     }
-    int wanted = Math.min(maxUnsettled - unsettled, readAhead - waiting.size());
-    return (int) Math.max(0, Math.min(maxLeases - unsettled, (long) wanted + stalled));
+    int wanted = Math.min(maxUnsettled - unsettled, maxReadAheadMessages - waiting.size());
+    return (int)
+        Math.max(0, Math.min(maxLeases - unsettled, (long) wanted + messagesInStalledLanes));
   }
 
   /** The limit that keeps all lanes from receiving, as a clause; empty if there is none. */

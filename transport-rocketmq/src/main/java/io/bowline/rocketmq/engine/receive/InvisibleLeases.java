@@ -25,7 +25,7 @@ final class InvisibleLeases<T> {
   static final int MAX_RENEWALS_IN_FLIGHT = 1_000;
 
   /** When a renewal that had to wait is considered again. */
-  private static final long RETRY_DELAY_NANOS = 50_000_000;
+  private static final long POSTPONED_RENEWAL_DELAY_NANOS = 50_000_000;
 
   private final long leaseNanos;
   private final long renewalIntervalNanos;
@@ -36,7 +36,7 @@ final class InvisibleLeases<T> {
   private static final class Lease {
     private long startNanos;
     private boolean renewing;
-    private boolean failed;
+    private boolean renewalFailed;
   }
 
   InvisibleLeases(Duration leaseTime) {
@@ -45,27 +45,27 @@ final class InvisibleLeases<T> {
   }
 
   /** The time from one renewal to the next. */
-  static Duration renewalInterval(Duration span) {
-    return span.dividedBy(3);
+  static Duration renewalInterval(Duration leaseTime) {
+    return leaseTime.dividedBy(3);
   }
 
   /** Starts a lease, or restarts it with a new handle, which replaces the old one. */
-  void startLease(T held, long now) {
+  void startLease(T message, long now) {
     Lease lease = new Lease();
     lease.startNanos = now;
-    leases.put(held, lease);
+    leases.put(message, lease);
     nextRenewalNanos = Math.min(nextRenewalNanos, now + renewalIntervalNanos);
   }
 
   /** Whether the message is certainly still invisible to others. */
-  boolean isValid(T held, long now) {
-    Lease lease = leases.get(held);
-    return lease != null && !lease.failed && now - lease.startNanos < leaseNanos;
+  boolean isValid(T message, long now) {
+    Lease lease = leases.get(message);
+    return lease != null && !lease.renewalFailed && now - lease.startNanos < leaseNanos;
   }
 
   /** Whether a renewal is in flight, whose answer contains a new handle. */
-  boolean isRenewing(T held) {
-    Lease lease = leases.get(held);
+  boolean isRenewing(T message) {
+    Lease lease = leases.get(message);
     return lease != null && lease.renewing;
   }
 
@@ -81,7 +81,7 @@ final class InvisibleLeases<T> {
       Lease lease = each.getValue();
       if (lease.renewing) {
         free--;
-      } else if (!lease.failed && now - lease.startNanos < leaseNanos) {
+      } else if (!lease.renewalFailed && now - lease.startNanos < leaseNanos) {
         if (now - lease.startNanos >= renewalIntervalNanos) {
           due.add(Map.entry(each.getKey(), lease));
         } else {
@@ -92,7 +92,7 @@ final class InvisibleLeases<T> {
     due.sort(Comparator.comparingLong(each -> each.getValue().startNanos - now));
     if (due.size() > free) {
       due = due.subList(0, free);
-      nextRenewalNanos = Math.min(nextRenewalNanos, now + RETRY_DELAY_NANOS);
+      nextRenewalNanos = Math.min(nextRenewalNanos, now + POSTPONED_RENEWAL_DELAY_NANOS);
     }
     due.forEach(each -> each.getValue().renewing = true);
     return due.stream().map(Map.Entry::getKey).toList();
@@ -104,8 +104,8 @@ final class InvisibleLeases<T> {
   }
 
   /** A renewal that was requested at this time succeeded. Ignored if the lease has ended. */
-  void onRenewed(T held, long requestedAtNanos) {
-    Lease lease = leases.get(held);
+  void onRenewed(T message, long requestedAtNanos) {
+    Lease lease = leases.get(message);
     if (lease != null && lease.renewing) {
       lease.renewing = false;
       lease.startNanos = requestedAtNanos;
@@ -114,20 +114,20 @@ final class InvisibleLeases<T> {
   }
 
   /** A renewal that was due was not requested or may be repeated; it is due again in a moment. */
-  void postponeRenewal(T held, long now) {
-    Lease lease = leases.get(held);
+  void postponeRenewal(T message, long now) {
+    Lease lease = leases.get(message);
     if (lease != null) {
       lease.renewing = false;
-      nextRenewalNanos = Math.min(nextRenewalNanos, now + RETRY_DELAY_NANOS);
+      nextRenewalNanos = Math.min(nextRenewalNanos, now + POSTPONED_RENEWAL_DELAY_NANOS);
     }
   }
 
   /** A renewal failed, so the lease is given up. */
-  void onRenewalFailed(T held) {
-    Lease lease = leases.get(held);
+  void onRenewalFailed(T message) {
+    Lease lease = leases.get(message);
     if (lease != null) {
       lease.renewing = false;
-      lease.failed = true;
+      lease.renewalFailed = true;
       nextExpiryCheckNanos = Long.MIN_VALUE;
     }
   }
@@ -136,7 +136,7 @@ final class InvisibleLeases<T> {
    * Returns leases that failed or expired, each once. An expired one may be returned up to a tenth
    * of its length late; {@link #isValid} is exact.
    */
-  List<T> removeLost(long now) {
+  List<T> removeExpiredOrFailed(long now) {
     if (now < nextExpiryCheckNanos) {
       return List.of();
     }
@@ -144,7 +144,7 @@ final class InvisibleLeases<T> {
     List<T> lost = new ArrayList<>();
     leases.forEach(
         (held, lease) -> {
-          if (lease.failed || now - lease.startNanos >= leaseNanos) {
+          if (lease.renewalFailed || now - lease.startNanos >= leaseNanos) {
             lost.add(held);
           }
         });
@@ -153,7 +153,7 @@ final class InvisibleLeases<T> {
   }
 
   /** Ends a lease, because the message was settled. */
-  void endLease(T held) {
-    leases.remove(held);
+  void endLease(T message) {
+    leases.remove(message);
   }
 }

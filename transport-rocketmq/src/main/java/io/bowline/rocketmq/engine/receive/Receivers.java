@@ -39,7 +39,7 @@ public final class Receivers {
   private static final Duration MAX_BACKOFF = Duration.ofSeconds(1);
 
   /** After this many failures in a row at every master, the connection counts as lost. */
-  private static final int FAILURES_UNTIL_LOST = 2;
+  private static final int FAILURES_UNTIL_CONNECTION_LOST = 2;
 
   /** The result of one receive. */
   record Batch(List<MessageView> views, long receivedAtNanos) {}
@@ -62,7 +62,7 @@ public final class Receivers {
     /** How many messages the open receives at this master ask for. */
     private int requestedMessages;
 
-    private boolean paused;
+    private boolean backingOff;
     private final Backoff backoff = Backoff.doubling(FIRST_BACKOFF, MAX_BACKOFF);
     private int consecutiveFailures;
     private @Nullable String failure;
@@ -70,11 +70,11 @@ public final class Receivers {
 
   private final RocketMember member;
   private final TopicRoute route;
-  private final Plan plan;
+  private final Plan receivePlan;
   private final ConsumingConnection connection;
   private final Workers workers;
   private final Map<String, Master> masters = new HashMap<>();
-  private final Set<String> preparedMasters = ConcurrentHashMap.newKeySet();
+  private final Set<String> mastersWithPreparedGroup = ConcurrentHashMap.newKeySet();
 
   /**
    * The batches that wait for the polling thread. Each master adds at most as many messages as the
@@ -85,7 +85,7 @@ public final class Receivers {
   private int wantedMessages;
 
   /** The messages that have arrived, and that the polling thread has not counted yet. */
-  private int uncountedMessages;
+  private int messagesAwaitingPollThread;
 
   private int totalOpenReceives;
   private boolean stopped;
@@ -95,19 +95,19 @@ public final class Receivers {
   public Receivers(
       RocketMember member,
       TopicRoute route,
-      Plan plan,
+      Plan receivePlan,
       ConsumingConnection connection,
       Workers workers) {
     this.member = member;
     this.route = route;
-    this.plan = plan;
+    this.receivePlan = receivePlan;
     this.connection = connection;
     this.workers = workers;
   }
 
   /** The next batch; null if none arrives in this time. */
-  @Nullable Batch pollBatch(long nanos) throws InterruptedException {
-    return receivedBatches.poll(nanos, TimeUnit.NANOSECONDS);
+  @Nullable Batch pollBatch(long timeoutNanos) throws InterruptedException {
+    return receivedBatches.poll(timeoutNanos, TimeUnit.NANOSECONDS);
   }
 
   /** A batch that has already arrived; null if there is none. */
@@ -116,18 +116,18 @@ public final class Receivers {
   }
 
   /** Ends a wait for the next batch, by an empty one. */
-  public void wake() {
+  public void wakePollingThread() {
     receivedBatches.add(new Batch(List.of(), System.nanoTime()));
   }
 
   /**
    * Sets how many more messages the member wants, and receives them.
    *
-   * @param counted the messages that the polling thread has counted since its last call
+   * @param takenSinceLastCall the messages that the polling thread has counted since its last call
    */
-  synchronized void updateDemand(int more, int counted) {
-    wantedMessages = more;
-    uncountedMessages -= counted;
+  synchronized void updateDemand(int wantedCount, int takenSinceLastCall) {
+    wantedMessages = wantedCount;
+    messagesAwaitingPollThread -= takenSinceLastCall;
     receiveMore();
   }
 
@@ -135,7 +135,9 @@ public final class Receivers {
   synchronized Optional<String> describeFailure() {
     Placement placement = route.latestPlacement();
     List<String> absent =
-        placement.homeLayout().mastersMissingFrom(placement.route().readableQueues().keySet());
+        placement
+            .establishedLayout()
+            .mastersMissingFrom(placement.route().readableQueues().keySet());
     if (!absent.isEmpty() || placement.route().readableQueues().isEmpty()) {
       return Optional.of(
           "the masters %s of %s are absent or not readable, and their messages wait; check those brokers"
@@ -185,14 +187,15 @@ public final class Receivers {
     readable.forEach(
         (name, queue) -> {
           Master master = masters.computeIfAbsent(name, any -> new Master());
-          while (!master.paused
+          while (!master.backingOff
               && master.openReceives < master.allowedReceives
-              && wantedMessages - uncountedMessages > master.requestedMessages) {
+              && wantedMessages - messagesAwaitingPollThread > master.requestedMessages) {
             startReceive(
                 master,
                 queue,
                 Math.min(
-                    plan.batchSize, wantedMessages - uncountedMessages - master.requestedMessages));
+                    receivePlan.batchSize,
+                    wantedMessages - messagesAwaitingPollThread - master.requestedMessages));
           }
         });
   }
@@ -226,7 +229,7 @@ public final class Receivers {
 
   /** At a master that is new to the group, a proxy would skip the messages that are stored. */
   private CompletableFuture<Void> ensureGroupPrepared(String master) {
-    if (plan.isMasterPrepared.test(master) || preparedMasters.contains(master)) {
+    if (receivePlan.isMasterPrepared.test(master) || mastersWithPreparedGroup.contains(master)) {
       return CompletableFuture.completedFuture(null);
     }
     return member
@@ -240,7 +243,7 @@ public final class Receivers {
                     "the name server (namesrv) does not report this master of the topic, so the"
                         + " group's start there cannot be verified");
               }
-              preparedMasters.add(master);
+              mastersWithPreparedGroup.add(master);
             });
   }
 
@@ -249,15 +252,15 @@ public final class Receivers {
     master.consecutiveFailures = 0;
     master.backoff.reset();
     master.allowedReceives =
-        views.isEmpty() ? Math.max(1, master.allowedReceives - 1) : plan.maxOpenReceives;
+        views.isEmpty() ? Math.max(1, master.allowedReceives - 1) : receivePlan.maxOpenReceives;
     connection.answered(this);
     if (!views.isEmpty()) {
-      uncountedMessages += views.size();
+      messagesAwaitingPollThread += views.size();
       receivedBatches.add(new Batch(views, System.nanoTime()));
     }
   }
 
-  private void onReceiveFailed(String name, Master master, Throwable cause) {
+  private void onReceiveFailed(String masterName, Master master, Throwable cause) {
     String what = RocketVerdicts.describe(cause);
     lastFailureNanos = System.nanoTime();
     if (cause instanceof Error || member.consumer().isFatal(cause)) {
@@ -268,36 +271,36 @@ public final class Receivers {
               cause);
       stop();
     }
-    if (stopped || master.paused) {
+    if (stopped || master.backingOff) {
       return;
     }
     master.consecutiveFailures++;
     master.failure =
         "receiving for %s fails in all lanes of %s and is retried: %s; check the proxy, the brokers and the group"
-            .formatted(member.topicAndGroup(), name, what);
+            .formatted(member.topicAndGroup(), masterName, what);
     route.markPossiblyStale();
     if (RocketVerdicts.isGroupMissing(cause)) {
-      member.correctGroup();
+      member.repairGroupInBackground();
     }
     if (masters.values().stream()
-        .allMatch(each -> each.consecutiveFailures >= FAILURES_UNTIL_LOST)) {
+        .allMatch(each -> each.consecutiveFailures >= FAILURES_UNTIL_CONNECTION_LOST)) {
       connection.unanswered(this, "receiving fails: " + what);
     }
     member.warnOncePerMinute(
         "receive",
         "Cannot receive for {} from {}, retrying: {}",
         member.topicAndGroup(),
-        name,
+        masterName,
         what);
     master.allowedReceives = 1;
-    master.paused = true;
+    master.backingOff = true;
     workers.runAfter(
         Duration.ofNanos(master.backoff.recordFailure(System.nanoTime())),
         () -> resumeReceiving(master));
   }
 
   private synchronized void resumeReceiving(Master master) {
-    master.paused = false;
+    master.backingOff = false;
     receiveMore();
   }
 }

@@ -47,10 +47,10 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   private final RocketMember member;
   private final Receivers receivers;
-  private final Intake intake;
-  private final GroupNews groupNews;
+  private final Intake intakeLimits;
+  private final GroupNews groupWatchMailbox;
   private final LaneListener laneListener;
-  private final RocketMessages messages;
+  private final RocketMessages messageConverter;
   private final UnsettledMessages heldMessages = new UnsettledMessages();
   private final InvisibleLeases<Held> leases;
   private final Settlements settlements;
@@ -59,19 +59,19 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   /** The held messages that are not accepted. */
   private int unsettledCount;
 
-  /** The messages taken from the receivers since their permits were last set. */
+  /** How many messages were taken from the receivers since the demand was last reported to them. */
   private int receivedSinceLastDemand;
 
   /**
    * Whether all messages so far were delivered in order; RocketMQ does not report it for a group.
    */
-  private boolean ordered = true;
+  private boolean allDeliveriesOrdered = true;
 
   /**
    * Whether a message of a retry topic was handed out. Such a message is delivered outside the
    * order of its lane.
    */
-  private boolean retryDelivered;
+  private boolean deliveredFromRetryTopic;
 
   /**
    * Whether a numbered message came from a NORMAL topic, where a lane is spread over all queues.
@@ -86,15 +86,15 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   public RocketSubscription(
       RocketMember member,
       Receivers receivers,
-      Intake intake,
-      GroupNews groupNews,
-      RocketMessages messages,
+      Intake intakeLimits,
+      GroupNews groupWatchMailbox,
+      RocketMessages messageConverter,
       LaneListener laneListener) {
     this.member = member;
     this.receivers = receivers;
-    this.intake = intake;
-    this.groupNews = groupNews;
-    this.messages = messages;
+    this.intakeLimits = intakeLimits;
+    this.groupWatchMailbox = groupWatchMailbox;
+    this.messageConverter = messageConverter;
     this.laneListener = laneListener;
     leases = new InvisibleLeases<>(member.invisibleTime());
     settlements = new Settlements(member, heldMessages, leases);
@@ -102,7 +102,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   public void start() {
     updateDemand(0);
-    intake.memory().trackUsage(heldMessages.undelivered()::bytes);
+    intakeLimits.memory().trackUsage(heldMessages.undelivered()::bytes);
     log.info("Reading {} with {}", member.topicAndGroup(), member.invisibleTime());
   }
 
@@ -112,25 +112,25 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   }
 
   @Override
-  public List<Delivery> poll(int max, IntUnaryOperator room, Duration timeout) {
-    assignLanes();
+  public List<Delivery> poll(int max, IntUnaryOperator capacityOfLane, Duration timeout) {
+    reportAllLanesAssignedOnce();
     long end = System.nanoTime() + timeout.toNanos();
     processPendingWork();
-    List<Delivery> deliveries = handOut(max, room);
-    while (max > 0 && deliveries.isEmpty() && awaitMessageOrRenewal(room, end)) {
+    List<Delivery> deliveries = handOut(max, capacityOfLane);
+    while (max > 0 && deliveries.isEmpty() && awaitMessageOrRenewal(capacityOfLane, end)) {
       processPendingWork();
-      deliveries = handOut(max, room);
+      deliveries = handOut(max, capacityOfLane);
     }
     if (deliveries.isEmpty()) {
       settlements.awaitAcks();
     } else {
       settlements.awaitAcksIfTooMany();
     }
-    failIfBroken(deliveries);
+    throwFatalFailureIfEmpty(deliveries);
     return deliveries;
   }
 
-  private void assignLanes() {
+  private void reportAllLanesAssignedOnce() {
     if (!lanesAssigned) {
       lanesAssigned = true;
       Set<Integer> all =
@@ -139,7 +139,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     }
   }
 
-  private void failIfBroken(List<Delivery> deliveries) {
+  private void throwFatalFailureIfEmpty(List<Delivery> deliveries) {
     TransportException broken = receivers.fatalFailure();
     if (broken != null && deliveries.isEmpty()) {
       throw broken;
@@ -147,15 +147,15 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   }
 
   /** Waits until a message arrives, or a renewal is due; false if the time is over. */
-  private boolean awaitMessageOrRenewal(IntUnaryOperator room, long deadlineNanos) {
+  private boolean awaitMessageOrRenewal(IntUnaryOperator capacityOfLane, long deadlineNanos) {
     long now = System.nanoTime();
     long left = deadlineNanos - now;
     if (left <= 0 || receivers.fatalFailure() != null || Thread.currentThread().isInterrupted()) {
       return false;
     }
-    long ready = groupNews.retryBatch().hasNext(room) ? 0 : Long.MAX_VALUE;
+    long ready = groupWatchMailbox.retryBatch().hasNext(capacityOfLane) ? 0 : Long.MAX_VALUE;
     if (heldMessages.undelivered().size() > 0) {
-      ready = Math.min(ready, UndeliveredMessages.STALLED_AFTER.toNanos());
+      ready = Math.min(ready, UndeliveredMessages.LANE_STALLED_AFTER.toNanos());
     }
     long due = Math.min(ready, leases.nanosUntilNextRenewal(now));
     try {
@@ -184,7 +184,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       registerBatch(batch);
     }
     long now = System.nanoTime();
-    for (Held lost : leases.removeLost(now)) {
+    for (Held lost : leases.removeExpiredOrFailed(now)) {
       member.warnOncePerMinute(
           "lost",
           "{} at {} will be redelivered: its lease of {} expired without a renewal",
@@ -199,7 +199,9 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   }
 
   private void reportLosses() {
-    for (Loss loss = groupNews.nextLoss(); loss != null; loss = groupNews.nextLoss()) {
+    for (Loss loss = groupWatchMailbox.pollLoss();
+        loss != null;
+        loss = groupWatchMailbox.pollLoss()) {
       reportLossOnce(loss);
     }
   }
@@ -220,16 +222,17 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     receivedSinceLastDemand += batch.views().size();
     for (MessageView view : batch.views()) {
       MessagePosition.Popped popped = MessagePosition.fromReceiptHandle(view);
-      if (ordered && !popped.ordered()) {
-        ordered = false;
-        member.correctGroup();
+      if (allDeliveriesOrdered && !popped.ordered()) {
+        allDeliveriesOrdered = false;
+        member.repairGroupInBackground();
       }
       if (queues.add(popped.position().queue())) {
-        checkSkipped(popped);
+        reportLossIfOffsetsSkipped(popped);
       }
-      checkAcknowledged(popped.position(), batch.receivedAtNanos());
+      handleRedeliveryAfterAck(popped.position(), batch.receivedAtNanos());
       RocketDelivery read =
-          messages.toDelivery(view, popped.position(), view.getDeliveryAttempt(), member.topic());
+          messageConverter.toDelivery(
+              view, popped.position(), view.getDeliveryAttempt(), member.topic());
       if (view.getMessageGroup().isEmpty()) {
         read = orderUngroupedMessage(read, popped);
       }
@@ -257,69 +260,75 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    * by selecting their queue. Those of Bowline are from a NORMAL topic, and their queue is
    * arbitrary.
    */
-  private RocketDelivery orderUngroupedMessage(RocketDelivery read, MessagePosition.Popped popped) {
+  private RocketDelivery orderUngroupedMessage(
+      RocketDelivery delivery, MessagePosition.Popped popped) {
     boolean ours =
-        read.headers().containsKey(StampCodec.HEADER)
-            || read.headers().containsKey(Watermark.HEADER);
+        delivery.headers().containsKey(StampCodec.HEADER)
+            || delivery.headers().containsKey(Watermark.HEADER);
     sawNormalTopicMessage |= ours;
-    return !ours && read.key() == null && popped.ordered() ? read.inQueueOrder() : read;
+    return !ours && delivery.key() == null && popped.ordered()
+        ? delivery.withQueueAsOrderKey()
+        : delivery;
   }
 
   /**
    * Reports a loss if the first message of a queue's batch is not at the group's position, unless a
    * filter may have left out the others.
    */
-  private void checkSkipped(MessagePosition.Popped first) {
-    MessagePosition place = first.position();
-    if (first.groupOffset() < place.offset() && !member.filtered()) {
+  private void reportLossIfOffsetsSkipped(MessagePosition.Popped firstOfBatch) {
+    MessagePosition place = firstOfBatch.position();
+    if (firstOfBatch.groupOffset() < place.offset() && !member.filteredByBroker()) {
       reportLossOnce(
           QueueLosses.byRetention(
-              member.topic(), place.queue(), first.groupOffset(), place.offset()));
+              member.topic(), place.queue(), firstOfBatch.groupOffset(), place.offset()));
     }
   }
 
   /** Decides about a message that is redelivered although it was acknowledged, and logs it. */
-  private void checkAcknowledged(MessagePosition place, long receivedAt) {
-    if (heldMessages.forgetIfReset(place, receivedAt, receivers.lastFailureNanos())) {
+  private void handleRedeliveryAfterAck(MessagePosition position, long receivedAtNanos) {
+    if (heldMessages.forgetAckIfPositionReset(
+        position, receivedAtNanos, receivers.lastFailureNanos())) {
       member.warnOncePerMinute(
           "reset",
           "The position of {} was reset: {} and others are processed again",
           member.topicAndGroup(),
-          place);
-    } else if (heldMessages.isConfirmed(place)) {
+          position);
+    } else if (heldMessages.wasAckConfirmed(position)) {
       member.warnOncePerMinute(
           "again",
           "{} of {} was redelivered after its acknowledgement, and is skipped, as after a crash"
               + " of the broker. If the group's position was reset, restart this consumer to"
               + " process such messages again",
-          place,
+          position,
           member.topicAndGroup());
     }
   }
 
-  private List<Delivery> handOut(int max, IntUnaryOperator room) {
+  private List<Delivery> handOut(int max, IntUnaryOperator capacityOfLane) {
     long now = System.nanoTime();
-    List<Delivery> deliveries = groupNews.retryBatch().handOut(max, room);
+    List<Delivery> deliveries = groupWatchMailbox.retryBatch().handOut(max, capacityOfLane);
     if (deliveries.isEmpty()) {
-      heldMessages.handOut(max, room, now).forEach(held -> deliveries.add(held.delivery));
+      heldMessages.handOut(max, capacityOfLane, now).forEach(held -> deliveries.add(held.delivery));
     } else {
-      retryDelivered = true;
+      deliveredFromRetryTopic = true;
     }
-    updateDemand(max == 0 ? 0 : countStalledToReadPast(room, now));
+    updateDemand(max == 0 ? 0 : countStalledToReadPast(capacityOfLane, now));
     return deliveries;
   }
 
   /** The messages of stalled lanes, if another lane could take what lies behind them. */
-  private int countStalledToReadPast(IntUnaryOperator room, long now) {
-    int stalled = heldMessages.undelivered().countInStalledLanes(room, now);
-    return stalled > 0 && IntStream.range(0, laneCount()).map(room).anyMatch(free -> free > 0)
+  private int countStalledToReadPast(IntUnaryOperator capacityOfLane, long now) {
+    int stalled = heldMessages.undelivered().countInStalledLanes(capacityOfLane, now);
+    return stalled > 0
+            && IntStream.range(0, laneCount()).map(capacityOfLane).anyMatch(free -> free > 0)
         ? stalled
         : 0;
   }
 
-  private void updateDemand(int stalled) {
+  private void updateDemand(int messagesInStalledLanes) {
     receivers.updateDemand(
-        intake.remainingCapacity(unsettledCount, heldMessages.undelivered(), stalled),
+        intakeLimits.remainingCapacity(
+            unsettledCount, heldMessages.undelivered(), messagesInStalledLanes),
         receivedSinceLastDemand);
     receivedSinceLastDemand = 0;
   }
@@ -331,12 +340,12 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   @Override
   public Optional<String> laneLimit(int lane) {
-    return intake
+    return intakeLimits
         .describeReachedLimit(unsettledCount, heldMessages.undelivered())
         .or(() -> heldMessages.queueBlockedBy(lane).map(RocketSubscription::describeBlockedQueue))
         .or(
             () ->
-                groupNews.retryBatch().hasUnacceptedInLane(lane)
+                groupWatchMailbox.retryBatch().hasUnacceptedInLane(lane)
                     ? Optional.of(RETRY_TOPIC_BLOCKED_REASON)
                     : Optional.empty());
   }
@@ -356,11 +365,11 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   public boolean accept(Delivery delivery) {
     Held held = findLeasedOrDrop(delivery);
     if (held == null) {
-      return groupNews.retryBatch().accept(delivery);
+      return groupWatchMailbox.retryBatch().accept(delivery);
     }
     heldMessages.accept(held);
     removeFromUnsettledCount(List.of(held));
-    if (heldMessages.isBehindLostMessage(held)) {
+    if (heldMessages.isAtOrAfterLostLease(held)) {
       heldMessages.remove(held);
       leases.endLease(held);
     } else {
@@ -371,7 +380,8 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   /** Whether this member could still accept a delivery. */
   public boolean isUnsettled(Delivery delivery) {
-    return findLeasedOrDrop(delivery) != null || groupNews.retryBatch().isUnsettled(delivery);
+    return findLeasedOrDrop(delivery) != null
+        || groupWatchMailbox.retryBatch().isUnsettled(delivery);
   }
 
   /** The held message of a delivery; null, and dropped, if it is settled or lost. */
@@ -415,7 +425,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    */
   @Override
   public boolean deliversInTurns() {
-    return ordered && !retryDelivered && !sawNormalTopicMessage;
+    return allDeliveriesOrdered && !deliveredFromRetryTopic && !sawNormalTopicMessage;
   }
 
   /**
@@ -429,7 +439,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   @Override
   public boolean isFiltered() {
-    return member.filtered();
+    return member.filteredByBroker();
   }
 
   @Override
@@ -443,11 +453,11 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       return;
     }
     closed = true;
-    intake.memory().close();
+    intakeLimits.memory().close();
     receivers.stop();
     boolean interrupted = Thread.interrupted();
     try {
-      groupNews.close(member.closeTimeout());
+      groupWatchMailbox.closeAndAwaitUnlock(member.closeTimeout());
       if (!receivers.awaitReceivesEnded(member.closeTimeout())) {
         log.warn("{}: a receive did not end in {}", member.topicAndGroup(), member.closeTimeout());
       }
@@ -461,7 +471,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
         registerBatch(batch);
       }
       reportLosses();
-      int handedBack = settlements.returnHeldMessages();
+      int handedBack = settlements.flushAcksAndReleaseLeases();
       log.info("Left {}, returned {} messages", member.topicAndGroup(), handedBack);
     } finally {
       member.consumer().close(); // else heartbeats keep the member in the group

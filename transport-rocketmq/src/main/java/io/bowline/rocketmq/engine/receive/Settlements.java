@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * everything else happens on the polling thread.
  */
 final class Settlements {
-  private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration ANSWER_WAIT_TIMEOUT = Duration.ofSeconds(3);
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
   private static final int MAX_ACKS_IN_FLIGHT = 1_000;
@@ -48,7 +48,7 @@ final class Settlements {
   private final RocketMember member;
   private final UnsettledMessages heldMessages;
   private final InvisibleLeases<Held> leases;
-  private final Queue<Answer> answers = new ConcurrentLinkedQueue<>();
+  private final Queue<Answer> unprocessedAnswers = new ConcurrentLinkedQueue<>();
 
   /**
    * A queue's acknowledgements are collected until its whole batch is accepted, or until the next
@@ -58,7 +58,7 @@ final class Settlements {
 
   private final List<Held> acksToRetry = new ArrayList<>();
   private List<CompletableFuture<?>> acksInFlight = new ArrayList<>();
-  private long nextRetryNanos;
+  private long nextAckRetryNanos;
 
   Settlements(RocketMember member, UnsettledMessages heldMessages, InvisibleLeases<Held> leases) {
     this.member = member;
@@ -69,7 +69,7 @@ final class Settlements {
   /** Acknowledges this message, and later ones of its batch that only waited for it. */
   void acknowledgeAccepted(Held held) {
     for (Held each : heldMessages.readyToAcknowledge(held)) {
-      if (leases.isRenewing(each) && !each.ordered) {
+      if (leases.isRenewing(each) && !each.inOrderedGroup) {
         // The acknowledgement waits for the renewal, whose answer contains a new handle that
         // replaces the old one.
         acksToRetry.add(each);
@@ -80,7 +80,7 @@ final class Settlements {
             .add(new Unsent(each, each.view));
       }
     }
-    if (heldMessages.isBatchAccepted(held)) {
+    if (heldMessages.isWholeBatchAcknowledging(held)) {
       sendAcks(); // the queue delivers nothing until its batch is acknowledged
     }
   }
@@ -102,7 +102,8 @@ final class Settlements {
                 .get(i)
                 .handle(
                     (done, failure) ->
-                        answers.add(new Answer(each.held, each.view, false, now, failure))));
+                        unprocessedAnswers.add(
+                            new Answer(each.held, each.view, false, now, failure))));
       }
     }
     unsentAcksByQueue.clear();
@@ -111,7 +112,7 @@ final class Settlements {
   /** Renews the leases that are due. */
   void renewDueLeases(long now) {
     for (Held held : leases.beginDueRenewals(now)) {
-      if (held.acknowledging && !held.ordered) {
+      if (held.acknowledging && !held.inOrderedGroup) {
         // A renewal would start a new lease, which the acknowledgement in flight does not end.
         leases.postponeRenewal(held, now);
         continue;
@@ -121,19 +122,21 @@ final class Settlements {
           member
               .consumer()
               .changeInvisibleTime(view, member.invisibleTime())
-              .handle((done, failure) -> answers.add(new Answer(held, view, true, now, failure)));
+              .handle(
+                  (done, failure) ->
+                      unprocessedAnswers.add(new Answer(held, view, true, now, failure)));
     }
   }
 
   /** The time until a failed acknowledgement is retried, in nanoseconds. */
   long nanosUntilAckRetry(long now) {
-    return acksToRetry.isEmpty() ? Long.MAX_VALUE : Math.max(0, nextRetryNanos - now);
+    return acksToRetry.isEmpty() ? Long.MAX_VALUE : Math.max(0, nextAckRetryNanos - now);
   }
 
   /** Retries failed and delayed acknowledgements. */
   void retryAcksIfDue(long now) {
-    if (!acksToRetry.isEmpty() && now - nextRetryNanos >= 0) {
-      nextRetryNanos = now + RETRY_DELAY.toNanos();
+    if (!acksToRetry.isEmpty() && now - nextAckRetryNanos >= 0) {
+      nextAckRetryNanos = now + RETRY_DELAY.toNanos();
       List<Held> waiting = List.copyOf(acksToRetry);
       acksToRetry.clear();
       waiting.stream()
@@ -145,7 +148,9 @@ final class Settlements {
   /** Reads the received answers, and returns the acknowledged messages. */
   List<Held> processAnswers() {
     List<Held> ended = new ArrayList<>();
-    for (Answer answer = answers.poll(); answer != null; answer = answers.poll()) {
+    for (Answer answer = unprocessedAnswers.poll();
+        answer != null;
+        answer = unprocessedAnswers.poll()) {
       if (answer.view != answer.held.view || answer.held.state == State.GONE) {
         continue; // The message was redelivered with another handle, or is gone.
       }
@@ -171,7 +176,7 @@ final class Settlements {
       leases.onRenewed(answer.held, answer.requestedAtNanos);
       return;
     }
-    if (answer.held.ordered
+    if (answer.held.inOrderedGroup
         && (RocketVerdicts.isConnectionFailure(answer.failure)
             || RocketVerdicts.isThrottled(answer.failure))) {
       // In an ordered group the handle stays valid whether or not the renewal arrived, and a
@@ -218,10 +223,10 @@ final class Settlements {
     }
   }
 
-  private static boolean awaitAll(List<CompletableFuture<?>> open) {
+  private static boolean awaitAll(List<CompletableFuture<?>> requests) {
     try {
-      CompletableFuture.allOf(open.toArray(CompletableFuture[]::new))
-          .get(FLUSH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+      CompletableFuture.allOf(requests.toArray(CompletableFuture[]::new))
+          .get(ANSWER_WAIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
       return true;
     } catch (ExecutionException e) {
       return true; // Failures are reported in the answers.
@@ -239,10 +244,10 @@ final class Settlements {
    *
    * @return how many were returned without having been processed
    */
-  int returnHeldMessages() {
+  int flushAcksAndReleaseLeases() {
     processAnswers();
-    nextRetryNanos = System.nanoTime();
-    retryAcksIfDue(nextRetryNanos);
+    nextAckRetryNanos = System.nanoTime();
+    retryAcksIfDue(nextAckRetryNanos);
     sendAcks();
     awaitAcks();
     processAnswers();

@@ -17,18 +17,18 @@ import java.util.function.IntUnaryOperator;
  */
 final class UndeliveredMessages {
   /** A lane without room is stalled if it has handed out nothing for this long. */
-  static final Duration STALLED_AFTER = Duration.ofSeconds(1);
+  static final Duration LANE_STALLED_AFTER = Duration.ofSeconds(1);
 
   private static final class Lane {
-    private final int number;
+    private final int laneNumber;
     private final Deque<Held> messages = new ArrayDeque<>();
     private long lastProgressNanos;
 
     /** How many more messages the lane may hand out in the current call of {@link #takeNext}. */
-    private int room;
+    private int remainingCapacity;
 
-    private Lane(int number) {
-      this.number = number;
+    private Lane(int laneNumber) {
+      this.laneNumber = laneNumber;
     }
 
     private int size() {
@@ -45,48 +45,48 @@ final class UndeliveredMessages {
   private long bytes;
 
   /** Adds a message behind the others of its lane. */
-  void add(Held one, long now) {
-    countAndGetLane(one, now).messages.add(one);
+  void add(Held message, long now) {
+    addToTotalsAndGetLane(message, now).messages.add(message);
   }
 
-  private Lane countAndGetLane(Held one, long now) {
-    Lane lane = lanes.computeIfAbsent(one.delivery.lane(), Lane::new);
+  private Lane addToTotalsAndGetLane(Held message, long now) {
+    Lane lane = lanes.computeIfAbsent(message.delivery.lane(), Lane::new);
     if (lane.size() == 0) {
       lane.lastProgressNanos = now;
       laneQueue.add(lane);
     }
     size++;
-    bytes += one.delivery.size();
+    bytes += message.delivery.size();
     return lane;
   }
 
   /** Removes a message, if it is here. */
-  void remove(Held one) {
-    Lane lane = lanes.get(one.delivery.lane());
-    if (lane != null && lane.messages.remove(one)) {
-      subtractFromTotals(one);
+  void remove(Held message) {
+    Lane lane = lanes.get(message.delivery.lane());
+    if (lane != null && lane.messages.remove(message)) {
+      subtractFromTotals(message);
       if (lane.size() == 0) {
         laneQueue.remove(lane);
       }
     }
   }
 
-  private void subtractFromTotals(Held one) {
+  private void subtractFromTotals(Held message) {
     size--;
-    bytes -= one.delivery.size();
+    bytes -= message.delivery.size();
   }
 
   /** Removes and returns messages: one of each lane with room in turn, those of a lane in order. */
-  List<Held> takeNext(int max, IntUnaryOperator room, long now) {
+  List<Held> takeNext(int max, IntUnaryOperator capacityOfLane, long now) {
     if (max == 0 || laneQueue.isEmpty()) {
       return List.of();
     }
-    laneQueue.forEach(lane -> lane.room = room.applyAsInt(lane.number));
+    laneQueue.forEach(lane -> lane.remainingCapacity = capacityOfLane.applyAsInt(lane.laneNumber));
     List<Held> next = new ArrayList<>();
     List<Lane> full = new ArrayList<>();
     while (next.size() < max && !laneQueue.isEmpty()) {
       Lane lane = laneQueue.remove();
-      if (lane.room-- <= 0) {
+      if (lane.remainingCapacity-- <= 0) {
         full.add(lane);
         continue;
       }
@@ -111,11 +111,11 @@ final class UndeliveredMessages {
   }
 
   /** How many messages wait in stalled lanes. */
-  int countInStalledLanes(IntUnaryOperator room, long now) {
+  int countInStalledLanes(IntUnaryOperator capacityOfLane, long now) {
     int stalled = 0;
     for (Lane lane : laneQueue) {
-      if (now - lane.lastProgressNanos >= STALLED_AFTER.toNanos()
-          && room.applyAsInt(lane.number) == 0) {
+      if (now - lane.lastProgressNanos >= LANE_STALLED_AFTER.toNanos()
+          && capacityOfLane.applyAsInt(lane.laneNumber) == 0) {
         stalled += lane.size();
       }
     }

@@ -32,7 +32,7 @@ final class UnsettledMessages {
    * How long after a confirmed acknowledgement a delivery may arrive that the broker sent before
    * it.
    */
-  private static final long MAX_DELIVERY_DELAY_NANOS = 2_000_000_000;
+  private static final long LATE_DELIVERY_AFTER_ACK_NANOS = 2_000_000_000;
 
   /** The state of a message. */
   enum State {
@@ -56,7 +56,7 @@ final class UnsettledMessages {
     MessageView view;
 
     /** In an ordered group the old handle stays valid after a renewal. */
-    final boolean ordered;
+    final boolean inOrderedGroup;
 
     State state = State.WAITING;
     int attempt;
@@ -74,7 +74,7 @@ final class UnsettledMessages {
         MessagePosition.Popped popped, MessageView view, RocketDelivery delivery, Batch batch) {
       this.delivery = delivery;
       position = popped.position();
-      ordered = popped.ordered();
+      inOrderedGroup = popped.ordered();
       this.view = view;
       this.batch = batch;
     }
@@ -121,13 +121,13 @@ final class UnsettledMessages {
       new BoundedMap<>(MAX_REMEMBERED_MESSAGES);
 
   /** The broker confirmed this acknowledgement. */
-  void onAckConfirmed(Held one, long now) {
-    ackConfirmedAtNanos.put(one.position, now);
+  void onAckConfirmed(Held message, long now) {
+    ackConfirmedAtNanos.put(message.position, now);
   }
 
   /** Whether the broker redelivers a message although it confirmed the acknowledgement. */
-  boolean isConfirmed(MessagePosition place) {
-    return recentlyAccepted.get(place) != null && ackConfirmedAtNanos.get(place) != null;
+  boolean wasAckConfirmed(MessagePosition position) {
+    return recentlyAccepted.get(position) != null && ackConfirmedAtNanos.get(position) != null;
   }
 
   /**
@@ -135,27 +135,30 @@ final class UnsettledMessages {
    * was reset: the broker confirmed its acknowledgement before, and has answered all the time
    * since. A broker that crashed may have forgotten it.
    *
-   * @param receivedAt when it was redelivered
-   * @param failedAt when the broker last did not answer
+   * @param receivedAtNanos when it was redelivered
+   * @param lastBrokerFailureNanos when the broker last did not answer
    * @return whether it was forgotten, so that it is a new message when it {@linkplain #addReceived
    *     arrives}
    */
-  boolean forgetIfReset(MessagePosition place, long receivedAt, long failedAt) {
-    Long at = ackConfirmedAtNanos.get(place);
-    if (at == null || receivedAt - at < MAX_DELIVERY_DELAY_NANOS || failedAt - at >= 0) {
+  boolean forgetAckIfPositionReset(
+      MessagePosition position, long receivedAtNanos, long lastBrokerFailureNanos) {
+    Long at = ackConfirmedAtNanos.get(position);
+    if (at == null
+        || receivedAtNanos - at < LATE_DELIVERY_AFTER_ACK_NANOS
+        || lastBrokerFailureNanos - at >= 0) {
       return false;
     }
-    recentlyAccepted.remove(place);
-    earlierAttempts.remove(place);
-    ackConfirmedAtNanos.remove(place);
+    recentlyAccepted.remove(position);
+    earlierAttempts.remove(position);
+    ackConfirmedAtNanos.remove(position);
     return true;
   }
 
   /** Adds a received message; {@link #findAt} returns its state. */
   Arrival addReceived(
-      MessagePosition.Popped popped, MessageView view, RocketDelivery read, long now) {
+      MessagePosition.Popped popped, MessageView view, RocketDelivery delivery, long now) {
     MessagePosition place = popped.position();
-    Batch batch = batchOf(popped);
+    Batch batch = getOrReplaceBatch(popped);
     Held known = heldByPosition.get(place);
     if (known != null) {
       known.view = view;
@@ -166,7 +169,7 @@ final class UnsettledMessages {
       batch.heldByOffset.put(place.offset(), known);
       return Arrival.KNOWN;
     }
-    Held one = new Held(popped, view, read, batch);
+    Held one = new Held(popped, view, delivery, batch);
     heldByPosition.put(place, one);
     batch.heldByOffset.put(place.offset(), one);
     if (recentlyAccepted.get(place) != null) {
@@ -180,7 +183,7 @@ final class UnsettledMessages {
   }
 
   /** A new delivery of a queue replaces the previous one, whose handles are no longer valid. */
-  private Batch batchOf(MessagePosition.Popped popped) {
+  private Batch getOrReplaceBatch(MessagePosition.Popped popped) {
     String queue =
         popped.ordered()
             ? popped.position().queue()
@@ -217,8 +220,8 @@ final class UnsettledMessages {
   }
 
   /** The held message at this position, or null. */
-  @Nullable Held findAt(MessagePosition place) {
-    return heldByPosition.get(place);
+  @Nullable Held findAt(MessagePosition position) {
+    return heldByPosition.get(position);
   }
 
   /** The message of a delivery that the core holds; null if it was settled, or is unknown. */
@@ -231,8 +234,8 @@ final class UnsettledMessages {
   }
 
   /** Returns the next messages of the lanes with room, and marks them as handed out. */
-  List<Held> handOut(int max, IntUnaryOperator room, long now) {
-    List<Held> next = undelivered.takeNext(max, room, now);
+  List<Held> handOut(int max, IntUnaryOperator capacityOfLane, long now) {
+    List<Held> next = undelivered.takeNext(max, capacityOfLane, now);
     for (Held one : next) {
       one.state = State.OUT;
       one.delivery = one.delivery.withAttempt(one.attempt);
@@ -248,26 +251,26 @@ final class UnsettledMessages {
   /** An ordered queue that delivers nothing more until a message of this lane is settled. */
   Optional<String> queueBlockedBy(int lane) {
     return heldByPosition.values().stream()
-        .filter(each -> each.ordered && each.state != State.ACCEPTED)
+        .filter(each -> each.inOrderedGroup && each.state != State.ACCEPTED)
         .filter(each -> each.delivery.lane() == lane)
         .map(each -> each.position.queue())
         .findAny();
   }
 
   /** Marks a message as accepted, and remembers that in case it is redelivered. */
-  void accept(Held one) {
-    one.state = State.ACCEPTED;
-    recentlyAccepted.put(one.position, true);
+  void accept(Held message) {
+    message.state = State.ACCEPTED;
+    recentlyAccepted.put(message.position, true);
   }
 
   /**
    * The messages that may be acknowledged now that this one was accepted: its batch, up to the
    * first gap.
    */
-  List<Held> readyToAcknowledge(Held one) {
+  List<Held> readyToAcknowledge(Held message) {
     List<Held> may = new ArrayList<>();
-    for (Held each : one.batch.heldByOffset.values()) {
-      if (each.state != State.ACCEPTED || each.position.offset() >= one.batch.firstLostOffset) {
+    for (Held each : message.batch.heldByOffset.values()) {
+      if (each.state != State.ACCEPTED || each.position.offset() >= message.batch.firstLostOffset) {
         break;
       }
       if (!each.acknowledging) {
@@ -278,21 +281,21 @@ final class UnsettledMessages {
   }
 
   /** Whether the acknowledgements of a message's whole batch have begun. */
-  boolean isBatchAccepted(Held one) {
-    Map.Entry<Long, Held> last = one.batch.heldByOffset.lastEntry();
+  boolean isWholeBatchAcknowledging(Held message) {
+    Map.Entry<Long, Held> last = message.batch.heldByOffset.lastEntry();
     return last == null || last.getValue().acknowledging;
   }
 
   /** Stops holding a message that was acknowledged, or that the broker will redeliver. */
-  void remove(Held one) {
-    if (one.state == State.WAITING) {
-      undelivered.remove(one);
+  void remove(Held message) {
+    if (message.state == State.WAITING) {
+      undelivered.remove(message);
     }
-    one.state = State.GONE;
-    heldByPosition.remove(one.position, one);
-    one.batch.heldByOffset.remove(one.position.offset(), one);
-    if (one.batch.heldByOffset.isEmpty()) {
-      batchesByQueue.remove(one.batch.queue, one.batch);
+    message.state = State.GONE;
+    heldByPosition.remove(message.position, message);
+    message.batch.heldByOffset.remove(message.position.offset(), message);
+    if (message.batch.heldByOffset.isEmpty()) {
+      batchesByQueue.remove(message.batch.queue, message.batch);
     }
   }
 
@@ -303,30 +306,31 @@ final class UnsettledMessages {
    *
    * @return the dropped messages
    */
-  List<Held> onLeaseLost(Held one) {
-    one.batch.firstLostOffset = Math.min(one.batch.firstLostOffset, one.position.offset());
+  List<Held> onLeaseLost(Held message) {
+    message.batch.firstLostOffset =
+        Math.min(message.batch.firstLostOffset, message.position.offset());
     List<Held> ended = new ArrayList<>();
-    for (Held each : one.batch.heldByOffset.tailMap(one.position.offset()).values()) {
+    for (Held each : message.batch.heldByOffset.tailMap(message.position.offset()).values()) {
       if (each.state == State.ACCEPTED) {
         ended.add(each);
-      } else if (each.state == State.WAITING && each != one && each.batch == one.batch) {
+      } else if (each.state == State.WAITING && each != message && each.batch == message.batch) {
         earlierAttempts.put(each.position, each.attempt);
         ended.add(each);
       }
     }
-    earlierAttempts.put(one.position, one.attempt);
-    if (one.state == State.OUT) {
-      one.state = State.LOST;
-    } else if (one.state == State.WAITING) {
-      ended.add(one);
+    earlierAttempts.put(message.position, message.attempt);
+    if (message.state == State.OUT) {
+      message.state = State.LOST;
+    } else if (message.state == State.WAITING) {
+      ended.add(message);
     }
     ended.forEach(this::remove);
     return ended;
   }
 
   /** Whether a message follows a lost one of its batch, so that it may never be acknowledged. */
-  boolean isBehindLostMessage(Held one) {
-    return one.position.offset() >= one.batch.firstLostOffset;
+  boolean isAtOrAfterLostLease(Held message) {
+    return message.position.offset() >= message.batch.firstLostOffset;
   }
 
   List<Held> all() {

@@ -13,18 +13,18 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports lanes that wait for a master or have moved to other queues: in the log, and as the lost
- * connection {@value #NAME}, which shows in metrics and health. Thread-safe.
+ * connection {@value #CONNECTION_LABEL_IN_EVENTS}, which shows in metrics and health. Thread-safe.
  */
 final class MasterReports {
   private static final Logger log = LoggerFactory.getLogger(MasterReports.class);
 
-  static final String NAME = "masters";
+  static final String CONNECTION_LABEL_IN_EVENTS = "masters";
 
   /** How long a move of lanes to other queues stays reported, so that a health check sees it. */
-  private static final Duration MOVE_REPORT_DURATION = Duration.ofMinutes(1);
+  private static final Duration LANE_MOVE_REPORT_DURATION = Duration.ofMinutes(1);
 
   private final RocketSettings settings;
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /** The reported topics, each with the earliest end of its report. */
   private final Map<String, Long> reportEndNanosByTopic = new HashMap<>();
@@ -41,37 +41,41 @@ final class MasterReports {
     }
     long now = System.nanoTime();
     if (next.hasMovedFrom(before)) {
-      endReport(topic);
-      openReport(
+      endProblemReport(topic);
+      beginProblemReport(
           topic,
-          now + MOVE_REPORT_DURATION.toNanos(),
+          now + LANE_MOVE_REPORT_DURATION.toNanos(),
           ("the queues of topic %s changed from %s to %s, so its lanes moved: new messages can"
                   + " overtake those of their key that a group has not read yet")
-              .formatted(topic, before.homeLayout(), next.homeLayout()));
+              .formatted(topic, before.establishedLayout(), next.establishedLayout()));
     } else if (!next.awaitedMasters().isEmpty()) {
-      openReport(
+      beginProblemReport(
           topic,
           reportEndNanosByTopic.getOrDefault(topic, now),
           ("the masters %s of topic %s are absent or read-only. To keep their order, lanes wait for"
                   + " them up to %s (master.wait); a message sent just as they left may be out of"
                   + " order")
-              .formatted(next.awaitedMasters(), topic, Durations.format(settings.masterWait())));
+              .formatted(
+                  next.awaitedMasters(),
+                  topic,
+                  Durations.format(settings.maxWaitForAbsentMaster())));
     } else if (now - reportEndNanosByTopic.getOrDefault(topic, now) >= 0) {
-      endReport(topic);
+      endProblemReport(topic);
     }
   }
 
-  private void openReport(String topic, long until, String what) {
-    if (warnings.allows(what)) {
-      log.warn("RocketMQ at {}: {}", settings.endpoints(), what);
+  private void beginProblemReport(String topic, long earliestEndNanos, String problem) {
+    if (warningThrottle.allows(problem)) {
+      log.warn("RocketMQ at {}: {}", settings.endpoints(), problem);
     }
-    if (reportEndNanosByTopic.put(topic, until) == null && reportEndNanosByTopic.size() == 1) {
-      settings.events().lost(NAME, what);
+    if (reportEndNanosByTopic.put(topic, earliestEndNanos) == null
+        && reportEndNanosByTopic.size() == 1) {
+      settings.events().lost(CONNECTION_LABEL_IN_EVENTS, problem);
     }
   }
 
   synchronized void warnOfNameServerFailure(String topic, TransportException failure) {
-    if (!closed && warnings.allows("name server")) {
+    if (!closed && warningThrottle.allows("name server")) {
       log.warn(
           "{}. An absent master of topic {} may be noticed too late to keep the order of its keys",
           failure.getMessage(),
@@ -79,13 +83,13 @@ final class MasterReports {
     }
   }
 
-  synchronized boolean hasOpenReport(String topic) {
+  synchronized boolean hasReportedProblem(String topic) {
     return reportEndNanosByTopic.containsKey(topic);
   }
 
-  synchronized void endReport(String topic) {
+  synchronized void endProblemReport(String topic) {
     if (reportEndNanosByTopic.remove(topic) != null && reportEndNanosByTopic.isEmpty()) {
-      settings.events().restored(NAME);
+      settings.events().restored(CONNECTION_LABEL_IN_EVENTS);
     }
   }
 

@@ -16,57 +16,58 @@ import java.util.Set;
  * present. While a master is away, its lanes would reach other queues and overtake their own
  * messages, so they wait. Pure and immutable; times are in nanoseconds.
  *
- * @param homeLayout the queues over which the lanes have been spread so far
+ * @param establishedLayout the queues over which the lanes have been spread so far
  * @param route what the proxy reports
- * @param registeredLayout what the name server reports, which the proxy may adopt at any moment
- * @param absentSinceNanos since when the route lacks a master of {@code homeLayout}
+ * @param nameServerLayout what the name server reports, which the proxy may adopt at any moment
+ * @param masterAbsentSinceNanos since when the route lacks a master of {@code establishedLayout}
  */
 public record Placement(
-    QueueLayout homeLayout,
+    QueueLayout establishedLayout,
     Route route,
-    QueueLayout registeredLayout,
-    OptionalLong absentSinceNanos) {
+    QueueLayout nameServerLayout,
+    OptionalLong masterAbsentSinceNanos) {
   /** The placement of a topic before its first look-up. */
   static final Placement UNKNOWN =
       new Placement(QueueLayout.NONE, Route.of(List.of()), QueueLayout.NONE, OptionalLong.empty());
 
   /** Continues with the queues that an earlier process has used, if it knew more masters. */
   Placement withRecordedLayout(QueueLayout stored) {
-    return stored.mastersMissingFrom(homeLayout.queuesByMaster().keySet()).isEmpty()
+    return stored.mastersMissingFrom(establishedLayout.queuesByMaster().keySet()).isEmpty()
         ? this
-        : new Placement(stored, route, registeredLayout, absentSinceNanos);
+        : new Placement(stored, route, nameServerLayout, masterAbsentSinceNanos);
   }
 
   /**
    * Returns the placement after a look-up. Lanes move if queues were added, or a master stayed away
-   * for {@code wait}.
+   * for {@code maxMasterWait}.
    */
-  Placement afterLookup(Route seen, Optional<QueueLayout> atNameServer, Duration wait, long now) {
-    QueueLayout present = seen.writableQueues();
-    QueueLayout coming = seen.ordered() ? atNameServer.orElse(present) : present;
+  Placement afterLookup(
+      Route proxyRoute, Optional<QueueLayout> atNameServer, Duration maxMasterWait, long now) {
+    QueueLayout present = proxyRoute.writableQueues();
+    QueueLayout coming = proxyRoute.ordered() ? atNameServer.orElse(present) : present;
     if (present.queuesByMaster().isEmpty()) {
-      return new Placement(homeLayout, seen, coming, OptionalLong.empty());
+      return new Placement(establishedLayout, proxyRoute, coming, OptionalLong.empty());
     }
-    long since = absentSinceNanos.orElse(now);
+    long since = masterAbsentSinceNanos.orElse(now);
     boolean waits =
-        seen.ordered()
-            && !homeLayout.mastersMissingFrom(present.queuesByMaster().keySet()).isEmpty()
-            && now - since < wait.toNanos();
+        proxyRoute.ordered()
+            && !establishedLayout.mastersMissingFrom(present.queuesByMaster().keySet()).isEmpty()
+            && now - since < maxMasterWait.toNanos();
     return waits
-        ? new Placement(homeLayout, seen, coming, OptionalLong.of(since))
-        : new Placement(present, seen, coming, OptionalLong.empty());
+        ? new Placement(establishedLayout, proxyRoute, coming, OptionalLong.of(since))
+        : new Placement(present, proxyRoute, coming, OptionalLong.empty());
   }
 
   /** Whether the absence of a master could move lanes to another. */
   boolean canLanesMove() {
-    return route.ordered() && homeLayout.queuesByMaster().size() > 1;
+    return route.ordered() && establishedLayout.queuesByMaster().size() > 1;
   }
 
   /** Whether lanes are in other queues than before. */
   boolean hasMovedFrom(Placement before) {
     return route.ordered()
-        && !before.homeLayout.queuesByMaster().isEmpty()
-        && !homeLayout.queuesByMaster().equals(before.homeLayout.queuesByMaster());
+        && !before.establishedLayout.queuesByMaster().isEmpty()
+        && !establishedLayout.queuesByMaster().equals(before.establishedLayout.queuesByMaster());
   }
 
   /** The masters for which lanes wait, while another could take them. */
@@ -75,21 +76,21 @@ public record Placement(
       return List.of();
     }
     Set<String> present = new HashSet<>(route.writableQueues().queuesByMaster().keySet());
-    present.retainAll(registeredLayout.queuesByMaster().keySet());
-    return homeLayout.mastersMissingFrom(present);
+    present.retainAll(nameServerLayout.queuesByMaster().keySet());
+    return establishedLayout.mastersMissingFrom(present);
   }
 
   /** The proxy that stores a message group in its own queue; empty if it has to wait. */
-  public Optional<ProxyAddress> proxyFor(String group) {
+  public Optional<ProxyAddress> proxyFor(String messageGroup) {
     QueueLayout present = route.writableQueues();
     if (present.queuesByMaster().isEmpty()
-        || !homeLayout.mapsToSameQueue(group, present)
-        || !homeLayout.mapsToSameQueue(group, registeredLayout)) {
+        || !establishedLayout.mapsToSameQueue(messageGroup, present)
+        || !establishedLayout.mapsToSameQueue(messageGroup, nameServerLayout)) {
       return Optional.empty();
     }
     String master =
-        homeLayout.localProxies()
-            ? homeLayout.masterOf(group)
+        establishedLayout.hasProxyPerMaster()
+            ? establishedLayout.masterOf(messageGroup)
             : present.queuesByMaster().keySet().iterator().next();
     return Optional.ofNullable(route.proxiesByMaster().get(master));
   }

@@ -29,7 +29,7 @@ public final class TopicRoute {
   private static final Duration REFRESH_INTERVAL_AFTER_FAILURE = Duration.ofSeconds(1);
 
   /** How long a name server that failed is left out, so that sends do not wait for it. */
-  private static final Duration NAME_SERVER_PAUSE = Duration.ofSeconds(10);
+  private static final Duration NAME_SERVER_FAILURE_PAUSE = Duration.ofSeconds(10);
 
   private final String topic;
   private final RocketClient client;
@@ -60,7 +60,7 @@ public final class TopicRoute {
 
   /** The latest placement, without waiting. An old one is renewed in the background. */
   public synchronized Placement latestPlacement() {
-    if (isOlderThan(possiblyStale ? REFRESH_INTERVAL_AFTER_FAILURE : REFRESH_INTERVAL)) {
+    if (isLastLookupOlderThan(possiblyStale ? REFRESH_INTERVAL_AFTER_FAILURE : REFRESH_INTERVAL)) {
       var unused = lookUp();
     }
     return placement;
@@ -72,10 +72,10 @@ public final class TopicRoute {
     if (writable && !placement.canLanesMove()) {
       return CompletableFuture.completedFuture(latestPlacement());
     }
-    if (possiblyStale || isOlderThan(MAX_AGE_FOR_SENDING)) {
+    if (possiblyStale || isLastLookupOlderThan(MAX_AGE_FOR_SENDING)) {
       return lookUp();
     }
-    if (isOlderThan(MAX_AGE_FOR_SENDING.dividedBy(2))) {
+    if (isLastLookupOlderThan(MAX_AGE_FOR_SENDING.dividedBy(2))) {
       var unused = lookUp(); // so that steady traffic does not wait
     }
     return CompletableFuture.completedFuture(placement);
@@ -87,7 +87,7 @@ public final class TopicRoute {
   }
 
   /** Whether no look-up has found the topic, and none is running. */
-  synchronized boolean isUnknown() {
+  synchronized boolean isNeverFoundAndIdle() {
     return !topicFound && runningLookup == null;
   }
 
@@ -96,7 +96,7 @@ public final class TopicRoute {
     CompletableFuture<Placement> result = runningLookup;
     if (result == null) {
       Placement before = placement;
-      boolean idle = isOlderThan(REFRESH_INTERVAL_AFTER_FAILURE);
+      boolean idle = isLastLookupOlderThan(REFRESH_INTERVAL_AFTER_FAILURE);
       result =
           CompletableFuture.supplyAsync(
                   () -> fetchPlacement(before, idle), client.workers().blockingExecutor)
@@ -107,11 +107,11 @@ public final class TopicRoute {
     return result;
   }
 
-  private boolean isOlderThan(Duration age) {
+  private boolean isLastLookupOlderThan(Duration age) {
     return System.nanoTime() - lastLookupEndNanos >= age.toNanos();
   }
 
-  private Placement fetchPlacement(Placement last, boolean idle) {
+  private Placement fetchPlacement(Placement last, boolean noRecentLookup) {
     CompletableFuture<Route> asked = client.fetchRoute(topic);
     QueueLayout record =
         storedLayout == null
@@ -124,14 +124,15 @@ public final class TopicRoute {
             ? tryAtNameServer(() -> admin.registeredLayout(topic))
             : Optional.empty();
     Route route = asked.join();
-    if (idle && before.canLanesMove() && registered.isEmpty()) {
+    if (noRecentLookup && before.canLanesMove() && registered.isEmpty()) {
       // A proxy answers from its cache, and only then renews an old entry.
       RocketClient.pauseBeforeRetry();
       route = client.fetchRoute(topic).join();
     }
     storedLayout = record;
     Placement next =
-        before.afterLookup(route, registered, client.settings().masterWait(), System.nanoTime());
+        before.afterLookup(
+            route, registered, client.settings().maxWaitForAbsentMaster(), System.nanoTime());
     storeLayoutIfChanged(next);
     reports.onPlacementUpdated(topic, before, next);
     return next;
@@ -141,13 +142,13 @@ public final class TopicRoute {
   private void storeLayoutIfChanged(Placement next) {
     QueueLayout known = storedLayout;
     if (known != null
-        && !known.equals(next.homeLayout())
+        && !known.equals(next.establishedLayout())
         && (next.canLanesMove() || !known.queuesByMaster().isEmpty())) {
       storedLayout =
           tryAtNameServer(
                   () -> {
-                    admin.storeLayout(topic, next.homeLayout());
-                    return Optional.of(next.homeLayout());
+                    admin.storeLayout(topic, next.establishedLayout());
+                    return Optional.of(next.establishedLayout());
                   })
               .orElse(known);
     }
@@ -160,7 +161,7 @@ public final class TopicRoute {
     try {
       return request.get();
     } catch (TransportException e) {
-      nameServerRetryNanos = System.nanoTime() + NAME_SERVER_PAUSE.toNanos();
+      nameServerRetryNanos = System.nanoTime() + NAME_SERVER_FAILURE_PAUSE.toNanos();
       reports.warnOfNameServerFailure(topic, e);
       return Optional.empty();
     }
@@ -174,9 +175,9 @@ public final class TopicRoute {
       placement = next;
       topicFound = true;
     }
-    if (!recheckScheduled && reports.hasOpenReport(topic)) {
+    if (!recheckScheduled && reports.hasReportedProblem(topic)) {
       recheckScheduled = true;
-      client.workers().runAfter(REFRESH_INTERVAL_AFTER_FAILURE, this::recheckWhileReported);
+      client.workers().runAfter(REFRESH_INTERVAL_AFTER_FAILURE, this::recheckWhileProblemReported);
     }
   }
 
@@ -184,14 +185,14 @@ public final class TopicRoute {
    * Repeats the look-up while the topic's masters are reported, since that report must also end if
    * nothing uses the topic any more.
    */
-  private synchronized void recheckWhileReported() {
+  private synchronized void recheckWhileProblemReported() {
     recheckScheduled = false;
     var unused =
         lookUp()
             .whenComplete(
                 (next, failure) -> {
                   if (failure != null && RocketVerdicts.isNotFound(failure)) {
-                    reports.endReport(topic);
+                    reports.endProblemReport(topic);
                   }
                 });
   }

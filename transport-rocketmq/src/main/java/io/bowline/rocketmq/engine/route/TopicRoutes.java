@@ -9,7 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /** The routes of the topics that a transport uses, by RocketMQ's own names. Thread-safe. */
 public final class TopicRoutes {
   /** From this many entries on, those of topics that were never found are dropped. */
-  private static final int CLEANUP_THRESHOLD = 1_000;
+  private static final int ROUTE_COUNT_BEFORE_CLEANUP = 1_000;
 
   private final RocketClient client;
   private final TopicAdmin admin;
@@ -27,14 +27,14 @@ public final class TopicRoutes {
     if (known != null) {
       return known;
     }
-    if (routes.size() >= CLEANUP_THRESHOLD) {
-      routes.values().removeIf(TopicRoute::isUnknown);
+    if (routes.size() >= ROUTE_COUNT_BEFORE_CLEANUP) {
+      routes.values().removeIf(TopicRoute::isNeverFoundAndIdle);
     }
     return routes.computeIfAbsent(topic, any -> new TopicRoute(topic, client, admin, reports));
   }
 
   /** Waits for a new look-up. Throws as {@link RocketClient#awaitRequest}. */
-  public Placement lookUp(String topic) {
+  public Placement awaitFreshPlacement(String topic) {
     return client.awaitRequest(
         "asking for the masters of topic " + topic, () -> routeOf(topic).lookUp());
   }

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConnectionState {
   /** The name under which all connections for sending are reported as one. */
-  static final String CONNECTION_NAME = "sending";
+  static final String CONNECTION_LABEL_IN_EVENTS = "sending";
 
-  static final String THROTTLED_CAUSE = "too many requests";
+  static final String THROTTLED_EVENT_CAUSE = "too many requests";
 
   /** How long after its last "too many requests" the broker is tried again. */
   static final long THROTTLE_PAUSE_MILLIS = 200;
@@ -24,7 +24,7 @@ final class ConnectionState {
   private final BrokerEvents events;
   private volatile boolean lost;
   private boolean throttledSinceCheck;
-  private boolean recheckScheduled;
+  private boolean throttleRecheckScheduled;
   private boolean closed;
 
   ConnectionState(BrokerEvents events) {
@@ -37,28 +37,28 @@ final class ConnectionState {
   void onSendEnded(@Nullable Throwable failure) {
     if (failure == null || RocketVerdicts.isAnswerFromProxy(failure)) {
       if (lost) {
-        markRestored();
+        reportRestoredIfLost();
       }
       if (failure != null && RocketVerdicts.isThrottled(failure)) {
         onThrottled(failure);
       }
     } else if (RocketVerdicts.isUnavailable(failure)) {
-      markLost(RocketVerdicts.describe(failure));
+      reportLostOnce(RocketVerdicts.describe(failure));
     }
   }
 
   /** The connection is lost, until the next answer. */
-  synchronized void markLost(String why) {
+  synchronized void reportLostOnce(String why) {
     if (!lost && !closed) {
       lost = true;
-      events.lost(CONNECTION_NAME, why);
+      events.lost(CONNECTION_LABEL_IN_EVENTS, why);
     }
   }
 
-  private synchronized void markRestored() {
+  private synchronized void reportRestoredIfLost() {
     if (lost) {
       lost = false;
-      events.restored(CONNECTION_NAME);
+      events.restored(CONNECTION_LABEL_IN_EVENTS);
     }
   }
 
@@ -67,14 +67,14 @@ final class ConnectionState {
       return;
     }
     throttledSinceCheck = true;
-    events.blocked(THROTTLED_CAUSE, RocketVerdicts.describe(failure));
-    if (!recheckScheduled) {
-      recheckScheduled = true;
-      scheduleRecheck();
+    events.blocked(THROTTLED_EVENT_CAUSE, RocketVerdicts.describe(failure));
+    if (!throttleRecheckScheduled) {
+      throttleRecheckScheduled = true;
+      scheduleThrottleRecheck();
     }
   }
 
-  private void scheduleRecheck() {
+  private void scheduleThrottleRecheck() {
     CompletableFuture.delayedExecutor(THROTTLE_PAUSE_MILLIS, TimeUnit.MILLISECONDS)
         .execute(this::recheckThrottling);
   }
@@ -84,24 +84,24 @@ final class ConnectionState {
    * check.
    */
   private synchronized void recheckThrottling() {
-    if (!recheckScheduled) {
+    if (!throttleRecheckScheduled) {
       return;
     }
     if (throttledSinceCheck) {
       throttledSinceCheck = false;
-      scheduleRecheck();
+      scheduleThrottleRecheck();
     } else {
-      recheckScheduled = false;
-      events.unblocked(THROTTLED_CAUSE);
+      throttleRecheckScheduled = false;
+      events.unblocked(THROTTLED_EVENT_CAUSE);
     }
   }
 
   /** Ends all reports, after reporting that nothing is blocked. */
   synchronized void close() {
     closed = true;
-    if (recheckScheduled) {
-      recheckScheduled = false;
-      events.unblocked(THROTTLED_CAUSE);
+    if (throttleRecheckScheduled) {
+      throttleRecheckScheduled = false;
+      events.unblocked(THROTTLED_EVENT_CAUSE);
     }
   }
 }

@@ -22,9 +22,9 @@ final class KeySends {
     /**
      * Starts the send without waiting for its end.
      *
-     * @param ended to be called once when it has ended, by any thread, also before this returns
+     * @param onEnded to be called once when it has ended, by any thread, also before this returns
      */
-    void start(Runnable ended);
+    void start(Runnable onEnded);
   }
 
   private record Key(String topic, int lane, @Nullable String key) {}
@@ -34,7 +34,7 @@ final class KeySends {
   /** The sends behind the one in flight; most keys have none. */
   private final class Line implements Runnable {
     private final Key key;
-    private @Nullable Deque<Send> waiting;
+    private @Nullable Deque<Send> waitingSends;
     private boolean finished;
 
     /** Set by whichever comes first: the end of the send in flight, or the return of its start. */
@@ -48,15 +48,15 @@ final class KeySends {
       if (finished) {
         return false;
       }
-      if (waiting == null) {
-        waiting = new ArrayDeque<>();
+      if (waitingSends == null) {
+        waitingSends = new ArrayDeque<>();
       }
-      waiting.add(send);
+      waitingSends.add(send);
       return true;
     }
 
     private synchronized @Nullable Send pollOrFinish() {
-      Send next = waiting == null ? null : waiting.poll();
+      Send next = waitingSends == null ? null : waitingSends.poll();
       finished = next == null;
       return next;
     }
@@ -86,7 +86,7 @@ final class KeySends {
    * Starts a send now, or when all earlier ones of its key have ended, on the thread that ends the
    * last one.
    */
-  void add(Outgoing message, Send send) {
+  void startOrEnqueue(Outgoing message, Send send) {
     Key key = new Key(message.topic(), message.lane(), message.key());
     Line mine = new Line(key);
     for (Line there = queuesByKey.putIfAbsent(key, mine);
@@ -102,7 +102,7 @@ final class KeySends {
   }
 
   /** The number of keys with sends in flight. */
-  int size() {
+  int activeKeyCount() {
     return queuesByKey.size();
   }
 }

@@ -101,15 +101,17 @@ public final class ProxyProducer {
     private ProxyAddress requireProxy(Placement placement) {
       return placement
           .proxyFor(RocketMessages.messageGroupOf(lane))
-          .orElseThrow(() -> laneWaitingFailure(placement));
+          .orElseThrow(() -> laneNotWritableFailure(placement));
     }
 
-    private TransportException laneWaitingFailure(Placement placement) {
+    private TransportException laneNotWritableFailure(Placement placement) {
       String why =
           placement.awaitedMasters().isEmpty()
               ? "its queue is not writable at present"
               : "to keep its order, it waits for the masters %s, for up to %s (master.wait)"
-                  .formatted(placement.awaitedMasters(), Durations.format(settings.masterWait()));
+                  .formatted(
+                      placement.awaitedMasters(),
+                      Durations.format(settings.maxWaitForAbsentMaster()));
       return new TransportException(
           Verdict.NOT_STORED,
           "Nothing was sent to lane %d of topic %s: %s".formatted(lane, message.getTopic(), why));
@@ -176,7 +178,7 @@ public final class ProxyProducer {
       long timeout = settings.confirmTimeout().toNanos();
       // A send that waited for most of its time shows nothing about its connection.
       if (now - lastAnswerNanos >= timeout && now - sentAtNanos >= timeout / 2) {
-        connection.markLost("no answer for " + settings.confirmTimeout());
+        connection.reportLostOnce("no answer for " + settings.confirmTimeout());
       }
     }
   }

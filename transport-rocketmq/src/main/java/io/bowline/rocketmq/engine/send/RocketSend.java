@@ -51,14 +51,14 @@ final class RocketSend {
   }
 
   /** Queues the send after the earlier ones of its key have ended; false if it has ended itself. */
-  boolean tryQueue(Runnable ended) {
-    startNextSend = ended;
+  boolean tryQueue(Runnable onEnded) {
+    startNextSend = onEnded;
     return phase.compareAndSet(Phase.WAITING, Phase.QUEUED);
   }
 
   /** Records that the client is about to get the message; false if the send has already ended. */
-  boolean tryMarkSent(ProxyProducer.Request by) {
-    request = by;
+  boolean tryMarkSent(ProxyProducer.Request carryingRequest) {
+    request = carryingRequest;
     return phase.compareAndSet(Phase.QUEUED, Phase.SENT);
   }
 
@@ -85,19 +85,19 @@ final class RocketSend {
   /**
    * Ends the send and reports its outcome, unless it has already ended.
    *
-   * @param reported runs after the report, and before the next send of the key starts
+   * @param afterReport runs after the report, and before the next send of the key starts
    */
-  void endOnce(End with, Runnable reported) {
+  void endOnce(End outcome, Runnable afterReport) {
     Phase before = phase.getAndSet(Phase.ENDED);
     if (before == Phase.ENDED) {
       return;
     }
     try {
-      with.report(callback, before == Phase.SENT ? request : null);
+      outcome.report(callback, before == Phase.SENT ? request : null);
     } catch (RuntimeException failure) {
       log.warn("The callback of {} failed", message, failure);
     }
-    reported.run();
+    afterReport.run();
     if (before != Phase.WAITING && startNextSend != null) {
       startNextSend.run();
     }

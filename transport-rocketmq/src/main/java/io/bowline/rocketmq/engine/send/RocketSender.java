@@ -28,10 +28,10 @@ import java.util.concurrent.ScheduledExecutorService;
  */
 public final class RocketSender {
   /** How long after its deadline a send may end. */
-  private static final Duration MAX_DEADLINE_DELAY = Duration.ofMillis(100);
+  private static final Duration MAX_DEADLINE_CHECK_INTERVAL = Duration.ofMillis(100);
 
   private final RocketSettings settings;
-  private final RocketMessages messages;
+  private final RocketMessages messageConverter;
   private final ProxyProducer producer;
   private final NormalTopics normalTopics;
   private final KeySends sendsByKey = new KeySends();
@@ -50,15 +50,18 @@ public final class RocketSender {
 
   private volatile boolean closed;
 
-  public RocketSender(RocketSettings settings, RocketMessages messages, ProxyProducer producer) {
+  public RocketSender(
+      RocketSettings settings, RocketMessages messageConverter, ProxyProducer producer) {
     this.settings = settings;
-    this.messages = messages;
+    this.messageConverter = messageConverter;
     this.producer = producer;
-    normalTopics = new NormalTopics(messages.client());
+    normalTopics = new NormalTopics(messageConverter.serviceProvider());
     pacing = new SendPacing<>(settings.confirmTimeout(), System.nanoTime());
     long every =
         Math.max(
-            1, Math.min(MAX_DEADLINE_DELAY.toMillis(), settings.confirmTimeout().toMillis() / 10));
+            1,
+            Math.min(
+                MAX_DEADLINE_CHECK_INTERVAL.toMillis(), settings.confirmTimeout().toMillis() / 10));
     var unused = Threads.repeat(deadlineTimer, Duration.ofMillis(every), this::failOverdue);
   }
 
@@ -76,14 +79,14 @@ public final class RocketSender {
     }
     RocketSend send;
     try {
-      send = new RocketSend(message, messages.toRocketMessage(message), callback);
+      send = new RocketSend(message, messageConverter.toRocketMessage(message), callback);
     } catch (RuntimeException e) {
       callback.failed(toSendFailure(message, e));
       return;
     }
     Ticket<RocketSend> ticket =
         pacing.add(send, message.topic(), message.lane(), message.body().length, System.nanoTime());
-    sendsByKey.add(message, ended -> onKeyFree(ticket, ended));
+    sendsByKey.startOrEnqueue(message, ended -> onEarlierKeySendsEnded(ticket, ended));
   }
 
   private static TransportException closedFailure(Outgoing message) {
@@ -92,9 +95,9 @@ public final class RocketSender {
   }
 
   /** Starts a send, as far as the pacing allows, after the earlier sends of its key have ended. */
-  private void onKeyFree(Ticket<RocketSend> ticket, Runnable ended) {
-    if (!ticket.send.tryQueue(ended)) {
-      ended.run();
+  private void onEarlierKeySendsEnded(Ticket<RocketSend> ticket, Runnable onEnded) {
+    if (!ticket.send.tryQueue(onEnded)) {
+      onEnded.run();
     } else if (pacing.tryStart(ticket, System.nanoTime())) {
       scheduleRequest(ticket);
     }
@@ -138,9 +141,9 @@ public final class RocketSender {
     }
   }
 
-  private void endSend(Ticket<RocketSend> ticket, boolean answered, RocketSend.End with) {
+  private void endSend(Ticket<RocketSend> ticket, boolean answered, RocketSend.End outcome) {
     ticket.send.endOnce(
-        with,
+        outcome,
         () ->
             pacing
                 .endAndStartNext(ticket, answered, System.nanoTime())
@@ -155,12 +158,12 @@ public final class RocketSender {
 
   /** Ends withdrawn sends, and cancels their requests, which may be waiting for a connection. */
   public void dropWithdrawnSends() {
-    pacing.openTickets().stream()
+    pacing.unfinishedTickets().stream()
         .filter(ticket -> ticket.send.isWithdrawn())
         .forEach(ticket -> failUnanswered(ticket, "before its relay withdrew it"));
   }
 
-  private void failUnanswered(Ticket<RocketSend> ticket, String when) {
+  private void failUnanswered(Ticket<RocketSend> ticket, String timePhrase) {
     endSend(
         ticket,
         false,
@@ -175,7 +178,7 @@ public final class RocketSender {
                       .formatted(
                           ticket.send.message,
                           settings.endpoints(),
-                          when,
+                          timePhrase,
                           sent != null ? "" : ": it was still waiting for earlier sends")));
         });
   }
@@ -211,7 +214,7 @@ public final class RocketSender {
     sendExecutor.shutdownNow();
     producer.close();
     pacing
-        .openTickets()
+        .unfinishedTickets()
         .forEach(ticket -> failUnanswered(ticket, "before the transport was closed"));
   }
 }

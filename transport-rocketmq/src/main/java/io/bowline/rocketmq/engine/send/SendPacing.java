@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class SendPacing<T> {
   /** The lowest limit of bytes in flight, which also applies at first and after a pause. */
-  static final int MIN_LIMIT_BYTES = 32 << 10;
+  static final int MIN_IN_FLIGHT_LIMIT_BYTES = 32 << 10;
 
   /** About what a request takes besides the body. */
   static final int REQUEST_OVERHEAD_BYTES = 1 << 10;
@@ -47,7 +47,7 @@ final class SendPacing<T> {
     private final long addedAtNanos;
 
     /** The time of the last known answer to a send that started before this one. */
-    private long lastAnswerAheadNanos;
+    private long earlierSendAnsweredAtNanos;
 
     private long startedAtNanos;
     private boolean started;
@@ -107,11 +107,11 @@ final class SendPacing<T> {
   private record Destination(String topic, int lane) {}
 
   private static final class Lane<T> {
-    private final Set<Ticket<T>> readyTickets = new LinkedHashSet<>();
-    private int openSends;
-    private int startedSends;
+    private final Set<Ticket<T>> ticketsAwaitingCapacity = new LinkedHashSet<>();
+    private int unfinishedSendCount;
+    private int inFlightSendCount;
     private long lastProgressNanos;
-    private boolean queuedForLimit;
+    private boolean awaitingCapacity;
   }
 
   private final long timeoutNanos;
@@ -124,11 +124,11 @@ final class SendPacing<T> {
   private final Map<Destination, Lane<T>> lanes = new HashMap<>();
 
   /** The lanes with sends that wait only for the limit; some may have none any more. */
-  private final Deque<Lane<T>> lanesAwaitingLimit = new ArrayDeque<>();
+  private final Deque<Lane<T>> lanesAwaitingCapacity = new ArrayDeque<>();
 
-  private int totalOpenSends;
-  private long startedBytes;
-  private long limitBytes = MIN_LIMIT_BYTES;
+  private int totalUnfinishedSends;
+  private long inFlightBytes;
+  private long inFlightLimitBytes = MIN_IN_FLIGHT_LIMIT_BYTES;
   private long lastAnswerNanos;
 
   SendPacing(Duration confirmTimeout, long now) {
@@ -137,15 +137,15 @@ final class SendPacing<T> {
   }
 
   /** Registers a send, which waits until {@link #tryStart} is called for it. */
-  synchronized Ticket<T> add(T send, String topic, int number, int bodyBytes, long now) {
-    if (totalOpenSends == 0 && now - lastAnswerNanos > IDLE_RESET_NANOS) {
-      limitBytes = MIN_LIMIT_BYTES;
+  synchronized Ticket<T> add(T send, String topic, int laneNumber, int bodyBytes, long now) {
+    if (totalUnfinishedSends == 0 && now - lastAnswerNanos > IDLE_RESET_NANOS) {
+      inFlightLimitBytes = MIN_IN_FLIGHT_LIMIT_BYTES;
     }
-    Lane<T> lane = lanes.computeIfAbsent(new Destination(topic, number), to -> new Lane<>());
-    if (lane.openSends++ == 0) {
+    Lane<T> lane = lanes.computeIfAbsent(new Destination(topic, laneNumber), to -> new Lane<>());
+    if (lane.unfinishedSendCount++ == 0) {
       lane.lastProgressNanos = now;
     }
-    totalOpenSends++;
+    totalUnfinishedSends++;
     Ticket<T> ticket = new Ticket<>(send, lane, bodyBytes + REQUEST_OVERHEAD_BYTES, now);
     waitingTickets.add(ticket);
     return ticket;
@@ -157,14 +157,14 @@ final class SendPacing<T> {
       return false;
     }
     Lane<T> lane = ticket.lane;
-    if (lane.startedSends == 0 || startedBytes < limitBytes) {
+    if (lane.inFlightSendCount == 0 || inFlightBytes < inFlightLimitBytes) {
       markStarted(ticket, now);
       return true;
     }
-    lane.readyTickets.add(ticket);
-    if (!lane.queuedForLimit) {
-      lane.queuedForLimit = true;
-      lanesAwaitingLimit.add(lane);
+    lane.ticketsAwaitingCapacity.add(ticket);
+    if (!lane.awaitingCapacity) {
+      lane.awaitingCapacity = true;
+      lanesAwaitingCapacity.add(lane);
     }
     return false;
   }
@@ -173,9 +173,9 @@ final class SendPacing<T> {
     waitingTickets.remove(ticket);
     ticket.started = true;
     ticket.startedAtNanos = now;
-    ticket.lastAnswerAheadNanos = lastAnswerNanos;
-    ticket.lane.startedSends++;
-    startedBytes += ticket.bytes;
+    ticket.earlierSendAnsweredAtNanos = lastAnswerNanos;
+    ticket.lane.inFlightSendCount++;
+    inFlightBytes += ticket.bytes;
     startedTickets.add(ticket);
   }
 
@@ -188,65 +188,66 @@ final class SendPacing<T> {
   synchronized List<Ticket<T>> endAndStartNext(Ticket<T> ticket, boolean answered, long now) {
     Lane<T> lane = ticket.lane;
     ticket.ended = true;
-    lane.openSends--;
-    if (--totalOpenSends == 0) {
+    lane.unfinishedSendCount--;
+    if (--totalUnfinishedSends == 0) {
       notifyAll();
     }
     if (!ticket.started) {
       waitingTickets.remove(ticket);
-      lane.readyTickets.remove(ticket);
+      lane.ticketsAwaitingCapacity.remove(ticket);
       return List.of();
     }
     if (answered) {
       lastAnswerNanos = laterOf(lastAnswerNanos, now);
-      ticket.lastAnswerAheadNanos = lastAnswerNanos;
-      adaptLimit(ticket.bytes, now - ticket.startedAtNanos);
+      ticket.earlierSendAnsweredAtNanos = lastAnswerNanos;
+      adaptInFlightLimit(ticket.bytes, now - ticket.startedAtNanos);
     }
-    lane.lastProgressNanos = laterOf(lane.lastProgressNanos, ticket.lastAnswerAheadNanos);
+    lane.lastProgressNanos = laterOf(lane.lastProgressNanos, ticket.earlierSendAnsweredAtNanos);
     removeStarted(ticket);
-    return lanesAwaitingLimit.isEmpty() ? List.of() : startMore(lane, now);
+    return lanesAwaitingCapacity.isEmpty() ? List.of() : startSendsWithinLimit(lane, now);
   }
 
   /** Doubles the limit with each round of quick answers, and halves it with each of slow ones. */
-  private void adaptLimit(int bytes, long delayNanos) {
+  private void adaptInFlightLimit(int bytes, long delayNanos) {
     if (delayNanos > timeoutNanos / 2) {
-      limitBytes = Math.max(MIN_LIMIT_BYTES, limitBytes - bytes / 2);
-    } else if (delayNanos < timeoutNanos / 4 && !lanesAwaitingLimit.isEmpty()) {
-      limitBytes += bytes;
+      inFlightLimitBytes = Math.max(MIN_IN_FLIGHT_LIMIT_BYTES, inFlightLimitBytes - bytes / 2);
+    } else if (delayNanos < timeoutNanos / 4 && !lanesAwaitingCapacity.isEmpty()) {
+      inFlightLimitBytes += bytes;
     }
   }
 
   private void removeStarted(Ticket<T> ticket) {
-    ticket.lane.startedSends--;
-    startedBytes -= ticket.bytes;
+    ticket.lane.inFlightSendCount--;
+    inFlightBytes -= ticket.bytes;
     if (ticket.later != null) {
-      ticket.later.lastAnswerAheadNanos =
-          laterOf(ticket.later.lastAnswerAheadNanos, ticket.lastAnswerAheadNanos);
+      ticket.later.earlierSendAnsweredAtNanos =
+          laterOf(ticket.later.earlierSendAnsweredAtNanos, ticket.earlierSendAnsweredAtNanos);
     }
     startedTickets.remove(ticket);
   }
 
-  private List<Ticket<T>> startMore(Lane<T> freed, long now) {
+  private List<Ticket<T>> startSendsWithinLimit(Lane<T> freed, long now) {
     List<Ticket<T>> starting = new ArrayList<>();
-    if (freed.startedSends == 0) {
+    if (freed.inFlightSendCount == 0) {
       startNext(freed, starting, now);
     }
-    while (!lanesAwaitingLimit.isEmpty()
-        && (startedBytes < limitBytes || lanesAwaitingLimit.element().readyTickets.isEmpty())) {
-      Lane<T> lane = lanesAwaitingLimit.remove();
+    while (!lanesAwaitingCapacity.isEmpty()
+        && (inFlightBytes < inFlightLimitBytes
+            || lanesAwaitingCapacity.element().ticketsAwaitingCapacity.isEmpty())) {
+      Lane<T> lane = lanesAwaitingCapacity.remove();
       startNext(lane, starting, now);
-      lane.queuedForLimit = !lane.readyTickets.isEmpty();
-      if (lane.queuedForLimit) {
-        lanesAwaitingLimit.add(lane);
+      lane.awaitingCapacity = !lane.ticketsAwaitingCapacity.isEmpty();
+      if (lane.awaitingCapacity) {
+        lanesAwaitingCapacity.add(lane);
       }
     }
     return starting;
   }
 
   private void startNext(Lane<T> lane, List<Ticket<T>> starting, long now) {
-    if (!lane.readyTickets.isEmpty()) {
-      Ticket<T> ticket = lane.readyTickets.iterator().next();
-      lane.readyTickets.remove(ticket);
+    if (!lane.ticketsAwaitingCapacity.isEmpty()) {
+      Ticket<T> ticket = lane.ticketsAwaitingCapacity.iterator().next();
+      lane.ticketsAwaitingCapacity.remove(ticket);
       markStarted(ticket, now);
       starting.add(ticket);
     }
@@ -254,19 +255,19 @@ final class SendPacing<T> {
 
   /** The overdue sends; waiting ones first, so that the end of another does not start them. */
   synchronized List<Ticket<T>> findOverdue(long now) {
-    lanes.values().removeIf(lane -> lane.openSends == 0);
+    lanes.values().removeIf(lane -> lane.unfinishedSendCount == 0);
     List<Ticket<T>> unanswered = new ArrayList<>();
     Set<Lane<T>> seen = new HashSet<>();
     for (Ticket<T> each = startedTickets.oldest; each != null; each = each.later) {
       if (each.earlier != null) {
-        each.lastAnswerAheadNanos =
-            laterOf(each.lastAnswerAheadNanos, each.earlier.lastAnswerAheadNanos);
+        each.earlierSendAnsweredAtNanos =
+            laterOf(each.earlierSendAnsweredAtNanos, each.earlier.earlierSendAnsweredAtNanos);
       }
       if (seen.add(each.lane)) {
         each.lane.lastProgressNanos =
-            laterOf(each.lane.lastProgressNanos, each.lastAnswerAheadNanos);
+            laterOf(each.lane.lastProgressNanos, each.earlierSendAnsweredAtNanos);
       }
-      if (now - laterOf(each.addedAtNanos, each.lastAnswerAheadNanos) >= timeoutNanos) {
+      if (now - laterOf(each.addedAtNanos, each.earlierSendAnsweredAtNanos) >= timeoutNanos) {
         unanswered.add(each);
       }
     }
@@ -281,7 +282,7 @@ final class SendPacing<T> {
   }
 
   /** All sends that have not ended, waiting ones first. */
-  synchronized List<Ticket<T>> openTickets() {
+  synchronized List<Ticket<T>> unfinishedTickets() {
     List<Ticket<T>> all = waitingTickets.toList();
     all.addAll(startedTickets.toList());
     return all;
@@ -290,7 +291,9 @@ final class SendPacing<T> {
   /** Waits until all sends have ended, at most the timeout. */
   synchronized void awaitAllEnded() throws InterruptedException {
     long end = System.nanoTime() + timeoutNanos;
-    for (long left = timeoutNanos; totalOpenSends > 0 && left > 0; left = end - System.nanoTime()) {
+    for (long left = timeoutNanos;
+        totalUnfinishedSends > 0 && left > 0;
+        left = end - System.nanoTime()) {
       TimeUnit.NANOSECONDS.timedWait(this, left);
     }
   }

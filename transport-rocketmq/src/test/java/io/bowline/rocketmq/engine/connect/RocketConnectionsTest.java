@@ -219,7 +219,7 @@ final class RocketConnectionsTest {
   @Test
   void idleMembersShareAConnectionAndOpenOneReceiveEach() {
     fake.holdsReceivesOf("broker-a");
-    int count = SharedConnections.MEMBERS_PER_CONNECTION;
+    int count = SharedConnections.MAX_MEMBERS_PER_CONNECTION;
     try (Transport transport = open(config.properties(Map.of("await", "20s")))) {
       List<Subscription> members =
           Stream.generate(() -> transport.subscribe(SPEC, Reading.ANY_LANE)).limit(count).toList();
@@ -301,7 +301,7 @@ final class RocketConnectionsTest {
     WatchSchedule schedule = new WatchSchedule(new Workers());
     long now = System.nanoTime();
     List<Long> millis =
-        Stream.generate(() -> schedule.reserveSlot(now) / 1_000_000).limit(3).toList();
+        Stream.generate(() -> schedule.reserveSlotDelayNanos(now) / 1_000_000).limit(3).toList();
     assertEquals(List.of(5_000L, 5_500L, 6_000L), millis);
   }
 }

@@ -28,7 +28,7 @@ final class RocketSettingsTest {
     assertTrue(settings.nameServers().isEmpty());
     assertEquals(64, settings.defaultLanes());
     assertEquals(8, settings.queuesPerBroker());
-    assertEquals(4, settings.receivesPerMaster());
+    assertEquals(4, settings.maxOpenReceivesPerMaster());
     assertEquals(Duration.ofSeconds(30), settings.invisibleTime());
     assertEquals(Duration.ofSeconds(5), settings.longPollTimeout());
     assertTrue(settings.sslEnabled());

@@ -58,8 +58,8 @@ final class InvisibleLeasesTest {
     leases.onRenewalFailed("a");
     assertFalse(leases.isValid("a", at(11)));
     assertEquals(List.of(), leases.beginDueRenewals(at(20)));
-    assertEquals(List.of("a"), leases.removeLost(at(21)));
-    assertEquals(List.of(), leases.removeLost(at(29)), "reported once");
+    assertEquals(List.of("a"), leases.removeExpiredOrFailed(at(21)));
+    assertEquals(List.of(), leases.removeExpiredOrFailed(at(29)), "reported once");
     leases.onRenewed("a", at(10));
     assertFalse(leases.isValid("a", at(22)));
   }
@@ -70,14 +70,14 @@ final class InvisibleLeasesTest {
     assertEquals(List.of("a"), leases.beginDueRenewals(at(10)));
     assertTrue(leases.isValid("a", at(29)));
     assertFalse(leases.isValid("a", at(30)));
-    assertEquals(List.of("a"), leases.removeLost(at(30)));
+    assertEquals(List.of("a"), leases.removeExpiredOrFailed(at(30)));
   }
 
   @Test
   void anExpiredLeaseIsLostAndNotRenewed() {
     leases.startLease("a", at(0));
     assertEquals(List.of(), leases.beginDueRenewals(at(31)));
-    assertEquals(List.of("a"), leases.removeLost(at(31)));
+    assertEquals(List.of("a"), leases.removeExpiredOrFailed(at(31)));
   }
 
   @Test
@@ -95,7 +95,7 @@ final class InvisibleLeasesTest {
     leases.startLease("b", at(1));
     leases.endLease("a");
     assertEquals(List.of("b"), leases.beginDueRenewals(at(12)));
-    assertEquals(List.of("b"), leases.removeLost(at(40)));
+    assertEquals(List.of("b"), leases.removeExpiredOrFailed(at(40)));
   }
 
   @Test

@@ -131,8 +131,8 @@ final class UnsettledMessagesTest {
     assertEquals(List.of(), offsets(heldMessages.onLeaseLost(at(1))), "the core has it still");
     assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
     heldMessages.accept(at(2));
-    assertTrue(heldMessages.isBehindLostMessage(at(2)));
-    assertFalse(heldMessages.isBehindLostMessage(at(0)));
+    assertTrue(heldMessages.isAtOrAfterLostLease(at(2)));
+    assertFalse(heldMessages.isAtOrAfterLostLease(at(0)));
     heldMessages.remove(at(1));
     heldMessages.remove(at(0));
     assertEquals(
@@ -188,7 +188,7 @@ final class UnsettledMessagesTest {
       arrive(Views.popped(Views.newId(), i, 1));
     }
     UndeliveredMessages waiting = heldMessages.undelivered();
-    long later = UndeliveredMessages.STALLED_AFTER.toNanos();
+    long later = UndeliveredMessages.LANE_STALLED_AFTER.toNanos();
     assertEquals(0, waiting.countInStalledLanes(lane -> 0, later - 1));
     assertEquals(0, waiting.countInStalledLanes(lane -> 1, later));
     assertEquals(300, waiting.countInStalledLanes(lane -> 0, later));

@@ -66,7 +66,7 @@ final class PlacementTest {
     List<MessageQueue> queues = queues(true, MessageType.FIFO, "b", "a");
     PublishingLoadBalancer client = new PublishingLoadBalancer(new TopicRouteData(queues));
     Placement complete = after(Placement.UNKNOWN, Route.of(queues), 0);
-    assertEquals("local;b:8;a:8", complete.homeLayout().toString());
+    assertEquals("local;b:8;a:8", complete.establishedLayout().toString());
     Placement restarted =
         after(
             Placement.UNKNOWN.withRecordedLayout(QueueLayout.parse("local;b:8;a:8")),

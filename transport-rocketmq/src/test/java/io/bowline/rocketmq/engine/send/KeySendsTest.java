@@ -30,7 +30,7 @@ final class KeySendsTest {
   private void add(int lane, @Nullable String key, String name) {
     CompletableFuture<Void> answer = new CompletableFuture<>();
     answers.put(name, answer);
-    sends.add(
+    sends.startOrEnqueue(
         message(lane, key),
         ended -> {
           started.add(name);
@@ -78,9 +78,9 @@ final class KeySendsTest {
     for (int i = 0; i < 100; i++) {
       add(0, "k" + i, "m" + i);
     }
-    assertEquals(100, sends.size());
+    assertEquals(100, sends.activeKeyCount());
     answers.values().forEach(each -> each.complete(null));
-    assertEquals(0, sends.size());
+    assertEquals(0, sends.activeKeyCount());
   }
 
   @Test
@@ -88,7 +88,7 @@ final class KeySendsTest {
     add(0, "k", "first");
     int many = 50_000;
     for (int i = 0; i < many; i++) {
-      sends.add(message(0, "k"), Runnable::run);
+      sends.startOrEnqueue(message(0, "k"), Runnable::run);
     }
     answerOf("first").complete(null);
     add(0, "k", "last");
@@ -112,7 +112,7 @@ final class KeySendsTest {
       for (int i = 0; i < many; i++) {
         int number = i;
         OfKey key = keys.get(number % keys.size());
-        sends.add(
+        sends.startOrEnqueue(
             message(0, "k" + number % keys.size()),
             next -> {
               key.overlaps += key.busy ? 1 : 0;
@@ -135,6 +135,6 @@ final class KeySendsTest {
       assertEquals(many / keys.size(), key.order.size());
       assertEquals(key.order.stream().sorted().toList(), key.order);
     }
-    assertEquals(0, sends.size());
+    assertEquals(0, sends.activeKeyCount());
   }
 }

@@ -257,7 +257,9 @@ final class RocketFaultsIT {
     way.freezePresent();
     Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
     int atOnce =
-        SendPacing.MIN_LIMIT_BYTES / SendPacing.REQUEST_OVERHEAD_BYTES / 2; // none waits unsent
+        SendPacing.MIN_IN_FLIGHT_LIMIT_BYTES
+            / SendPacing.REQUEST_OVERHEAD_BYTES
+            / 2; // none waits unsent
     for (int i = 0; i < atOnce; i++) {
       sends.put("frozen" + i, transport.send(message("frozen" + i)));
     }
@@ -303,7 +305,7 @@ final class RocketFaultsIT {
     }
     Map<String, String> outcomes = outcomes(sends);
     assertTrue(!those(outcomes, Verdict.NOT_STORED.name()).isEmpty(), outcomes::toString);
-    assertEquals(Set.of(ConnectionState.THROTTLED_CAUSE), blockedBy);
+    assertEquals(Set.of(ConnectionState.THROTTLED_EVENT_CAUSE), blockedBy);
     assertKept(outcomes);
   }
 }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 final class SendPacingTest {
   /** Two of these fill the first limit. */
   private static final int BODY =
-      SendPacing.MIN_LIMIT_BYTES / 2 - SendPacing.REQUEST_OVERHEAD_BYTES;
+      SendPacing.MIN_IN_FLIGHT_LIMIT_BYTES / 2 - SendPacing.REQUEST_OVERHEAD_BYTES;
 
   private final SendPacing<String> pacing = new SendPacing<>(Duration.ofSeconds(30), 0);
 
@@ -45,7 +45,7 @@ final class SendPacingTest {
       assertEquals(List.of(), pacing.findOverdue(now));
       pacing.endAndStartNext(sends.get(i), true, now);
     }
-    assertEquals(List.of(), pacing.openTickets());
+    assertEquals(List.of(), pacing.unfinishedTickets());
   }
 
   @Test

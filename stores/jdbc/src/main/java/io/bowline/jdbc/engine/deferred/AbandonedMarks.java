@@ -26,36 +26,39 @@ public final class AbandonedMarks implements Purge.Task {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.jdbc.JdbcOutbox");
 
   /** How long a marking row is left to its own transaction before it counts as abandoned: 10 s. */
-  private static final Duration MIN_AGE = Duration.ofSeconds(10);
+  private static final Duration MIN_AGE_TO_COUNT_AS_ABANDONED = Duration.ofSeconds(10);
 
   private static final Duration SEARCH_INTERVAL = Duration.ofSeconds(2);
 
-  private static final String SELECT_OLDEST_MARKS =
+  private static final String SELECT_OLDEST_ABANDONED_APPENDS =
       "select id, message from bowline_outbox where outbox = ? and lane = ?"
           + " and appended_at < %s - ? order by outbox, lane, id";
 
   private final Transactions transactions;
-  private final String outbox;
-  private final @Nullable String source;
+  private final String outboxName;
+  private final @Nullable String keySequenceSource;
   private final OncePerMinute warningLimiter = new OncePerMinute();
   private volatile boolean searchRequested;
 
-  private record Mark(long id, Message message) {}
+  private record Mark(long rowId, Message message) {}
 
   /**
    * Creates the search for the abandoned marks of an outbox.
    *
-   * @param source the source of the outbox's key sequences; null without them
+   * @param keySequenceSource the source of the outbox's key sequences; null without them
    */
-  public AbandonedMarks(Transactions transactions, String outbox, @Nullable String source) {
+  public AbandonedMarks(
+      Transactions transactions, String outboxName, @Nullable String keySequenceSource) {
     this.transactions = transactions;
-    this.outbox = outbox;
-    this.source = source;
+    this.outboxName = outboxName;
+    this.keySequenceSource = keySequenceSource;
   }
 
   /** Runs the requested searches in the background, until the result is closed. */
   public Purge startSearches() {
-    return new Purge().addTask(OutboxTables.ROWS.name(), this).scheduleEvery(SEARCH_INTERVAL);
+    return new Purge()
+        .addTask(OutboxTables.PENDING_MESSAGES.name(), this)
+        .scheduleEvery(SEARCH_INTERVAL);
   }
 
   /**
@@ -64,7 +67,7 @@ public final class AbandonedMarks implements Purge.Task {
    */
   public void requestSearch() {
     Transactions.Kind kind = transactions.cachedDatabaseKind();
-    searchRequested = kind != null && !kind.dialect().hasLocalSettings();
+    searchRequested = kind != null && !kind.dialect().supportsTransactionLocalSettings();
   }
 
   @Override
@@ -74,7 +77,8 @@ public final class AbandonedMarks implements Purge.Task {
     }
     searchRequested = false; // after a failure, the next count requests a search again
     searchRequested =
-        transactions.run("Recovering appends of outbox " + outbox, this::appendOldest);
+        transactions.run(
+            "Recovering appends of outbox " + outboxName, this::recoverOldestAbandonedAppend);
     return new Purge.Step(0, searchRequested, Duration.ZERO);
   }
 
@@ -82,18 +86,18 @@ public final class AbandonedMarks implements Purge.Task {
    * Appends the message of the oldest abandoned mark. Each transaction takes one message, and so
    * locks only one counter.
    */
-  private boolean appendOldest(Transaction transaction) throws SQLException {
+  private boolean recoverOldestAbandonedAppend(Transaction transaction) throws SQLException {
     List<Mark> oldest =
         transaction.queryWithLimit(
-            SELECT_OLDEST_MARKS.formatted(transaction.dialect().nowMillisSql()),
+            SELECT_OLDEST_ABANDONED_APPENDS.formatted(transaction.dialect().nowMillisSql()),
             row -> new Mark(row.getLong(1), OutboxCodec.decode(row.getBytes(2))),
-            outbox,
-            OutboxTables.MARKS_LANE,
-            MIN_AGE.toMillis(),
+            outboxName,
+            OutboxTables.DEFERRED_APPENDS_LANE,
+            MIN_AGE_TO_COUNT_AS_ABANDONED.toMillis(),
             1);
     for (Mark mark : oldest) {
-      if (transaction.update(AppendMarks.Rows.DELETE_MARK, mark.id) > 0) {
-        new OutboxAppend(transaction, outbox).append(List.of(mark.message), source);
+      if (transaction.update(AppendMarks.Rows.DELETE_DEFERRED_APPEND_ROW, mark.rowId) > 0) {
+        new OutboxAppend(transaction, outboxName).append(List.of(mark.message), keySequenceSource);
         logRecovery(mark.message);
       }
     }
@@ -101,7 +105,7 @@ public final class AbandonedMarks implements Purge.Task {
   }
 
   private void logRecovery(Message message) {
-    if (warningLimiter.allows(outbox)) {
+    if (warningLimiter.allows(outboxName)) {
       log.warn(
           "Message {} for topic {} in outbox {} is sent late: a procedure, DDL or a COMMIT"
               + " statement committed it, and its transaction has not completed. Changes that JPA"
@@ -109,7 +113,7 @@ public final class AbandonedMarks implements Purge.Task {
               + " manager. Logged at most once a minute",
           UserText.escape(message.id().orElseThrow()),
           message.topic(),
-          outbox);
+          outboxName);
     }
   }
 }

@@ -27,20 +27,21 @@ interface AppendMarks {
    * Marks messages and returns their marks, which are higher than all marks that the transaction
    * still has.
    */
-  List<Long> add(Transaction transaction, String outbox, List<Message> messages)
+  List<Long> markDeferredMessages(Transaction transaction, String outbox, List<Message> messages)
       throws SQLException;
 
   /** Removes the given marks from the transaction, and returns the ones that it still had. */
-  Set<Long> removeExisting(Transaction transaction, List<Long> marks) throws SQLException;
+  Set<Long> removeAndReturnSurvivingMarks(Transaction transaction, List<Long> marks)
+      throws SQLException;
 
-  /** Whether {@link #removeExisting} would return this mark. */
-  boolean exists(Transaction transaction, long mark) throws SQLException;
+  /** Whether {@link #removeAndReturnSurvivingMarks} would return this mark. */
+  boolean isMarkStillInTransaction(Transaction transaction, long mark) throws SQLException;
 
   /**
-   * An SQL condition that holds only if {@link #removeExisting} would return this mark; empty if
-   * SQL cannot express that.
+   * An SQL condition that holds only if {@link #removeAndReturnSurvivingMarks} would return this
+   * mark; empty if SQL cannot express that.
    */
-  default Optional<Condition> existsCondition(long mark) {
+  default Optional<Condition> markExistsSqlCondition(long mark) {
     return Optional.empty();
   }
 
@@ -53,11 +54,11 @@ interface AppendMarks {
    * CommitBlock}.
    */
   final class Settings implements AppendMarks {
-    private static final String COUNTER_EXPRESSION =
+    private static final String READ_COUNTER_SETTING_SQL =
         "coalesce(nullif(current_setting('bowline.%s', true), ''), '0')::bigint";
     private static final String SELECT_TRANSACTION_START =
         "select extract(epoch from transaction_timestamp())::text, ";
-    private static final String ADD_MARK =
+    private static final String INCREMENT_APPEND_COUNTER_SQL =
         SELECT_TRANSACTION_START
             + "set_config('bowline.marked', (%s + 1)::text, true)"
                 .formatted(counterExpression("marked"));
@@ -66,21 +67,22 @@ interface AppendMarks {
             + "%s, set_config('bowline.taken', %s::text, true)"
                 .formatted(counterExpression("taken"), counterExpression("marked"));
 
-    private static final String HAS_MARK =
+    private static final String MARK_EXISTS_CONDITION =
         "extract(epoch from transaction_timestamp())::text = ? and ? between %s + 1 and %s"
             .formatted(counterExpression("taken"), counterExpression("marked"));
 
     /**
-     * The first mark comes with this lock, which blocks no other transaction. A rollback removes
-     * both, but {@code RESET ALL} only the count.
+     * Takes an advisory lock at a transaction's first deferred append; it blocks no other
+     * transaction. A rollback removes both the lock and the count of appends, but {@code RESET ALL}
+     * only the count.
      */
     private static final String TAKE_ADVISORY_LOCK = "pg_advisory_xact_lock_shared(1651472236, 1)";
 
-    private static final String HAS_LOCK =
+    private static final String COUNT_OWN_ADVISORY_LOCKS =
         "select count(*) from pg_catalog.pg_locks where pid = pg_backend_pid()"
             + " and locktype = 'advisory' and classid = 1651472236 and objid = 1 and objsubid = 2";
 
-    private static final String BLOCK_COMMIT =
+    private static final String DECLARE_COMMIT_BLOCKING_CURSOR =
         CommitBlock.declareCursorSql(
             "bowline_appends",
             "A transaction was committed on its connection after an append to the outbox."
@@ -88,65 +90,72 @@ interface AppendMarks {
                 + DeferredAppends.IMMEDIATE_APPENDS_ADVICE);
 
     /** A rollback to a savepoint may have removed the cursor, and closing it would then fail. */
-    private static final String ALLOW_COMMIT =
+    private static final String CLOSE_COMMIT_BLOCKING_CURSOR =
         "do $$ begin execute 'close bowline_appends';"
             + " exception when invalid_cursor_name then null; end $$";
 
     private @Nullable String transactionStart;
 
     private static String counterExpression(String name) {
-      return COUNTER_EXPRESSION.formatted(name);
+      return READ_COUNTER_SETTING_SQL.formatted(name);
     }
 
     @Override
-    public List<Long> add(Transaction transaction, String outbox, List<Message> messages)
-        throws SQLException {
+    public List<Long> markDeferredMessages(
+        Transaction transaction, String outbox, List<Message> messages) throws SQLException {
       boolean first = transactionStart == null;
       if (first) {
-        transaction.sendWithNext(BLOCK_COMMIT);
+        transaction.sendWithNextStatement(DECLARE_COMMIT_BLOCKING_CURSOR);
       }
       long mark =
-          queryCounters(transaction, first ? ADD_MARK + ", " + TAKE_ADVISORY_LOCK : ADD_MARK, 1)
+          queryCounters(
+                  transaction,
+                  first
+                      ? INCREMENT_APPEND_COUNTER_SQL + ", " + TAKE_ADVISORY_LOCK
+                      : INCREMENT_APPEND_COUNTER_SQL,
+                  1)
               .get(0);
       if (mark == 1 && !first) {
-        requireRolledBack(transaction);
-        transaction.sendWithNext(BLOCK_COMMIT);
+        requireMarksRemovedByRollback(transaction);
+        transaction.sendWithNextStatement(DECLARE_COMMIT_BLOCKING_CURSOR);
         transaction.forEachRow("select " + TAKE_ADVISORY_LOCK, row -> {});
       }
       return Collections.nCopies(messages.size(), mark);
     }
 
     @Override
-    public Set<Long> removeExisting(Transaction transaction, List<Long> marks) throws SQLException {
+    public Set<Long> removeAndReturnSurvivingMarks(Transaction transaction, List<Long> marks)
+        throws SQLException {
       List<Long> range = queryCounters(transaction, REMOVE_MARKS, 2);
       if (range.get(1) == 0) {
-        requireRolledBack(transaction);
+        requireMarksRemovedByRollback(transaction);
       }
       return new HashSet<>(
           marks.stream().filter(mark -> range.get(0) < mark && mark <= range.get(1)).toList());
     }
 
     @Override
-    public boolean exists(Transaction transaction, long mark) throws SQLException {
+    public boolean isMarkStillInTransaction(Transaction transaction, long mark)
+        throws SQLException {
       return transaction.queryLong(
-              "select 1 where " + HAS_MARK, String.valueOf(transactionStart), mark)
+              "select 1 where " + MARK_EXISTS_CONDITION, String.valueOf(transactionStart), mark)
           > 0;
     }
 
     @Override
-    public Optional<Condition> existsCondition(long mark) {
+    public Optional<Condition> markExistsSqlCondition(long mark) {
       return Optional.ofNullable(transactionStart)
-          .map(since -> new Condition(HAS_MARK, List.of(since, mark)));
+          .map(since -> new Condition(MARK_EXISTS_CONDITION, List.of(since, mark)));
     }
 
     @Override
     public void allowCommit(Transaction transaction) throws SQLException {
-      transaction.sendWithNext(ALLOW_COMMIT);
+      transaction.sendWithNextStatement(CLOSE_COMMIT_BLOCKING_CURSOR);
     }
 
     /** Checks that it was a rollback that has removed all marks. */
-    private static void requireRolledBack(Transaction transaction) throws SQLException {
-      if (transaction.queryLong(HAS_LOCK) > 0) {
+    private static void requireMarksRemovedByRollback(Transaction transaction) throws SQLException {
+      if (transaction.queryLong(COUNT_OWN_ADVISORY_LOCKS) > 0) {
         throw new SQLTransactionRollbackException(
             "The transaction has run RESET ALL after an append, which removed Bowline's record of"
                 + " its messages. Reset only your own settings, by their names",
@@ -158,7 +167,7 @@ interface AppendMarks {
      * Reads the mark counters, and fails if the transaction has ended meanwhile: a commit resets
      * the counters too, which must not be taken for a rollback.
      */
-    private List<Long> queryCounters(Transaction transaction, String sql, int counts)
+    private List<Long> queryCounters(Transaction transaction, String sql, int counterCount)
         throws SQLException {
       List<Long> found = new ArrayList<>();
       transaction.forEachRow(
@@ -172,7 +181,7 @@ interface AppendMarks {
                   "40000");
             }
             transactionStart = row.getString(1);
-            for (int column = 2; column < 2 + counts; column++) {
+            for (int column = 2; column < 2 + counterCount; column++) {
               found.add(Long.parseLong(row.getString(column)));
             }
           });
@@ -185,27 +194,28 @@ interface AppendMarks {
    * that row. A commit by other code stores the row: see {@link AbandonedMarks}.
    */
   final class Rows implements AppendMarks {
-    static final String DELETE_MARK = "delete from bowline_outbox where id = ?";
+    static final String DELETE_DEFERRED_APPEND_ROW = "delete from bowline_outbox where id = ?";
 
     /** The most deletes in one batch, which has the time limit of one statement. */
     private static final int MAX_DELETES_PER_BATCH = 500;
 
     @Override
-    public List<Long> add(Transaction transaction, String outbox, List<Message> messages)
-        throws SQLException {
-      return new OutboxAppend(transaction, outbox).insertMarks(messages);
+    public List<Long> markDeferredMessages(
+        Transaction transaction, String outbox, List<Message> messages) throws SQLException {
+      return new OutboxAppend(transaction, outbox).insertDeferredAppendRows(messages);
     }
 
     @Override
-    public boolean exists(Transaction transaction, long mark) throws SQLException {
-      return !findExisting(transaction, List.of(mark)).isEmpty();
+    public boolean isMarkStillInTransaction(Transaction transaction, long mark)
+        throws SQLException {
+      return !findExistingMarkRowIds(transaction, List.of(mark)).isEmpty();
     }
 
     /**
      * Returns the marks whose rows exist. The query selects a second column, since MariaDB may scan
      * an index that covers the query.
      */
-    private static List<Long> findExisting(Transaction transaction, List<Long> marks)
+    private static List<Long> findExistingMarkRowIds(Transaction transaction, List<Long> marks)
         throws SQLException {
       String table = transaction.dialect().withPrimaryKeyHint("bowline_outbox");
       return IdList.queryInParts(
@@ -220,13 +230,16 @@ interface AppendMarks {
      * against other appends.
      */
     @Override
-    public Set<Long> removeExisting(Transaction transaction, List<Long> marks) throws SQLException {
-      List<Long> found = findExisting(transaction, marks);
+    public Set<Long> removeAndReturnSurvivingMarks(Transaction transaction, List<Long> marks)
+        throws SQLException {
+      List<Long> found = findExistingMarkRowIds(transaction, marks);
       Set<Long> taken = new HashSet<>();
       for (List<Long> some : IdList.partition(found, MAX_DELETES_PER_BATCH)) {
         int[] deleted =
-            transaction.executeBatch(transaction.withoutSnapshotCheck(DELETE_MARK), some, List::of);
-        // The snapshot may still show a committed mark that a relay has taken.
+            transaction.executeBatch(
+                transaction.withoutSnapshotCheck(DELETE_DEFERRED_APPEND_ROW), some, List::of);
+        // The transaction's snapshot may still show a committed row of a deferred append that a
+        // relay has already recovered and deleted.
         IntStream.range(0, some.size())
             .filter(at -> deleted[at] != 0)
             .forEach(at -> taken.add(some.get(at)));

@@ -14,7 +14,7 @@ import java.sql.SQLException;
  */
 public final class CommitBlock {
   /** Why MariaDB and MySQL are refused, as the rest of an error after "but". */
-  public static final String UNSUPPORTED_REASON =
+  public static final String UNSUPPORTED_DATABASE_REASON =
       "on MariaDB and MySQL a commit in a procedure or by DDL cannot be prevented, and would lose"
           + " the other messages of the transaction. Take a List instead";
 
@@ -22,7 +22,7 @@ public final class CommitBlock {
       "A listener with messages-per-transaction ended the transaction that other messages share."
           + " Leave that to the transaction manager, or remove the property";
 
-  private static final String DECLARE_CURSOR =
+  private static final String DECLARE_COMMIT_BLOCKING_CURSOR =
       declareCursorSql("bowline_shared", BLOCKED_COMMIT_MESSAGE);
 
   private final Connection connection;
@@ -42,19 +42,19 @@ public final class CommitBlock {
         .formatted(cursor, reason);
   }
 
-  /** Whether {@link #begin} accepts the database with this product name. */
-  public static boolean canBegin(String product) {
-    return product.equalsIgnoreCase("PostgreSQL");
+  /** Whether {@link #blockCommits} accepts the database with this product name. */
+  public static boolean supportsDatabase(String productName) {
+    return productName.equalsIgnoreCase("PostgreSQL");
   }
 
-  /** Blocks commits until {@link #release} or a rollback. */
-  public static CommitBlock begin(Connection connection) throws SQLException {
+  /** Blocks commits until {@link #allowCommit} or a rollback. */
+  public static CommitBlock blockCommits(Connection connection) throws SQLException {
     Dialect dialect = Dialects.of(connection.getMetaData());
-    if (!dialect.hasLocalSettings()) {
+    if (!dialect.supportsTransactionLocalSettings()) {
       throw new IllegalStateException(
-          "A listener has messages-per-transaction, but " + UNSUPPORTED_REASON);
+          "A listener has messages-per-transaction, but " + UNSUPPORTED_DATABASE_REASON);
     }
-    Dialect.execute(connection, DECLARE_CURSOR);
+    Dialect.execute(connection, DECLARE_COMMIT_BLOCKING_CURSOR);
     return new CommitBlock(connection, dialect);
   }
 
@@ -63,7 +63,7 @@ public final class CommitBlock {
    * this takes a round trip to find the cursor.
    */
   public void verifyStillBlocking() throws SQLException {
-    if (dialect.isFlagRaised(connection)) {
+    if (dialect.isTransactionAliveFlagRaised(connection)) {
       return;
     }
     try {
@@ -77,7 +77,7 @@ public final class CommitBlock {
   }
 
   /** Allows the commit. Fails if the transaction has ended. */
-  public void release() throws SQLException {
+  public void allowCommit() throws SQLException {
     Dialect.execute(connection, "close bowline_shared");
   }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /** Appends to one outbox: at once, or by the {@link DeferredAppends} of the thread. Thread-safe. */
 public final class DeferrableOutbox {
   final String name;
-  final @Nullable String source;
+  final @Nullable String keySequenceSource;
   private final Statements statementRunner;
   private volatile @Nullable Boolean hasDeletePermission;
 
@@ -29,18 +29,20 @@ public final class DeferrableOutbox {
   /**
    * Creates the appender of one outbox.
    *
-   * @param source the source of the outbox's key sequences; null without them
+   * @param keySequenceSource the source of the outbox's key sequences; null without them
    */
-  public DeferrableOutbox(String name, @Nullable String source, Statements statementRunner) {
+  public DeferrableOutbox(
+      String name, @Nullable String keySequenceSource, Statements statementRunner) {
     this.name = name;
-    this.source = source;
+    this.keySequenceSource = keySequenceSource;
     this.statementRunner = statementRunner;
   }
 
   /** Appends messages that have ids, in the transaction of this connection. */
   public void append(Connection connection, Transaction transaction, List<Message> messages)
       throws SQLException {
-    boolean locks = source != null && messages.stream().anyMatch(one -> one.key().isPresent());
+    boolean locks =
+        keySequenceSource != null && messages.stream().anyMatch(one -> one.key().isPresent());
     if (!locks || !DeferredAppends.tryDefer(connection, transaction, this, messages)) {
       insertMessages(transaction, messages);
     }
@@ -51,10 +53,11 @@ public final class DeferrableOutbox {
   }
 
   /** Appends the last message before a commit; see {@link OutboxAppend#appendIf}. */
-  boolean appendLastIf(
+  boolean allowCommitAndAppendIf(
       Connection connection, AppendMarks marks, Condition condition, Message message)
       throws SQLException {
-    String numbered = Objects.requireNonNull(source, "only numbered messages are deferred");
+    String numbered =
+        Objects.requireNonNull(keySequenceSource, "only numbered messages are deferred");
     return statementRunner.run(
         connection,
         List.of(message),
@@ -66,7 +69,7 @@ public final class DeferrableOutbox {
 
   private boolean insertMessages(Transaction transaction, List<Message> messages)
       throws SQLException {
-    new OutboxAppend(transaction, name).append(messages, source);
+    new OutboxAppend(transaction, name).append(messages, keySequenceSource);
     return true;
   }
 
@@ -78,7 +81,7 @@ public final class DeferrableOutbox {
     Boolean known = hasDeletePermission;
     if (known == null) {
       try {
-        transaction.update(AppendMarks.Rows.DELETE_MARK + " and id < 0", 0L);
+        transaction.update(AppendMarks.Rows.DELETE_DEFERRED_APPEND_ROW + " and id < 0", 0L);
         known = true;
       } catch (SQLException failure) {
         known = !SqlFailure.isAccessDenied(failure);

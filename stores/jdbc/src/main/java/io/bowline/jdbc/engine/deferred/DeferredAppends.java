@@ -47,23 +47,23 @@ public final class DeferredAppends {
    * The deferred messages. Written messages stay in the list, since a rollback to a savepoint may
    * undo the write but not the append.
    */
-  private final List<Entry> entries = new ArrayList<>();
+  private final List<Entry> deferredMessages = new ArrayList<>();
 
   private final Set<String> deferredKeys = new HashSet<>();
 
   /**
-   * The first mark that was taken before the commit, after which nothing more is deferred. A
-   * rollback that restores any mark restores this one.
+   * The mark of the first deferred message that was written before the commit; after that write,
+   * nothing more is deferred. A rollback that restores any mark restores this one.
    */
-  private @Nullable Long firstWrittenMark;
+  private @Nullable Long markOfFirstWrittenMessage;
 
   private @Nullable DeferredAppends outerAppends;
   private boolean suspended;
-  private @Nullable Marking marking;
+  private @Nullable Marking rollbackDetection;
   private long deferredBytes;
   private @Nullable Exception writeFailure;
 
-  private record Entry(long mark, DeferrableOutbox outbox, Message message) {}
+  private record Entry(long rollbackDetectionMark, DeferrableOutbox outbox, Message message) {}
 
   private record Marking(AppendMarks marks, Dialect dialect) {}
 
@@ -111,13 +111,14 @@ public final class DeferredAppends {
    * Whether this thread has deferred the message with this id, and the transaction has its marking
    * row. Reads no other mark, for whose transaction it would wait at SERIALIZABLE.
    */
-  public static boolean isMarked(Transaction transaction, String id) throws SQLException {
+  public static boolean hasDeferredAppendRow(Transaction transaction, String messageId)
+      throws SQLException {
     for (DeferredAppends one = CURRENT.get(); one != null; one = one.outerAppends) {
-      for (Entry entry : one.entries) {
-        if (one.marking != null
-            && one.marking.marks instanceof AppendMarks.Rows rows
-            && entry.message.id().orElseThrow().equals(id)
-            && rows.exists(transaction, entry.mark)) {
+      for (Entry entry : one.deferredMessages) {
+        if (one.rollbackDetection != null
+            && one.rollbackDetection.marks instanceof AppendMarks.Rows rows
+            && entry.message.id().orElseThrow().equals(messageId)
+            && rows.isMarkStillInTransaction(transaction, entry.rollbackDetectionMark)) {
           return true;
         }
       }
@@ -136,7 +137,7 @@ public final class DeferredAppends {
       List<Message> messages)
       throws SQLException {
     DeferredAppends own = findForConnection(connection);
-    if (own != null && own.tryAddEntries(transaction, outbox, messages)) {
+    if (own != null && own.tryAddDeferredMessages(transaction, outbox, messages)) {
       return true;
     }
     // An unknown connection may be a proxy of the current one.
@@ -147,35 +148,41 @@ public final class DeferredAppends {
     if (messages.stream()
             .flatMap(one -> one.key().stream())
             .anyMatch(current.deferredKeys::contains)
-        && current.entries.stream().anyMatch(entry -> entry.outbox.name.equals(outbox.name))) {
+        && current.deferredMessages.stream()
+            .anyMatch(entry -> entry.outbox.name.equals(outbox.name))) {
       current.writePending(false);
     }
     return false;
   }
 
-  private boolean tryAddEntries(
+  private boolean tryAddDeferredMessages(
       Transaction transaction, DeferrableOutbox outbox, List<Message> messages)
       throws SQLException {
     Dialect dialect = transaction.dialect();
     long more = messages.stream().mapToLong(DeferredAppends::estimateBytes).sum();
-    if (firstWrittenMark != null
+    if (markOfFirstWrittenMessage != null
         || deferredBytes + more > MAX_DEFERRED_BYTES
-        || !(dialect.hasLocalSettings() || outbox.canDeleteRows(transaction))) {
+        || !(dialect.supportsTransactionLocalSettings() || outbox.canDeleteRows(transaction))) {
       return false;
     }
-    if (marking == null) {
-      marking =
+    if (rollbackDetection == null) {
+      rollbackDetection =
           new Marking(
-              dialect.hasLocalSettings() ? new AppendMarks.Settings() : new AppendMarks.Rows(),
+              dialect.supportsTransactionLocalSettings()
+                  ? new AppendMarks.Settings()
+                  : new AppendMarks.Rows(),
               dialect);
     }
-    List<Long> added = marking.marks.add(transaction, outbox.name, messages);
-    while (!entries.isEmpty() && entries.get(entries.size() - 1).mark >= added.get(0)) {
+    List<Long> added =
+        rollbackDetection.marks.markDeferredMessages(transaction, outbox.name, messages);
+    while (!deferredMessages.isEmpty()
+        && deferredMessages.get(deferredMessages.size() - 1).rollbackDetectionMark
+            >= added.get(0)) {
       // The entry was rolled back.
-      deferredBytes -= estimateBytes(entries.remove(entries.size() - 1).message);
+      deferredBytes -= estimateBytes(deferredMessages.remove(deferredMessages.size() - 1).message);
     }
     for (int at = 0; at < messages.size(); at++) {
-      entries.add(new Entry(added.get(at), outbox, withCopiedBody(messages.get(at))));
+      deferredMessages.add(new Entry(added.get(at), outbox, withCopiedBody(messages.get(at))));
       messages.get(at).key().ifPresent(deferredKeys::add);
     }
     deferredBytes += more;
@@ -196,7 +203,7 @@ public final class DeferredAppends {
   }
 
   public boolean isEmpty() {
-    return entries.isEmpty();
+    return deferredMessages.isEmpty();
   }
 
   /** Writes what remains, and allows the commit. Nothing may be deferred or written afterwards. */
@@ -205,32 +212,34 @@ public final class DeferredAppends {
   }
 
   /** Numbers and inserts the messages that are neither rolled back nor written already. */
-  private void writePending(boolean beforeCommit) throws SQLException {
+  private void writePending(boolean isAboutToCommit) throws SQLException {
     if (writeFailure != null) {
       throw new SQLTransactionRollbackException(
           "Appended messages could not be written, but the exception was caught. Let it propagate",
           "40000",
           writeFailure);
     }
-    if (marking == null) {
+    if (rollbackDetection == null) {
       return;
     }
     try {
-      if (!beforeCommit
-          && firstWrittenMark != null
-          && !marking.marks.exists(
-              new Transaction(connection, marking.dialect), firstWrittenMark)) {
+      if (!isAboutToCommit
+          && markOfFirstWrittenMessage != null
+          && !rollbackDetection.marks.isMarkStillInTransaction(
+              new Transaction(connection, rollbackDetection.dialect), markOfFirstWrittenMessage)) {
         return;
       }
       Optional<Condition> marked =
-          beforeCommit && entries.size() == 1
-              ? marking.marks.existsCondition(entries.get(0).mark)
+          isAboutToCommit && deferredMessages.size() == 1
+              ? rollbackDetection.marks.markExistsSqlCondition(
+                  deferredMessages.get(0).rollbackDetectionMark)
               : Optional.empty();
       if (marked.isEmpty()) {
-        writeMarkedEntries(removeMarks(marking, beforeCommit));
-      } else if (!writeOnlyMessageIf(marking.marks, marked.get())) {
+        writeMessagesNotRolledBack(
+            removeAndReturnSurvivingMarks(rollbackDetection, isAboutToCommit));
+      } else if (!writeOnlyMessageIf(rollbackDetection.marks, marked.get())) {
         // Fails if anything but a rollback to a savepoint has removed the mark.
-        removeMarks(marking, false);
+        removeAndReturnSurvivingMarks(rollbackDetection, false);
       }
     } catch (SQLException | RuntimeException thrown) {
       writeFailure = thrown;
@@ -238,38 +247,42 @@ public final class DeferredAppends {
     }
   }
 
-  private Set<Long> removeMarks(Marking by, boolean beforeCommit) throws SQLException {
-    Transaction transaction = new Transaction(connection, by.dialect);
-    if (beforeCommit) {
-      by.marks.allowCommit(transaction);
+  private Set<Long> removeAndReturnSurvivingMarks(Marking detection, boolean isAboutToCommit)
+      throws SQLException {
+    Transaction transaction = new Transaction(connection, detection.dialect);
+    if (isAboutToCommit) {
+      detection.marks.allowCommit(transaction);
     }
-    return by.marks.removeExisting(transaction, entries.stream().map(Entry::mark).toList());
+    return detection.marks.removeAndReturnSurvivingMarks(
+        transaction, deferredMessages.stream().map(Entry::rollbackDetectionMark).toList());
   }
 
   /**
    * Writes the only deferred message if its mark exists. This saves the round trip that removes the
    * mark, so the mark stays.
    */
-  private boolean writeOnlyMessageIf(AppendMarks marks, Condition marked) throws SQLException {
-    Entry only = entries.get(0);
-    return only.outbox.appendLastIf(connection, marks, marked, only.message);
+  private boolean writeOnlyMessageIf(AppendMarks marks, Condition notRolledBack)
+      throws SQLException {
+    Entry only = deferredMessages.get(0);
+    return only.outbox.allowCommitAndAppendIf(connection, marks, notRolledBack, only.message);
   }
 
   /**
    * Writes the messages that have these marks, outbox by outbox, in the same order in all
    * transactions. Each append sorts its own keys.
    */
-  private void writeMarkedEntries(Set<Long> marks) throws SQLException {
+  private void writeMessagesNotRolledBack(Set<Long> survivingMarks) throws SQLException {
     Map<String, List<Entry>> byOutbox = new TreeMap<>();
-    for (Entry entry : entries) {
-      if (marks.contains(entry.mark)) {
-        firstWrittenMark = Objects.requireNonNullElse(firstWrittenMark, entry.mark);
-        String counters = entry.outbox.source + " " + entry.outbox.name;
+    for (Entry entry : deferredMessages) {
+      if (survivingMarks.contains(entry.rollbackDetectionMark)) {
+        markOfFirstWrittenMessage =
+            Objects.requireNonNullElse(markOfFirstWrittenMessage, entry.rollbackDetectionMark);
+        String counters = entry.outbox.keySequenceSource + " " + entry.outbox.name;
         byOutbox.computeIfAbsent(counters, any -> new ArrayList<>()).add(entry);
       }
     }
-    if (firstWrittenMark == null) { // all entries were rolled back
-      entries.clear();
+    if (markOfFirstWrittenMessage == null) { // all entries were rolled back
+      deferredMessages.clear();
       deferredKeys.clear();
       deferredBytes = 0;
     }

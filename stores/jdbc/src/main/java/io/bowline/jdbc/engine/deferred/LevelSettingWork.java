@@ -9,9 +9,9 @@ import java.sql.Connection;
  */
 public interface LevelSettingWork {
   /**
-   * Works in a transaction that has no level yet.
+   * Works in a transaction that has no isolation level yet.
    *
-   * @param setLevel the statement that sets it, which must precede all others
+   * @param setIsolationLevelSql the statement that sets it, which must precede all others
    */
-  void in(Connection connection, String setLevel) throws Exception;
+  void in(Connection connection, String setIsolationLevelSql) throws Exception;
 }

@@ -45,7 +45,7 @@ public final class BrokerLink implements AutoCloseable {
   }
 
   public Optional<OutboxRelay> relay() {
-    return relay.started();
+    return relay.startedResource();
   }
 
   public void retryNow() {
@@ -60,16 +60,16 @@ public final class BrokerLink implements AutoCloseable {
     if (connected != null) {
       connected.close();
     }
-    if (relay.started().isEmpty() && mayHaveRows()) {
+    if (relay.startedResource().isEmpty() && mayHaveUnsentMessages()) {
       log.warn(
           "Durable producer {} has closed before it reached its broker. Its messages stay in its"
               + " file until that is opened again",
           source,
-          relay.failure().orElse(null));
+          relay.lastFailure().orElse(null));
     }
   }
 
-  private boolean mayHaveRows() {
+  private boolean mayHaveUnsentMessages() {
     try {
       return outbox.pending(1).rows() > 0;
     } catch (RuntimeException failure) {

@@ -50,7 +50,7 @@ public final class DurableWriter implements AutoCloseable {
    * Stores all messages or none, and returns their ids. If the caller is interrupted, it still
    * waits for the write, and keeps its interrupt flag.
    */
-  public List<String> store(List<Message> messages) {
+  public List<String> storeAndAwaitWrite(List<Message> messages) {
     Storing storing = new Storing(messages, new CompletableFuture<>(), false);
     synchronized (this) {
       if (closed) {
@@ -118,16 +118,17 @@ public final class DurableWriter implements AutoCloseable {
     }
   }
 
-  private JdbcStoreException storeFailure(List<Message> messages, Throwable why, boolean unknown) {
+  private JdbcStoreException storeFailure(
+      List<Message> messages, Throwable cause, boolean isOutcomeUnknown) {
     return new JdbcStoreException(
         "Storing %d messages in %s.mv.db %s: is there room on the disk, and is the file intact? H2 says: %s"
             .formatted(
                 messages.size(),
                 file.path(),
-                unknown ? "may have failed" : "failed, and none was stored",
-                why.getMessage()),
-        why,
-        unknown);
+                isOutcomeUnknown ? "may have failed" : "failed, and none was stored",
+                cause.getMessage()),
+        cause,
+        isOutcomeUnknown);
   }
 
   /** Writes what was accepted before, and ends the thread. */

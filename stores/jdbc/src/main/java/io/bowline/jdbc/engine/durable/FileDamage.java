@@ -48,14 +48,14 @@ public final class FileDamage {
   /**
    * The commits of a file, as H2 counts them.
    *
-   * @param lastWritten the last one, according to the file's header, or to its end if it was not
-   *     closed
-   * @param lastReadable the last one that H2 can find
+   * @param lastWrittenCommit the last one, according to the file's header, or to its end if it was
+   *     not closed
+   * @param lastReadableCommit the last one that H2 can find
    * @param closedCleanly whether the file was closed in order
    * @param tableCount how many tables have data in the last commit that H2 can find
    */
   private record Commits(
-      long lastWritten, long lastReadable, boolean closedCleanly, long tableCount) {}
+      long lastWrittenCommit, long lastReadableCommit, boolean closedCleanly, long tableCount) {}
 
   /** Opens the file without changing it. */
   interface ReadOnly {
@@ -68,7 +68,7 @@ public final class FileDamage {
    *
    * @throws SQLException if commits or tables of a file that was closed are missing
    */
-  static void checkBeforeOpening(Path file, ReadOnly readOnly) throws SQLException {
+  static void checkBeforeOpening(Path file, ReadOnly readOnlyConnector) throws SQLException {
     if (!Files.isRegularFile(file)) {
       return;
     }
@@ -80,17 +80,18 @@ public final class FileDamage {
     if (commits == null) {
       return;
     }
-    if (commits.lastReadable < commits.lastWritten) {
-      reportMissingCommits(file, commits);
+    if (commits.lastReadableCommit < commits.lastWrittenCommit) {
+      throwOrLogMissingCommits(file, commits);
     } else if (commits.closedCleanly) { // after a kill, a table may be half created
-      requireTables(commits.tableCount, readOnly);
+      requireAllTablesReadable(commits.tableCount, readOnlyConnector);
     }
   }
 
   /** H2 2.6 leaves out a table that it cannot read, which would then be created again, empty. */
-  private static void requireTables(long stored, ReadOnly readOnly) throws SQLException {
+  private static void requireAllTablesReadable(long storedTableCount, ReadOnly readOnlyConnector)
+      throws SQLException {
     long readable;
-    try (Connection connection = readOnly.connect();
+    try (Connection connection = readOnlyConnector.connect();
         Statement statement = connection.createStatement()) {
       try (ResultSet count = statement.executeQuery(COUNT_TABLES)) {
         readable = count.next() ? count.getLong(1) : 0;
@@ -98,18 +99,20 @@ public final class FileDamage {
       // With a DB_CLOSE_DELAY in the file, the next connection would join this read-only database.
       statement.execute("shutdown");
     }
-    if (readable < stored) {
+    if (readable < storedTableCount) {
       throw new SQLException(
-          "%d of its %d tables are unreadable".formatted(stored - readable, stored),
+          "%d of its %d tables are unreadable"
+              .formatted(storedTableCount - readable, storedTableCount),
           null,
           CORRUPT_FILE_CODE);
     }
   }
 
-  private static void reportMissingCommits(Path file, Commits commits) throws SQLException {
+  private static void throwOrLogMissingCommits(Path file, Commits commits) throws SQLException {
     String missing =
         "it had %d commits, of which the last %d are missing or unreadable"
-            .formatted(commits.lastWritten, commits.lastWritten - commits.lastReadable);
+            .formatted(
+                commits.lastWrittenCommit, commits.lastWrittenCommit - commits.lastReadableCommit);
     if (commits.closedCleanly) {
       throw new SQLException(missing, null, CORRUPT_FILE_CODE);
     }
@@ -139,7 +142,7 @@ public final class FileDamage {
         long written = header.get("version") instanceof String hex ? Long.parseLong(hex, 16) : 0;
         boolean closed = header.containsKey("clean");
         if (!closed) {
-          written = Math.max(written, readCommitAtEnd(file));
+          written = Math.max(written, readCommitNumberInFooter(file));
         }
         long whole = (Long) invokeGetter(store, "getCurrentVersion");
         Set<?> maps = (Set<?>) invokeGetter(store, "getMapNames");
@@ -164,7 +167,7 @@ public final class FileDamage {
    * Reads the number of the commit at the end of the file, or zero if there is none. H2 appends
    * many commits before it updates the header.
    */
-  private static long readCommitAtEnd(Path file) throws IOException {
+  private static long readCommitNumberInFooter(Path file) throws IOException {
     byte[] end = new byte[FOOTER_BYTES];
     try (RandomAccessFile content = new RandomAccessFile(file.toFile(), "r")) {
       content.seek(Math.max(0, content.length() - end.length));

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class H2File implements DataSource, AutoCloseable {
   public static final String DRIVER_CLASS_NAME = "org.h2.Driver";
 
-  private static final String TESTED_ARTIFACT = "com.h2database:h2 2.4.240";
+  private static final String RECOMMENDED_H2_ARTIFACT = "com.h2database:h2 2.4.240";
 
   /**
    * Each commit appends all pages that it has changed, so they are small and compressed. A message
@@ -59,8 +59,8 @@ public final class H2File implements DataSource, AutoCloseable {
   private final Driver driver;
   private final Path path;
   private final String url;
-  private final Object lock = new Object();
-  private final ReentrantLock connectionLock = new ReentrantLock(true);
+  private final Object stateLock = new Object();
+  private final ReentrantLock exclusiveConnectionLock = new ReentrantLock(true);
   private Connection keepOpenConnection;
   private boolean closed;
 
@@ -90,7 +90,7 @@ public final class H2File implements DataSource, AutoCloseable {
           "The file " + this.path + ".mv.db is open in this process already: share that producer");
     }
     try {
-      this.keepOpenConnection = openOrExplainFailure(this::checkAndOpen);
+      this.keepOpenConnection = openOrExplainFailure(this::checkForDamageAndOpen);
     } catch (RuntimeException failure) {
       OPEN_FILES.remove(this.path);
       throw failure;
@@ -106,7 +106,7 @@ public final class H2File implements DataSource, AutoCloseable {
           "A durable producer keeps its messages in a file of H2, whose driver "
               + name
               + " is not on the class path: add "
-              + TESTED_ARTIFACT,
+              + RECOMMENDED_H2_ARTIFACT,
           absent);
     }
   }
@@ -119,7 +119,7 @@ public final class H2File implements DataSource, AutoCloseable {
               + path
               + ".mv.db was not opened, because H2 2.5 can lose the last messages of a durable"
               + " producer if its process is killed. Use "
-              + TESTED_ARTIFACT
+              + RECOMMENDED_H2_ARTIFACT
               + ", which reads the files of 2.5. If Spring Boot sets the version, change its"
               + " property h2.version");
     }
@@ -167,7 +167,7 @@ public final class H2File implements DataSource, AutoCloseable {
     }
   }
 
-  private Connection checkAndOpen() throws SQLException {
+  private Connection checkForDamageAndOpen() throws SQLException {
     FileDamage.checkBeforeOpening(
         Path.of(path + ".mv.db"),
         () -> connectTo(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;ACCESS_MODE_DATA=r"));
@@ -201,7 +201,7 @@ public final class H2File implements DataSource, AutoCloseable {
   /** Returns a connection once no other thread has one. The same thread closes it. */
   @Override
   public Connection getConnection() throws SQLException {
-    connectionLock.lock();
+    exclusiveConnectionLock.lock();
     boolean given = false;
     try {
       Connection connection = withReleaseOnClose(reuseOrConnect());
@@ -209,13 +209,13 @@ public final class H2File implements DataSource, AutoCloseable {
       return connection;
     } finally {
       if (!given) {
-        connectionLock.unlock();
+        exclusiveConnectionLock.unlock();
       }
     }
   }
 
   private Connection reuseOrConnect() throws SQLException {
-    synchronized (lock) {
+    synchronized (stateLock) {
       if (closed) {
         throw new SQLException("The file " + path + ".mv.db was closed", "08003");
       }
@@ -234,7 +234,7 @@ public final class H2File implements DataSource, AutoCloseable {
 
   private void releaseConnection(Connection connection) throws SQLException {
     try {
-      synchronized (lock) {
+      synchronized (stateLock) {
         if (!closed
             && idleConnection == null
             && !connection.isClosed()
@@ -245,7 +245,7 @@ public final class H2File implements DataSource, AutoCloseable {
         }
       }
     } finally {
-      connectionLock.unlock();
+      exclusiveConnectionLock.unlock();
     }
   }
 
@@ -277,12 +277,12 @@ public final class H2File implements DataSource, AutoCloseable {
   /**
    * Returns when everything that was committed is written.
    *
-   * @param force whether to write to the disk itself, and not only to the operating system
+   * @param syncsToDisk whether to write to the disk itself, and not only to the operating system
    */
-  void checkpoint(boolean force) throws SQLException {
+  void checkpoint(boolean syncsToDisk) throws SQLException {
     try (Connection connection = getConnection();
         Statement statement = connection.createStatement()) {
-      statement.execute(force ? "checkpoint sync" : "checkpoint");
+      statement.execute(syncsToDisk ? "checkpoint sync" : "checkpoint");
     }
   }
 
@@ -292,7 +292,7 @@ public final class H2File implements DataSource, AutoCloseable {
 
   @Override
   public void close() {
-    synchronized (lock) {
+    synchronized (stateLock) {
       closed = true;
       OPEN_FILES.remove(path);
       try {

@@ -29,21 +29,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class Conflicts {
   /** The most transactions of one call: 10, or twice as many during contention. */
-  static final int MAX_TRANSACTIONS = 10;
+  static final int MAX_TRANSACTIONS_PER_CALL = 10;
 
   /** A message that succeeds after so many lost transactions shows contention. */
-  private static final int MIN_LOSSES_FOR_CONTENTION = 2;
+  private static final int MIN_CONFLICTS_FOR_CONTENTION = 2;
 
   /**
    * How long contention is assumed after a message has succeeded despite lost transactions: 5 s.
    */
-  static final Duration CONTENTION_DURATION = Duration.ofSeconds(5);
+  static final Duration ASSUMED_CONTENTION_DURATION = Duration.ofSeconds(5);
 
   /** How long after its first postponement the conflicts of a message count as failures: 1 min. */
   static final Duration MAX_POSTPONEMENT = Duration.ofMinutes(1);
 
   /** The longest pause before a transaction is retried: 128 ms. */
-  private static final long MAX_PAUSE_NANOS = 128_000_000;
+  private static final long MAX_RETRY_PAUSE_NANOS = 128_000_000;
 
   /** The most messages that are remembered, more than a consumer holds. */
   private static final int MAX_TRACKED_MESSAGES = 100_000;
@@ -82,7 +82,7 @@ final class Conflicts {
   }
 
   /** Whether the handler has itself decided what happens to the message. */
-  static boolean isDecidedByHandler(Throwable failure) {
+  static boolean isOutcomeChosenByHandler(Throwable failure) {
     return causeChain(failure)
         .anyMatch(
             one ->
@@ -95,7 +95,7 @@ final class Conflicts {
    * Whether the consumer's settings forbid a repetition. A wide class such as {@code SQLException}
    * does not forbid it for a transaction that the database has aborted, as in a deadlock.
    */
-  static boolean isFatal(Throwable failure, boolean abortedByDatabase) {
+  static boolean isConfiguredAsFatal(Throwable failure, boolean abortedByDatabase) {
     Class<?> named = CurrentCall.fatalClassOf(failure);
     return named != null
         && (!abortedByDatabase
@@ -130,22 +130,24 @@ final class Conflicts {
   }
 
   /** A random pause that grows with the attempts, so that the same calls do not conflict again. */
-  static Duration pauseAfter(int attempt) {
-    long longest = Math.min(MAX_PAUSE_NANOS, 2_000_000L << Math.min(attempt, 16));
+  static Duration randomBackOffAfter(int attempt) {
+    long longest = Math.min(MAX_RETRY_PAUSE_NANOS, 2_000_000L << Math.min(attempt, 16));
     return Duration.ofNanos(ThreadLocalRandom.current().nextLong(longest));
   }
 
   /** The most transactions of a call with these messages. */
-  synchronized int maxTransactions(List<Received> messages, long nowNanos) {
+  synchronized int maxTransactionAttempts(List<Received> messages, long nowNanos) {
     if (isContended(nowNanos)) {
-      return 2 * MAX_TRANSACTIONS;
+      return 2 * MAX_TRANSACTIONS_PER_CALL;
     }
-    return firstPostponedNanos.containsKey(messageDigest(messages.get(0))) ? 1 : MAX_TRANSACTIONS;
+    return firstPostponedNanos.containsKey(messageDigest(messages.get(0)))
+        ? 1
+        : MAX_TRANSACTIONS_PER_CALL;
   }
 
   private boolean isContended(long nowNanos) {
     return lastContentionNanos != null
-        && nowNanos - lastContentionNanos < CONTENTION_DURATION.toNanos();
+        && nowNanos - lastContentionNanos < ASSUMED_CONTENTION_DURATION.toNanos();
   }
 
   /**
@@ -170,8 +172,8 @@ final class Conflicts {
   }
 
   /** Records that messages were processed, after so many lost transactions of this call. */
-  synchronized void recordSuccess(List<Received> messages, int losses, long nowNanos) {
-    if (losses >= MIN_LOSSES_FOR_CONTENTION) {
+  synchronized void recordSuccess(List<Received> messages, int conflictCount, long nowNanos) {
+    if (conflictCount >= MIN_CONFLICTS_FOR_CONTENTION) {
       lastContentionNanos = nowNanos;
     }
     if (!firstPostponedNanos.isEmpty()) {

@@ -21,7 +21,7 @@ final class InboxEntry {
   final Received message;
 
   /** The row key for the first message with this base id. */
-  final byte[] baseRowKey;
+  final byte[] baseIdRowKey;
 
   private final String group;
   private final String id;
@@ -34,39 +34,39 @@ final class InboxEntry {
     this.id = ids.ownId();
     this.group = group;
     this.derivedId = DerivedId.parse(id);
-    this.baseRowKey = RowKey.of(message.topic(), group, baseId());
+    this.baseIdRowKey = RowKey.of(message.topic(), group, baseId());
   }
 
-  /** The entry that all publications of a CloudEvent share; it uses its {@link #ownRowKey}. */
+  /** The entry that all publications of a CloudEvent share; it uses its {@link #fullIdRowKey}. */
   Optional<InboxEntry> cloudEventEntry() {
     return cloudEventId.map(
         shared -> new InboxEntry(message, group, new InboxIds(shared, Optional.empty())));
   }
 
   private String baseId() {
-    return derivedId.map(DerivedId::base).orElse(id);
+    return derivedId.map(DerivedId::baseId).orElse(id);
   }
 
   /** The row key for this message if another message was the first with its base id. */
-  byte[] ownRowKey() {
+  byte[] fullIdRowKey() {
     return RowKey.of(message.topic(), group, id, "further");
   }
 
-  Locator firstRow() {
-    return new Locator(baseRowKey, storedId());
+  Locator baseIdRowLocator() {
+    return new Locator(baseIdRowKey, messageIdColumnValue());
   }
 
-  Locator furtherRow() {
-    return new Locator(ownRowKey(), storedId());
+  Locator fullIdRowLocator() {
+    return new Locator(fullIdRowKey(), messageIdColumnValue());
   }
 
-  boolean isDerived() {
+  boolean hasDerivedId() {
     return derivedId.isPresent();
   }
 
   /** The value for column {@code message_id}; a derived id is truncated before its suffix. */
-  String storedId() {
-    return isDerived()
+  String messageIdColumnValue() {
+    return hasDerivedId()
         ? RowKey.truncateName(baseId(), MAX_BASE_ID_CHARS) + derivedSuffix(id)
         : RowKey.truncateName(id);
   }
@@ -80,11 +80,11 @@ final class InboxEntry {
   }
 
   /** Whether a row that an older version wrote for the base id at this time may be this entry's. */
-  boolean mayMatchLegacyRow(long doneAt) {
-    return derivedId.filter(parts -> parts.isNewerThan(doneAt)).isEmpty();
+  boolean mayMatchLegacyRow(long processedAtMillis) {
+    return derivedId.filter(parts -> parts.isNewerThan(processedAtMillis)).isEmpty();
   }
 
   private static String derivedSuffix(String id) {
-    return DerivedId.parse(id).map(parts -> id.substring(parts.base().length())).orElse("");
+    return DerivedId.parse(id).map(parts -> id.substring(parts.baseId().length())).orElse("");
   }
 }

@@ -48,10 +48,10 @@ public final class InboxRows implements InboxRun.Claim {
   public static final String TABLE_NAME = "bowline_inbox";
   public static final Table TABLE = new Table(TABLE_NAME, InboxInsert.COLUMNS);
 
-  private static final String SERIALIZATION_FAILURE = "40001";
+  private static final String SERIALIZATION_FAILURE_SQL_STATE = "40001";
   private static final String READ_COLUMNS = "message_id, done_at, group_key, message_key";
 
-  private static final AgedRows BY_AGE =
+  private static final AgedRows PURGEABLE_ROWS_BY_AGE =
       AgedRows.of(TABLE_NAME, Time.millisColumn("done_at"), "message_key")
           .withOwnerColumns("topic");
 
@@ -63,7 +63,8 @@ public final class InboxRows implements InboxRun.Claim {
 
   private final OncePerMinute warningLimiter = new OncePerMinute();
 
-  private record Row(String key, String id, long processedAtMillis, boolean legacy) {}
+  private record Row(
+      String rowKeyHex, String messageId, long processedAtMillis, boolean writtenByOlderVersion) {}
 
   public InboxRows(String group) {
     this.group = group;
@@ -79,17 +80,17 @@ public final class InboxRows implements InboxRun.Claim {
    * @return the messages that had no row, in their order
    */
   @Override
-  public List<Received> recordNew(Transaction transaction, List<Received> messages)
+  public List<Received> recordAndReturnNewMessages(Transaction transaction, List<Received> messages)
       throws SQLException {
     List<InboxEntry> entries = messages.stream().map(this::toEntry).toList();
     Set<InboxEntry> fresh =
-        new HashSet<>(insertAbsentEntries(transaction, entries, entry -> entry.baseRowKey));
+        new HashSet<>(insertAbsentEntries(transaction, entries, entry -> entry.baseIdRowKey));
     List<Locator> asked = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
-        asked.add(entry.firstRow());
-      } else if (entry.isDerived()) {
-        asked.add(entry.furtherRow());
+        asked.add(entry.baseIdRowLocator());
+      } else if (entry.hasDerivedId()) {
+        asked.add(entry.fullIdRowLocator());
       }
     }
     // Reads after the inserts above: on MariaDB the first read fixes the transaction's snapshot.
@@ -97,15 +98,15 @@ public final class InboxRows implements InboxRun.Claim {
     List<InboxEntry> further = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
-        if (!isRecordedInBaseRow(rows.get(toHex(entry.baseRowKey)), entry)) {
+        if (!isRecordedInBaseRow(rows.get(toHex(entry.baseIdRowKey)), entry)) {
           further.add(entry);
         }
-      } else if (entry.isDerived() && rows.containsKey(toHex(entry.ownRowKey()))) {
+      } else if (entry.hasDerivedId() && rows.containsKey(toHex(entry.fullIdRowKey()))) {
         fresh.remove(entry); // a duplicate: the base id's first row was purged before its own
       }
     }
-    fresh.addAll(insertAbsentEntries(transaction, further, InboxEntry::ownRowKey));
-    return recordEventsAndSkipRepeated(
+    fresh.addAll(insertAbsentEntries(transaction, further, InboxEntry::fullIdRowKey));
+    return recordCloudEventsAndSkipRepeated(
         transaction, entries.stream().filter(fresh::contains).toList());
   }
 
@@ -114,18 +115,18 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   /** Records the CloudEvents among new messages, and leaves out those that were recorded before. */
-  private List<Received> recordEventsAndSkipRepeated(
-      Transaction transaction, List<InboxEntry> fresh) throws SQLException {
+  private List<Received> recordCloudEventsAndSkipRepeated(
+      Transaction transaction, List<InboxEntry> newEntries) throws SQLException {
     List<InboxEntry> events = new ArrayList<>();
-    List<InboxEntry> deciding = new ArrayList<>(fresh.size());
-    for (InboxEntry entry : fresh) {
+    List<InboxEntry> deciding = new ArrayList<>(newEntries.size());
+    for (InboxEntry entry : newEntries) {
       Optional<InboxEntry> event = entry.cloudEventEntry();
       event.ifPresent(events::add);
       deciding.add(event.orElse(entry));
     }
     if (!events.isEmpty()) {
       Set<InboxEntry> repeated = new HashSet<>(events);
-      insertAbsentEntries(transaction, events, InboxEntry::ownRowKey).forEach(repeated::remove);
+      insertAbsentEntries(transaction, events, InboxEntry::fullIdRowKey).forEach(repeated::remove);
       deciding.removeAll(repeated);
     }
     return deciding.stream().map(entry -> entry.message).toList();
@@ -136,30 +137,30 @@ public final class InboxRows implements InboxRun.Claim {
     if (row == null) {
       throw new SQLTransactionRollbackException(
           "The row of message %s in table %s was changed by a concurrent transaction"
-              .formatted(entry.storedId(), TABLE_NAME),
-          SERIALIZATION_FAILURE);
+              .formatted(entry.messageIdColumnValue(), TABLE_NAME),
+          SERIALIZATION_FAILURE_SQL_STATE);
     }
-    if (!row.legacy) {
-      return entry.matchesStoredId(row.id);
+    if (!row.writtenByOlderVersion) {
+      return entry.matchesStoredId(row.messageId);
     }
     boolean same = entry.mayMatchLegacyRow(row.processedAtMillis);
-    if (same && entry.isDerived() && warningLimiter.allows("released")) {
+    if (same && entry.hasDerivedId() && warningLimiter.allows("released")) {
       log.warn(
           "{} of group {} is skipped as the message that an earlier version of Bowline processed"
               + " under the id {}, which other messages may have too. Logged at most once a minute",
           entry.message,
           group,
-          row.id);
+          row.messageId);
     }
     return same;
   }
 
   /** Reads these rows, by their keys in hexadecimal; missing rows are left out. */
-  private Map<String, Row> readRows(Transaction transaction, List<Locator> wanted)
+  private Map<String, Row> readRows(Transaction transaction, List<Locator> locators)
       throws SQLException {
     Map<String, Row> rows = new HashMap<>();
-    for (Row row : InboxTimeIndex.read(transaction, READ_COLUMNS, this::toRow, wanted)) {
-      rows.put(row.key, row);
+    for (Row row : InboxTimeIndex.read(transaction, READ_COLUMNS, this::toRow, locators)) {
+      rows.put(row.rowKeyHex, row);
     }
     return rows;
   }
@@ -170,17 +171,18 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   @Override
-  public Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
+  public Optional<Evidence> recordExistenceCheck(Transaction transaction, List<Received> messages) {
     return Optional.of(() -> isFirstMessageRecorded(transaction, messages));
   }
 
   private boolean isFirstMessageRecorded(Transaction transaction, List<Received> messages)
       throws SQLException {
     InboxEntry entry = toEntry(messages.get(0));
-    Map<String, Row> rows = readRows(transaction, List.of(entry.firstRow(), entry.furtherRow()));
-    Row first = rows.get(toHex(entry.baseRowKey));
-    return (first != null && entry.matchesStoredId(first.id))
-        || rows.containsKey(toHex(entry.ownRowKey()));
+    Map<String, Row> rows =
+        readRows(transaction, List.of(entry.baseIdRowLocator(), entry.fullIdRowLocator()));
+    Row first = rows.get(toHex(entry.baseIdRowKey));
+    return (first != null && entry.matchesStoredId(first.messageId))
+        || rows.containsKey(toHex(entry.fullIdRowKey()));
   }
 
   /** When a message was processed; empty if no row records it. Changes nothing. */
@@ -194,22 +196,22 @@ public final class InboxRows implements InboxRun.Claim {
             new InboxIds(message.messageId(), Optional.empty()));
     Map<String, Row> rows =
         new InboxRows(message.group())
-            .readRows(transaction, List.of(entry.firstRow(), entry.furtherRow()));
-    return Optional.ofNullable(rows.get(toHex(entry.baseRowKey)))
+            .readRows(transaction, List.of(entry.baseIdRowLocator(), entry.fullIdRowLocator()));
+    return Optional.ofNullable(rows.get(toHex(entry.baseIdRowKey)))
         .filter(
             row ->
-                row.legacy
+                row.writtenByOlderVersion
                     ? entry.mayMatchLegacyRow(row.processedAtMillis)
-                    : entry.matchesStoredId(row.id))
-        .or(() -> Optional.ofNullable(rows.get(toHex(entry.ownRowKey()))))
+                    : entry.matchesStoredId(row.messageId))
+        .or(() -> Optional.ofNullable(rows.get(toHex(entry.fullIdRowKey()))))
         .map(row -> Instant.ofEpochMilli(row.processedAtMillis));
   }
 
   /** Inserts a row for each entry whose key is absent, and returns the inserted entries. */
   private List<InboxEntry> insertAbsentEntries(
-      Transaction transaction, List<InboxEntry> entries, Function<InboxEntry, byte[]> key)
+      Transaction transaction, List<InboxEntry> entries, Function<InboxEntry, byte[]> rowKeyOf)
       throws SQLException {
-    List<byte[]> keys = entries.stream().map(key).toList();
+    List<byte[]> keys = entries.stream().map(rowKeyOf).toList();
     // Of entries with equal keys, only the first can be new.
     Map<InboxInsert.Row, InboxEntry> rows = new LinkedHashMap<>();
     byte[] last = null;
@@ -218,7 +220,8 @@ public final class InboxRows implements InboxRun.Claim {
       if (!Arrays.equals(last, keys.get(at))) {
         last = keys.get(at);
         rows.put(
-            new InboxInsert.Row(last, RowKey.truncateName(entry.message.topic()), entry.storedId()),
+            new InboxInsert.Row(
+                last, RowKey.truncateName(entry.message.topic()), entry.messageIdColumnValue()),
             entry);
       }
     }
@@ -235,7 +238,7 @@ public final class InboxRows implements InboxRun.Claim {
     Dialect dialect = transaction.dialect();
     if (rows.size() > 1) {
       InboxInsert all = new InboxInsert(groupKey, RowKey.truncateName(group), rows);
-      Set<String> keys = dialect.insertAbsent(transaction, all).orElse(null);
+      Set<String> keys = dialect.insertAbsentAndReturnKeys(transaction, all).orElse(null);
       if (keys != null) {
         return rows.stream().filter(row -> keys.contains(toHex(row.key()))).toList();
       }
@@ -251,7 +254,7 @@ public final class InboxRows implements InboxRun.Claim {
             + ")";
     for (InboxInsert.Row row : rows) {
       if (transaction.insertIfAbsent(
-          insert, row.key(), groupKey, row.topic(), RowKey.truncateName(group), row.id())) {
+          insert, row.key(), groupKey, row.topic(), RowKey.truncateName(group), row.messageId())) {
         inserted.add(row);
       }
     }
@@ -260,20 +263,24 @@ public final class InboxRows implements InboxRun.Claim {
 
   /** The group's rows for the purge by age and topic: those of older versions, and the others. */
   public List<AgedRows> purgeableRows() {
-    AgedRows all = BY_AGE.alsoReading("message_id").withDeletion(InboxRows::deleteExpired);
+    AgedRows all =
+        PURGEABLE_ROWS_BY_AGE.withExtraColumns("message_id").withDeletion(InboxRows::deleteExpired);
     return List.of(
         all.where("group_key = ?", legacyGroupKey), all.where("group_key = ?", groupKey));
   }
 
-  private static int deleteExpired(Transaction transaction, List<AgedRows.Row> rows, long expiry)
-      throws SQLException {
+  private static int deleteExpired(
+      Transaction transaction, List<AgedRows.Row> rows, long cutoffMillis) throws SQLException {
     if (rows.isEmpty() || !InboxTimeIndex.exists(transaction)) {
-      return BY_AGE.deleteIfExpired(transaction, rows, expiry);
+      return PURGEABLE_ROWS_BY_AGE.deleteIfExpired(transaction, rows, cutoffMillis);
     }
     List<Locator> expired =
         rows.stream()
-            .map(row -> new Locator((byte[]) row.keyValues().get(0), row.details().get(0)))
+            .map(
+                row ->
+                    new Locator(
+                        (byte[]) row.primaryKeyValues().get(0), row.extraColumnValues().get(0)))
             .toList();
-    return InboxTimeIndex.delete(transaction, expired, expiry);
+    return InboxTimeIndex.delete(transaction, expired, cutoffMillis);
   }
 }

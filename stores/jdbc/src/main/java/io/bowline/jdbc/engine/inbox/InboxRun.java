@@ -53,12 +53,12 @@ public final class InboxRun implements NeededStore, AtRisk {
   private static final Duration START_CHECK_TIMEOUT = Duration.ofSeconds(5);
 
   private final Transactions transactions;
-  private final String description;
-  private final Duration timeout;
+  private final String descriptionInErrors;
+  private final Duration handlerTimeout;
   private final TimeLimits timeLimits;
   private final @Nullable ManagedTransactions manager;
   private final Conflicts conflicts = new Conflicts();
-  private final LongAdder duplicates = new LongAdder();
+  private final LongAdder duplicateCount = new LongAdder();
 
   /** How many handlers are running inside their transactions. */
   private final AtomicInteger runningHandlers = new AtomicInteger();
@@ -70,38 +70,41 @@ public final class InboxRun implements NeededStore, AtRisk {
      *
      * @return the messages that take effect now, in their order
      */
-    List<Received> recordNew(Transaction transaction, List<Received> messages) throws SQLException;
+    List<Received> recordAndReturnNewMessages(Transaction transaction, List<Received> messages)
+        throws SQLException;
 
     /**
-     * Finds the record of these messages again, which shows that the transaction was not rolled
-     * back. It is asked only in doubt. Empty if there is no record: the transaction is then marked.
+     * Returns a check that finds the record of these messages again, which shows that the
+     * transaction was not rolled back. The check is run only in doubt. Empty if there is no record:
+     * the transaction is then marked.
      *
-     * @param messages what {@link #recordMessages} returned: at least one
+     * @param messages the new messages that were recorded: at least one
      */
-    default Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
+    default Optional<Evidence> recordExistenceCheck(
+        Transaction transaction, List<Received> messages) {
       return Optional.empty();
     }
   }
 
   /** Processes messages that were not processed before. */
   public interface Work {
-    void process(List<Received> fresh, Connection connection) throws Exception;
+    void process(List<Received> newMessages, Connection connection) throws Exception;
   }
 
-  private record Task(List<Received> messages, Claim claim, Work work) {}
+  private record Task(List<Received> messages, Claim messageRecorder, Work work) {}
 
   /**
    * One attempt that failed.
    *
    * @param databaseKind where the database is, if that is known
-   * @param overdue whether the handler had run for as long as the timeout
+   * @param handlerTimedOut whether the handler had run for as long as the timeout
    */
   private record Failure(
       Phase phase,
       SqlFailure kind,
       Throwable thrown,
       @Nullable Kind databaseKind,
-      boolean overdue) {
+      boolean handlerTimedOut) {
     Failure(Phase phase, SqlFailure kind, Throwable thrown, @Nullable Kind databaseKind) {
       this(phase, kind, thrown, databaseKind, false);
     }
@@ -109,20 +112,20 @@ public final class InboxRun implements NeededStore, AtRisk {
 
   /**
    * @param transactions provides connections
-   * @param description where messages are recorded, for error messages: {@code "The inbox in table
-   *     bowline_inbox"}
+   * @param descriptionInErrors where messages are recorded, for error messages: {@code "The inbox
+   *     in table bowline_inbox"}
    * @param manager begins and ends the transactions; null if this class does
    */
   public InboxRun(
       Transactions transactions,
-      String description,
-      Duration timeout,
+      String descriptionInErrors,
+      Duration handlerTimeout,
       @Nullable ManagedTransactions manager) {
     this.transactions = transactions;
-    this.description = description;
+    this.descriptionInErrors = descriptionInErrors;
     this.manager = manager;
-    this.timeout = timeout;
-    this.timeLimits = TimeLimits.ofHandler(timeout);
+    this.handlerTimeout = handlerTimeout;
+    this.timeLimits = TimeLimits.ofHandler(handlerTimeout);
   }
 
   @Override
@@ -137,7 +140,7 @@ public final class InboxRun implements NeededStore, AtRisk {
 
   @Override
   public List<String> risks() {
-    return transactions.risks();
+    return transactions.unsafeSettingWarnings();
   }
 
   /**
@@ -150,11 +153,12 @@ public final class InboxRun implements NeededStore, AtRisk {
       return;
     }
     UnsafeDatabase unsafe =
-        Threads.checkWithin("bowline-database-check", START_CHECK_TIMEOUT, this::findUnsafeSetup)
+        Threads.runCheckWithTimeout(
+                "bowline-database-check", START_CHECK_TIMEOUT, this::findUnsafeSetup)
             .orElse(null);
     if (unsafe != null) {
       throw new IllegalStateException(
-          description + " is not started. " + unsafe.getMessage(), unsafe);
+          descriptionInErrors + " is not started. " + unsafe.getMessage(), unsafe);
     }
   }
 
@@ -176,13 +180,13 @@ public final class InboxRun implements NeededStore, AtRisk {
    * connection count as running for the consumer, but not here.
    */
   @Override
-  public boolean canExplain(Standstill standstill) {
+  public boolean couldOutageExplain(Standstill standstill) {
     return runningHandlers.get() == 0;
   }
 
   /** How many duplicates were received. */
-  public long duplicates() {
-    return duplicates.sum();
+  public long duplicateCount() {
+    return duplicateCount.sum();
   }
 
   /**
@@ -200,13 +204,13 @@ public final class InboxRun implements NeededStore, AtRisk {
         conflicts.recordSuccess(messages, attempt - 1, System.nanoTime());
         return;
       }
-      if (failure.overdue && failure.kind == SqlFailure.BROKEN) {
-        endOverdueCall(task, failure, attempt);
+      if (failure.handlerTimedOut && failure.kind == SqlFailure.BROKEN) {
+        failTimedOutCallUnlessRecorded(task, failure, attempt);
         return;
       }
       Duration since = Duration.ofNanos(System.nanoTime() - begun);
       if (isConflict(failure)) {
-        pauseBeforeRetry(messages, failure, attempt, since);
+        pauseBeforeRetryOrThrow(messages, failure, attempt, since);
         continue;
       }
       switch (InboxVerdict.of(failure.phase, failure.kind.toVerdictCause(), attempt, since)) {
@@ -225,19 +229,20 @@ public final class InboxRun implements NeededStore, AtRisk {
             || (failure.kind == SqlFailure.OTHER
                 && Conflicts.isReportedByFramework(failure.thrown)))
         && !(failure.thrown instanceof TransactionCheck.Ended)
-        && !Conflicts.isDecidedByHandler(failure.thrown);
+        && !Conflicts.isOutcomeChosenByHandler(failure.thrown);
   }
 
   /** Pauses after a conflict, or throws if this call may not repeat its transaction. */
-  private void pauseBeforeRetry(
-      List<Received> messages, Failure conflict, int attempt, Duration since) throws Exception {
+  private void pauseBeforeRetryOrThrow(
+      List<Received> messages, Failure conflict, int attempt, Duration sinceFirstAttempt)
+      throws Exception {
     long now = System.nanoTime();
-    if (Conflicts.isFatal(conflict.thrown, conflict.kind == SqlFailure.LOST)) {
+    if (Conflicts.isConfiguredAsFatal(conflict.thrown, conflict.kind == SqlFailure.LOST)) {
       rethrow(conflict.thrown);
-    } else if (attempt < conflicts.maxTransactions(messages, now)
-        && since.compareTo(InboxVerdict.RETRY_WINDOW) < 0) {
+    } else if (attempt < conflicts.maxTransactionAttempts(messages, now)
+        && sinceFirstAttempt.compareTo(InboxVerdict.RETRY_WINDOW) < 0) {
       log.debug("{} is repeated after conflict {}", messages, attempt, conflict.thrown);
-      Threads.pause(Machine.REAL, Conflicts.pauseAfter(attempt));
+      Threads.pause(Machine.REAL, Conflicts.randomBackOffAfter(attempt));
     } else if (conflicts.tryPostpone(
         messages, SqlFailure.findSqlException(conflict.thrown).isPresent(), now)) {
       throw new Postponed(
@@ -245,7 +250,7 @@ public final class InboxRun implements NeededStore, AtRisk {
                   + " s. If that is frequent, lock the contested rows first, or lower the"
                   + " concurrency: %s")
               .formatted(
-                  description,
+                  descriptionInErrors,
                   Conflicts.MAX_POSTPONEMENT.toSeconds(),
                   conflict.thrown.getMessage()),
           conflict.thrown);
@@ -262,25 +267,29 @@ public final class InboxRun implements NeededStore, AtRisk {
    * Ends a call whose connection was closed after the timeout. A repetition would be cut off too,
    * so it fails, unless the messages are recorded after all or the database is away.
    */
-  private void endOverdueCall(Task task, Failure cut, int attempt) throws SQLTimeoutException {
+  private void failTimedOutCallUnlessRecorded(Task task, Failure timeoutFailure, int attempt)
+      throws SQLTimeoutException {
     SQLTimeoutException late =
         new SQLTimeoutException(
             ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
                  + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
                  + " timeout")
-                .formatted(description, describeMessages(task.messages), timeout.toMillis()),
-            cut.thrown);
+                .formatted(
+                    descriptionInErrors,
+                    describeMessages(task.messages),
+                    handlerTimeout.toMillis()),
+            timeoutFailure.thrown);
     Work unrecorded =
         (fresh, connection) -> {
           throw late;
         };
-    Failure check = runAttempt(new Task(task.messages, task.claim, unrecorded));
+    Failure check = runAttempt(new Task(task.messages, task.messageRecorder, unrecorded));
     if (check == null) {
       return;
     }
     // A statement that was cut off may still run in the server, and keep the record locked.
     boolean locked =
-        cut.phase == Phase.HANDLER
+        timeoutFailure.phase == Phase.HANDLER
             && check.phase == Phase.BEFORE
             && (check.kind == SqlFailure.LOST || check.thrown instanceof SQLTimeoutException);
     if (check.phase == Phase.HANDLER || locked) {
@@ -302,7 +311,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     return new Postponed(
         "%s at %s: %s, attempt %d of at most %d: %s"
             .formatted(
-                description,
+                descriptionInErrors,
                 place,
                 what,
                 attempt,
@@ -348,33 +357,34 @@ public final class InboxRun implements NeededStore, AtRisk {
   }
 
   private @Nullable Failure recordHandleAndCommit(
-      Connection connection, Transaction transaction, Kind kind, Task task) {
+      Connection connection, Transaction transaction, Kind databaseKind, Task task) {
     List<Received> fresh;
     try {
       fresh = recordMessages(transaction, task);
     } catch (SQLException | RuntimeException failure) {
-      return classifyFailure(Phase.BEFORE, failure, kind);
+      return classifyFailure(Phase.BEFORE, failure, databaseKind);
     }
     int skipped = task.messages.size() - fresh.size();
     if (fresh.isEmpty()) {
-      CurrentCall.markSkipped();
-      return commit(connection, kind, skipped);
+      CurrentCall.recordHandlerSkipped();
+      return commit(connection, databaseKind, skipped);
     }
-    Call call = new Call(connection, kind, fresh, task, Evidence.NONE);
+    Call call = new Call(connection, databaseKind, fresh, task, Evidence.NONE);
     Failure failure = call.callHandler();
     failure = failure == null ? call.verifyTransaction() : failure;
-    failure = failure == null ? commit(connection, kind, skipped) : failure;
-    return failure == null ? null : call.withOverdueFlag(failure);
+    failure = failure == null ? commit(connection, databaseKind, skipped) : failure;
+    return failure == null ? null : call.withTimedOutFlag(failure);
   }
 
-  private @Nullable Failure commit(Connection connection, Kind kind, int skipped) {
+  private @Nullable Failure commit(
+      Connection connection, Kind databaseKind, int skippedDuplicates) {
     try {
       connection.commit();
     } catch (SQLException uncertain) {
-      SqlFailure meaning = SqlFailure.classifyCommitFailure(kind.dialect(), uncertain);
-      return new Failure(Phase.COMMIT, meaning, uncertain, kind);
+      SqlFailure meaning = SqlFailure.classifyCommitFailure(databaseKind.dialect(), uncertain);
+      return new Failure(Phase.COMMIT, meaning, uncertain, databaseKind);
     }
-    duplicates.add(skipped);
+    duplicateCount.add(skippedDuplicates);
     return null;
   }
 
@@ -384,8 +394,9 @@ public final class InboxRun implements NeededStore, AtRisk {
     long begun = System.nanoTime();
     try {
       transaction.requireDurableCommit(); // the message is acknowledged after this commit
-      List<Received> fresh = task.claim.recordNew(transaction, task.messages);
-      transaction.applySettings(); // the claim may have needed no statement
+      List<Received> fresh =
+          task.messageRecorder.recordAndReturnNewMessages(transaction, task.messages);
+      transaction.flushDeferredStatements(); // the claim may have needed no statement
       return fresh;
     } catch (SQLException failure) {
       if (!LockWait.isTimeout(
@@ -412,21 +423,22 @@ public final class InboxRun implements NeededStore, AtRisk {
             .toList());
   }
 
-  private @Nullable Failure runManagedTransaction(ManagedTransactions by, Task task) {
-    Managed work = new Managed(by, task);
+  private @Nullable Failure runManagedTransaction(
+      ManagedTransactions transactionManager, Task task) {
+    Managed work = new Managed(transactionManager, task);
     try {
-      ManagedWork.runInTransaction(by, timeLimits.networkTimeout(), work);
-      if (!by.isConformant()) {
+      ManagedWork.runInTransaction(transactionManager, timeLimits.networkTimeout(), work);
+      if (!transactionManager.isConformant()) {
         work.requireCommitted();
       }
-      duplicates.add((long) task.messages.size() - work.newMessages.size());
+      duplicateCount.add((long) task.messages.size() - work.newMessages.size());
       if (work.newMessages.isEmpty()) {
-        CurrentCall.markSkipped();
+        CurrentCall.recordHandlerSkipped();
       }
       return null;
     } catch (Throwable thrown) { // the manager may throw whatever a handler throws
       Failure failure = work.classifyThrown(thrown);
-      return work.handlerCall == null ? failure : work.handlerCall.withOverdueFlag(failure);
+      return work.handlerCall == null ? failure : work.handlerCall.withTimedOutFlag(failure);
     }
   }
 
@@ -445,13 +457,14 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
 
     @Override
-    public void in(Connection connection, String setLevel) throws Exception {
-      // Null at first: the database is then queried, and refuses an isolation level after that.
+    public void in(Connection connection, String setIsolationLevelSql) throws Exception {
+      // The kind of database is unknown at first. Detecting it runs a query, after which the
+      // database refuses to set an isolation level.
       Kind kind = transactions.cachedDatabaseKind();
-      if (kind != null && kind.dialect().setsLevelWithStatement(connection)) {
-        recordAndHandle(connection, List.of(setLevel));
+      if (kind != null && kind.dialect().canSendIsolationLevelWithQuery(connection)) {
+        recordAndHandle(connection, List.of(setIsolationLevelSql));
       } else {
-        Dialect.execute(connection, setLevel);
+        Dialect.execute(connection, setIsolationLevelSql);
         in(connection);
       }
     }
@@ -461,14 +474,16 @@ public final class InboxRun implements NeededStore, AtRisk {
       recordAndHandle(connection, List.of());
     }
 
-    private void recordAndHandle(Connection connection, List<String> settings) throws Exception {
+    private void recordAndHandle(Connection connection, List<String> setupStatements)
+        throws Exception {
       phase = Phase.BEFORE;
       failure = null; // the manager may repeat its work
       Kind kind = transactions.detectDatabaseKind(connection);
       Transaction transaction =
-          Transaction.joinManaged(connection, kind.dialect(), settings, timeLimits.idleTimeout());
+          Transaction.joinManaged(
+              connection, kind.dialect(), setupStatements, timeLimits.idleTimeout());
       try {
-        Evidence flag = transaction.raiseFlag();
+        Evidence flag = transaction.raiseTransactionAliveFlag();
         newMessages = recordMessages(transaction, task);
         if (newMessages.isEmpty()) {
           phase = Phase.COMMIT;
@@ -483,10 +498,11 @@ public final class InboxRun implements NeededStore, AtRisk {
         if (!transactionManager.isConformant()) {
           rollBack(connection);
         }
-        transactions.discardIfReadOnly(transactionManager, connection, kind.dialect(), thrown);
+        transactions.discardConnectionIfServerReadOnly(
+            transactionManager, connection, kind.dialect(), thrown);
         throw thrown;
       } finally {
-        transactionManager.afterCompletion(transaction::restoreSession);
+        transactionManager.afterCompletion(transaction::restoreSessionSettingsOrAbort);
       }
     }
 
@@ -513,12 +529,13 @@ public final class InboxRun implements NeededStore, AtRisk {
       }
       phase = Phase.COMMIT;
       ManagedWork.runInTransaction(
-          transactionManager, timeLimits.networkTimeout(), this::requireRecord);
+          transactionManager, timeLimits.networkTimeout(), this::requireMessagesRecorded);
     }
 
-    private void requireRecord(Connection connection) throws SQLException {
-      Transaction transaction = new Transaction(connection, transactions.detectDialect(connection));
-      Optional<Evidence> row = task.claim.evidence(transaction, newMessages);
+    private void requireMessagesRecorded(Connection connection) throws SQLException {
+      Transaction transaction =
+          new Transaction(connection, transactions.detectDialectAndCheckTables(connection));
+      Optional<Evidence> row = task.messageRecorder.recordExistenceCheck(transaction, newMessages);
       if (row.isPresent() && !row.get().exists()) {
         throw new IllegalStateException(
             ("%s returned normally, but has not committed the changes of %s. The handler may have"
@@ -534,15 +551,15 @@ public final class InboxRun implements NeededStore, AtRisk {
      * Checks that the transaction is intact, and enters the commit phase. Whatever the manager runs
      * earlier, such as callbacks, counts as part of the handler.
      */
-    private void verifyBeforeCommit(Call handled) throws Exception {
-      throwIfFailed(handled.verifyTransaction());
+    private void verifyBeforeCommit(Call finishedCall) throws Exception {
+      throwIfFailed(finishedCall.verifyTransaction());
       phase = Phase.COMMIT;
     }
 
-    private void throwIfFailed(@Nullable Failure found) throws Exception {
-      if (found != null) {
-        failure = found;
-        rethrow(found.thrown);
+    private void throwIfFailed(@Nullable Failure detectedFailure) throws Exception {
+      if (detectedFailure != null) {
+        failure = detectedFailure;
+        rethrow(detectedFailure.thrown);
       }
     }
 
@@ -568,7 +585,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     private final Kind databaseKind;
     private final List<Received> newMessages;
     private final Work work;
-    private final boolean hasRecord;
+    private final boolean hasMessageRecordRow;
     private final TransactionCheck transactionCheck;
     private final GuardedConnection guardedConnection;
     private final long startNanos = System.nanoTime();
@@ -577,27 +594,29 @@ public final class InboxRun implements NeededStore, AtRisk {
     private @Nullable Duration handlerDuration;
 
     /**
-     * @param flag shows without a round trip that the transaction goes on; if it does not, the
-     *     record of the messages is read
+     * @param transactionAliveFlag shows without a round trip that the transaction goes on; if it
+     *     does not, the record of the messages is read
      */
     Call(
         Connection connection,
         Kind databaseKind,
         List<Received> newMessages,
         Task task,
-        Evidence flag) {
+        Evidence transactionAliveFlag) {
       Dialect dialect = databaseKind.dialect();
       Optional<Evidence> row =
-          task.claim.evidence(new Transaction(connection, dialect), newMessages);
+          task.messageRecorder.recordExistenceCheck(
+              new Transaction(connection, dialect), newMessages);
       this.connection = connection;
       this.databaseKind = databaseKind;
       this.newMessages = newMessages;
       this.work = task.work;
-      this.hasRecord = row.isPresent();
+      this.hasMessageRecordRow = row.isPresent();
       this.transactionCheck =
           row.map(
                   evidence ->
-                      TransactionCheck.withRowEvidence(connection, dialect, flag.or(evidence)))
+                      TransactionCheck.withRowEvidence(
+                          connection, dialect, transactionAliveFlag.or(evidence)))
               .orElseGet(
                   () -> TransactionCheck.withMarkEvidence(connection, dialect, "bowline_inbox"));
       this.guardedConnection =
@@ -631,9 +650,9 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
 
     /** The failure, with whether the handler had reached the timeout. */
-    Failure withOverdueFlag(Failure failure) {
+    Failure withTimedOutFlag(Failure failure) {
       boolean overdue =
-          (handlerDuration == null ? elapsed() : handlerDuration).compareTo(timeout) >= 0;
+          (handlerDuration == null ? elapsed() : handlerDuration).compareTo(handlerTimeout) >= 0;
       return new Failure(
           failure.phase, failure.kind, failure.thrown, failure.databaseKind, overdue);
     }
@@ -660,7 +679,8 @@ public final class InboxRun implements NeededStore, AtRisk {
           ours
               ? classifyFailure(Phase.HANDLER, thrown, databaseKind)
               : new Failure(Phase.HANDLER, SqlFailure.OTHER, thrown, databaseKind);
-      // A state is the database's answer. A pool may close an intact connection after it.
+      // An SQL state shows that the database has answered. A pool may close an intact
+      // connection after such an error.
       boolean answered =
           ours && SqlFailure.findSqlException(thrown).map(SQLException::getSQLState).isPresent();
       return failure.kind == SqlFailure.OTHER && !answered && isConnectionBroken()
@@ -701,7 +721,7 @@ public final class InboxRun implements NeededStore, AtRisk {
       } catch (TransactionCheck.Ended ended) {
         // The transaction may have ended by a commit, which a retry would not notice without a
         // row for the message.
-        SqlFailure meaning = hasRecord ? SqlFailure.LOST : SqlFailure.OTHER;
+        SqlFailure meaning = hasMessageRecordRow ? SqlFailure.LOST : SqlFailure.OTHER;
         return new Failure(Phase.HANDLER, meaning, ended, databaseKind);
       } catch (SQLException | RuntimeException failure) {
         return classifyFailure(Phase.HANDLER, failure, databaseKind);
@@ -709,13 +729,14 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
   }
 
-  private static Failure classifyFailure(Phase phase, Throwable failure, @Nullable Kind kind) {
+  private static Failure classifyFailure(
+      Phase phase, Throwable failure, @Nullable Kind databaseKind) {
     SqlFailure meaning =
-        kind == null
+        databaseKind == null
             ? SqlFailure.OTHER
             : SqlFailure.findSqlException(failure)
-                .map(sql -> SqlFailure.classify(kind.dialect(), sql))
+                .map(sql -> SqlFailure.classify(databaseKind.dialect(), sql))
                 .orElse(SqlFailure.OTHER);
-    return new Failure(phase, meaning, failure, kind);
+    return new Failure(phase, meaning, failure, databaseKind);
   }
 }

@@ -10,7 +10,7 @@ import java.sql.SQLException;
  * class of Jakarta. Thread-safe.
  */
 public final class Enlistment {
-  private volatile boolean poolEnlists;
+  private volatile boolean poolIsKnownToEnlist;
 
   /**
    * Whether this connection is part of the thread's Jakarta transaction. JDBC has no method that
@@ -19,7 +19,7 @@ public final class Enlistment {
    * must know that the thread has a Jakarta transaction.
    */
   public boolean isEnlisted(Connection connection) throws SQLException {
-    if (poolEnlists && !connection.getAutoCommit()) {
+    if (poolIsKnownToEnlist && !connection.getAutoCommit()) {
       return true;
     }
     connection.createStatement().close(); // some pools enlist a connection at its first statement
@@ -33,7 +33,7 @@ public final class Enlistment {
       if (SqlFailure.isConnectionBroken(refused)) {
         throw refused;
       }
-      poolEnlists = true;
+      poolIsKnownToEnlist = true;
       return true;
     }
   }

@@ -51,7 +51,7 @@ public final class JtaDatabase {
   }
 
   /** Marks the thread's transaction for rollback, if it has one. */
-  public void preventCommit(Throwable reason) {
+  public void markRollbackOnly(Throwable reason) {
     try {
       if (manager.getStatus() == Status.STATUS_ACTIVE) {
         manager.setRollbackOnly();

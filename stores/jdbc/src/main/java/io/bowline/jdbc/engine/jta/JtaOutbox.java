@@ -30,7 +30,7 @@ public final class JtaOutbox implements ManagedTransactions {
   private final JtaDatabase database;
 
   /** The open transactions that have appended. */
-  private final Set<Transaction> watchedTransactions = ConcurrentHashMap.newKeySet();
+  private final Set<Transaction> openTransactionsWithAppends = ConcurrentHashMap.newKeySet();
 
   public JtaOutbox(JtaDatabase database) {
     this.database = database;
@@ -43,7 +43,7 @@ public final class JtaOutbox implements ManagedTransactions {
 
   /** Joins the thread's transaction, or begins one if it has none. */
   @Override
-  public void run(Duration silence, Work work) throws Exception {
+  public void run(Duration networkTimeout, Work work) throws Exception {
     if (database.manager.getStatus() == Status.STATUS_NO_TRANSACTION) {
       new JtaTransactions(database).runInNewTransaction(work);
       return;
@@ -51,14 +51,14 @@ public final class JtaOutbox implements ManagedTransactions {
     try (Connection connection = openInActiveTransaction()) {
       work.in(connection);
     } catch (Throwable failure) {
-      preventCommit(failure);
+      markRollbackOnly(failure);
       throw failure;
     }
   }
 
   /** Marks the thread's transaction for rollback, if it has one. */
-  public void preventCommit(Throwable reason) {
-    database.preventCommit(reason);
+  public void markRollbackOnly(Throwable reason) {
+    database.markRollbackOnly(reason);
   }
 
   /** Appends in the thread's transaction, and returns the ids. */
@@ -66,16 +66,16 @@ public final class JtaOutbox implements ManagedTransactions {
     try (Connection connection = openInActiveTransaction()) {
       List<String> ids = outbox.append(connection, messages);
       if (!ids.isEmpty()) {
-        registerOncePerTransaction(
+        registerCommitCheckOnce(
             new FirstAppend(
                 database.manager.getTransaction(), outbox, messages.get(0), ids.get(0)));
       }
       return ids;
     } catch (SQLException | SystemException failure) {
-      preventCommit(failure);
+      markRollbackOnly(failure);
       throw outboxFailure("Appending to", outbox, failure);
     } catch (RuntimeException | Error failure) {
-      preventCommit(failure);
+      markRollbackOnly(failure);
       throw failure;
     }
   }
@@ -101,14 +101,14 @@ public final class JtaOutbox implements ManagedTransactions {
                 : "the Jakarta transaction has ended, has timed out or is marked for rollback"));
   }
 
-  private void registerOncePerTransaction(FirstAppend first) {
-    if (!watchedTransactions.add(first.transaction)) {
+  private void registerCommitCheckOnce(FirstAppend firstAppend) {
+    if (!openTransactionsWithAppends.add(firstAppend.transaction)) {
       return;
     }
     try {
-      first.transaction.registerSynchronization(first);
+      firstAppend.transaction.registerSynchronization(firstAppend);
     } catch (RollbackException | SystemException | IllegalStateException tooLate) {
-      watchedTransactions.remove(first.transaction);
+      openTransactionsWithAppends.remove(firstAppend.transaction);
       log.debug("A message was appended while its transaction was ending", tooLate);
     }
   }
@@ -121,13 +121,13 @@ public final class JtaOutbox implements ManagedTransactions {
     private final Transaction transaction;
     private final JdbcOutbox outbox;
     private final Message message;
-    private final String id;
+    private final String messageId;
 
-    FirstAppend(Transaction transaction, JdbcOutbox outbox, Message message, String id) {
+    FirstAppend(Transaction transaction, JdbcOutbox outbox, Message message, String messageId) {
       this.transaction = transaction;
       this.outbox = outbox;
       this.message = message;
-      this.id = id;
+      this.messageId = messageId;
     }
 
     /**
@@ -136,7 +136,7 @@ public final class JtaOutbox implements ManagedTransactions {
     @Override
     public void beforeCompletion() {
       try (Connection connection = database.openEnlistedConnection()) {
-        outbox.verify(connection, message, id);
+        outbox.verify(connection, message, messageId);
       } catch (SQLException failure) {
         throw outboxFailure("Committing messages of", outbox, failure);
       }
@@ -144,7 +144,7 @@ public final class JtaOutbox implements ManagedTransactions {
 
     @Override
     public void afterCompletion(int status) {
-      watchedTransactions.remove(transaction);
+      openTransactionsWithAppends.remove(transaction);
       if (status == Status.STATUS_COMMITTED) {
         outbox.wake();
       }

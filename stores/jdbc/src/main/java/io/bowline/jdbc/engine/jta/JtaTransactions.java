@@ -24,12 +24,15 @@ public final class JtaTransactions implements ManagedTransactions {
   private static final Logger log = LoggerFactory.getLogger(JtaTransactions.class);
 
   /** The SQL state of a commit whose result is unknown. */
-  private static final String UNKNOWN_RESULT_STATE = "08007";
+  private static final String UNKNOWN_COMMIT_SQL_STATE = "08007";
 
   private static final int TIMEOUT_NOT_SET = -1;
 
-  /** The end of the innermost transaction that this thread has begun here. */
-  private static final ThreadLocal<@Nullable Ending> CURRENT_ENDING = new ThreadLocal<>();
+  /**
+   * The callback that runs before the commit of the innermost transaction that this thread has
+   * begun through this class.
+   */
+  private static final ThreadLocal<@Nullable Ending> CURRENT_COMMIT_CALLBACK = new ThreadLocal<>();
 
   private final JtaDatabase database;
   private final TransactionManager manager;
@@ -45,10 +48,10 @@ public final class JtaTransactions implements ManagedTransactions {
   }
 
   @Override
-  public void run(Duration silence, Work work) throws Exception {
+  public void run(Duration networkTimeout, Work work) throws Exception {
     Transaction suspended = manager.suspend();
     try {
-      runInNewTransaction(connection -> runWithNetworkTimeout(connection, silence, work));
+      runInNewTransaction(connection -> runWithNetworkTimeout(connection, networkTimeout, work));
     } finally {
       if (suspended != null) {
         manager.resume(suspended);
@@ -58,18 +61,18 @@ public final class JtaTransactions implements ManagedTransactions {
 
   /** Runs work in a new transaction, on a thread that has none. */
   void runInNewTransaction(Work work) throws Exception {
-    Ending outer = CURRENT_ENDING.get();
+    Ending outer = CURRENT_COMMIT_CALLBACK.get();
     Ending ending = new Ending();
     manager.begin();
     try {
-      CURRENT_ENDING.set(ending);
-      ending.runWorkAndRegister(work);
+      CURRENT_COMMIT_CALLBACK.set(ending);
+      ending.runWorkAndRegisterSynchronization(work);
     } catch (Throwable failure) {
       ending.closeConnection();
       rollBack(failure);
       throw failure;
     } finally {
-      CURRENT_ENDING.set(outer);
+      CURRENT_COMMIT_CALLBACK.set(outer);
     }
     ending.commit();
   }
@@ -103,7 +106,7 @@ public final class JtaTransactions implements ManagedTransactions {
 
   @Override
   public void beforeCommit(Connection connection, Work check) throws Exception {
-    Ending ending = CURRENT_ENDING.get();
+    Ending ending = CURRENT_COMMIT_CALLBACK.get();
     if (ending == null) {
       check.in(connection);
     } else {
@@ -128,7 +131,7 @@ public final class JtaTransactions implements ManagedTransactions {
     private @Nullable Work beforeCommitCheck;
     private @Nullable Exception checkFailure;
 
-    void runWorkAndRegister(Work work) throws Exception {
+    void runWorkAndRegisterSynchronization(Work work) throws Exception {
       Connection opened = database.openEnlistedConnection();
       connection = opened;
       work.in(opened);
@@ -150,7 +153,7 @@ public final class JtaTransactions implements ManagedTransactions {
         }
       } catch (Exception failure) {
         checkFailure = failure;
-        database.preventCommit(failure);
+        database.markRollbackOnly(failure);
       } finally {
         closeConnection();
       }
@@ -163,11 +166,11 @@ public final class JtaTransactions implements ManagedTransactions {
       try {
         manager.commit();
       } catch (RollbackException failure) {
-        throw checkFailure == null ? withDatabaseFailure(failure) : checkFailure;
+        throw checkFailure == null ? exposeSuppressedSqlFailure(failure) : checkFailure;
       } catch (HeuristicMixedException | SystemException failure) {
         throw new SQLException(
             "The result of the commit of a Jakarta transaction is unknown",
-            UNKNOWN_RESULT_STATE,
+            UNKNOWN_COMMIT_SQL_STATE,
             failure);
       } finally {
         closeConnection();
@@ -187,7 +190,7 @@ public final class JtaTransactions implements ManagedTransactions {
   }
 
   /** Narayana reports the failure of a resource as a suppressed exception, not as the cause. */
-  private static Exception withDatabaseFailure(RollbackException failure) {
+  private static Exception exposeSuppressedSqlFailure(RollbackException failure) {
     Optional<SQLException> suppressed =
         Arrays.stream(failure.getSuppressed())
             .flatMap(one -> SqlFailure.findSqlException(one).stream())

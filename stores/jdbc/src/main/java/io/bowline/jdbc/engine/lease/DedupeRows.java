@@ -34,16 +34,17 @@ public final class DedupeRows {
   private static final int STATE_CLAIMED = 0;
   private static final int STATE_DONE = 1;
 
-  private static final long GROUP_RANGE_SIZE = 10_000_000_000_000L;
+  private static final long TIME_COLUMN_RANGE_PER_GROUP = 10_000_000_000_000L;
 
   /** An expression for the time of a row. */
-  public static final String TIME_EXPRESSION = "mod(until_at, " + GROUP_RANGE_SIZE + ")";
+  public static final String ROW_TIME_MILLIS_SQL =
+      "mod(until_at, " + TIME_COLUMN_RANGE_PER_GROUP + ")";
 
   /**
    * The number of group ranges that fit into a {@code bigint}. Groups that share a range are
    * distinguished by their names.
    */
-  private static final int GROUP_RANGE_COUNT = 900_000;
+  private static final int TIME_COLUMN_RANGE_COUNT = 900_000;
 
   private final Transaction transaction;
   private final String nowMillisSql;
@@ -57,11 +58,12 @@ public final class DedupeRows {
    * The row of a message.
    *
    * @param leaseLeftMillis milliseconds until its lease ends
-   * @param token of its claim
-   * @param untilMillis when its lease ends, or when it was done
+   * @param claimToken of its claim
+   * @param leaseEndOrDoneAtMillis when its lease ends, or when it was done
    */
-  public record Found(boolean done, long leaseLeftMillis, String token, long untilMillis) {
-    public boolean isExpired() {
+  public record Found(
+      boolean done, long leaseLeftMillis, String claimToken, long leaseEndOrDoneAtMillis) {
+    public boolean isExpiredClaim() {
       return !done && leaseLeftMillis <= 0;
     }
   }
@@ -79,7 +81,8 @@ public final class DedupeRows {
    * Inserts the row of a message, and returns false if it exists. An existing row does not end the
    * transaction.
    */
-  private boolean insertIfAbsent(Claim claim, int done, long millis) throws SQLException {
+  private boolean insertIfAbsent(Claim claim, int state, long offsetFromNowMillis)
+      throws SQLException {
 
     String insert =
         "insert into %s (%s) values (?, ?, ?, ?, ?, ?, %s + ?)"
@@ -92,8 +95,8 @@ public final class DedupeRows {
         RowKey.truncateName(message.group()),
         RowKey.truncateName(message.messageId()),
         claim.token(),
-        done,
-        millis);
+        state,
+        offsetFromNowMillis);
   }
 
   /**
@@ -101,7 +104,7 @@ public final class DedupeRows {
    * transactions whose insert failed share a lock on the row, and several that then update it would
    * wait for each other.
    */
-  public boolean tryTakeOver(Claim claim, Duration lease) throws SQLException {
+  public boolean tryTakeOverExpiredClaim(Claim claim, Duration lease) throws SQLException {
     String update =
         "update %s set token = ?, until_at = %s + ? where message_key = ? and done = 0 and until_at <= %s"
             .formatted(TABLE_NAME, nowMillisSql, nowMillisSql);
@@ -117,7 +120,7 @@ public final class DedupeRows {
         select,
         row -> {
           boolean done = row.getInt(1) == STATE_DONE;
-          long until = done ? row.getLong(4) % GROUP_RANGE_SIZE : row.getLong(4);
+          long until = done ? row.getLong(4) % TIME_COLUMN_RANGE_PER_GROUP : row.getLong(4);
           return new Found(done, row.getLong(2), row.getString(3), until);
         },
         rowKey(message));
@@ -125,14 +128,16 @@ public final class DedupeRows {
 
   /** When a message was processed; empty if no row records that. */
   public Optional<Instant> findProcessedAt(DedupeKey message) throws SQLException {
-    return findRow(message).filter(Found::done).map(row -> Instant.ofEpochMilli(row.untilMillis));
+    return findRow(message)
+        .filter(Found::done)
+        .map(row -> Instant.ofEpochMilli(row.leaseEndOrDoneAtMillis));
   }
 
   /** Shortens a lease that ends later than its length from now, as {@link LeaseOwner} describes. */
   public void shortenOverlongLease(DedupeKey message, Found found) throws SQLException {
-    long longest = LeaseOwner.latestEndMillis(found.token, found.leaseLeftMillis, 0);
+    long longest = LeaseOwner.latestEndMillis(found.claimToken, found.leaseLeftMillis, 0);
     if (!found.done && longest < found.leaseLeftMillis) {
-      transaction.update(setLeaseSql(), longest, rowKey(message), found.token);
+      transaction.update(setLeaseSql(), longest, rowKey(message), found.claimToken);
     }
   }
 
@@ -153,7 +158,7 @@ public final class DedupeRows {
     String update =
         "update %s set done = 1, until_at = %s + ? where message_key = ? and token = ?"
             .formatted(TABLE_NAME, nowMillisSql);
-    long range = groupRangeStart(claim.message().topic(), claim.message().group());
+    long range = timeColumnOffsetOfGroup(claim.message().topic(), claim.message().group());
     boolean ours = transaction.update(update, range, rowKey(claim.message()), claim.token()) == 1;
     if (!ours) {
       insertIfAbsent(claim, STATE_DONE, range);
@@ -167,23 +172,24 @@ public final class DedupeRows {
     transaction.update(delete, rowKey(claim.message()), claim.token());
   }
 
-  private static long groupRangeStart(String topic, String group) {
+  private static long timeColumnOffsetOfGroup(String topic, String group) {
     long hash = ByteBuffer.wrap(RowKey.of(topic, group)).getLong();
-    return (1 + Math.floorMod(hash, GROUP_RANGE_COUNT)) * GROUP_RANGE_SIZE;
+    return (1 + Math.floorMod(hash, TIME_COLUMN_RANGE_COUNT)) * TIME_COLUMN_RANGE_PER_GROUP;
   }
 
   /** The processed messages of a group, and of any other that shares its range. */
   public static AgedRows processedRowsOf(String topic, String group) {
-    return purgeableRowsFrom(groupRangeStart(topic, group));
+    return purgeableRowsFrom(timeColumnOffsetOfGroup(topic, group));
   }
 
   /** The abandoned claims of all groups, together with what earlier versions have recorded. */
-  public static AgedRows rowsWithoutRange() {
+  public static AgedRows abandonedAndLegacyRows() {
     return purgeableRowsFrom(0);
   }
 
-  private static AgedRows purgeableRowsFrom(long start) {
-    return AgedRows.of(TABLE_NAME, Time.scaledColumn("until_at", start, 1), "message_key")
+  private static AgedRows purgeableRowsFrom(long timeColumnOffset) {
+    return AgedRows.of(
+            TABLE_NAME, Time.scaledColumn("until_at", timeColumnOffset, 1), "message_key")
         .withOwnerColumns("topic", "group_name");
   }
 }

@@ -14,31 +14,35 @@ public final class LeaseOwner {
   /** The width of the column that stores the owner. */
   private static final int MAX_STORED_CHARS = 64;
 
-  private static final long UNKNOWN_LENGTH = Long.MAX_VALUE;
+  private static final long UNKNOWN_LEASE_DURATION = Long.MAX_VALUE;
 
   private LeaseOwner() {}
 
-  public static String formatWithLength(String owner, Duration length) {
-    String whole = owner + "/" + length.toMillis();
+  public static String formatWithLeaseDuration(String owner, Duration leaseDuration) {
+    String whole = owner + "/" + leaseDuration.toMillis();
     return whole.length() <= MAX_STORED_CHARS ? whole : owner;
   }
 
-  public static boolean isOwnedBy(String stored, String owner) {
-    return stored.equals(owner) || stored.startsWith(owner + "/");
+  public static boolean isOwnedBy(String storedOwner, String owner) {
+    return storedOwner.equals(owner) || storedOwner.startsWith(owner + "/");
   }
 
-  /** The latest possible end of a lease with this stored end, in milliseconds as {@code now}. */
-  public static long latestEndMillis(String stored, long end, long now) {
-    long length = parseLengthMillis(stored);
-    return length == UNKNOWN_LENGTH ? end : Math.min(end, now + length);
+  /**
+   * The latest possible end of a lease: its stored end, but no later than its duration from now.
+   */
+  public static long latestEndMillis(String storedOwner, long storedEndMillis, long nowMillis) {
+    long length = parseLeaseDurationMillis(storedOwner);
+    return length == UNKNOWN_LEASE_DURATION
+        ? storedEndMillis
+        : Math.min(storedEndMillis, nowMillis + length);
   }
 
-  private static long parseLengthMillis(String stored) {
-    int slash = stored.lastIndexOf('/');
+  private static long parseLeaseDurationMillis(String storedOwner) {
+    int slash = storedOwner.lastIndexOf('/');
     try {
-      return slash < 0 ? UNKNOWN_LENGTH : Long.parseLong(stored.substring(slash + 1));
+      return slash < 0 ? UNKNOWN_LEASE_DURATION : Long.parseLong(storedOwner.substring(slash + 1));
     } catch (NumberFormatException noLength) {
-      return UNKNOWN_LENGTH;
+      return UNKNOWN_LEASE_DURATION;
     }
   }
 }

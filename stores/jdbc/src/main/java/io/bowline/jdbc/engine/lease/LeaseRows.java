@@ -15,7 +15,7 @@ public final class LeaseRows {
   private static final String INSERT_LEASE =
       "insert into bowline_worker_lease (name, worker, owner, free_at, used_up_to)"
           + " values (?, ?, ?, ?, ?)";
-  private static final String SELECT_RANGE =
+  private static final String SELECT_LEASES_IN_WORKER_RANGE =
       "select worker, owner, free_at, used_up_to from bowline_worker_lease"
           + " where name = ? and worker between ? and ? order by free_at, worker";
   private static final String TAKE_OVER_LEASE =
@@ -40,16 +40,16 @@ public final class LeaseRows {
   private static final int MUTEX_WORKER_ID = -1;
 
   private final Transaction transaction;
-  private final String name;
+  private final String workerIdPoolName;
 
-  public LeaseRows(Transaction transaction, String name) {
+  public LeaseRows(Transaction transaction, String workerIdPoolName) {
     this.transaction = transaction;
-    this.name = name;
+    this.workerIdPoolName = workerIdPoolName;
   }
 
-  private record Row(int worker, String owner, long freeAtMillis, long usedUpTo) {
-    boolean isFree(long now, long from) {
-      return freeAtMillis <= now && usedUpTo < from;
+  private record Row(int workerId, String owner, long freeAtMillis, long lastUsedIdTimestamp) {
+    boolean isFree(long nowMillis, long firstIdTimestamp) {
+      return freeAtMillis <= nowMillis && lastUsedIdTimestamp < firstIdTimestamp;
     }
   }
 
@@ -63,13 +63,13 @@ public final class LeaseRows {
       // Only the row's last owner can have changed it since the read, and then keeps the worker
       // id.
       if (row.isFree(now, terms.from()) && tryTakeOver(row, owner, now, terms)) {
-        return Optional.of(new WorkerLease(row.worker, owner));
+        return Optional.of(new WorkerLease(row.workerId, owner));
       }
       shortenOverlongLease(row, now);
     }
     for (int worker = range.first(); worker <= range.last(); worker++) {
       int candidate = worker;
-      if (rows.stream().noneMatch(row -> row.worker == candidate)) {
+      if (rows.stream().noneMatch(row -> row.workerId == candidate)) {
         insertLease(worker, formatOwner(owner, terms), freeAtMillis(now, terms), terms.upTo());
         return Optional.of(new WorkerLease(worker, owner));
       }
@@ -77,12 +77,12 @@ public final class LeaseRows {
     return Optional.empty();
   }
 
-  private static long freeAtMillis(long now, LeaseTerms terms) {
-    return now + terms.length().plus(terms.coolDown()).toMillis();
+  private static long freeAtMillis(long nowMillis, LeaseTerms terms) {
+    return nowMillis + terms.length().plus(terms.coolDown()).toMillis();
   }
 
   private static String formatOwner(String owner, LeaseTerms terms) {
-    return LeaseOwner.formatWithLength(owner, terms.length().plus(terms.coolDown()));
+    return LeaseOwner.formatWithLeaseDuration(owner, terms.length().plus(terms.coolDown()));
   }
 
   private void lockMutexRow() throws SQLException {
@@ -93,7 +93,8 @@ public final class LeaseRows {
 
   /** Locks the row of a worker id until the commit, and returns its owner. */
   private Optional<String> lockAndReadOwner(int worker) throws SQLException {
-    return transaction.queryFirst(LOCK_WORKER_ROW, row -> row.getString(1), name, worker);
+    return transaction.queryFirst(
+        LOCK_WORKER_ROW, row -> row.getString(1), workerIdPoolName, worker);
   }
 
   private boolean lockAndCheckOwner(WorkerLease lease) throws SQLException {
@@ -102,38 +103,39 @@ public final class LeaseRows {
         .isPresent();
   }
 
-  private void shortenOverlongLease(Row row, long now) throws SQLException {
-    long latest = LeaseOwner.latestEndMillis(row.owner, row.freeAtMillis, now);
+  private void shortenOverlongLease(Row row, long nowMillis) throws SQLException {
+    long latest = LeaseOwner.latestEndMillis(row.owner, row.freeAtMillis, nowMillis);
     if (latest < row.freeAtMillis) {
-      transaction.update(SHORTEN_LEASE, latest, name, row.worker, row.freeAtMillis);
+      transaction.update(SHORTEN_LEASE, latest, workerIdPoolName, row.workerId, row.freeAtMillis);
     }
   }
 
-  private void insertLease(int worker, String owner, long freeAt, long usedUpTo)
+  private void insertLease(int worker, String owner, long freeAtMillis, long lastUsedIdTimestamp)
       throws SQLException {
-    transaction.update(INSERT_LEASE, name, worker, owner, freeAt, usedUpTo);
+    transaction.update(
+        INSERT_LEASE, workerIdPoolName, worker, owner, freeAtMillis, lastUsedIdTimestamp);
   }
 
   private List<Row> readRows(WorkerRange range) throws SQLException {
     return transaction.queryList(
-        SELECT_RANGE,
+        SELECT_LEASES_IN_WORKER_RANGE,
         row -> new Row(row.getInt(1), row.getString(2), row.getLong(3), row.getLong(4)),
-        name,
+        workerIdPoolName,
         range.first(),
         range.last());
   }
 
-  private boolean tryTakeOver(Row row, String owner, long now, LeaseTerms terms)
+  private boolean tryTakeOver(Row row, String owner, long nowMillis, LeaseTerms terms)
       throws SQLException {
-    long usedUpTo = Math.max(row.usedUpTo, terms.upTo());
-    long freeAt = freeAtMillis(now, terms);
+    long usedUpTo = Math.max(row.lastUsedIdTimestamp, terms.upTo());
+    long freeAt = freeAtMillis(nowMillis, terms);
     return transaction.update(
             TAKE_OVER_LEASE,
             formatOwner(owner, terms),
             freeAt,
             usedUpTo,
-            name,
-            row.worker,
+            workerIdPoolName,
+            row.workerId,
             row.freeAtMillis)
         == 1;
   }
@@ -143,7 +145,8 @@ public final class LeaseRows {
       return false;
     }
     long freeAt = freeAtMillis(transaction.queryNowMillis(), terms);
-    transaction.update(RENEW_LEASE, freeAt, terms.upTo(), terms.upTo(), name, lease.worker());
+    transaction.update(
+        RENEW_LEASE, freeAt, terms.upTo(), terms.upTo(), workerIdPoolName, lease.worker());
     return true;
   }
 
@@ -152,7 +155,7 @@ public final class LeaseRows {
       return;
     }
     long freeAt = transaction.queryNowMillis() + terms.coolDown().toMillis();
-    String none = LeaseOwner.formatWithLength("", terms.coolDown());
-    transaction.update(RELEASE_LEASE, none, freeAt, terms.upTo(), name, lease.worker());
+    String none = LeaseOwner.formatWithLeaseDuration("", terms.coolDown());
+    transaction.update(RELEASE_LEASE, none, freeAt, terms.upTo(), workerIdPoolName, lease.worker());
   }
 }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
 public final class PlacementRows implements PlacementStore {
   private static final Table TABLE =
       new Table("bowline_gap_chain", "lane_key, chain_key, source, epoch, state, saved_at");
-  private static final String PLACEMENT_SOURCE = "bowline-placement";
+  private static final String SOURCE_COLUMN_OF_PLACEMENT_ROWS = "bowline-placement";
 
   private static final String SELECT_STATE_WHERE = "select state from bowline_gap_chain where ";
   private static final String SELECT_BY_OWNER = SELECT_STATE_WHERE + "lane_key = ?";
@@ -55,7 +55,7 @@ public final class PlacementRows implements PlacementStore {
    * The queries for the topics of an outbox, in the order in which a message passes the tables, so
    * that no topic is missed.
    */
-  private static final List<String> TOPIC_QUERIES =
+  private static final List<String> OUTBOX_TOPIC_QUERIES =
       List.of(
           "select distinct topic from bowline_outbox_scheduled where outbox = ?",
           "select distinct topic from bowline_outbox where outbox = ?");
@@ -70,24 +70,25 @@ public final class PlacementRows implements PlacementStore {
 
   @Override
   public List<Placement> read(Placement.Owner owner) {
-    return runExplainingDenial(
+    return runWithAdviceIfAccessDenied(
         "Reading the broker of " + owner,
         t -> t.queryList(SELECT_BY_OWNER, PlacementRows::readPlacement, ownerKey(owner)));
   }
 
   @Override
   public List<Placement> readAll() {
-    return runExplainingDenial(
+    return runWithAdviceIfAccessDenied(
         "Reading the brokers of all topics",
-        t -> t.queryList(SELECT_ALL, PlacementRows::readPlacement, PLACEMENT_SOURCE));
+        t ->
+            t.queryList(SELECT_ALL, PlacementRows::readPlacement, SOURCE_COLUMN_OF_PLACEMENT_ROWS));
   }
 
   @Override
-  public boolean replace(@Nullable Placement expected, Placement next) {
+  public boolean compareAndSet(@Nullable Placement expected, Placement next) {
     byte[] owner = ownerKey(next.owner());
     byte[] topic = RowKey.of(next.topic());
     byte[] state = PlacementCodec.write(next);
-    return runExplainingDenial(
+    return runWithAdviceIfAccessDenied(
         "Recording the broker of " + next.owner(),
         transaction -> {
           transaction.requireDurableCommit();
@@ -99,7 +100,7 @@ public final class PlacementRows implements PlacementStore {
           if (expected == null) {
             // If another transaction inserts the placement at the same time, this transaction
             // is repeated.
-            transaction.update(INSERT, owner, topic, PLACEMENT_SOURCE, state);
+            transaction.update(INSERT, owner, topic, SOURCE_COLUMN_OF_PLACEMENT_ROWS, state);
           } else {
             transaction.update(UPDATE, state, owner, topic);
           }
@@ -121,9 +122,9 @@ public final class PlacementRows implements PlacementStore {
   }
 
   @Override
-  public Set<String> topics(String outbox) {
+  public Set<String> readOutboxTopics(String outbox) {
     Set<String> topics = new TreeSet<>();
-    for (String query : TOPIC_QUERIES) {
+    for (String query : OUTBOX_TOPIC_QUERIES) {
       topics.addAll(
           queryIfTableExists(
               "Listing the topics in outbox " + outbox,
@@ -133,9 +134,9 @@ public final class PlacementRows implements PlacementStore {
   }
 
   /** A database need not have the tables of features that it does not use. */
-  private <T> List<T> queryIfTableExists(String what, Transactions.Work<List<T>> query) {
+  private <T> List<T> queryIfTableExists(String description, Transactions.Work<List<T>> query) {
     try {
-      return transactions.run(what, query);
+      return transactions.run(description, query);
     } catch (JdbcStoreException failure) {
       if (SqlFailure.findSqlException(failure).filter(SqlFailure::isMissingTable).isPresent()) {
         return List.of();
@@ -161,9 +162,9 @@ public final class PlacementRows implements PlacementStore {
                 .findFirst());
   }
 
-  private <T> T runExplainingDenial(String what, Transactions.Work<T> work) {
+  private <T> T runWithAdviceIfAccessDenied(String description, Transactions.Work<T> work) {
     try {
-      return transactions.run(what, work);
+      return transactions.run(description, work);
     } catch (JdbcStoreException failure) {
       if (SqlFailure.findSqlException(failure).filter(SqlFailure::isAccessDenied).isEmpty()) {
         throw failure;
@@ -176,7 +177,7 @@ public final class PlacementRows implements PlacementStore {
 
   private static byte[] ownerKey(Placement.Owner owner) {
     return RowKey.of(
-        PLACEMENT_SOURCE,
+        SOURCE_COLUMN_OF_PLACEMENT_ROWS,
         owner.isOutbox() ? "outbox" : "group",
         owner.name(),
         owner.topic().orElse(""));

@@ -35,13 +35,13 @@ public final class ConfirmedDeletion {
           + " is true and outbox is not distinct from ?";
 
   private final Transaction transaction;
-  private final String outbox;
-  private final boolean keepsCopies;
+  private final String outboxName;
+  private final boolean keepsSentMessages;
 
-  public ConfirmedDeletion(Transaction transaction, String outbox, boolean keepsCopies) {
+  public ConfirmedDeletion(Transaction transaction, String outboxName, boolean keepsSentMessages) {
     this.transaction = transaction;
-    this.outbox = outbox;
-    this.keepsCopies = keepsCopies;
+    this.outboxName = outboxName;
+    this.keepsSentMessages = keepsSentMessages;
   }
 
   /**
@@ -49,88 +49,101 @@ public final class ConfirmedDeletion {
    *
    * @return the leases that are no longer valid, whose rows were not changed
    */
-  public Set<LaneLease> deleteByIds(Map<LaneLease, List<Long>> confirmed) throws SQLException {
-    Set<LaneLease> held = new OutboxLanes(transaction, outbox).lockHeld(confirmed.keySet());
+  public Set<LaneLease> deleteByIds(Map<LaneLease, List<Long>> confirmedRowIds)
+      throws SQLException {
+    Set<LaneLease> held =
+        new OutboxLanes(transaction, outboxName)
+            .lockLanesAndReturnValidLeases(confirmedRowIds.keySet());
     deleteRows(
-        held.stream().flatMap(lease -> confirmed.getOrDefault(lease, List.of()).stream()).toList());
-    return lostLeases(confirmed.keySet(), held);
+        held.stream()
+            .flatMap(lease -> confirmedRowIds.getOrDefault(lease, List.of()).stream())
+            .toList());
+    return lostLeases(confirmedRowIds.keySet(), held);
   }
 
   /**
    * As {@link #deleteByIds}, but only rows that still hold the confirmed messages.
    *
-   * @param confirmed for each lane, the message ids by row id
+   * @param confirmedMessageIdsByRowId for each lane, the message ids by row id
    */
-  public Set<LaneLease> deleteIfUnchanged(Map<LaneLease, Map<Long, String>> confirmed)
-      throws SQLException {
-    Set<LaneLease> held = new OutboxLanes(transaction, outbox).lockHeld(confirmed.keySet());
+  public Set<LaneLease> deleteIfUnchanged(
+      Map<LaneLease, Map<Long, String>> confirmedMessageIdsByRowId) throws SQLException {
+    Set<LaneLease> held =
+        new OutboxLanes(transaction, outboxName)
+            .lockLanesAndReturnValidLeases(confirmedMessageIdsByRowId.keySet());
     Map<Long, String> messages = new HashMap<>();
-    held.forEach(lease -> messages.putAll(confirmed.get(lease)));
+    held.forEach(lease -> messages.putAll(confirmedMessageIdsByRowId.get(lease)));
     boolean byColumn =
         transaction.dialect().supportsArrays()
-            && messages.values().stream().allMatch(RowIdentities::fitsColumn);
+            && messages.values().stream().allMatch(RowIdentities::fitsMessageIdColumn);
     // A remaining row may hold its message although column message_id differs, as after an edit.
     if (!byColumn || deleteByArrays(messages) < messages.size()) {
-      deleteRows(findUnchanged(messages));
+      deleteRows(findUnchangedRowIds(messages));
     }
-    return lostLeases(confirmed.keySet(), held);
+    return lostLeases(confirmedMessageIdsByRowId.keySet(), held);
   }
 
-  private static Set<LaneLease> lostLeases(Set<LaneLease> all, Set<LaneLease> held) {
-    Set<LaneLease> lost = new HashSet<>(all);
-    lost.removeAll(held);
+  private static Set<LaneLease> lostLeases(
+      Set<LaneLease> requestedLeases, Set<LaneLease> heldLeases) {
+    Set<LaneLease> lost = new HashSet<>(requestedLeases);
+    lost.removeAll(heldLeases);
     return lost;
   }
 
   /** Deletes unchanged rows, and copies them if configured, in one statement. Returns how many. */
-  private int deleteByArrays(Map<Long, String> messages) throws SQLException {
+  private int deleteByArrays(Map<Long, String> messageIdsByRowId) throws SQLException {
     String sql =
-        keepsCopies
+        keepsSentMessages
             ? SentRows.deleteAndCopySql(transaction.dialect(), DELETE_IF_UNCHANGED)
             : DELETE_IF_UNCHANGED;
     int deleted = 0;
     for (List<Long> some :
-        IdList.partition(messages.keySet().stream().sorted().toList(), MAX_ROWS_PER_STATEMENT)) {
+        IdList.partition(
+            messageIdsByRowId.keySet().stream().sorted().toList(), MAX_ROWS_PER_STATEMENT)) {
       long[] rows = some.stream().mapToLong(Long::longValue).toArray();
-      String[] ids = some.stream().map(messages::get).toArray(String[]::new);
-      deleted += transaction.update(sql, rows, rows, ids, outbox);
+      String[] ids = some.stream().map(messageIdsByRowId::get).toArray(String[]::new);
+      deleted += transaction.update(sql, rows, rows, ids, outboxName);
     }
     return deleted;
   }
 
   private void deleteRows(List<Long> ids) throws SQLException {
-    if (keepsCopies && !ids.isEmpty()) {
-      new SentRows(transaction, outbox).copyFromOutbox(ids);
+    if (keepsSentMessages && !ids.isEmpty()) {
+      new SentRows(transaction, outboxName).copyFromOutbox(ids);
     }
     transaction
         .dialect()
-        .deleteByKeys(transaction, OutboxTables.ROWS.name(), "id", ids, "id is not null");
+        .deleteByKeys(
+            transaction, OutboxTables.PENDING_MESSAGES.name(), "id", ids, "id is not null");
   }
 
   /** The ids of the rows that still hold the given messages, which are message ids by row id. */
-  List<Long> findUnchanged(Map<Long, String> messages) throws SQLException {
+  List<Long> findUnchangedRowIds(Map<Long, String> messageIdsByRowId) throws SQLException {
     List<Long> same = new ArrayList<>();
     for (Held row :
         IdList.queryInParts(
-            transaction, SELECT_MESSAGE_IDS, Held::fromRow, List.copyOf(messages.keySet()))) {
-      String messageId = Objects.requireNonNull(messages.get(row.id));
+            transaction,
+            SELECT_MESSAGE_IDS,
+            Held::fromRow,
+            List.copyOf(messageIdsByRowId.keySet()))) {
+      String messageId = Objects.requireNonNull(messageIdsByRowId.get(row.rowId));
       // The outbox name is compared here, not in SQL, so that the query uses the primary key.
-      if (row.outbox.equals(outbox)
-          && (row.messageId.equals(messageId) || hasMessage(row.id, messageId))) {
-        same.add(row.id);
+      if (row.outbox.equals(outboxName)
+          && (row.messageId.equals(messageId) || hasMessage(row.rowId, messageId))) {
+        same.add(row.rowId);
       }
     }
     return same;
   }
 
   /** Whether a row holds this message. Decodes it, since {@code message_id} may be truncated. */
-  private boolean hasMessage(long id, String messageId) throws SQLException {
-    StoredRow stored = StoredRow.fetchByIds(transaction, List.of(id)).get(id);
-    OutboxRow row = stored == null ? null : stored.row();
+  private boolean hasMessage(long rowId, String messageId) throws SQLException {
+    StoredRow stored = StoredRow.fetchByIds(transaction, List.of(rowId)).get(rowId);
+    OutboxRow row = stored == null ? null : stored.decodedRow();
     return row != null && row.message().id().orElseThrow().equals(messageId);
   }
 
-  private record Held(long id, String outbox, String messageId) {
+  private record Held(long rowId, String outbox, String messageId) {
     static Held fromRow(ResultSet row) throws SQLException {
       return new Held(row.getLong(1), row.getString(2), row.getString(3));
     }

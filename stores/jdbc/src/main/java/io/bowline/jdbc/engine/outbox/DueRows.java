@@ -34,22 +34,22 @@ final class DueRows {
   private static final String LOCK_ROWS =
       "select id, due_at, message from bowline_outbox_scheduled where message_key in (%s)"
           + " for update skip locked";
-  private static final String COPY_TO_OUTBOX =
+  private static final String COPY_UNREADABLE_ROW_TO_OUTBOX =
       "insert into bowline_outbox (outbox, lane, line_key, key_number, topic, key_name, message_id,"
           + " message, appended_at) select outbox, lane, line_key, 0, topic, key_name, message_id,"
           + " message, %s from bowline_outbox_scheduled where message_key = ?";
 
   private final Transaction transaction;
-  private final String outbox;
-  private final @Nullable String source;
+  private final String outboxName;
+  private final @Nullable String keySequenceSource;
 
   /**
-   * @param source the source of the key numbers; null for none
+   * @param keySequenceSource the source of the key numbers; null for none
    */
-  DueRows(Transaction transaction, String outbox, @Nullable String source) {
+  DueRows(Transaction transaction, String outboxName, @Nullable String keySequenceSource) {
     this.transaction = transaction;
-    this.outbox = outbox;
-    this.source = source;
+    this.outboxName = outboxName;
+    this.keySequenceSource = keySequenceSource;
   }
 
   /** The place of a row in the order of release. */
@@ -64,7 +64,7 @@ final class DueRows {
    * @param keyDigest identifies the key of its message
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Due(byte[] rowKey, Position position, ByteBuffer keyDigest, int sizeBytes) {
+  record Due(byte[] rowKey, Position releaseOrderPosition, ByteBuffer keyDigest, int sizeBytes) {
     static Due fromRow(ResultSet row) throws SQLException {
       return new Due(
           row.getBytes(1),
@@ -80,7 +80,7 @@ final class DueRows {
    * @param blockedRowsByKey the rows that stayed because the counters of their keys were locked or
    *     missing
    */
-  record Released(int count, Map<SequenceKey, List<Due>> blockedRowsByKey) {}
+  record Released(int releasedCount, Map<SequenceKey, List<Due>> blockedRowsByKey) {}
 
   /**
    * A row that this transaction has locked.
@@ -90,22 +90,22 @@ final class DueRows {
   private record Locked(Due due, @Nullable Message message) {}
 
   /** The next due rows, without their messages. */
-  List<Due> readAfter(Position last, int maxRows) throws SQLException {
+  List<Due> readAfter(Position lastReadPosition, int maxRows) throws SQLException {
     transaction.forceIndexes();
     return transaction.queryWithLimit(
         SELECT_DUE_AFTER,
         Due::fromRow,
-        outbox,
+        outboxName,
         transaction.queryNowMillis(),
-        last.dueMillis,
-        last.dueMillis,
-        last.id,
+        lastReadPosition.dueMillis,
+        lastReadPosition.dueMillis,
+        lastReadPosition.id,
         maxRows);
   }
 
   /** The first due rows of all other topics. The query scans the due rows of the given topics. */
   List<Due> readExceptTopics(List<String> topics, int maxRows) throws SQLException {
-    List<Object> values = new ArrayList<>(List.of(outbox, transaction.queryNowMillis()));
+    List<Object> values = new ArrayList<>(List.of(outboxName, transaction.queryNowMillis()));
     values.addAll(topics);
     values.add(maxRows);
     String query =
@@ -114,20 +114,20 @@ final class DueRows {
   }
 
   /** Releases the given rows, except those that another transaction has locked. */
-  Released releaseUnlocked(List<Due> due) throws SQLException {
+  Released moveUnlockedRowsToOutbox(List<Due> dueRows) throws SQLException {
     transaction.forceIndexes();
     transaction
         .requireDurableCommit(); // after a crash, a sent message must not be cancellable again
-    return moveToOutbox(lockRows(due));
+    return moveToOutbox(lockAvailableRows(dueRows));
   }
 
   /** Waits for the counter of a key, and then releases these rows of the key. */
-  Released awaitCounterAndRelease(String ofSource, SequenceKey key, List<Due> due)
+  Released awaitCounterLockAndRelease(String counterSource, SequenceKey key, List<Due> dueRows)
       throws SQLException {
     transaction.forceIndexes();
     transaction.requireDurableCommit();
-    KeySequenceRows.lockCounter(transaction, ofSource, key);
-    return moveToOutbox(lockRows(due));
+    KeySequenceRows.lockOrCreateCounter(transaction, counterSource, key);
+    return moveToOutbox(lockAvailableRows(dueRows));
   }
 
   /**
@@ -135,19 +135,19 @@ final class DueRows {
    * cannot be locked, so that none overtakes another. An unreadable row is returned only as the
    * first and only row of its key.
    */
-  private List<Locked> lockRows(List<Due> due) throws SQLException {
+  private List<Locked> lockAvailableRows(List<Due> dueRows) throws SQLException {
     Map<Position, byte[]> free = new HashMap<>();
     IdList.queryInParts(
             transaction,
             LOCK_ROWS,
             row -> Map.entry(new Position(row.getLong(2), row.getLong(1)), row.getBytes(3)),
-            due.stream().map(Due::rowKey).toList())
+            dueRows.stream().map(Due::rowKey).toList())
         .forEach(row -> free.put(row.getKey(), row.getValue()));
     List<Locked> locked = new ArrayList<>();
     Set<ByteBuffer> begun = new HashSet<>();
     Set<ByteBuffer> ended = new HashSet<>();
-    for (Due one : due) {
-      byte[] encoded = ended.contains(one.keyDigest) ? null : free.get(one.position);
+    for (Due one : dueRows) {
+      byte[] encoded = ended.contains(one.keyDigest) ? null : free.get(one.releaseOrderPosition);
       Message message = encoded == null ? null : decodeOrNull(encoded);
       boolean first = begun.add(one.keyDigest);
       if (message != null || (encoded != null && first)) {
@@ -168,40 +168,44 @@ final class DueRows {
     }
   }
 
-  private Released moveToOutbox(List<Locked> locked) throws SQLException {
-    Map<SequenceKey, List<Due>> busy = lockFreeCounters(locked);
+  private Released moveToOutbox(List<Locked> lockedRows) throws SQLException {
+    Map<SequenceKey, List<Due>> busy = lockCountersAndReturnBlockedRows(lockedRows);
     Set<Position> staying = new HashSet<>();
-    busy.values().forEach(rows -> rows.forEach(one -> staying.add(one.position)));
+    busy.values().forEach(rows -> rows.forEach(one -> staying.add(one.releaseOrderPosition)));
     List<Locked> moved =
-        locked.stream().filter(one -> !staying.contains(one.due.position)).toList();
+        lockedRows.stream().filter(one -> !staying.contains(one.due.releaseOrderPosition)).toList();
     List<Message> messages = new ArrayList<>();
     for (Locked one : moved) {
       if (one.message == null) {
         transaction.update(
-            COPY_TO_OUTBOX.formatted(transaction.dialect().nowMillisSql()), one.due.rowKey);
+            COPY_UNREADABLE_ROW_TO_OUTBOX.formatted(transaction.dialect().nowMillisSql()),
+            one.due.rowKey);
       } else {
         messages.add(one.message);
       }
     }
-    new OutboxAppend(transaction, outbox).append(messages, source);
+    new OutboxAppend(transaction, outboxName).append(messages, keySequenceSource);
     // Deleted one by one: for a list, MariaDB may scan the table and wait for other rows' locks.
     transaction.executeBatch(ScheduledRows.DELETE, moved, one -> List.of(one.due.rowKey));
     return new Released(moved.size(), busy);
   }
 
   /** Locks the key counters that are unlocked, and returns the rows of the other keys. */
-  private Map<SequenceKey, List<Due>> lockFreeCounters(List<Locked> locked) throws SQLException {
+  private Map<SequenceKey, List<Due>> lockCountersAndReturnBlockedRows(List<Locked> lockedRows)
+      throws SQLException {
     Map<SequenceKey, List<Due>> byKey = new HashMap<>();
-    if (source == null) {
+    if (keySequenceSource == null) {
       return byKey;
     }
-    for (Locked one : locked) {
+    for (Locked one : lockedRows) {
       if (one.message != null && one.message.key().isPresent()) {
         SequenceKey key = new SequenceKey(one.message.topic(), one.message.key().orElseThrow());
         byKey.computeIfAbsent(key, first -> new ArrayList<>()).add(one.due);
       }
     }
-    byKey.keySet().removeAll(KeySequenceRows.tryLockCounters(transaction, source, byKey.keySet()));
+    byKey
+        .keySet()
+        .removeAll(KeySequenceRows.tryLockCounters(transaction, keySequenceSource, byKey.keySet()));
     return byKey;
   }
 }

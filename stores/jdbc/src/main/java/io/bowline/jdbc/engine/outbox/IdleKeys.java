@@ -42,15 +42,15 @@ public final class IdleKeys implements Purge.Task {
       "select line_key from bowline_outbox_parked where outbox = ? and line_key in (%s)";
 
   private final Transactions transactions;
-  private final String outbox;
+  private final String outboxName;
   private final String source;
-  private final Map<String, Duration> idleByTopic;
+  private final Map<String, Duration> maxIdleTimeByTopic;
   private final Duration shortestIdleTime;
   private final Duration passInterval;
   private byte[] lastReadKey = RowKey.of(UUID.randomUUID());
 
   /** The fraction of the primary key's hash range that the current pass has still to read. */
-  private double unreadFraction;
+  private double tableFractionLeftInPass;
 
   private long passStartNanos;
 
@@ -66,12 +66,15 @@ public final class IdleKeys implements Purge.Task {
   private record Page(byte[] lastKey, int deletedCount) {}
 
   IdleKeys(
-      Transactions transactions, String outbox, String source, Map<String, Duration> idleByTopic) {
+      Transactions transactions,
+      String outboxName,
+      String source,
+      Map<String, Duration> maxIdleTimeByTopic) {
     this.transactions = transactions;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
     this.source = source;
-    this.idleByTopic = idleByTopic;
-    this.shortestIdleTime = Collections.min(idleByTopic.values());
+    this.maxIdleTimeByTopic = maxIdleTimeByTopic;
+    this.shortestIdleTime = Collections.min(maxIdleTimeByTopic.values());
     this.passInterval =
         shortestIdleTime.compareTo(MAX_PASS_INTERVAL) < 0 ? shortestIdleTime : MAX_PASS_INTERVAL;
   }
@@ -85,20 +88,23 @@ public final class IdleKeys implements Purge.Task {
 
   @Override
   public Purge.Step runStep() {
-    String what = "Deleting idle key sequences of outbox " + outbox;
-    if (unreadFraction <= 0) {
+    String what = "Deleting idle key sequences of outbox " + outboxName;
+    if (tableFractionLeftInPass <= 0) {
       long relays =
-          transactions.run(what, t -> t.queryLong(COUNT_LIVE_RELAYS, outbox, t.queryNowMillis()));
+          transactions.run(
+              what, t -> t.queryLong(COUNT_LIVE_RELAYS, outboxName, t.queryNowMillis()));
       double perPass = READS_PER_IDLE_TIME * toSeconds(passInterval) / toSeconds(shortestIdleTime);
-      unreadFraction = Math.min(1, perPass / Math.max(1, relays));
+      tableFractionLeftInPass = Math.min(1, perPass / Math.max(1, relays));
       passStartNanos = System.nanoTime();
     }
     Page page = transactions.run(what, this::purgePage);
-    unreadFraction -=
-        (page.lastKey.length == 0 ? 1 : fractionBefore(page.lastKey)) - fractionBefore(lastReadKey);
+    tableFractionLeftInPass -=
+        (page.lastKey.length == 0 ? 1 : fractionOfHashesBefore(page.lastKey))
+            - fractionOfHashesBefore(lastReadKey);
     lastReadKey = page.lastKey;
-    Duration lag = Duration.ofNanos(unreadFraction > 0 ? System.nanoTime() - passStartNanos : 0);
-    return new Purge.Step(page.deletedCount, unreadFraction > 0, lag);
+    Duration lag =
+        Duration.ofNanos(tableFractionLeftInPass > 0 ? System.nanoTime() - passStartNanos : 0);
+    return new Purge.Step(page.deletedCount, tableFractionLeftInPass > 0, lag);
   }
 
   private static double toSeconds(Duration span) {
@@ -106,7 +112,7 @@ public final class IdleKeys implements Purge.Task {
   }
 
   /** The fraction of all hashes that precede this one. */
-  private static double fractionBefore(byte[] hash) {
+  private static double fractionOfHashesBefore(byte[] hash) {
     return hash.length == 0 ? 0 : Integer.toUnsignedLong(ByteBuffer.wrap(hash).getInt()) / 0x1p32;
   }
 
@@ -139,7 +145,7 @@ public final class IdleKeys implements Purge.Task {
                 SELECT_PARKED_KEYS,
                 row -> ByteBuffer.wrap(row.getBytes(1)),
                 keyDigests,
-                outbox));
+                outboxName));
     List<byte[]> unparked =
         idle.stream()
             .filter(row -> !parked.contains(ByteBuffer.wrap(row.keyDigest())))
@@ -164,7 +170,7 @@ public final class IdleKeys implements Purge.Task {
    * checked for being parked.
    */
   private boolean isIdle(Row row) {
-    Duration limit = idleByTopic.get(row.topic);
+    Duration limit = maxIdleTimeByTopic.get(row.topic);
     return limit != null
         && row.idleTime.compareTo(limit) > 0
         && Arrays.equals(row.rowKey, RowKey.of(source, row.topic, row.keyName));

@@ -34,7 +34,7 @@ final class LaneQueries {
   private static final int MAX_INLINE_MESSAGE_BYTES = 4_096;
 
   /** Up to this many lanes are read without asking first which of them have rows. */
-  private static final int MAX_LANES_WITHOUT_PROBE = 4;
+  private static final int MAX_LANES_WITHOUT_EMPTY_CHECK = 4;
 
   /**
    * The query for the first rows of one lane. Its format arguments are the lane, the highest known
@@ -47,13 +47,13 @@ final class LaneQueries {
           + MAX_INLINE_MESSAGE_BYTES
           + " and id > %2$s then message end as small,"
           + " case when exists (select 1 from bowline_outbox_parked where outbox = ?) then "
-          + ParkedKeys.PARKED_AFTER_ID_COLUMN
+          + ParkedKeys.PARKED_AFTER_ROW_ID_SUBQUERY
           + " end as parked, (select epoch from bowline_outbox_lane where outbox = ? and lane ="
           + " %1$s) as epoch, case when id <= %2$s then message_id end as shown from bowline_outbox"
           + " where outbox %4$s and lane = %1$s and id > %3$s%5$s"
           + OutboxRows.ORDER_BY_LANE_INDEX;
 
-  private static final String SELECT_BY_ARRAYS =
+  private static final String SELECT_LANE_ROWS_BY_ARRAYS =
       "select o.* from unnest((select cast(? as integer[])), (select cast(? as bigint[])),"
           + " (select cast(? as bigint[])), (select cast(? as integer[])))"
           + " w (lane, last_known, after_id, most) cross join lateral (%s) o";
@@ -85,7 +85,7 @@ final class LaneQueries {
       return laneRead.lease();
     }
 
-    long lastKnownId() {
+    long highestRowIdInRelayMemory() {
       return laneRead.known().isEmpty()
           ? Long.MIN_VALUE
           : Collections.max(laneRead.known().keySet());
@@ -96,16 +96,21 @@ final class LaneQueries {
    * A row as it was read.
    *
    * @param sizeBytes bytes of its body, or of the whole message if the message is not read yet
-   * @param row null if the message has to be read separately: it is large, unreadable, or was
-   *     committed late
+   * @param decodedRow null if the message has to be read separately: it is large, unreadable, or
+   *     was committed late
    * @param parked whether its key was parked at this row when it was read
    */
   record Found(
-      long id, ByteBuffer keyDigest, long sizeBytes, @Nullable OutboxRow row, boolean parked) {
+      long rowId,
+      ByteBuffer keyDigest,
+      long sizeBytes,
+      @Nullable OutboxRow decodedRow,
+      boolean parked) {
     static Found fromRow(ResultSet row) throws SQLException {
       long id = row.getLong(1);
       byte[] small = row.getBytes(6);
-      OutboxRow whole = small == null ? null : StoredRow.decode(id, row.getLong(2), small).row();
+      OutboxRow whole =
+          small == null ? null : StoredRow.decode(id, row.getLong(2), small).decodedRow();
       long size = whole == null ? row.getLong(5) : whole.message().body().length;
       ByteBuffer keyDigest = ByteBuffer.wrap(row.getBytes(3));
       return new Found(id, keyDigest, size, whole, ParkedKeys.isParked(id, row.getString(7)));
@@ -114,12 +119,12 @@ final class LaneQueries {
 
   private final Transaction transaction;
   private final Dialect dialect;
-  private final String outbox;
+  private final String outboxName;
 
-  LaneQueries(Transaction transaction, String outbox) {
+  LaneQueries(Transaction transaction, String outboxName) {
     this.transaction = transaction;
     this.dialect = transaction.dialect();
-    this.outbox = outbox;
+    this.outboxName = outboxName;
   }
 
   /**
@@ -143,15 +148,16 @@ final class LaneQueries {
     if (dialect.supportsArrays() && !pages.isEmpty()) {
       return readByArrays(pages);
     }
-    List<Page> filled = pages.size() > MAX_LANES_WITHOUT_PROBE ? skipEmptyLanes(pages) : pages;
+    List<Page> filled =
+        pages.size() > MAX_LANES_WITHOUT_EMPTY_CHECK ? skipEmptyLanes(pages) : pages;
     return filled.isEmpty() ? Map.of() : readByUnion(filled);
   }
 
   /** The first rows of a lane, without the rows of the keys that the page excludes. */
   private Map<Integer, List<Found>> readExcludingKeys(Page page) throws SQLException {
     List<byte[]> keyDigests = page.excludedKeyDigests;
-    int marks = IdList.paddedSize(keyDigests);
-    List<Object> values = bindValues(page);
+    int marks = IdList.sizeRoundedUpToPowerOfTwo(keyDigests);
+    List<Object> values = singleLaneQueryParameters(page);
     for (int i = 0; i < marks; i++) {
       values.add(keyDigests.get(i % keyDigests.size()));
     }
@@ -170,9 +176,9 @@ final class LaneQueries {
     for (int i = 0; i < pages.size(); i++) {
       Page page = pages.get(i);
       lanes[i] = page.lease().lane();
-      lastKnown[i] = page.lastKnownId();
+      lastKnown[i] = page.highestRowIdInRelayMemory();
       after[i] = page.afterId;
-      most[i] = page.laneRead.most() + known.addIfIdFitsColumn(page.laneRead.known()).size();
+      most[i] = page.laneRead.most() + known.addAndReturnOverlongIds(page.laneRead.known()).size();
     }
     List<Object> values =
         List.of(
@@ -180,16 +186,16 @@ final class LaneQueries {
             lastKnown,
             after,
             most,
-            outbox,
-            outbox,
-            outbox,
+            outboxName,
+            outboxName,
+            outboxName,
             known.rowIds(),
             known.messageIds());
-    return queryRowsByLane(pages, arrayQuery(dialect), values);
+    return queryRowsByLane(pages, multiLaneArrayQuery(dialect), values);
   }
 
-  static String arrayQuery(Dialect dialect) {
-    String equal = dialect.leadingColumnEquals("?");
+  static String multiLaneArrayQuery(Dialect dialect) {
+    String equal = dialect.leadingIndexColumnEqualsSql("?");
     String lane =
         SELECT_LANE_ROWS.formatted(
             "w.lane",
@@ -197,17 +203,17 @@ final class LaneQueries {
             "w.after_id",
             equal,
             " and not " + RowIdentities.CONTAINS_ROW_CONDITION);
-    return SELECT_BY_ARRAYS.formatted(dialect.withLimit(lane, "w.most"));
+    return SELECT_LANE_ROWS_BY_ARRAYS.formatted(dialect.withLimit(lane, "w.most"));
   }
 
   private Map<Integer, List<Found>> readByUnion(List<Page> pages) throws SQLException {
     LaneLease none = new LaneLease(OutboxTables.NO_LANE, "", 0);
     Page padding = new Page(new LaneRead(none, Map.of(), 0, 1), 0, List.of());
-    int parts = IdList.paddedSize(pages);
+    int parts = IdList.sizeRoundedUpToPowerOfTwo(pages);
     List<Object> values = new ArrayList<>();
     for (int i = 0; i < parts; i++) {
       Page page = i < pages.size() ? pages.get(i) : padding;
-      values.addAll(bindValues(page));
+      values.addAll(singleLaneQueryParameters(page));
       values.add(page.laneRead.most() + page.laneRead.known().size());
     }
     String lane = singleLaneQuery(dialect, "");
@@ -216,17 +222,20 @@ final class LaneQueries {
   }
 
   /**
-   * The query for one lane, with {@link #bindValues}, the condition's values and a limit to bind.
+   * The query for one lane, with {@link #singleLaneQueryParameters}, the condition's values and a
+   * limit to bind.
    */
   static String singleLaneQuery(Dialect dialect, String condition) {
     return dialect.withLimit(
-        SELECT_LANE_ROWS.formatted("?", "?", "?", dialect.leadingColumnEquals("?"), condition));
+        SELECT_LANE_ROWS.formatted(
+            "?", "?", "?", dialect.leadingIndexColumnEqualsSql("?"), condition));
   }
 
-  private List<Object> bindValues(Page page) {
-    long last = page.lastKnownId();
+  private List<Object> singleLaneQueryParameters(Page page) {
+    long last = page.highestRowIdInRelayMemory();
     int lane = page.lease().lane();
-    return new ArrayList<>(List.of(last, outbox, outbox, lane, last, outbox, lane, page.afterId));
+    return new ArrayList<>(
+        List.of(last, outboxName, outboxName, lane, last, outboxName, lane, page.afterId));
   }
 
   private Map<Integer, List<Found>> queryRowsByLane(
@@ -234,7 +243,7 @@ final class LaneQueries {
     Map<Integer, LaneRead> reads = new HashMap<>();
     pages.forEach(page -> reads.put(page.lease().lane(), page.laneRead));
     Map<Integer, List<Found>> byLane = new HashMap<>();
-    transaction.pollRows(
+    transaction.forEachRowWithEarlyCommit(
         query,
         row -> {
           LaneRead read = Objects.requireNonNull(reads.get(row.getInt(4)));
@@ -248,7 +257,7 @@ final class LaneQueries {
         },
         values.toArray());
     // A union need not keep the order of its parts.
-    byLane.values().forEach(rows -> rows.sort(Comparator.comparingLong(Found::id)));
+    byLane.values().forEach(rows -> rows.sort(Comparator.comparingLong(Found::rowId)));
     return byLane;
   }
 
@@ -258,7 +267,12 @@ final class LaneQueries {
     List<Integer> lanes = pages.stream().map(page -> page.lease().lane()).toList();
     List<Integer> found =
         IdList.queryInParts(
-            transaction, lanesWithRowsQuery(dialect), row -> row.getInt(1), lanes, outbox, lowest);
+            transaction,
+            lanesWithRowsQuery(dialect),
+            row -> row.getInt(1),
+            lanes,
+            outboxName,
+            lowest);
     return pages.stream().filter(page -> found.contains(page.lease().lane())).toList();
   }
 
@@ -266,7 +280,7 @@ final class LaneQueries {
   static String lanesWithRowsQuery(Dialect dialect) {
     String first =
         dialect.withLimit(
-            SELECT_FIRST_ID_AFTER.formatted(dialect.leadingColumnEquals("l.outbox")), "1");
+            SELECT_FIRST_ID_AFTER.formatted(dialect.leadingIndexColumnEqualsSql("l.outbox")), "1");
     return SELECT_LANES_WITH_ROWS.formatted(first, "%s");
   }
 }

@@ -32,16 +32,18 @@ import java.util.stream.IntStream;
  */
 public final class LaneScan {
   /** The most rows that one read scans ahead to move further rows of parked keys aside. */
-  private static final int MAX_SCAN_AHEAD_ROWS = 5_000;
+  private static final int MAX_ROWS_SCANNED_FOR_PARKED_KEYS = 5_000;
 
   static final String SELECT_PARKED_STATE_AFTER =
       "select id, "
-          + ParkedKeys.PARKED_AFTER_ID_COLUMN
+          + ParkedKeys.PARKED_AFTER_ROW_ID_SUBQUERY
           + " from bowline_outbox where outbox %s and lane = ?"
           + " and id > ?"
           + OutboxRows.ORDER_BY_LANE_INDEX;
   private static final String SELECT_PARKED_STATE =
-      "select id, " + ParkedKeys.PARKED_AFTER_ID_COLUMN + " from bowline_outbox where id in (%s)";
+      "select id, "
+          + ParkedKeys.PARKED_AFTER_ROW_ID_SUBQUERY
+          + " from bowline_outbox where id in (%s)";
   static final String SUM_IDS =
       "select sum(id) from bowline_outbox where outbox = ? and lane = ? and id <= ?";
   private static final String SUM_IDS_EXCEPT =
@@ -53,19 +55,19 @@ public final class LaneScan {
   private static final Comparator<Page> BY_LANE = Comparator.comparing(page -> page.lease().lane());
 
   private final Transaction transaction;
-  private final String outbox;
+  private final String outboxName;
   private final LaneQueries queries;
 
-  public LaneScan(Transaction transaction, String outbox) {
+  public LaneScan(Transaction transaction, String outboxName) {
     this.transaction = transaction;
-    this.outbox = outbox;
-    this.queries = new LaneQueries(transaction, outbox);
+    this.outboxName = outboxName;
+    this.queries = new LaneQueries(transaction, outboxName);
   }
 
   /** Reads the rows that the relay does not know yet, and the requested sums of row ids. */
-  public LanePages read(List<LaneSeek> seeks, long bytes) throws SQLException {
+  public LanePages read(List<LaneSeek> seeks, long maxBytes) throws SQLException {
     List<Page> pages = seeks.stream().map(Page::of).toList();
-    Map<LaneLease, List<OutboxRow>> rows = loadMessages(pages, queries.readPages(pages), bytes);
+    Map<LaneLease, List<OutboxRow>> rows = loadMessages(pages, queries.readPages(pages), maxBytes);
     Map<LaneLease, Long> sums = new HashMap<>();
     for (LaneSeek seek : seeks) {
       if (seek.needsSum(rows)) {
@@ -75,15 +77,18 @@ public final class LaneScan {
     return new LanePages(rows, sums);
   }
 
-  /** The sum of a lane's row ids up to {@code last}, without {@code except}, modulo 2^64. */
-  public long sumOfIds(int lane, long last, List<Long> except) throws SQLException {
-    List<Object> values = new ArrayList<>(List.of(outbox, lane, last));
+  /**
+   * The sum of a lane's row ids up to {@code lastRowId}, without the excluded ones, modulo 2^64.
+   */
+  public long sumOfIds(int lane, long lastRowId, List<Long> excludedRowIds) throws SQLException {
+    List<Object> values = new ArrayList<>(List.of(outboxName, lane, lastRowId));
     String query = SUM_IDS;
-    if (!except.isEmpty()) { // one statement, since excluded rows may be deleted meanwhile
-      int marks = IdList.paddedSize(except);
+    if (!excludedRowIds.isEmpty()) { // one statement, since excluded rows may be deleted meanwhile
+      int marks = IdList.sizeRoundedUpToPowerOfTwo(excludedRowIds);
       query = SUM_IDS_EXCEPT.formatted("?" + ", ?".repeat(marks - 1));
-      values.addAll(List.of(outbox, lane));
-      IntStream.range(0, marks).forEach(i -> values.add(except.get(i % except.size())));
+      values.addAll(List.of(outboxName, lane));
+      IntStream.range(0, marks)
+          .forEach(i -> values.add(excludedRowIds.get(i % excludedRowIds.size())));
     }
     return transaction
         .queryFirst(
@@ -95,21 +100,22 @@ public final class LaneScan {
   }
 
   private Map<LaneLease, List<OutboxRow>> loadMessages(
-      List<Page> pages, Map<Integer, List<Found>> found, long bytes) throws SQLException {
+      List<Page> pages, Map<Integer, List<Found>> rowsByLane, long maxBytes) throws SQLException {
     List<Page> filled =
-        pages.stream().filter(page -> found.containsKey(page.lease().lane())).toList();
+        pages.stream().filter(page -> rowsByLane.containsKey(page.lease().lane())).toList();
     // Pages are sorted by lane to avoid deadlocks, since moving rows aside locks their lane.
     for (Page page : filled.stream().sorted(BY_LANE).toList()) {
-      removeParked(page.lease(), Objects.requireNonNull(found.get(page.lease().lane())));
+      removeParkedRowsAndMoveAside(
+          page.lease(), Objects.requireNonNull(rowsByLane.get(page.lease().lane())));
     }
-    List<List<Found>> selected = selectWithinByteLimit(filled, found, bytes);
+    List<List<Found>> selected = selectWithinByteLimit(filled, rowsByLane, maxBytes);
     Map<Long, StoredRow> apart =
         StoredRow.fetchByIds(
             transaction,
             selected.stream()
                 .flatMap(List::stream)
-                .filter(one -> one.row() == null)
-                .map(Found::id)
+                .filter(one -> one.decodedRow() == null)
+                .map(Found::rowId)
                 .toList());
     Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
     for (int i = 0; i < filled.size(); i++) {
@@ -127,18 +133,18 @@ public final class LaneScan {
    * overall. A row that is only read to compare its message id does not count.
    */
   private static List<List<Found>> selectWithinByteLimit(
-      List<Page> pages, Map<Integer, List<Found>> found, long bytes) {
+      List<Page> pages, Map<Integer, List<Found>> rowsByLane, long maxBytes) {
     List<List<Found>> selected = new ArrayList<>();
     long size = 0;
     int count = 0;
     for (Page page : pages) {
       List<Found> rows = new ArrayList<>();
       int before = count;
-      for (Found one : found.getOrDefault(page.lease().lane(), List.of())) {
-        String known = page.laneRead().known().get(one.id());
-        if (known == null || RowIdentities.fitsColumn(known)) {
+      for (Found one : rowsByLane.getOrDefault(page.lease().lane(), List.of())) {
+        String known = page.laneRead().known().get(one.rowId());
+        if (known == null || RowIdentities.fitsMessageIdColumn(known)) {
           if (count - before == page.laneRead().most()
-              || (count > 0 && one.sizeBytes() > bytes - size)) {
+              || (count > 0 && one.sizeBytes() > maxBytes - size)) {
             break;
           }
           size += one.sizeBytes();
@@ -155,34 +161,37 @@ public final class LaneScan {
    * Decodes rows, except those that another relay has deleted meanwhile. An unreadable row is
    * parked with its key.
    *
-   * @param apart the rows whose messages were read separately
+   * @param separatelyReadRows the rows whose messages were read separately
    */
   private List<OutboxRow> decodeOrPark(
-      LaneLease lease, List<Found> rows, Map<Long, StoredRow> apart) throws SQLException {
+      LaneLease lease, List<Found> rows, Map<Long, StoredRow> separatelyReadRows)
+      throws SQLException {
     List<OutboxRow> all = new ArrayList<>(rows.size());
     Set<ByteBuffer> stopped = new HashSet<>();
     for (Found one : rows) {
       StoredRow stored =
-          one.row() == null ? apart.get(one.id()) : new StoredRow(one.id(), one.row(), "");
+          one.decodedRow() == null
+              ? separatelyReadRows.get(one.rowId())
+              : new StoredRow(one.rowId(), one.decodedRow(), "");
       if (stored == null || (!stopped.isEmpty() && stopped.contains(one.keyDigest()))) {
         continue;
       }
-      if (stored.row() != null) {
-        all.add(stored.row());
+      if (stored.decodedRow() != null) {
+        all.add(stored.decodedRow());
       } else {
         stopped.add(one.keyDigest());
-        new OutboxParking(transaction, outbox)
-            .parkUnreadable(lease, one.id(), stored.decodingError());
+        new OutboxParking(transaction, outboxName)
+            .parkUnreadable(lease, one.rowId(), stored.decodingError());
       }
     }
     return all;
   }
 
   /** Removes the rows of parked keys from the list, and moves them aside. */
-  private void removeParked(LaneLease lease, List<Found> rows) throws SQLException {
+  private void removeParkedRowsAndMoveAside(LaneLease lease, List<Found> rows) throws SQLException {
     List<Found> aside = rows.stream().filter(Found::parked).toList();
     if (rows.removeIf(Found::parked)) {
-      moveParkedRowsAside(lease, aside, rows.isEmpty());
+      moveRowsToParkingLane(lease, aside, rows.isEmpty());
     }
   }
 
@@ -192,22 +201,28 @@ public final class LaneScan {
    *
    * @param scanAhead whether many rows of parked keys may follow the given ones
    */
-  private void moveParkedRowsAside(LaneLease lease, List<Found> aside, boolean scanAhead)
+  private void moveRowsToParkingLane(LaneLease lease, List<Found> parkedRows, boolean scanAhead)
       throws SQLException {
-    if (!new OutboxLanes(transaction, outbox).lockIfHeld(lease)) {
+    if (!new OutboxLanes(transaction, outboxName).lockLaneIfLeaseValid(lease)) {
       return;
     }
-    List<Long> ids = aside.stream().map(Found::id).toList();
+    List<Long> ids = parkedRows.stream().map(Found::rowId).toList();
     List<Optional<Long>> still =
         IdList.queryInParts(transaction, SELECT_PARKED_STATE, LaneScan::idIfParked, ids);
     if (scanAhead) { // scans ahead for further rows of parked keys, without reading their messages
-      String next = OutboxRows.completeLaneQuery(transaction.dialect(), SELECT_PARKED_STATE_AFTER);
+      String next =
+          OutboxRows.withOutboxConditionAndLimit(transaction.dialect(), SELECT_PARKED_STATE_AFTER);
       long last = ids.get(ids.size() - 1);
       still.addAll(
           transaction.queryList(
-              next, LaneScan::idIfParked, outbox, lease.lane(), last, MAX_SCAN_AHEAD_ROWS));
+              next,
+              LaneScan::idIfParked,
+              outboxName,
+              lease.lane(),
+              last,
+              MAX_ROWS_SCANNED_FOR_PARKED_KEYS));
     }
-    new OutboxRows(transaction, outbox)
+    new OutboxRows(transaction, outboxName)
         .moveToLane(
             still.stream().flatMap(Optional::stream).toList(),
             OutboxTables.parkingLaneOf(lease.lane()));

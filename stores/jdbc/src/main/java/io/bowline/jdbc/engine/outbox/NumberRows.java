@@ -33,21 +33,22 @@ public final class NumberRows {
   private static final int MAX_ROWS_PER_STATEMENT = 2_000;
 
   private final Transaction transaction;
-  private final String outbox;
+  private final String outboxName;
 
-  public NumberRows(Transaction transaction, String outbox) {
+  public NumberRows(Transaction transaction, String outboxName) {
     this.transaction = transaction;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
   }
 
-  private record Row(byte[] chainKey, long number, String messageId) {}
+  private record Row(byte[] chainKey, long laneNumber, String messageId) {}
 
   /**
    * Records message ids by their lane numbers, and returns how many. Repeating the call is safe.
    */
-  public int recordNumbers(Map<SentChain, Map<Long, String>> confirmed) throws SQLException {
+  public int recordNumbers(Map<SentChain, Map<Long, String>> messageIdsByLaneNumber)
+      throws SQLException {
     List<Row> rows = new ArrayList<>();
-    confirmed.forEach(
+    messageIdsByLaneNumber.forEach(
         (chain, ids) -> {
           byte[] key = chainKey(chain);
           new TreeMap<>(ids)
@@ -66,9 +67,9 @@ public final class NumberRows {
   private void insertByArrays(List<Row> rows) throws SQLException {
     transaction.update(
         UPSERT_BY_ARRAYS.formatted(transaction.dialect().nowMillisSql()),
-        outbox,
+        outboxName,
         rows.stream().map(row -> HexFormat.of().formatHex(row.chainKey)).toArray(String[]::new),
-        rows.stream().mapToLong(Row::number).toArray(),
+        rows.stream().mapToLong(Row::laneNumber).toArray(),
         rows.stream().map(Row::messageId).toArray(String[]::new));
   }
 
@@ -78,17 +79,17 @@ public final class NumberRows {
         transaction
             .dialect()
             .upsertSql(
-                OutboxTables.NUMBERS.name(),
+                OutboxTables.SENT_LANE_NUMBERS.name(),
                 List.of("chain_key", "lane_number"),
                 List.of("outbox", "message_id", "recorded"));
     transaction.executeBatch(
-        upsert, rows, row -> List.of(row.chainKey, row.number, outbox, row.messageId, now));
+        upsert, rows, row -> List.of(row.chainKey, row.laneNumber, outboxName, row.messageId, now));
   }
 
   /** The ids of the first messages of a gap, by their numbers; none without the table. */
   public SortedMap<Long, String> findMessageIds(Gap gap, int maxIds) throws SQLException {
     SortedMap<Long, String> ids = new TreeMap<>();
-    if (OutboxTables.NUMBERS.isReadable(transaction)) {
+    if (OutboxTables.SENT_LANE_NUMBERS.isReadable(transaction)) {
       byte[] chain = chainKey(new SentChain(gap.topic(), gap.lane(), gap.source(), gap.epoch()));
       transaction
           .queryWithLimit(
@@ -106,11 +107,14 @@ public final class NumberRows {
   /** The recorded numbers of an outbox. */
   public static AgedRows purgeableRows(String outbox) {
     return AgedRows.of(
-            OutboxTables.NUMBERS.name(), Time.millisColumn("recorded"), "chain_key", "lane_number")
+            OutboxTables.SENT_LANE_NUMBERS.name(),
+            Time.millisColumn("recorded"),
+            "chain_key",
+            "lane_number")
         .where("outbox = ?", outbox);
   }
 
   private byte[] chainKey(SentChain chain) {
-    return RowKey.of(outbox, chain.topic(), chain.lane(), chain.source(), chain.epoch());
+    return RowKey.of(outboxName, chain.topic(), chain.lane(), chain.source(), chain.epoch());
   }
 }

@@ -34,7 +34,7 @@ public final class OutboxAppend {
    * its id only once the counter is locked. With a subquery in its values it would get the id
    * first.
    */
-  private static final String COUNT_AND_INSERT =
+  private static final String INCREMENT_COUNTER_AND_INSERT =
       "with counted as (%s) "
           + INSERT_PREFIX
           + " select ?, ?, ?, ?, ?, ?, ?, last_number, %s from counted";
@@ -50,10 +50,11 @@ public final class OutboxAppend {
   private static final int MAX_ROWS_PER_BATCH = 1_000;
 
   /** Caches the statements, since formatting one allocates more than the rest of an append. */
-  private static final Map<Variant, Optional<String>> STATEMENT_CACHE = new ConcurrentHashMap<>();
+  private static final Map<Variant, Optional<String>> SQL_TEXT_BY_VARIANT =
+      new ConcurrentHashMap<>();
 
   private final Transaction transaction;
-  private final String outbox;
+  private final String outboxName;
 
   /**
    * A condition of an append.
@@ -68,13 +69,13 @@ public final class OutboxAppend {
     Optional<String> sql() {
       return dialect
           .incrementCounterIfSql(condition)
-          .map(count -> COUNT_AND_INSERT.formatted(count, dialect.nowMillisSql()));
+          .map(count -> INCREMENT_COUNTER_AND_INSERT.formatted(count, dialect.nowMillisSql()));
     }
   }
 
-  public OutboxAppend(Transaction transaction, String outbox) {
+  public OutboxAppend(Transaction transaction, String outboxName) {
     this.transaction = transaction;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
   }
 
   /**
@@ -86,7 +87,9 @@ public final class OutboxAppend {
    */
   public void append(List<Message> messages, @Nullable String source) throws SQLException {
     boolean oneWithKey = messages.size() == 1 && messages.get(0).key().isPresent();
-    if (source != null && oneWithKey && countAndInsertSql(Condition.ALWAYS).isPresent()) {
+    if (source != null
+        && oneWithKey
+        && incrementCounterAndInsertSql(Condition.ALWAYS).isPresent()) {
       appendIf(Condition.ALWAYS, messages.get(0), source);
     } else {
       numberAndInsert(messages, source);
@@ -104,11 +107,13 @@ public final class OutboxAppend {
     List<Object> values = new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(source, key));
     values.addAll(condition.values);
     values.addAll(columnValues(message, OutboxMessages.lane(message)));
-    return transaction.update(countAndInsertSql(condition).orElseThrow(), values.toArray()) > 0;
+    return transaction.update(
+            incrementCounterAndInsertSql(condition).orElseThrow(), values.toArray())
+        > 0;
   }
 
-  private Optional<String> countAndInsertSql(Condition condition) {
-    return STATEMENT_CACHE.computeIfAbsent(
+  private Optional<String> incrementCounterAndInsertSql(Condition condition) {
+    return SQL_TEXT_BY_VARIANT.computeIfAbsent(
         new Variant(transaction.dialect(), condition.sql), Variant::sql);
   }
 
@@ -139,16 +144,16 @@ public final class OutboxAppend {
   }
 
   /** Inserts messages that have ids in the lane of marks, and returns the ids of the rows. */
-  public List<Long> insertMarks(List<Message> messages) throws SQLException {
+  public List<Long> insertDeferredAppendRows(List<Message> messages) throws SQLException {
     List<Long> ids = new ArrayList<>();
     String insert = INSERT.formatted(transaction.dialect().nowMillisSql());
-    try (PreparedStatement row = transaction.prepareForKeys(insert)) {
+    try (PreparedStatement row = transaction.prepareReturningGeneratedKeys(insert)) {
       for (Message message : messages) {
-        bindColumns(row, columnValues(message, OutboxTables.MARKS_LANE), 0);
+        bindColumns(row, columnValues(message, OutboxTables.DEFERRED_APPENDS_LANE), 0);
         row.executeUpdate();
         try (ResultSet key = row.getGeneratedKeys()) {
           if (!key.next()) {
-            throw new SQLException("The database returned no id for a row of outbox " + outbox);
+            throw new SQLException("The database returned no id for a row of outbox " + outboxName);
           }
           ids.add(key.getLong(1));
         }
@@ -174,7 +179,7 @@ public final class OutboxAppend {
     String id = RowKey.truncateName(message.id().orElseThrow());
     String find = transaction.dialect().withLimit(FIND_MESSAGE, "1");
     return transaction
-        .queryFirst(find, row -> true, outbox, OutboxMessages.lane(message), id)
+        .queryFirst(find, row -> true, outboxName, OutboxMessages.lane(message), id)
         .isPresent();
   }
 
@@ -200,7 +205,7 @@ public final class OutboxAppend {
       try {
         return KeySequenceRows.assignNextNumbers(transaction, source, keys);
       } catch (SQLException failure) {
-        boolean again = !dialect.failureEndsTransaction() && dialect.isDuplicate(failure);
+        boolean again = !dialect.failureEndsTransaction() && dialect.isDuplicateKey(failure);
         if (!again || attempt == Transactions.MAX_ATTEMPTS) {
           throw failure;
         }
@@ -208,19 +213,19 @@ public final class OutboxAppend {
     }
   }
 
-  private void bindColumns(PreparedStatement row, List<Object> columns, long number)
+  private void bindColumns(PreparedStatement insert, List<Object> columns, long keyNumber)
       throws SQLException {
     int at = 0;
     for (Object column : columns) {
-      row.setObject(++at, transaction.dialect().toDriverValue(column));
+      insert.setObject(++at, transaction.dialect().toDriverValue(column));
     }
-    row.setLong(++at, number);
+    insert.setLong(++at, keyNumber);
   }
 
   /** The values of a row's columns, except {@code key_number} and {@code appended_at}. */
   private List<Object> columnValues(Message message, int lane) {
     return List.of(
-        outbox,
+        outboxName,
         lane,
         OutboxMessages.keyDigest(message),
         RowKey.truncateName(message.topic()),

@@ -33,7 +33,7 @@ public final class OutboxLanes {
   /** How long after its registration has expired the row of a relay is deleted. */
   private static final long EXPIRED_RELAY_RETENTION_MILLIS = Duration.ofMinutes(10).toMillis();
 
-  private static final String RENEW_RELAY =
+  private static final String RENEW_RELAY_REGISTRATION =
       "update bowline_outbox_relay set alive_until = ? where outbox = ? and relay = ?";
   private static final String INSERT_RELAY =
       "insert into bowline_outbox_relay (alive_until, outbox, relay) values (?, ?, ?)";
@@ -81,38 +81,38 @@ public final class OutboxLanes {
       "select lane, owner, epoch from bowline_outbox_lane where outbox = ? and lane = ? for update";
 
   private final Transaction transaction;
-  private final String outbox;
+  private final String outboxName;
 
-  public OutboxLanes(Transaction transaction, String outbox) {
+  public OutboxLanes(Transaction transaction, String outboxName) {
     this.transaction = transaction;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
   }
 
-  private record Lane(int lane, String owner, long epoch, long freeAtMillis) {
+  private record Lane(int lane, String owner, long leaseEpoch, long freeAtMillis) {
     static Lane fromRow(ResultSet row) throws SQLException {
       return new Lane(row.getInt(1), row.getString(2), row.getLong(3), row.getLong(4));
     }
 
     LaneLease toLease() {
-      return new LaneLease(lane, owner, epoch);
+      return new LaneLease(lane, owner, leaseEpoch);
     }
   }
 
   public Standing renewLeases(String relay, Duration lease) throws SQLException {
-    Snapshot found = readSnapshot(transaction::forEachRow);
+    Snapshot found = readLanesAndRelays(transaction::forEachRow);
     long now = found.nowMillis;
     long until = now + lease.toMillis();
     long latest = Math.max(until, now + OutboxRelayBuilder.LONGEST_LEASE.toMillis());
     // Some drivers do not count rows whose values did not change.
-    if (transaction.update(RENEW_RELAY, until, outbox, relay) == 0
-        && transaction.queryLong(COUNT_RELAY_ROWS, outbox, relay) == 0) {
-      transaction.update(INSERT_RELAY, until, outbox, relay);
+    if (transaction.update(RENEW_RELAY_REGISTRATION, until, outboxName, relay) == 0
+        && transaction.queryLong(COUNT_RELAY_ROWS, outboxName, relay) == 0) {
+      transaction.update(INSERT_RELAY, until, outboxName, relay);
       deleteExpiredRelays(now - EXPIRED_RELAY_RETENTION_MILLIS);
     }
     List<Lane> lanes = found.lanes.isEmpty() ? readOrCreateLanes() : found.lanes;
-    List<LaneLease> mine = lockOwnLanes(lanes, relay, now);
+    List<LaneLease> mine = lockLanesOfRelay(lanes, relay, now);
     List<Integer> renewed = laneNumbers(mine);
-    IdList.updateInParts(transaction, RENEW_LEASES, renewed, until, outbox);
+    IdList.updateInParts(transaction, RENEW_LEASES, renewed, until, outboxName);
     int free = 0;
     boolean clockWentBack = false;
     for (Lane lane : lanes) {
@@ -123,22 +123,25 @@ public final class OutboxLanes {
     }
     if (clockWentBack) {
       // Shortens the leases: a running relay renews its own, but a crashed one's would last hours.
-      transaction.update(SHORTEN_LEASES, latest, outbox, latest);
+      transaction.update(SHORTEN_LEASES, latest, outboxName, latest);
     }
     return new Standing(mine, found.countOtherRelays(relay, latest) + 1, free);
   }
 
-  /** Whether the relay is registered, and its leases and the counts still match {@code known}. */
-  public boolean isUnchanged(String relay, Standing known) throws SQLException {
-    Snapshot found = readSnapshot(transaction::pollRows);
+  /**
+   * Whether the relay is registered, and its leases and the counts still match {@code
+   * lastStanding}.
+   */
+  public boolean isRelayStandingUnchanged(String relay, Standing lastStanding) throws SQLException {
+    Snapshot found = readLanesAndRelays(transaction::forEachRowWithEarlyCommit);
     List<Lane> leased =
         found.lanes.stream().filter(lane -> lane.freeAtMillis > found.nowMillis).toList();
     List<LaneLease> mine =
         leased.stream().filter(lane -> lane.owner.equals(relay)).map(Lane::toLease).toList();
     return found.expiryMillisByRelay.getOrDefault(relay, 0L) > found.nowMillis
-        && found.countOtherRelays(relay, Long.MAX_VALUE) + 1 == known.relays()
-        && found.lanes.size() - leased.size() == known.free()
-        && Set.copyOf(mine).equals(Set.copyOf(known.mine()));
+        && found.countOtherRelays(relay, Long.MAX_VALUE) + 1 == lastStanding.relays()
+        && found.lanes.size() - leased.size() == lastStanding.free()
+        && Set.copyOf(mine).equals(Set.copyOf(lastStanding.mine()));
   }
 
   /**
@@ -146,11 +149,13 @@ public final class OutboxLanes {
    */
   private record Snapshot(long nowMillis, List<Lane> lanes, Map<String, Long> expiryMillisByRelay) {
     /** Counts the other live relays, except those registered before the clock went back. */
-    int countOtherRelays(String relay, long latest) {
+    int countOtherRelays(String relay, long latestPlausibleExpiryMillis) {
       return (int)
           expiryMillisByRelay.entrySet().stream()
               .filter(one -> !one.getKey().equals(relay))
-              .filter(one -> one.getValue() > nowMillis && one.getValue() <= latest)
+              .filter(
+                  one ->
+                      one.getValue() > nowMillis && one.getValue() <= latestPlausibleExpiryMillis)
               .count();
     }
   }
@@ -159,7 +164,7 @@ public final class OutboxLanes {
     void run(String sql, Transaction.RowConsumer consumer, Object... values) throws SQLException;
   }
 
-  private Snapshot readSnapshot(Query query) throws SQLException {
+  private Snapshot readLanesAndRelays(Query query) throws SQLException {
     List<Lane> lanes = new ArrayList<>();
     Map<String, Long> relays = new HashMap<>();
     LongSummaryStatistics times = new LongSummaryStatistics();
@@ -173,20 +178,20 @@ public final class OutboxLanes {
             lanes.add(Lane.fromRow(row));
           }
         },
-        outbox,
-        outbox);
+        outboxName,
+        outboxName);
     return new Snapshot(
         times.getCount() == 0 ? transaction.queryNowMillis() : times.getMax(), lanes, relays);
   }
 
-  private void deleteExpiredRelays(long before) throws SQLException {
+  private void deleteExpiredRelays(long expiredBeforeMillis) throws SQLException {
     List<String> old =
         transaction.queryList(
             transaction.forUpdateSkipLocked(SELECT_EXPIRED_RELAYS),
             row -> row.getString(1),
-            outbox,
-            before);
-    transaction.executeBatch(DELETE_RELAY, old, relay -> List.of(outbox, relay));
+            outboxName,
+            expiredBeforeMillis);
+    transaction.executeBatch(DELETE_RELAY, old, relay -> List.of(outboxName, relay));
   }
 
   /**
@@ -194,31 +199,33 @@ public final class OutboxLanes {
    * deletions lock briefly. A lane that stays locked therefore expires, and is skipped from then
    * on.
    */
-  private List<LaneLease> lockOwnLanes(List<Lane> lanes, String relay, long now)
+  private List<LaneLease> lockLanesOfRelay(List<Lane> lanes, String relay, long nowMillis)
       throws SQLException {
     Set<LaneLease> running = new HashSet<>();
     List<Integer> expired = new ArrayList<>();
     for (Lane lane : lanes) {
-      if (lane.owner.equals(relay) && lane.freeAtMillis > now) {
+      if (lane.owner.equals(relay) && lane.freeAtMillis > nowMillis) {
         running.add(lane.toLease());
       } else if (lane.owner.equals(relay)) {
         expired.add(lane.lane);
       }
     }
-    List<LaneLease> own = new ArrayList<>(lockHeld(running));
-    lockIfFree(expired).stream().filter(lease -> lease.relay().equals(relay)).forEach(own::add);
+    List<LaneLease> own = new ArrayList<>(lockLanesAndReturnValidLeases(running));
+    lockLanesSkippingLocked(expired).stream()
+        .filter(lease -> lease.relay().equals(relay))
+        .forEach(own::add);
     own.sort(Comparator.comparingInt(LaneLease::lane));
     return own;
   }
 
   /** Locks the given lanes, except those that another transaction has locked. */
-  private List<LaneLease> lockIfFree(List<Integer> lanes) throws SQLException {
+  private List<LaneLease> lockLanesSkippingLocked(List<Integer> lanes) throws SQLException {
     return IdList.queryInParts(
         transaction,
         transaction.forUpdateSkipLocked(SELECT_LEASES),
         OutboxLanes::readLease,
         lanes,
-        outbox);
+        outboxName);
   }
 
   private static List<Integer> laneNumbers(Collection<LaneLease> leases) {
@@ -232,30 +239,30 @@ public final class OutboxLanes {
     readLanes().stream()
         .filter(lane -> lane.freeAtMillis <= now)
         .forEach(lane -> locked.add(lane.lane));
-    locked.removeAll(laneNumbers(lockIfFree(locked)));
+    locked.removeAll(laneNumbers(lockLanesSkippingLocked(locked)));
     if (locked.isEmpty()) {
       return Optional.empty();
     }
     String query =
         "select distinct "
-            + transaction.dialect().lockHolderExpression("l")
+            + transaction.dialect().lockingSessionIdExpression("l")
             + " from bowline_outbox_lane l where outbox = ? and lane in (%s)";
     List<Long> sessions =
-        IdList.queryInParts(transaction, query, row -> row.getLong(1), locked, outbox);
+        IdList.queryInParts(transaction, query, row -> row.getLong(1), locked, outboxName);
     sessions.removeIf(session -> session == 0);
     return Optional.of(
         "Lanes %s of outbox %s send nothing, because an open transaction has locked their rows in table bowline_outbox_lane: end %s"
             .formatted(
                 locked,
-                outbox,
+                outboxName,
                 sessions.isEmpty() ? "its database session" : "the database sessions " + sessions));
   }
 
   private List<Lane> readOrCreateLanes() throws SQLException {
     List<Lane> lanes = readLanes();
     if (lanes.isEmpty()) {
-      for (int lane = 0; lane < OutboxMessages.LANES; lane++) {
-        transaction.update(INSERT_LANE, outbox, lane);
+      for (int lane = 0; lane < OutboxMessages.LANE_COUNT; lane++) {
+        transaction.update(INSERT_LANE, outboxName, lane);
       }
       lanes = readLanes();
     }
@@ -268,7 +275,7 @@ public final class OutboxLanes {
   }
 
   private List<Lane> readLanes() throws SQLException {
-    return transaction.queryList(SELECT_LANES, Lane::fromRow, outbox);
+    return transaction.queryList(SELECT_LANES, Lane::fromRow, outboxName);
   }
 
   /** Leases free lanes. Commits to disk, since a crash must not undo a fencing token in use. */
@@ -283,39 +290,40 @@ public final class OutboxLanes {
         transaction.queryList(
             query,
             row -> new LaneLease(row.getInt(1), relay, row.getLong(2) + 1),
-            outbox,
+            outboxName,
             now,
             wanted);
     IdList.updateInParts(
-        transaction, ACQUIRE_LANES, laneNumbers(taken), relay, now + lease.toMillis(), outbox);
+        transaction, ACQUIRE_LANES, laneNumbers(taken), relay, now + lease.toMillis(), outboxName);
     return taken;
   }
 
   public int releaseLeases(List<LaneLease> leases) throws SQLException {
     int given = 0;
     for (LaneLease lease : leases) {
-      given += transaction.update(RELEASE_LANE, outbox, lease.lane(), lease.relay(), lease.epoch());
+      given +=
+          transaction.update(RELEASE_LANE, outboxName, lease.lane(), lease.relay(), lease.epoch());
     }
     return given;
   }
 
   public int deregisterRelay(String relay) throws SQLException {
-    int free = transaction.update(RELEASE_LANES_OF_RELAY, outbox, relay);
-    return free + transaction.update(DELETE_RELAY, outbox, relay);
+    int free = transaction.update(RELEASE_LANES_OF_RELAY, outboxName, relay);
+    return free + transaction.update(DELETE_RELAY, outboxName, relay);
   }
 
   public int deregisterAllRelays() throws SQLException {
-    int relays = transaction.update(DELETE_ALL_RELAYS, outbox);
-    return relays + transaction.update(RELEASE_ALL_LANES, outbox);
+    int relays = transaction.update(DELETE_ALL_RELAYS, outboxName);
+    return relays + transaction.update(RELEASE_ALL_LANES, outboxName);
   }
 
   /** Whether the lease is still valid; if so, no relay can take the lane before the commit. */
-  boolean lockIfHeld(LaneLease lease) throws SQLException {
-    return !lockHeld(Set.of(lease)).isEmpty();
+  boolean lockLaneIfLeaseValid(LaneLease lease) throws SQLException {
+    return !lockLanesAndReturnValidLeases(Set.of(lease)).isEmpty();
   }
 
   /** Returns the leases that are still valid; no relay can take their lanes before the commit. */
-  Set<LaneLease> lockHeld(Set<LaneLease> leases) throws SQLException {
+  Set<LaneLease> lockLanesAndReturnValidLeases(Set<LaneLease> leases) throws SQLException {
     Set<LaneLease> held = new HashSet<>(lockInOrder(laneNumbers(leases)));
     held.retainAll(leases);
     return held;
@@ -323,14 +331,14 @@ public final class OutboxLanes {
 
   /** Locks lanes in ascending order, to avoid deadlocks, and returns their leases. */
   private List<LaneLease> lockInOrder(List<Integer> lanes) throws SQLException {
-    if (lanes.isEmpty() || !transaction.dialect().waitsForScannedRows()) {
+    if (lanes.isEmpty() || !transaction.dialect().waitsForLocksOfScannedRows()) {
       return IdList.queryInParts(
-          transaction, SELECT_LEASES + " for update", OutboxLanes::readLease, lanes, outbox);
+          transaction, SELECT_LEASES + " for update", OutboxLanes::readLease, lanes, outboxName);
     }
     String oneByOne =
         String.join(" union all ", Collections.nCopies(lanes.size(), "(" + LOCK_LANE + ")"));
     Object[] keys =
-        lanes.stream().sorted().flatMap(lane -> Stream.<Object>of(outbox, lane)).toArray();
+        lanes.stream().sorted().flatMap(lane -> Stream.<Object>of(outboxName, lane)).toArray();
     return transaction.queryList(oneByOne, OutboxLanes::readLease, keys);
   }
 
@@ -339,7 +347,7 @@ public final class OutboxLanes {
   }
 
   /** Locks the lane's row in {@code bowline_outbox_lane} until the transaction ends. */
-  void lock(int lane) throws SQLException {
-    transaction.execute(LOCK_LANE, outbox, lane);
+  void lockLaneRow(int lane) throws SQLException {
+    transaction.execute(LOCK_LANE, outboxName, lane);
   }
 }

@@ -47,7 +47,7 @@ public final class OutboxParking {
   private static final String SELECT_BY_KEY = SELECT_PARKED_KEYS + " and line_key = ?";
   private static final String DELETE_PARKED_KEY =
       "delete from bowline_outbox_parked where outbox = ? and line_key = ?";
-  private static final String SELECT_STATE =
+  private static final String SELECT_PARKED_KEY_STATE =
       "select lane, parked_at, message_id from bowline_outbox_parked"
           + " where outbox = ? and line_key = ?";
   private static final String PARK_AGAIN =
@@ -58,7 +58,7 @@ public final class OutboxParking {
           + " where outbox = ? and line_key = ?";
   static final String SELECT_ROW_IDS_OF_KEY =
       "select id from bowline_outbox where outbox %s and lane = ? and line_key = ?"
-          + ParkedKeys.IN_PARKING_LANE
+          + ParkedKeys.AND_IN_PARKING_LANE
           + OutboxRows.ORDER_BY_LANE_INDEX;
   private static final String SELECT_DISPLAY_COLUMNS =
       "select line_key, topic, key_name, message_id from bowline_outbox where id = ?";
@@ -67,11 +67,11 @@ public final class OutboxParking {
   public static final int UNPARK_BATCH_ROWS = 500;
 
   private final Transaction transaction;
-  private final String outbox;
+  private final String outboxName;
 
-  public OutboxParking(Transaction transaction, String outbox) {
+  public OutboxParking(Transaction transaction, String outboxName) {
     this.transaction = transaction;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
   }
 
   /**
@@ -80,7 +80,7 @@ public final class OutboxParking {
    * @return false, and nothing is changed, if the lease is no longer valid
    */
   public boolean park(LaneLease lease, OutboxRow row, String reason) throws SQLException {
-    boolean held = new OutboxLanes(transaction, outbox).lockIfHeld(lease);
+    boolean held = new OutboxLanes(transaction, outboxName).lockLaneIfLeaseValid(lease);
     if (held) {
       parkKeyAndMoveRow(lease, row, reason);
     }
@@ -93,22 +93,25 @@ public final class OutboxParking {
     byte[] keyDigest = OutboxMessages.keyDigest(message);
     recordParkedKey(keyDigest, lease.lane(), Shown.of(message), reason);
     Map<Long, String> refused = Map.of(row.id(), message.id().orElseThrow());
-    List<Long> same = new ConfirmedDeletion(transaction, outbox, false).findUnchanged(refused);
-    new OutboxRows(transaction, outbox).moveToLane(same, OutboxTables.parkingLaneOf(lease.lane()));
+    List<Long> same =
+        new ConfirmedDeletion(transaction, outboxName, false).findUnchangedRowIds(refused);
+    new OutboxRows(transaction, outboxName)
+        .moveToLane(same, OutboxTables.parkingLaneOf(lease.lane()));
   }
 
   private void recordParkedKey(byte[] keyDigest, int lane, Shown message, String reason)
       throws SQLException {
-    State state = readState(keyDigest);
+    State state = readParkedKeyState(keyDigest);
     if (state == null) {
       insertParkedKey(keyDigest, lane, message, reason);
     } else if (state.isBeingUnparked()) {
-      parkAgain(keyDigest, message, reason); // ends the unparking that is under way
+      abortUnparkingAndParkAgain(
+          keyDigest, message, reason); // ends the unparking that is under way
     }
   }
 
   /** The topic, key and id of a message as the display columns hold them, perhaps truncated. */
-  private record Shown(String topic, String key, String id) {
+  private record Shown(String topic, String key, String messageId) {
     static Shown of(Message message) {
       return new Shown(
           RowKey.truncateName(message.topic()),
@@ -118,11 +121,11 @@ public final class OutboxParking {
   }
 
   /** Parks the key of a row whose message cannot be decoded, if the lease is still valid. */
-  void parkUnreadable(LaneLease lease, long id, String failure) throws SQLException {
+  void parkUnreadable(LaneLease lease, long rowId, String decodingError) throws SQLException {
     byte[] keyDigest;
     Shown message;
     try (PreparedStatement select = transaction.prepare(SELECT_DISPLAY_COLUMNS)) {
-      select.setLong(1, id);
+      select.setLong(1, rowId);
       try (ResultSet row = select.executeQuery()) {
         if (!row.next()) {
           return;
@@ -131,22 +134,22 @@ public final class OutboxParking {
         message = new Shown(row.getString(2), row.getString(3), row.getString(4));
       }
     }
-    if (!new OutboxLanes(transaction, outbox).lockIfHeld(lease)) {
+    if (!new OutboxLanes(transaction, outboxName).lockLaneIfLeaseValid(lease)) {
       return;
     }
     String reason =
         "Row %d of table bowline_outbox cannot be read: %s. A newer version may have written it, so first upgrade this relay and unpark. Otherwise correct the row, or delete it, which loses its message, and then unpark"
-            .formatted(id, failure);
+            .formatted(rowId, decodingError);
     recordParkedKey(keyDigest, lease.lane(), message, reason);
-    new OutboxRows(transaction, outbox)
-        .moveToLane(List.of(id), OutboxTables.parkingLaneOf(lease.lane()));
-    if (WARNING_LIMITER.allows(outbox)) {
+    new OutboxRows(transaction, outboxName)
+        .moveToLane(List.of(rowId), OutboxTables.parkingLaneOf(lease.lane()));
+    if (WARNING_LIMITER.allows(outboxName)) {
       log.warn(
           "Message {} to topic {} in outbox {}, lane {}, is parked with all later ones of its key."
               + " {}. Logged at most once a minute",
-          UserText.escape(message.id),
+          UserText.escape(message.messageId),
           message.topic,
-          outbox,
+          outboxName,
           lease.lane(),
           reason);
     }
@@ -160,10 +163,10 @@ public final class OutboxParking {
   public boolean park(String topic, String key, String reason) throws SQLException {
     Message none = Message.to(topic).key(key);
     byte[] keyDigest = OutboxMessages.keyDigest(topic, key);
-    int lane = Lanes.of(key, OutboxMessages.LANES);
+    int lane = Lanes.of(key, OutboxMessages.LANE_COUNT);
     // A relay takes the same lock to park a key.
-    new OutboxLanes(transaction, outbox).lock(lane);
-    boolean free = readState(keyDigest) == null;
+    new OutboxLanes(transaction, outboxName).lockLaneRow(lane);
+    boolean free = readParkedKeyState(keyDigest) == null;
     if (free) {
       insertParkedKey(keyDigest, lane, Shown.of(none), reason);
     }
@@ -175,12 +178,12 @@ public final class OutboxParking {
     long now = transaction.queryNowMillis();
     transaction.update(
         INSERT_PARKED_KEY,
-        outbox,
+        outboxName,
         keyDigest,
         lane,
         message.topic,
         message.key,
-        message.id,
+        message.messageId,
         truncateReason(reason),
         now);
   }
@@ -192,45 +195,56 @@ public final class OutboxParking {
     return reason.substring(0, end).replace('\0', '?');
   }
 
-  private void parkAgain(byte[] keyDigest, Shown message, String reason) throws SQLException {
+  private void abortUnparkingAndParkAgain(byte[] keyDigest, Shown message, String reason)
+      throws SQLException {
     long now = transaction.queryNowMillis();
-    transaction.update(PARK_AGAIN, message.id, truncateReason(reason), now, outbox, keyDigest);
+    transaction.update(
+        PARK_AGAIN, message.messageId, truncateReason(reason), now, outboxName, keyDigest);
   }
 
   /**
    * A parked key.
    *
-   * @param lastReturnedId the id of the last row that a running unparking has moved back, as {@link
-   *     ParkedKeys} describes; 0 if none is running
+   * @param lastUnparkedRowId the id of the last row that a running unparking has moved back, as
+   *     {@link ParkedKeys} describes; 0 if none is running
    */
-  private record State(int lane, long lastReturnedId) {
+  private record State(int lane, long lastUnparkedRowId) {
     static State fromRow(ResultSet row) throws SQLException {
-      return new State(row.getInt(1), ParkedKeys.lastReturnedRow(row.getLong(2), row.getString(3)));
+      return new State(
+          row.getInt(1), ParkedKeys.lastUnparkedRowId(row.getLong(2), row.getString(3)));
     }
 
     boolean isBeingUnparked() {
-      return lastReturnedId > 0;
+      return lastUnparkedRowId > 0;
     }
   }
 
-  private @Nullable State readState(byte[] keyDigest) throws SQLException {
-    return transaction.queryFirst(SELECT_STATE, State::fromRow, outbox, keyDigest).orElse(null);
+  private @Nullable State readParkedKeyState(byte[] keyDigest) throws SQLException {
+    return transaction
+        .queryFirst(SELECT_PARKED_KEY_STATE, State::fromRow, outboxName, keyDigest)
+        .orElse(null);
   }
 
   public List<Parked> listParked(int maxKeys) throws SQLException {
     return transaction.queryWithLimit(
-        SELECT_IN_PARKING_ORDER, OutboxParking::readParkedKey, outbox, maxKeys);
+        SELECT_IN_PARKING_ORDER, OutboxParking::readParkedKey, outboxName, maxKeys);
   }
 
-  public List<Parked> listParkedByReason(String prefix, int ofEachReason, int maxKeys)
+  public List<Parked> listParkedByReason(String reasonPrefix, int maxKeysPerReason, int maxKeys)
       throws SQLException {
-    String pattern = prefix.replaceAll("[!%_]", "!$0") + "%";
+    String pattern = reasonPrefix.replaceAll("[!%_]", "!$0") + "%";
     return transaction.queryWithLimit(
-        SELECT_BY_REASON, OutboxParking::readParkedKey, outbox, pattern, ofEachReason, maxKeys);
+        SELECT_BY_REASON,
+        OutboxParking::readParkedKey,
+        outboxName,
+        pattern,
+        maxKeysPerReason,
+        maxKeys);
   }
 
   public Optional<Parked> findParked(byte[] keyDigest) throws SQLException {
-    return transaction.queryFirst(SELECT_BY_KEY, OutboxParking::readParkedKey, outbox, keyDigest);
+    return transaction.queryFirst(
+        SELECT_BY_KEY, OutboxParking::readParkedKey, outboxName, keyDigest);
   }
 
   private static Parked readParkedKey(ResultSet row) throws SQLException {
@@ -248,16 +262,16 @@ public final class OutboxParking {
   /**
    * The result of one transaction of an unparking.
    *
-   * @param lastNumberedId the id of the last row whose number is settled; 0 if no further rows need
-   *     numbers
+   * @param lastRenumberedRowId the id of the last row whose number is settled; 0 if no further rows
+   *     need numbers
    */
-  public record Part(boolean keyFound, long lastReturnedId, long lastNumberedId) {
+  public record Part(boolean keyFound, long lastUnparkedRowId, long lastRenumberedRowId) {
     static final Part NOT_FOUND = new Part(false, 0, 0);
     static final Part FINISHED = new Part(true, 0, 0);
 
     /** Whether the key has more rows to unpark, and stays parked until they are done. */
-    public boolean hasMore() {
-      return lastReturnedId > 0 || lastNumberedId > 0;
+    public boolean hasMoreRowsToUnpark() {
+      return lastUnparkedRowId > 0 || lastRenumberedRowId > 0;
     }
   }
 
@@ -267,50 +281,53 @@ public final class OutboxParking {
    * over several transactions. The lane is locked only for this transaction.
    *
    * @param source the source of the numbers, for rows that need new ones; null for none
-   * @param before the result of the previous transaction; null for the first. If a message was
-   *     refused since then, the key stays parked
+   * @param previousPart the result of the previous transaction; null for the first. If a message
+   *     was refused since then, the key stays parked
    */
-  public Part unparkNextPart(byte[] keyDigest, @Nullable String source, @Nullable Part before)
+  public Part unparkNextPart(byte[] keyDigest, @Nullable String source, @Nullable Part previousPart)
       throws SQLException {
 
-    State parked = readState(keyDigest);
+    State parked = readParkedKeyState(keyDigest);
     if (parked == null) {
       return Part.NOT_FOUND;
     }
     // While the lane is locked, relays move no row of the key aside.
-    new OutboxLanes(transaction, outbox).lock(parked.lane);
-    State still = readState(keyDigest);
-    if (still == null || (before != null && before.lastReturnedId != still.lastReturnedId)) {
+    new OutboxLanes(transaction, outboxName).lockLaneRow(parked.lane);
+    State still = readParkedKeyState(keyDigest);
+    if (still == null
+        || (previousPart != null && previousPart.lastUnparkedRowId != still.lastUnparkedRowId)) {
       return Part.NOT_FOUND; // another caller unparked the key, or it was parked again
     }
-    if (before == null || before.lastNumberedId > 0) {
-      long from = before == null ? 0 : before.lastNumberedId;
+    if (previousPart == null || previousPart.lastRenumberedRowId > 0) {
+      long from = previousPart == null ? 0 : previousPart.lastRenumberedRowId;
       long numbered =
-          new ParkedRows(transaction, outbox, keyDigest).renumberNextBatch(source, from);
+          new ParkedRows(transaction, outboxName, keyDigest).renumberNextBatch(source, from);
       if (numbered > 0) {
-        return new Part(true, still.lastReturnedId, numbered);
+        return new Part(true, still.lastUnparkedRowId, numbered);
       }
     }
     int aside = OutboxTables.parkingLaneOf(still.lane);
     int most = UNPARK_BATCH_ROWS;
     List<Long> rows = findRowIdsOfKey(aside, keyDigest, most);
-    if (!rows.isEmpty() && rows.get(0) <= still.lastReturnedId) {
+    if (!rows.isEmpty() && rows.get(0) <= still.lastUnparkedRowId) {
       // A relay of version 0.1 moves returned rows aside again, so return all at once.
       most = Integer.MAX_VALUE;
       rows = findRowIdsOfKey(aside, keyDigest, most);
     }
-    new OutboxRows(transaction, outbox).moveToLane(rows, still.lane);
+    new OutboxRows(transaction, outboxName).moveToLane(rows, still.lane);
     if (rows.size() == most) {
       long last = rows.get(rows.size() - 1);
-      transaction.update(SAVE_UNPARK_PROGRESS, Long.toString(last), outbox, keyDigest);
+      transaction.update(SAVE_UNPARK_PROGRESS, Long.toString(last), outboxName, keyDigest);
       return new Part(true, last, 0);
     }
-    transaction.update(DELETE_PARKED_KEY, outbox, keyDigest);
+    transaction.update(DELETE_PARKED_KEY, outboxName, keyDigest);
     return Part.FINISHED;
   }
 
-  private List<Long> findRowIdsOfKey(int lane, byte[] keyDigest, int most) throws SQLException {
-    String query = OutboxRows.completeLaneQuery(transaction.dialect(), SELECT_ROW_IDS_OF_KEY);
-    return transaction.queryList(query, row -> row.getLong(1), outbox, lane, keyDigest, most);
+  private List<Long> findRowIdsOfKey(int lane, byte[] keyDigest, int maxRows) throws SQLException {
+    String query =
+        OutboxRows.withOutboxConditionAndLimit(transaction.dialect(), SELECT_ROW_IDS_OF_KEY);
+    return transaction.queryList(
+        query, row -> row.getLong(1), outboxName, lane, keyDigest, maxRows);
   }
 }

@@ -14,12 +14,12 @@ import java.util.Map;
 /** Counts and moves the waiting messages of an outbox, in one transaction. */
 public final class OutboxRows {
   /** From this number of parked keys on, an index for their rows is suggested. */
-  private static final int MIN_PARKED_KEYS_FOR_INDEX = 10_000;
+  private static final int MIN_PARKED_KEYS_TO_SUGGEST_INDEX = 10_000;
 
   /** Orders rows like the lane index: ordered by id alone, H2 reads and sorts the whole lane. */
   static final String ORDER_BY_LANE_INDEX = " order by outbox, lane, id";
 
-  static final String SELECT_READY_LANES =
+  static final String SELECT_RELAY_LANES_WITH_ROWS =
       "select l.lane from bowline_outbox_lane l where l.outbox = ? and l.owner = ?"
           + " and (%s) is not null";
   private static final String MOVE_TO_LANE = "update bowline_outbox set lane = ? where id in (%s)";
@@ -37,27 +37,28 @@ public final class OutboxRows {
           + " where l.outbox = ?) x";
 
   /** Selects the oldest append time while no relay has created the lanes yet. */
-  private static final String OLDEST_WITHOUT_LANES =
+  private static final String SELECT_OLDEST_BEFORE_LANES_EXIST =
       "select appended_at from bowline_outbox where outbox = ? and lane >= 0 order by id";
 
   private final Transaction transaction;
-  private final String outbox;
+  private final String outboxName;
 
-  public OutboxRows(Transaction transaction, String outbox) {
+  public OutboxRows(Transaction transaction, String outboxName) {
     this.transaction = transaction;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
   }
 
   /** Completes a query for a lane's rows with the outbox comparison and a limit as parameters. */
-  static String completeLaneQuery(Dialect dialect, String query) {
-    return dialect.withLimit(query.formatted(dialect.leadingColumnEquals("?")));
+  static String withOutboxConditionAndLimit(Dialect dialect, String query) {
+    return dialect.withLimit(query.formatted(dialect.leadingIndexColumnEqualsSql("?")));
   }
 
   /** Completes a query with a subquery for the first row of each lane {@code l}. */
-  static String withFirstRows(Dialect dialect, String query) {
+  static String withFirstRowOfLaneSubquery(Dialect dialect, String query) {
     return query.formatted(
         dialect.withLimit(
-            SELECT_APPEND_TIMES_OF_LANE.formatted(dialect.leadingColumnEquals("l.outbox")), "1"));
+            SELECT_APPEND_TIMES_OF_LANE.formatted(dialect.leadingIndexColumnEqualsSql("l.outbox")),
+            "1"));
   }
 
   /** Moves rows to another lane. */
@@ -67,9 +68,9 @@ public final class OutboxRows {
 
   public List<Integer> findLanesWithRows(String relay) throws SQLException {
     return transaction.queryList(
-        withFirstRows(transaction.dialect(), SELECT_READY_LANES),
+        withFirstRowOfLaneSubquery(transaction.dialect(), SELECT_RELAY_LANES_WITH_ROWS),
         row -> row.getInt(1),
-        outbox,
+        outboxName,
         relay);
   }
 
@@ -80,14 +81,17 @@ public final class OutboxRows {
     long oldest =
         rows == 0
             ? 0
-            : transaction.queryLong(withFirstRows(dialect, SELECT_OLDEST_APPEND_TIME), outbox);
-    if (rows > 0 && oldest == 0 && !new OutboxLanes(transaction, outbox).hasLanes()) {
-      oldest = transaction.queryLong(dialect.withLimit(OLDEST_WITHOUT_LANES, "1"), outbox);
+            : transaction.queryLong(
+                withFirstRowOfLaneSubquery(dialect, SELECT_OLDEST_APPEND_TIME), outboxName);
+    if (rows > 0 && oldest == 0 && !new OutboxLanes(transaction, outboxName).hasLanes()) {
+      oldest =
+          transaction.queryLong(
+              dialect.withLimit(SELECT_OLDEST_BEFORE_LANES_EXIST, "1"), outboxName);
     }
     Duration age =
         Duration.ofMillis(oldest == 0 ? 0 : Math.max(0, transaction.queryNowMillis() - oldest));
-    int parked = (int) transaction.countWithLimit(SELECT_PARKED_TO_COUNT, outbox, limit);
-    if (parked >= MIN_PARKED_KEYS_FOR_INDEX) {
+    int parked = (int) transaction.countWithLimit(SELECT_PARKED_TO_COUNT, outboxName, limit);
+    if (parked >= MIN_PARKED_KEYS_TO_SUGGEST_INDEX) {
       ParkedKeys.ROWS_BY_KEY_INDEX.warnOnceIfMissing(transaction);
     }
     return new Pending(rows, age, parked);
@@ -95,19 +99,20 @@ public final class OutboxRows {
 
   /** How many messages wait, counted up to a limit. */
   public long countUpTo(long limit) throws SQLException {
-    return transaction.countWithLimit(SELECT_ROWS_TO_COUNT, outbox, limit);
+    return transaction.countWithLimit(SELECT_ROWS_TO_COUNT, outboxName, limit);
   }
 
   /** How many messages wait whose keys are not parked, counted up to a limit. */
-  long countUnparked(long most) throws SQLException {
-    return transaction.countWithLimit(SELECT_ROWS_TO_COUNT + " and lane >= 0", outbox, most);
+  long countUnparked(long maxCount) throws SQLException {
+    return transaction.countWithLimit(
+        SELECT_ROWS_TO_COUNT + " and lane >= 0", outboxName, maxCount);
   }
 
   /** Counts the waiting messages by topic, without parked keys. Scans the whole backlog. */
-  Map<String, Long> countByTopic() throws SQLException {
+  Map<String, Long> countUnparkedByTopic() throws SQLException {
     Map<String, Long> counts = new LinkedHashMap<>();
     transaction
-        .queryList(COUNT_BY_TOPIC, row -> Map.entry(row.getString(1), row.getLong(2)), outbox)
+        .queryList(COUNT_BY_TOPIC, row -> Map.entry(row.getString(1), row.getLong(2)), outboxName)
         .forEach(topic -> counts.put(topic.getKey(), topic.getValue()));
     return counts;
   }

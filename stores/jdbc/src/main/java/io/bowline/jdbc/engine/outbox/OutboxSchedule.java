@@ -42,52 +42,55 @@ public final class OutboxSchedule {
    * Releases fill an outbox up to this many rows, or half of its limit. Beyond that, only topics
    * without a large backlog are released.
    */
-  private static final long MAX_WAITING_ROWS = 10_000;
+  private static final long MAX_OUTBOX_BACKLOG_FOR_RELEASE = 10_000;
 
   /** How long a release waits for the locked counters of keys. */
-  private static final Duration COUNTER_LOCK_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration KEY_COUNTER_LOCK_TIMEOUT = Duration.ofSeconds(1);
 
   /** How often an outbox without scheduling is searched for due messages. */
   private static final Duration OVERDUE_SEARCH_INTERVAL = Duration.ofMinutes(1);
 
   /**
-   * The least pause between searches for due rows of other topics, and the time limit for releasing
-   * them.
+   * While the outbox is full, the least pause between searches for due rows of topics with a low
+   * backlog, and the time limit for releasing those rows.
    */
-  private static final long OTHER_TOPICS_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long LOW_BACKLOG_SEARCH_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** A search for other topics scans whole backlogs, so its pause is this many times as long. */
-  private static final int PAUSE_TO_SEARCH_RATIO = 10;
+  /**
+   * A search for due rows of topics with a low backlog scans whole backlogs, so the pause after it
+   * is this many times as long as the search took.
+   */
+  private static final int PAUSE_TO_SEARCH_TIME_RATIO = 10;
 
   private final Transactions transactions;
-  private final String outbox;
+  private final String outboxName;
   private final OutboxSettings settings;
-  private final String releaseDescription;
+  private final String releaseDescriptionInErrors;
   private volatile long nextOverdueSearchNanos = System.nanoTime();
-  private volatile long nextOtherTopicsSearchNanos = System.nanoTime();
+  private volatile long nextLowBacklogSearchNanos = System.nanoTime();
 
-  public OutboxSchedule(DataSource database, String outbox, OutboxSettings settings) {
+  public OutboxSchedule(DataSource database, String outboxName, OutboxSettings settings) {
     this.transactions =
-        settings.scheduling()
+        settings.schedulingEnabled()
             ? new Transactions(database, OutboxTables.SCHEDULED)
             : new Transactions(database);
-    this.outbox = outbox;
+    this.outboxName = outboxName;
     this.settings = settings;
-    this.releaseDescription = "Releasing scheduled messages of outbox " + outbox;
+    this.releaseDescriptionInErrors = "Releasing scheduled messages of outbox " + outboxName;
   }
 
   public Duration readOverdueTime() {
-    String what = "Looking for due messages of outbox " + outbox;
-    return settings.scheduling()
-        ? transactions.run(what, t -> new ScheduledRows(t, outbox).readOverdueTime())
-        : overdueWithoutScheduling(what);
+    String what = "Looking for due messages of outbox " + outboxName;
+    return settings.schedulingEnabled()
+        ? transactions.run(what, t -> new ScheduledRows(t, outboxName).readOverdueTime())
+        : readOverdueTimeWithSchedulingOff(what);
   }
 
   /**
    * How overdue scheduled messages are, for the health of a relay without scheduling: another
    * program may schedule messages that no relay releases. The table may be missing or unreadable.
    */
-  private Duration overdueWithoutScheduling(String what) {
+  private Duration readOverdueTimeWithSchedulingOff(String description) {
     long now = System.nanoTime();
     if (now - nextOverdueSearchNanos < 0) {
       return Duration.ZERO;
@@ -96,23 +99,23 @@ public final class OutboxSchedule {
     try {
       overdue =
           transactions.run(
-              what,
+              description,
               t ->
                   OutboxTables.SCHEDULED.isReadable(t)
-                      ? new ScheduledRows(t, outbox).readOverdueTime()
+                      ? new ScheduledRows(t, outboxName).readOverdueTime()
                       : Duration.ZERO);
     } catch (JdbcStoreException | IllegalStateException failure) {
-      log.debug("{} failed", what, failure);
+      log.debug("{} failed", description, failure);
     }
     nextOverdueSearchNanos = overdue.isZero() ? now + OVERDUE_SEARCH_INTERVAL.toNanos() : now;
     return overdue;
   }
 
   public long countScheduled(long limit) {
-    return settings.scheduling()
+    return settings.schedulingEnabled()
         ? transactions.run(
-            "Counting scheduled messages of outbox " + outbox,
-            t -> new ScheduledRows(t, outbox).countUpTo(limit))
+            "Counting scheduled messages of outbox " + outboxName,
+            t -> new ScheduledRows(t, outboxName).countUpTo(limit))
         : 0;
   }
 
@@ -121,22 +124,23 @@ public final class OutboxSchedule {
    * locked, and later rows of their keys, are skipped.
    */
   public int releaseDue() {
-    if (!settings.scheduling()) {
+    if (!settings.schedulingEnabled()) {
       return 0;
     }
-    int room = transactions.run(releaseDescription, this::countReleasableRows);
+    int room = transactions.run(releaseDescriptionInErrors, this::countRoomForReleasedRows);
     if (room <= 0) {
-      return System.nanoTime() - nextOtherTopicsSearchNanos < 0 ? 0 : releaseOtherTopics();
+      return System.nanoTime() - nextLowBacklogSearchNanos < 0 ? 0 : releaseDueOfLowBacklogTopics();
     }
     int count = releaseEarliestDue(room);
     if (count == MAX_ROWS_PER_RELEASE) {
-      // An outbox that drains needs no search for other topics.
-      nextOtherTopicsSearchNanos = System.nanoTime() + OTHER_TOPICS_INTERVAL_NANOS;
+      // While the outbox has room for full releases, no search for topics with a low backlog is
+      // needed.
+      nextLowBacklogSearchNanos = System.nanoTime() + LOW_BACKLOG_SEARCH_INTERVAL_NANOS;
     }
     return count;
   }
 
-  private int releaseEarliestDue(int room) {
+  private int releaseEarliestDue(int maxRows) {
     Set<ByteBuffer> passed = new HashSet<>();
     Map<SequenceKey, List<Due>> busy = new HashMap<>();
     Position position = Position.START;
@@ -144,43 +148,45 @@ public final class OutboxSchedule {
       Position after = position;
       List<Due> due =
           transactions.run(
-              releaseDescription, t -> dueRows(t).readAfter(after, MAX_ROWS_PER_RELEASE));
+              releaseDescriptionInErrors, t -> dueRows(t).readAfter(after, MAX_ROWS_PER_RELEASE));
       if (due.isEmpty()) {
         break;
       }
       List<Due> some =
-          firstWithinLimits(
-              due.stream().filter(one -> !passed.contains(one.keyDigest())).toList(), room);
+          firstWithinRowAndByteLimits(
+              due.stream().filter(one -> !passed.contains(one.keyDigest())).toList(), maxRows);
       if (some.isEmpty()) {
-        position = due.get(due.size() - 1).position();
+        position = due.get(due.size() - 1).releaseOrderPosition();
         continue;
       }
       Released released =
-          transactions.run(releaseDescription, t -> dueRows(t).releaseUnlocked(some));
-      if (released.count() > 0) {
-        return released.count();
+          transactions.run(
+              releaseDescriptionInErrors, t -> dueRows(t).moveUnlockedRowsToOutbox(some));
+      if (released.releasedCount() > 0) {
+        return released.releasedCount();
       }
       some.forEach(one -> passed.add(one.keyDigest()));
       busy.putAll(released.blockedRowsByKey());
-      position = some.get(some.size() - 1).position();
+      position = some.get(some.size() - 1).releaseOrderPosition();
     }
-    return releaseKeysWithLockedCounters(busy, room);
+    return releaseKeysWithLockedCounters(busy, maxRows);
   }
 
   /** Releases due rows of the topics that do not fill the outbox, all from one search. */
-  private int releaseOtherTopics() {
-    List<Due> left = searchOtherTopics();
+  private int releaseDueOfLowBacklogTopics() {
+    List<Due> left = searchLowBacklogTopics();
     Map<SequenceKey, List<Due>> busy = new HashMap<>();
-    long end = System.nanoTime() + OTHER_TOPICS_INTERVAL_NANOS;
+    long end = System.nanoTime() + LOW_BACKLOG_SEARCH_INTERVAL_NANOS;
     int count = 0;
     while (!left.isEmpty() && System.nanoTime() - end < 0) {
-      List<Due> some = firstWithinLimits(left, MAX_ROWS_PER_RELEASE);
+      List<Due> some = firstWithinRowAndByteLimits(left, MAX_ROWS_PER_RELEASE);
       Released released =
-          transactions.run(releaseDescription, t -> dueRows(t).releaseUnlocked(some));
-      count += released.count();
+          transactions.run(
+              releaseDescriptionInErrors, t -> dueRows(t).moveUnlockedRowsToOutbox(some));
+      count += released.releasedCount();
       busy.putAll(released.blockedRowsByKey());
       Set<ByteBuffer> passed = new HashSet<>();
-      if (released.count() < some.size()) {
+      if (released.releasedCount() < some.size()) {
         some.forEach(one -> passed.add(one.keyDigest())); // these keys may have unreleased rows
       }
       left =
@@ -189,49 +195,55 @@ public final class OutboxSchedule {
     return count + releaseKeysWithLockedCounters(busy, MAX_ROWS_PER_RELEASE);
   }
 
-  private List<Due> searchOtherTopics() {
+  private List<Due> searchLowBacklogTopics() {
     long begun = System.nanoTime();
     try {
-      return transactions.run(releaseDescription, this::findDueOfOtherTopics);
+      return transactions.run(releaseDescriptionInErrors, this::findDueOfLowBacklogTopics);
     } finally {
       long now = System.nanoTime();
-      nextOtherTopicsSearchNanos =
-          now + Math.max(OTHER_TOPICS_INTERVAL_NANOS, PAUSE_TO_SEARCH_RATIO * (now - begun));
+      nextLowBacklogSearchNanos =
+          now
+              + Math.max(
+                  LOW_BACKLOG_SEARCH_INTERVAL_NANOS, PAUSE_TO_SEARCH_TIME_RATIO * (now - begun));
     }
   }
 
-  private List<Due> findDueOfOtherTopics(Transaction transaction) throws SQLException {
-    OutboxRows waiting = new OutboxRows(transaction, outbox);
-    long ceiling = TopicBacklogs.releaseCeiling(settings.pendingLimit().maxPending());
+  private List<Due> findDueOfLowBacklogTopics(Transaction transaction) throws SQLException {
+    OutboxRows waiting = new OutboxRows(transaction, outboxName);
+    long ceiling = TopicBacklogs.pendingLimitForReleases(settings.pendingLimit().maxPending());
     long free = ceiling - waiting.countUpTo(ceiling);
     if (free == 0) {
       return List.of();
     }
-    TopicBacklogs backlogs = TopicBacklogs.of(waiting.countByTopic(), maxWaitingRows(), free);
-    return dueRows(transaction).readExceptTopics(backlogs.topics(), backlogs.releasableCount());
+    TopicBacklogs backlogs =
+        TopicBacklogs.of(waiting.countUnparkedByTopic(), maxOutboxBacklogForRelease(), free);
+    return dueRows(transaction)
+        .readExceptTopics(backlogs.excludedTopics(), backlogs.releasableCount());
   }
 
-  private long maxWaitingRows() {
-    return Math.max(1, Math.min(MAX_WAITING_ROWS, settings.pendingLimit().maxPending() / 2));
+  private long maxOutboxBacklogForRelease() {
+    return Math.max(
+        1, Math.min(MAX_OUTBOX_BACKLOG_FOR_RELEASE, settings.pendingLimit().maxPending() / 2));
   }
 
   private DueRows dueRows(Transaction transaction) {
-    return new DueRows(transaction, outbox, settings.source());
+    return new DueRows(transaction, outboxName, settings.keySequenceSource());
   }
 
   /** How many rows may be released now. */
-  private int countReleasableRows(Transaction transaction) throws SQLException {
-    long most = maxWaitingRows();
+  private int countRoomForReleasedRows(Transaction transaction) throws SQLException {
+    long most = maxOutboxBacklogForRelease();
     return (int)
         Math.min(
-            MAX_ROWS_PER_RELEASE, most - new OutboxRows(transaction, outbox).countUnparked(most));
+            MAX_ROWS_PER_RELEASE,
+            most - new OutboxRows(transaction, outboxName).countUnparked(most));
   }
 
-  private static List<Due> firstWithinLimits(List<Due> due, int room) {
+  private static List<Due> firstWithinRowAndByteLimits(List<Due> due, int maxRows) {
     long bytes = 0;
     for (int i = 0; i < due.size(); i++) {
       bytes += due.get(i).sizeBytes();
-      if (i == room || (i > 0 && bytes > MAX_BYTES_PER_RELEASE)) {
+      if (i == maxRows || (i > 0 && bytes > MAX_BYTES_PER_RELEASE)) {
         return due.subList(0, i);
       }
     }
@@ -244,40 +256,42 @@ public final class OutboxSchedule {
    * lock while it waits. The order is random, so that a key that stays locked does not always use
    * up the time.
    */
-  private int releaseKeysWithLockedCounters(Map<SequenceKey, List<Due>> busy, int room) {
-    String source = settings.source();
-    List<Map.Entry<SequenceKey, List<Due>>> keys = new ArrayList<>(busy.entrySet());
+  private int releaseKeysWithLockedCounters(
+      Map<SequenceKey, List<Due>> blockedRowsByKey, int maxRows) {
+    String source = settings.keySequenceSource();
+    List<Map.Entry<SequenceKey, List<Due>>> keys = new ArrayList<>(blockedRowsByKey.entrySet());
     Collections.shuffle(keys);
-    long end = System.nanoTime() + COUNTER_LOCK_TIMEOUT.toNanos();
+    long end = System.nanoTime() + KEY_COUNTER_LOCK_TIMEOUT.toNanos();
     int count = 0;
     for (Map.Entry<SequenceKey, List<Due>> key : keys) {
-      if (source == null || count == room || System.nanoTime() - end >= 0) {
+      if (source == null || count == maxRows || System.nanoTime() - end >= 0) {
         break;
       }
       count +=
-          releaseAfterWait(source, key.getKey(), firstWithinLimits(key.getValue(), room - count));
+          tryAwaitCounterLockAndRelease(
+              source, key.getKey(), firstWithinRowAndByteLimits(key.getValue(), maxRows - count));
     }
     return count;
   }
 
-  private int releaseAfterWait(String source, SequenceKey key, List<Due> due) {
+  private int tryAwaitCounterLockAndRelease(String source, SequenceKey key, List<Due> due) {
     long begun = System.nanoTime();
     try {
       return transactions
           .run(
-              releaseDescription,
-              COUNTER_LOCK_TIMEOUT,
-              t -> dueRows(t).awaitCounterAndRelease(source, key, due))
-          .count();
+              releaseDescriptionInErrors,
+              KEY_COUNTER_LOCK_TIMEOUT,
+              t -> dueRows(t).awaitCounterLockAndRelease(source, key, due))
+          .releasedCount();
     } catch (JdbcStoreException failure) {
       Transactions.Kind kind = transactions.cachedDatabaseKind();
       if (kind == null
           || !(failure.getCause() instanceof SQLException cause)
           || !LockWait.isTimeout(
-              kind.dialect(), cause, begun, (int) COUNTER_LOCK_TIMEOUT.toSeconds())) {
+              kind.dialect(), cause, begun, (int) KEY_COUNTER_LOCK_TIMEOUT.toSeconds())) {
         throw failure;
       }
-      log.debug("A key of topic {} in outbox {} is still locked", key.topic(), outbox, failure);
+      log.debug("A key of topic {} in outbox {} is still locked", key.topic(), outboxName, failure);
       return 0;
     }
   }

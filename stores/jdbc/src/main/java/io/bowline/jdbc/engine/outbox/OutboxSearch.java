@@ -35,25 +35,27 @@ public final class OutboxSearch {
 
   private final Transaction transaction;
   private final String topic;
-  private final @Nullable String id;
+  private final @Nullable String messageId;
   private final @Nullable String key;
 
   public OutboxSearch(
-      Transaction transaction, String topic, @Nullable String id, @Nullable String key) {
+      Transaction transaction, String topic, @Nullable String messageId, @Nullable String key) {
     this.transaction = transaction;
     this.topic = topic;
-    this.id = id;
+    this.messageId = messageId;
     this.key = key;
   }
 
   /** Lists the outbox names, with one index lookup for each, so that no backlog is scanned. */
-  public static List<String> listOutboxNames(Transaction transaction, int most)
+  public static List<String> listOutboxNames(Transaction transaction, int maxNames)
       throws SQLException {
     Set<String> names = new TreeSet<>();
-    for (Table table : List.of(OutboxTables.LANE, OutboxTables.ROWS, OutboxTables.PARKED)) {
+    for (Table table :
+        List.of(
+            OutboxTables.LANE_LEASES, OutboxTables.PENDING_MESSAGES, OutboxTables.PARKED_KEYS)) {
       String query = "select outbox from " + table.name() + " where outbox > ? order by outbox";
       String last = "";
-      for (int found = 0; found < most; found++) {
+      for (int found = 0; found < maxNames; found++) {
         List<String> next = transaction.queryWithLimit(query, row -> row.getString(1), last, 1);
         if (next.isEmpty()) {
           break;
@@ -62,17 +64,18 @@ public final class OutboxSearch {
         names.add(last);
       }
     }
-    return names.stream().limit(most).toList();
+    return names.stream().limit(maxNames).toList();
   }
 
-  public List<Found> findScheduled(int most) throws SQLException {
-    return findMatches(SELECT_SCHEDULED, most, row -> readIfExactMatch(row, Place.SCHEDULED, ""));
+  public List<Found> findScheduled(int maxResults) throws SQLException {
+    return findMatches(
+        SELECT_SCHEDULED, maxResults, row -> readIfExactMatch(row, Place.SCHEDULED, ""));
   }
 
-  public List<Found> findWaiting(int most) throws SQLException {
+  public List<Found> findWaiting(int maxResults) throws SQLException {
     return findMatches(
         SELECT_WAITING,
-        most,
+        maxResults,
         row -> {
           String reason = row.getString(7);
           return reason == null
@@ -82,18 +85,19 @@ public final class OutboxSearch {
   }
 
   private List<Found> findMatches(
-      String query, int most, Transaction.RowReader<Optional<Found>> reader) throws SQLException {
+      String query, int maxResults, Transaction.RowReader<Optional<Found>> reader)
+      throws SQLException {
     String condition = "o.topic = ?";
     List<Object> values = new ArrayList<>(List.of(RowKey.truncateName(topic)));
-    if (id != null) {
+    if (messageId != null) {
       condition += " and o.message_id = ?";
-      values.add(RowKey.truncateName(id));
+      values.add(RowKey.truncateName(messageId));
     }
     if (key != null) {
       condition += " and o.line_key = ?";
       values.add(OutboxMessages.keyDigest(topic, key));
     }
-    values.add(most);
+    values.add(maxResults);
     return transaction.queryWithLimit(query.formatted(condition), reader, values.toArray()).stream()
         .flatMap(Optional::stream)
         .toList();
@@ -104,7 +108,7 @@ public final class OutboxSearch {
       throws SQLException {
     String shownId = row.getString(2);
     if (!row.getString(5).equals(RowKey.truncateName(topic))
-        || (id != null && !shownId.equals(RowKey.truncateName(id)))) {
+        || (messageId != null && !shownId.equals(RowKey.truncateName(messageId)))) {
       return Optional.empty();
     }
     String name = row.getString(3);

@@ -19,35 +19,35 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of an outbox.
  *
- * @param source the source whose numbers the rows have; null if they have none
+ * @param keySequenceSource the source whose numbers the rows have; null if they have none
  * @param sentRetention how long sent messages are kept; null if they are deleted
- * @param manager runs transactions; null if the outbox runs them itself
+ * @param transactionManager runs transactions; null if the outbox runs them itself
  * @param keyIdleTimeByTopic by topic, the idle time after which the sequence of a key is deleted
- * @param scheduling whether messages may be scheduled, and relays release them
+ * @param schedulingEnabled whether messages may be scheduled, and relays release them
  */
 public record OutboxSettings(
     OutboxBound pendingLimit,
-    @Nullable String source,
+    @Nullable String keySequenceSource,
     @Nullable Duration sentRetention,
-    @Nullable ManagedTransactions manager,
+    @Nullable ManagedTransactions transactionManager,
     LockWait lockWait,
     Telemetry telemetry,
     Map<String, Duration> keyIdleTimeByTopic,
-    boolean scheduling,
+    boolean schedulingEnabled,
     MessageInterceptors interceptors) {
   /** The longest time for which sent messages are kept: 10 years. Longer settings are capped. */
-  private static final Duration MAX_RETENTION = Duration.ofDays(3_650);
+  private static final Duration MAX_SENT_MESSAGE_RETENTION = Duration.ofDays(3_650);
 
-  public OutboxSettings withPendingLimit(OutboxBound other) {
+  public OutboxSettings withPendingLimit(OutboxBound newLimit) {
     return new OutboxSettings(
-        other,
-        source,
+        newLimit,
+        keySequenceSource,
         sentRetention,
-        manager,
+        transactionManager,
         lockWait,
         telemetry,
         keyIdleTimeByTopic,
-        scheduling,
+        schedulingEnabled,
         interceptors);
   }
 
@@ -56,116 +56,119 @@ public record OutboxSettings(
         pendingLimit,
         sequenceSource,
         sentRetention,
-        manager,
+        transactionManager,
         lockWait,
         telemetry,
         keyIdleTimeByTopic,
-        scheduling,
+        schedulingEnabled,
         interceptors);
   }
 
-  public OutboxSettings withSentRetention(Duration atLeast) {
-    if (atLeast.isNegative() || atLeast.isZero()) {
+  public OutboxSettings withSentRetention(Duration minRetention) {
+    if (minRetention.isNegative() || minRetention.isZero()) {
       throw new IllegalArgumentException(
           "keepSent of an outbox is above 0, but it was "
-              + atLeast
+              + minRetention
               + ": leave it out to keep nothing");
     }
-    Duration known = atLeast.compareTo(MAX_RETENTION) < 0 ? atLeast : MAX_RETENTION;
+    Duration known =
+        minRetention.compareTo(MAX_SENT_MESSAGE_RETENTION) < 0
+            ? minRetention
+            : MAX_SENT_MESSAGE_RETENTION;
     return new OutboxSettings(
         pendingLimit,
-        source,
+        keySequenceSource,
         known,
-        manager,
+        transactionManager,
         lockWait,
         telemetry,
         keyIdleTimeByTopic,
-        scheduling,
+        schedulingEnabled,
         interceptors);
   }
 
-  public OutboxSettings withManager(ManagedTransactions by) {
+  public OutboxSettings withTransactionManager(ManagedTransactions newManager) {
     return new OutboxSettings(
         pendingLimit,
-        source,
+        keySequenceSource,
         sentRetention,
-        by,
+        newManager,
         lockWait,
         telemetry,
         keyIdleTimeByTopic,
-        scheduling,
+        schedulingEnabled,
         interceptors);
   }
 
-  public OutboxSettings withLockWait(LockWait other) {
+  public OutboxSettings withLockWait(LockWait newLockWait) {
     return new OutboxSettings(
         pendingLimit,
-        source,
+        keySequenceSource,
         sentRetention,
-        manager,
-        other,
+        transactionManager,
+        newLockWait,
         telemetry,
         keyIdleTimeByTopic,
-        scheduling,
+        schedulingEnabled,
         interceptors);
   }
 
-  public OutboxSettings withTelemetry(Telemetry by) {
+  public OutboxSettings withTelemetry(Telemetry newTelemetry) {
     return new OutboxSettings(
         pendingLimit,
-        source,
+        keySequenceSource,
         sentRetention,
-        manager,
+        transactionManager,
         lockWait,
-        by,
+        newTelemetry,
         keyIdleTimeByTopic,
-        scheduling,
+        schedulingEnabled,
         interceptors);
   }
 
-  public OutboxSettings withKeyIdleTime(String topic, Duration idle) {
-    if (source == null) {
+  public OutboxSettings withKeyIdleTime(String topic, Duration idleTime) {
+    if (keySequenceSource == null) {
       throw new IllegalStateException(
           "forgetKeys needs an outbox with key sequences: call keySequences before it");
     }
-    if (idle.isNegative() || idle.isZero()) {
+    if (idleTime.isNegative() || idleTime.isZero()) {
       throw new IllegalArgumentException(
           "The time after which keys of topic %s are forgotten is above 0, but it was %s"
-              .formatted(topic, idle));
+              .formatted(topic, idleTime));
     }
     Map<String, Duration> all = new HashMap<>(keyIdleTimeByTopic);
-    all.put(topic, idle);
+    all.put(topic, idleTime);
     return new OutboxSettings(
         pendingLimit,
-        source,
+        keySequenceSource,
         sentRetention,
-        manager,
+        transactionManager,
         lockWait,
         telemetry,
         Map.copyOf(all),
-        scheduling,
+        schedulingEnabled,
         interceptors);
   }
 
-  public OutboxSettings withInterceptor(MessageInterceptor by) {
+  public OutboxSettings withInterceptor(MessageInterceptor addedInterceptor) {
     return new OutboxSettings(
         pendingLimit,
-        source,
+        keySequenceSource,
         sentRetention,
-        manager,
+        transactionManager,
         lockWait,
         telemetry,
         keyIdleTimeByTopic,
-        scheduling,
-        interceptors.followedBy(by));
+        schedulingEnabled,
+        interceptors.followedBy(addedInterceptor));
   }
 
   public OutboxSettings withScheduling() {
     return new OutboxSettings(
         pendingLimit,
-        source,
+        keySequenceSource,
         sentRetention,
-        manager,
+        transactionManager,
         lockWait,
         telemetry,
         keyIdleTimeByTopic,
@@ -175,14 +178,14 @@ public record OutboxSettings(
 
   /** The tables that an append needs. */
   public Table[] tablesForAppend() {
-    return source == null
-        ? new Table[] {OutboxTables.ROWS}
-        : new Table[] {OutboxTables.ROWS, KeySequenceRows.TABLE};
+    return keySequenceSource == null
+        ? new Table[] {OutboxTables.PENDING_MESSAGES}
+        : new Table[] {OutboxTables.PENDING_MESSAGES, KeySequenceRows.TABLE};
   }
 
   /** The tables that scheduling a message needs. */
   public Table[] tablesForScheduling() {
-    return source == null
+    return keySequenceSource == null
         ? new Table[] {OutboxTables.SCHEDULED}
         : new Table[] {OutboxTables.SCHEDULED, KeySequenceRows.TABLE};
   }
@@ -190,9 +193,11 @@ public record OutboxSettings(
   /** The tables that relays need to send; the table of scheduled messages is not among them. */
   public Table[] tablesForRelay() {
     List<Table> needed = new ArrayList<>(List.of(tablesForAppend()));
-    needed.addAll(List.of(OutboxTables.LANE, OutboxTables.RELAY, OutboxTables.PARKED));
+    needed.addAll(
+        List.of(
+            OutboxTables.LANE_LEASES, OutboxTables.RELAY_REGISTRATIONS, OutboxTables.PARKED_KEYS));
     if (sentRetention != null) {
-      needed.add(OutboxTables.SENT);
+      needed.add(OutboxTables.SENT_MESSAGES);
     }
     return needed.toArray(Table[]::new);
   }

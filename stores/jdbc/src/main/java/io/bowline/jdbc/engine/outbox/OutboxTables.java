@@ -11,27 +11,29 @@ public final class OutboxTables {
   static final int NO_LANE = Integer.MIN_VALUE;
 
   /** The lane of the rows that mark deferred appends. No relay owns it. */
-  public static final int MARKS_LANE = OutboxMessages.LANES;
+  public static final int DEFERRED_APPENDS_LANE = OutboxMessages.LANE_COUNT;
 
-  public static final Table ROWS =
+  public static final Table PENDING_MESSAGES =
       new Table(
           "bowline_outbox",
           "id, outbox, lane, line_key, key_number, topic, key_name, message_id, message,"
               + " appended_at");
-  static final Table LANE = new Table("bowline_outbox_lane", "outbox, lane, owner, epoch, free_at");
-  static final Table RELAY = new Table("bowline_outbox_relay", "outbox, relay, alive_until");
-  public static final Table PARKED =
+  static final Table LANE_LEASES =
+      new Table("bowline_outbox_lane", "outbox, lane, owner, epoch, free_at");
+  static final Table RELAY_REGISTRATIONS =
+      new Table("bowline_outbox_relay", "outbox, relay, alive_until");
+  public static final Table PARKED_KEYS =
       new Table(
           "bowline_outbox_parked",
           "outbox, line_key, lane, topic, key_name, message_id, reason, parked_at");
 
-  public static final Table SENT =
+  public static final Table SENT_MESSAGES =
       new Table(
           "bowline_outbox_sent",
           "id, outbox, lane, line_key, key_number, topic, key_name, message_id, message,"
               + " appended_at, sent_at");
 
-  public static final Table NUMBERS =
+  public static final Table SENT_LANE_NUMBERS =
       new Table(
           "bowline_outbox_number",
           "chain_key, lane_number, outbox, message_id, recorded",

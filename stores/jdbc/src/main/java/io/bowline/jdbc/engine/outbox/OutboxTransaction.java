@@ -32,24 +32,25 @@ import org.slf4j.LoggerFactory;
 public final class OutboxTransaction {
   private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
   private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
-  private static final String TRANSACTION_MARK_NAME = "bowline_outbox";
+  private static final String ROLLBACK_DETECTION_SAVEPOINT_NAME = "bowline_outbox";
 
   /** The nesting depth of this thread's managed calls, which may share one transaction. */
-  private static final ThreadLocal<Integer> NESTING_DEPTH = ThreadLocal.withInitial(() -> 0);
+  private static final ThreadLocal<Integer> MANAGED_CALL_NESTING_DEPTH =
+      ThreadLocal.withInitial(() -> 0);
 
   private OutboxTransaction() {}
 
   /**
    * Checks that a transaction is open.
    *
-   * @param what the operation, for the error
+   * @param description the operation, for the error
    * @throws IllegalStateException if the connection is in auto-commit mode
    */
-  public static void requireOpenTransaction(Connection connection, Supplier<String> what)
+  public static void requireOpenTransaction(Connection connection, Supplier<String> description)
       throws SQLException {
     if (connection.getAutoCommit()) {
       throw new IllegalStateException(
-          what.get()
+          description.get()
               + " on a connection that commits each statement by itself: open the transaction of"
               + " the business change first, by setAutoCommit(false)");
     }
@@ -60,10 +61,11 @@ public final class OutboxTransaction {
    * the transaction lost a conflict with another one, or if its connection failed before the
    * commit.
    */
-  public static <T> T runWithRetries(Transactions source, OutboxWork<T> work) throws Exception {
+  public static <T> T runWithRetries(Transactions transactions, OutboxWork<T> work)
+      throws Exception {
     long begun = System.nanoTime();
     for (int attempt = 1; ; attempt++) {
-      Attempt current = new Attempt(source);
+      Attempt current = new Attempt(transactions);
       try {
         return current.runAndCommit(work);
       } catch (Exception failure) {
@@ -93,7 +95,7 @@ public final class OutboxTransaction {
         throw failure;
       }
       this.transactionCheck =
-          TransactionCheck.withMarkEvidence(connection, dialect, TRANSACTION_MARK_NAME);
+          TransactionCheck.withMarkEvidence(connection, dialect, ROLLBACK_DETECTION_SAVEPOINT_NAME);
     }
 
     <T> T runAndCommit(OutboxWork<T> work) throws Exception {
@@ -139,7 +141,7 @@ public final class OutboxTransaction {
 
   /** Runs work in a manager's transaction, without retries, since the caller may have begun it. */
   public static <T> T runManaged(
-      Transactions source, ManagedTransactions manager, OutboxWork<T> work) throws Exception {
+      Transactions transactions, ManagedTransactions manager, OutboxWork<T> work) throws Exception {
     List<T> result = new ArrayList<>(1);
     ManagedWork.runInTransaction(
         manager,
@@ -147,9 +149,9 @@ public final class OutboxTransaction {
         connection -> {
           Dialect dialect = Dialects.of(connection.getMetaData());
           try {
-            result.add(runAndVerify(manager, connection, dialect, work));
+            result.add(runAndVerifyBeforeCommit(manager, connection, dialect, work));
           } catch (Throwable failure) {
-            source.discardIfReadOnly(manager, connection, dialect, failure);
+            transactions.discardConnectionIfServerReadOnly(manager, connection, dialect, failure);
             throw failure;
           }
         });
@@ -160,20 +162,21 @@ public final class OutboxTransaction {
    * Runs work, and verifies the transaction before its commit. The work's statements are not
    * observed, since it can also get the connection from the manager.
    */
-  private static <T> T runAndVerify(
+  private static <T> T runAndVerifyBeforeCommit(
       ManagedTransactions manager, Connection connection, Dialect dialect, OutboxWork<T> work)
       throws Exception {
-    int depth = NESTING_DEPTH.get();
+    int depth = MANAGED_CALL_NESTING_DEPTH.get();
     TransactionCheck check =
-        TransactionCheck.withMarkEvidence(connection, dialect, TRANSACTION_MARK_NAME + "_" + depth);
+        TransactionCheck.withMarkEvidence(
+            connection, dialect, ROLLBACK_DETECTION_SAVEPOINT_NAME + "_" + depth);
     check.beforeUnobservedAccess();
-    NESTING_DEPTH.set(depth + 1);
+    MANAGED_CALL_NESTING_DEPTH.set(depth + 1);
     try {
       T result = work.in(connection);
       manager.beforeCommit(connection, same -> check.verifyIntact());
       return result;
     } finally {
-      NESTING_DEPTH.set(depth);
+      MANAGED_CALL_NESTING_DEPTH.set(depth);
     }
   }
 
@@ -182,14 +185,14 @@ public final class OutboxTransaction {
    * scheduled in it. On PostgreSQL a failure leaves the transaction aborted, so the row need not be
    * read.
    *
-   * @param marked whether the message is deferred, and still has its mark
+   * @param hasDeferredAppendRow whether the message is deferred, and still has its mark
    */
   public static void verifyWouldCommit(
       Connection connection,
       OutboxSettings settings,
       String outbox,
       Message message,
-      Transactions.Work<Boolean> marked)
+      Transactions.Work<Boolean> hasDeferredAppendRow)
       throws SQLException {
     Dialect dialect = Dialects.of(connection.getMetaData());
     Transaction transaction = new Transaction(connection, dialect, settings.lockWait().seconds());
@@ -198,9 +201,9 @@ public final class OutboxTransaction {
             connection,
             dialect,
             () ->
-                marked.runIn(transaction)
+                hasDeferredAppendRow.runIn(transaction)
                     || isAppended(transaction, settings, outbox, message)
-                    || (settings.scheduling()
+                    || (settings.schedulingEnabled()
                         && new ScheduledRows(transaction, outbox)
                             .findDueTime(message.id().orElseThrow())
                             .isPresent())
@@ -217,7 +220,7 @@ public final class OutboxTransaction {
     try {
       return new OutboxAppend(transaction, outbox).exists(message);
     } catch (SQLException failure) {
-      if (settings.scheduling() && SqlFailure.isAccessDenied(failure)) {
+      if (settings.schedulingEnabled() && SqlFailure.isAccessDenied(failure)) {
         return false; // the account may have the right to schedule, but not to read the outbox
       }
       throw failure;
@@ -226,7 +229,8 @@ public final class OutboxTransaction {
 
   private static boolean acceptPossibleSavepointRollback(
       Connection connection, Dialect dialect, String outbox, Message message) throws SQLException {
-    boolean possible = dialect.mayHaveUndoneBySavepoint(connection, OutboxTables.ROWS.name());
+    boolean possible =
+        dialect.mayHaveUndoneBySavepoint(connection, OutboxTables.PENDING_MESSAGES.name());
     if (possible && WARNING_LIMITER.allows(outbox)) {
       log.warn(
           "Message {} for topic {} was appended to outbox {} and rolled back, but its transaction"
@@ -241,10 +245,10 @@ public final class OutboxTransaction {
 
   /** Adds the remedy to a failure if the transaction lost a conflict with another one. */
   public static SQLException withConflictAdvice(
-      SQLException failure, Dialect dialect, Supplier<String> what) {
+      SQLException failure, Dialect dialect, Supplier<String> description) {
     return dialect.isConflict(failure)
         ? new SQLTransactionRollbackException(
-            what.get()
+            description.get()
                 + " lost against another transaction, which used the same key or message: roll"
                 + " back, and repeat the whole transaction. At READ COMMITTED it waits instead. The"
                 + " database says: "

@@ -15,7 +15,7 @@ final class ParkedKeys {
    * A column for {@link #isParked} in a query of {@code bowline_outbox}. It looks up only the key
    * of the row, so that its cost does not grow with the number of parked keys.
    */
-  static final String PARKED_AFTER_ID_COLUMN =
+  static final String PARKED_AFTER_ROW_ID_SUBQUERY =
       "(select case when p.parked_at < 0 then p.message_id else '0' end from bowline_outbox_parked"
           + " p where p.outbox = bowline_outbox.outbox and p.line_key = bowline_outbox.line_key)";
 
@@ -29,17 +29,19 @@ final class ParkedKeys {
   /**
    * The condition of {@link #ROWS_BY_KEY_INDEX} on PostgreSQL, which a query must repeat literally.
    */
-  static final String IN_PARKING_LANE = " and lane < 0";
+  static final String AND_IN_PARKING_LANE = " and lane < 0";
 
   private ParkedKeys() {}
 
   /** The id of the last row of a key that is back in its lane; 0 if none is. */
-  static long lastReturnedRow(long parkedAt, String messageId) {
-    return parkedAt < 0 ? Long.parseLong(messageId) : 0;
+  static long lastUnparkedRowId(long parkedAtColumn, String messageIdColumn) {
+    return parkedAtColumn < 0 ? Long.parseLong(messageIdColumn) : 0;
   }
 
-  /** Whether the row with this id and this value of {@link #PARKED_AFTER_ID_COLUMN} is parked. */
-  static boolean isParked(long id, @Nullable String parkedAfterId) {
-    return parkedAfterId != null && id > Long.parseLong(parkedAfterId);
+  /**
+   * Whether the row with this id and this value of {@link #PARKED_AFTER_ROW_ID_SUBQUERY} is parked.
+   */
+  static boolean isParked(long rowId, @Nullable String parkedAfterId) {
+    return parkedAfterId != null && rowId > Long.parseLong(parkedAfterId);
   }
 }

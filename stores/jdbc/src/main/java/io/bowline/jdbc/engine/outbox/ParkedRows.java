@@ -42,12 +42,12 @@ public final class ParkedRows {
           + AND_LATER_WITH_HIGHER_NUMBER;
 
   private final Transaction transaction;
-  private final String outbox;
+  private final String outboxName;
   private final byte[] keyDigest;
 
-  public ParkedRows(Transaction transaction, String outbox, byte[] keyDigest) {
+  public ParkedRows(Transaction transaction, String outboxName, byte[] keyDigest) {
     this.transaction = transaction;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
     this.keyDigest = keyDigest.clone();
   }
 
@@ -65,10 +65,10 @@ public final class ParkedRows {
   }
 
   private Optional<Integer> findLane() throws SQLException {
-    return transaction.queryFirst(SELECT_LANE, row -> row.getInt(1), outbox, keyDigest);
+    return transaction.queryFirst(SELECT_LANE, row -> row.getInt(1), outboxName, keyDigest);
   }
 
-  private List<Row> readRows(String condition, int most, Object... values) throws SQLException {
+  private List<Row> readRows(String condition, int maxRows, Object... values) throws SQLException {
     Integer lane = findLane().orElse(null);
     if (lane == null) {
       return List.of();
@@ -77,33 +77,33 @@ public final class ParkedRows {
     // follows an index.
     List<Object> all = new ArrayList<>();
     for (int part : List.of(lane, OutboxTables.parkingLaneOf(lane))) {
-      Collections.addAll(all, outbox, part, keyDigest);
+      Collections.addAll(all, outboxName, part, keyDigest);
       Collections.addAll(all, values);
-      all.add(most);
+      all.add(maxRows);
     }
     String both =
         "("
             + rowsQuery(condition)
             + ") union all ("
-            + rowsQuery(ParkedKeys.IN_PARKING_LANE + condition)
+            + rowsQuery(ParkedKeys.AND_IN_PARKING_LANE + condition)
             + ")";
     return transaction.queryList(both, Row::fromRow, all.toArray()).stream()
         .sorted(Comparator.comparingLong(Row::id))
-        .limit(most)
+        .limit(maxRows)
         .toList();
   }
 
   private String rowsQuery(String condition) {
-    return OutboxRows.completeLaneQuery(
+    return OutboxRows.withOutboxConditionAndLimit(
         transaction.dialect(), SELECT_ROWS + condition + OutboxRows.ORDER_BY_LANE_INDEX);
   }
 
   /** Reads the key's first messages, one query each, since they may be large. */
-  public List<OutboxRow> readFirstMessages(int most, long bytes) throws SQLException {
+  public List<OutboxRow> readFirstMessages(int maxMessages, long maxBytes) throws SQLException {
     List<OutboxRow> first = new ArrayList<>();
     long size = 0;
-    for (Row row : readRows("", most)) {
-      Message message = size < bytes ? readMessage(row) : null;
+    for (Row row : readRows("", maxMessages)) {
+      Message message = size < maxBytes ? readMessage(row) : null;
       if (message != null) {
         first.add(new OutboxRow(row.id, Math.abs(row.keyNumber), message, row.keyNumber < 0));
         size += message.body().length;
@@ -112,13 +112,13 @@ public final class ParkedRows {
     return first;
   }
 
-  private @Nullable Message readMessage(Row of) throws SQLException {
+  private @Nullable Message readMessage(Row parkedRow) throws SQLException {
     return transaction
-        .queryFirst(SELECT_MESSAGE, row -> OutboxCodec.decode(row.getBytes(1)), of.id)
+        .queryFirst(SELECT_MESSAGE, row -> OutboxCodec.decode(row.getBytes(1)), parkedRow.id)
         .orElse(null);
   }
 
-  private SequenceKey readFullKey(Row row) throws SQLException {
+  private SequenceKey readUntruncatedKey(Row row) throws SQLException {
     try {
       Message message = readMessage(row);
       return message == null
@@ -130,11 +130,12 @@ public final class ParkedRows {
   }
 
   /** Whether the rows have no numbers, or this source has a counter for their key. */
-  public boolean isNumberedBy(@Nullable String source) throws SQLException {
+  public boolean isUnnumberedOrNumberedBy(@Nullable String source) throws SQLException {
     List<Row> numbered = readRows(" and key_number > 0", 1);
     return numbered.isEmpty()
         || (source != null
-            && KeySequenceRows.readLastNumber(transaction, source, readFullKey(numbered.get(0)))
+            && KeySequenceRows.readLastNumber(
+                    transaction, source, readUntruncatedKey(numbered.get(0)))
                 > 0);
   }
 
@@ -144,14 +145,14 @@ public final class ParkedRows {
    * @param replacement the replacement; null to delete the message
    * @return false, and nothing is changed, if the key is not parked for this message
    */
-  public boolean replaceRefusedMessage(
+  public boolean replaceOrDeleteRefusedMessage(
       String messageId, @Nullable Message replacement, @Nullable String source)
       throws SQLException {
     Integer lane = findLane().orElse(null);
     if (lane == null) {
       return false;
     }
-    new OutboxLanes(transaction, outbox).lock(lane);
+    new OutboxLanes(transaction, outboxName).lockLaneRow(lane);
     Row refused = findRefusedRow(lane, RowKey.truncateName(messageId));
     if (refused == null) {
       return false;
@@ -167,22 +168,22 @@ public final class ParkedRows {
     return true;
   }
 
-  private void reassignDroppedNumber(int lane, Row dropped, @Nullable String source)
+  private void reassignDroppedNumber(int lane, Row droppedRow, @Nullable String source)
       throws SQLException {
-    List<Row> next = readRows(AND_NEVER_SENT + " and id > ?", 1, dropped.id);
-    if (!next.isEmpty() && next.get(0).keyNumber <= dropped.keyNumber) {
+    List<Row> next = readRows(AND_NEVER_SENT + " and id > ?", 1, droppedRow.id);
+    if (!next.isEmpty() && next.get(0).keyNumber <= droppedRow.keyNumber) {
       transaction.update(
-          SET_KEY_NUMBER, dropped.keyNumber, next.get(0).id); // the next row needs a new number
+          SET_KEY_NUMBER, droppedRow.keyNumber, next.get(0).id); // the next row needs a new number
     } else {
-      decrementCounter(dropped, source);
+      decrementKeyCounter(droppedRow, source);
       transaction.update(
           DECREMENT_LATER_NUMBERS,
-          outbox,
+          outboxName,
           lane,
           OutboxTables.parkingLaneOf(lane),
           keyDigest,
-          dropped.id,
-          dropped.keyNumber);
+          droppedRow.id,
+          droppedRow.keyNumber);
     }
   }
 
@@ -199,19 +200,19 @@ public final class ParkedRows {
    * order. No number is skipped, since a version guard would wait for it. The caller has locked the
    * lane.
    *
-   * @param from what the previous transaction returned; 0 for the first
+   * @param fromRowId what the previous transaction returned; 0 for the first
    * @return the id of the row at which to continue; 0 if all are done
    */
-  long renumberNextBatch(@Nullable String source, long from) throws SQLException {
+  long renumberNextBatch(@Nullable String source, long fromRowId) throws SQLException {
     if (source == null) {
       if (hasNumbersOutOfOrder()) {
         throw new IllegalStateException(
             "Unparking a key of outbox %s, whose messages need new sequence numbers: set the source as for its relays (keySequences)"
-                .formatted(outbox));
+                .formatted(outboxName));
       }
       return 0;
     }
-    if (from == 0 && !hasNumbersOutOfOrder() && readRows(" and key_number = 0", 1).isEmpty()) {
+    if (fromRowId == 0 && !hasNumbersOutOfOrder() && readRows(" and key_number = 0", 1).isEmpty()) {
       return 0;
     }
     List<Row> any = readRows(AND_NEVER_SENT, 1);
@@ -220,10 +221,10 @@ public final class ParkedRows {
       return 0;
     }
     SequenceKey key = new SequenceKey(first.topic(), first.key().orElseThrow());
-    KeySequenceRows.lockCounter(
+    KeySequenceRows.lockOrCreateCounter(
         transaction, source, key); // blocks appends, so that no row is missed
     List<Row> part =
-        readRows(AND_NEVER_SENT + " and id >= ?", OutboxParking.UNPARK_BATCH_ROWS, from);
+        readRows(AND_NEVER_SENT + " and id >= ?", OutboxParking.UNPARK_BATCH_ROWS, fromRowId);
     Iterator<Long> numbers = assignMissingNumbers(part, source, key).iterator();
     transaction.executeBatch(SET_KEY_NUMBER, part, row -> List.of(numbers.next(), row.id));
     return part.size() < OutboxParking.UNPARK_BATCH_ROWS ? 0 : part.get(part.size() - 1).id;
@@ -233,18 +234,18 @@ public final class ParkedRows {
    * Collects ascending key numbers for a batch of rows: first their own, then numbers taken from
    * later rows, which are renumbered in their own batch, and then new ones.
    */
-  private List<Long> assignMissingNumbers(List<Row> part, String source, SequenceKey key)
+  private List<Long> assignMissingNumbers(List<Row> batch, String source, SequenceKey key)
       throws SQLException {
     List<Long> numbers = new ArrayList<>();
     long highest = 0;
-    for (List<Row> some = part; !some.isEmpty(); ) {
+    for (List<Row> some = batch; !some.isEmpty(); ) {
       for (Row row : some) {
         if (row.keyNumber > highest) {
           highest = row.keyNumber;
           numbers.add(highest);
         }
       }
-      int lacking = part.size() - numbers.size();
+      int lacking = batch.size() - numbers.size();
       some =
           lacking == 0
               ? List.of()
@@ -255,29 +256,36 @@ public final class ParkedRows {
       }
     }
     KeySequenceRows.raiseCounter(transaction, source, key, highest);
-    var rest = Collections.nCopies(part.size() - numbers.size(), key);
+    var rest = Collections.nCopies(batch.size() - numbers.size(), key);
     numbers.addAll(KeySequenceRows.assignNextNumbers(transaction, source, rest));
     return numbers;
   }
 
-  private @Nullable Row findRefusedRow(int lane, String id) throws SQLException {
-    Optional<Parked> key = new OutboxParking(transaction, outbox).findParked(keyDigest);
-    if (id.isEmpty() || !key.map(Parked::messageId).equals(Optional.of(id))) {
+  private @Nullable Row findRefusedRow(int lane, String messageId) throws SQLException {
+    Optional<Parked> key = new OutboxParking(transaction, outboxName).findParked(keyDigest);
+    if (messageId.isEmpty() || !key.map(Parked::messageId).equals(Optional.of(messageId))) {
       return null;
     }
-    String query = rowsQuery(ParkedKeys.IN_PARKING_LANE + " and message_id = ?");
+    String query = rowsQuery(ParkedKeys.AND_IN_PARKING_LANE + " and message_id = ?");
     return transaction
-        .queryFirst(query, Row::fromRow, outbox, OutboxTables.parkingLaneOf(lane), keyDigest, id, 1)
+        .queryFirst(
+            query,
+            Row::fromRow,
+            outboxName,
+            OutboxTables.parkingLaneOf(lane),
+            keyDigest,
+            messageId,
+            1)
         .orElse(null);
   }
 
   /** Decrements the key's counter, whose lock blocks appends while the numbers are shifted. */
-  private void decrementCounter(Row dropped, @Nullable String source) throws SQLException {
+  private void decrementKeyCounter(Row droppedRow, @Nullable String source) throws SQLException {
     if (source == null
-        || !KeySequenceRows.decrementCounter(transaction, source, readFullKey(dropped))) {
+        || !KeySequenceRows.decrementCounter(transaction, source, readUntruncatedKey(droppedRow))) {
       throw new IllegalStateException(
           "Dropping a message of outbox %s, token %s, which has a sequence number: set the source as for its relays (keySequences)"
-              .formatted(outbox, HexFormat.of().formatHex(keyDigest)));
+              .formatted(outboxName, HexFormat.of().formatHex(keyDigest)));
     }
   }
 }

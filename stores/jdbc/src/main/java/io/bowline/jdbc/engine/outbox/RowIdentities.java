@@ -14,10 +14,9 @@ import java.util.stream.LongStream;
  */
 final class RowIdentities {
   /**
-   * The condition that a row is among the added ones, with {@link #rowIds} and {@link
-   * #addedMessageIds} as parameters. The subqueries hide the length of the arrays, so that the
-   * planner always hashes them. Used alone in a {@code where} clause, it would become a join that
-   * may scan the table.
+   * The condition that a row is among the added ones, with {@link #rowIds} and {@link #messageIds}
+   * as parameters. The subqueries hide the length of the arrays, so that the planner always hashes
+   * them. Used alone in a {@code where} clause, it would become a join that may scan the table.
    */
   static final String CONTAINS_ROW_CONDITION =
       "((id, message_id) in (select * from unnest((select cast(? as bigint[])),"
@@ -27,16 +26,16 @@ final class RowIdentities {
   private final List<String> addedMessageIds = new ArrayList<>();
 
   /** Whether column {@code message_id} holds this id unchanged. */
-  static boolean fitsColumn(String messageId) {
+  static boolean fitsMessageIdColumn(String messageId) {
     return RowKey.truncateName(messageId).equals(messageId);
   }
 
   /** Adds the rows whose message ids fit column {@code message_id}, and returns the others. */
-  Map<Long, String> addIfIdFitsColumn(Map<Long, String> messageIds) {
+  Map<Long, String> addAndReturnOverlongIds(Map<Long, String> messageIdsByRowId) {
     Map<Long, String> others = new HashMap<>();
-    messageIds.forEach(
+    messageIdsByRowId.forEach(
         (row, message) -> {
-          if (fitsColumn(message)) {
+          if (fitsMessageIdColumn(message)) {
             rowIds.add(row);
             addedMessageIds.add(message);
           } else {

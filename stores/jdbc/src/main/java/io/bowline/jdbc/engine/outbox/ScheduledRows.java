@@ -46,15 +46,15 @@ public final class ScheduledRows {
       "select 1 as one from bowline_outbox_scheduled where outbox = ?";
 
   private final Transaction transaction;
-  private final String outbox;
+  private final String outboxName;
 
-  public ScheduledRows(Transaction transaction, String outbox) {
+  public ScheduledRows(Transaction transaction, String outboxName) {
     this.transaction = transaction;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
   }
 
-  private byte[] rowKey(String id) {
-    return RowKey.of(outbox, id);
+  private byte[] rowKey(String messageId) {
+    return RowKey.of(outboxName, messageId);
   }
 
   /**
@@ -64,7 +64,8 @@ public final class ScheduledRows {
    *     now, since a release can lock only an existing one without waiting
    * @throws IllegalArgumentException if a message with this id is scheduled
    */
-  public String schedule(Message message, long due, @Nullable String source) throws SQLException {
+  public String schedule(Message message, long dueAtMillis, @Nullable String source)
+      throws SQLException {
     String id = message.id().orElseThrow();
     if (source != null && message.key().isPresent()) {
       SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
@@ -76,7 +77,7 @@ public final class ScheduledRows {
             transaction.withoutSnapshotCheck(
                 INSERT.formatted(transaction.dialect().nowMillisSql())),
             rowKey(id),
-            outbox,
+            outboxName,
             OutboxMessages.lane(message),
             OutboxMessages.keyDigest(message),
             RowKey.truncateName(message.topic()),
@@ -84,40 +85,41 @@ public final class ScheduledRows {
             RowKey.truncateName(id),
             encoded.length,
             encoded,
-            due);
+            dueAtMillis);
     if (!inserted) {
-      throw ScheduledSends.idInUseError(outbox, RowKey.truncateName(id));
+      throw ScheduledSends.idInUseError(outboxName, RowKey.truncateName(id));
     }
     return id;
   }
 
-  public boolean reschedule(String id, long due) throws SQLException {
+  public boolean reschedule(String messageId, long dueAtMillis) throws SQLException {
     // Some drivers do not count rows whose values did not change.
     return transaction.update(
                 transaction.withoutSnapshotCheck(
                     UPDATE_DUE_TIME.formatted(transaction.dialect().nowMillisSql())),
-                due,
-                rowKey(id))
+                dueAtMillis,
+                rowKey(messageId))
             > 0
         || transaction
             .queryFirst(
                 transaction.withoutSnapshotCheck(SELECT_DUE_TIME + " for update"),
                 row -> row.getLong(1),
-                rowKey(id))
-            .equals(Optional.of(due));
+                rowKey(messageId))
+            .equals(Optional.of(dueAtMillis));
   }
 
-  public boolean cancel(String id) throws SQLException {
-    return transaction.update(transaction.withoutSnapshotCheck(DELETE), rowKey(id)) > 0;
+  public boolean cancel(String messageId) throws SQLException {
+    return transaction.update(transaction.withoutSnapshotCheck(DELETE), rowKey(messageId)) > 0;
   }
 
-  public Optional<Instant> findDueTime(String id) throws SQLException {
+  public Optional<Instant> findDueTime(String messageId) throws SQLException {
     return transaction.queryFirst(
-        SELECT_DUE_TIME, row -> Instant.ofEpochMilli(row.getLong(1)), rowKey(id));
+        SELECT_DUE_TIME, row -> Instant.ofEpochMilli(row.getLong(1)), rowKey(messageId));
   }
 
-  public List<Scheduled> listEarliestDue(int most) throws SQLException {
-    return transaction.queryWithLimit(LIST_SCHEDULED, ScheduledRows::readScheduled, outbox, most);
+  public List<Scheduled> listEarliestDue(int maxMessages) throws SQLException {
+    return transaction.queryWithLimit(
+        LIST_SCHEDULED, ScheduledRows::readScheduled, outboxName, maxMessages);
   }
 
   private static Scheduled readScheduled(ResultSet row) throws SQLException {
@@ -125,8 +127,8 @@ public final class ScheduledRows {
         row.getString(1), row.getString(2), row.getString(3), Instant.ofEpochMilli(row.getLong(4)));
   }
 
-  long countUpTo(long most) throws SQLException {
-    return transaction.countWithLimit(SELECT_ROWS_TO_COUNT, outbox, most);
+  long countUpTo(long maxCount) throws SQLException {
+    return transaction.countWithLimit(SELECT_ROWS_TO_COUNT, outboxName, maxCount);
   }
 
   Duration readOverdueTime() throws SQLException {
@@ -136,7 +138,7 @@ public final class ScheduledRows {
             .dialect()
             .withLimit(SELECT_EARLIEST_DUE.formatted(transaction.dialect().nowMillisSql()), "1");
     return transaction
-        .queryFirst(first, ScheduledRows::toOverdueTime, outbox)
+        .queryFirst(first, ScheduledRows::toOverdueTime, outboxName)
         .orElse(Duration.ZERO);
   }
 

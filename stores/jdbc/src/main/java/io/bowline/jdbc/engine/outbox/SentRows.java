@@ -57,45 +57,45 @@ public final class SentRows {
           + " and topic = ? order by sent_at, id";
 
   private final Transaction transaction;
-  private final String outbox;
+  private final String outboxName;
   private final boolean dryRun;
 
-  public SentRows(Transaction transaction, String outbox) {
-    this(transaction, outbox, false);
+  public SentRows(Transaction transaction, String outboxName) {
+    this(transaction, outboxName, false);
   }
 
   /** With {@code dryRun}, resending only finds the messages. */
-  public SentRows(Transaction transaction, String outbox, boolean dryRun) {
+  public SentRows(Transaction transaction, String outboxName, boolean dryRun) {
     this.dryRun = dryRun;
     this.transaction = transaction;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
   }
 
   private record Row(long id, long keyNumber, String messageId, String topic) {}
 
   /** A query for messages, either among the sent or among the waiting ones. */
   private interface Search {
-    List<Row> findRows(boolean sent) throws SQLException;
+    List<Row> findRows(boolean inSentTable) throws SQLException;
   }
 
   /**
    * Copies rows of the outbox so that the new ids follow the order of the old ones: messages are
    * resent in that order. The same transaction deletes the originals.
    */
-  void copyFromOutbox(List<Long> ids) throws SQLException {
+  void copyFromOutbox(List<Long> rowIds) throws SQLException {
     String copy =
         COPY_TO_SENT.formatted(
             transaction.dialect().nowMillisSql(), "bowline_outbox where id in (%s)");
-    IdList.updateInParts(transaction, copy, ids.stream().sorted().toList());
+    IdList.updateInParts(transaction, copy, rowIds.stream().sorted().toList());
   }
 
   /**
    * A statement that runs a deletion from the outbox, and copies its rows as {@link
    * #copyFromOutbox} does.
    */
-  static String deleteAndCopySql(Dialect dialect, String delete) {
+  static String deleteAndCopySql(Dialect dialect, String deleteSql) {
     return "with gone as ("
-        + delete
+        + deleteSql
         + " returning *) "
         + COPY_TO_SENT.formatted(dialect.nowMillisSql(), "gone");
   }
@@ -110,7 +110,7 @@ public final class SentRows {
         sent -> readRowsOfKey(sent ? LOCK_SENT_BY_KEY : SELECT_WAITING_BY_KEY, keyDigest, numbers);
     List<Row> resent = new ArrayList<>();
     List<Row> waiting = new ArrayList<>();
-    requeue(search, resent, waiting);
+    requeueSentAndCollectWaiting(search, resent, waiting);
     resent.forEach(row -> left.remove(row.keyNumber));
     waiting.forEach(row -> left.remove(row.keyNumber));
     return new Resent<>(messageIdsOf(resent), messageIdsOf(waiting), List.copyOf(left));
@@ -125,15 +125,15 @@ public final class SentRows {
     return resendMatching(messageIds, row -> row.topic.equals(RowKey.truncateName(topic)));
   }
 
-  private Resent<String> resendMatching(List<String> messageIds, Predicate<Row> wanted)
+  private Resent<String> resendMatching(List<String> messageIds, Predicate<Row> rowFilter)
       throws SQLException {
     Set<String> left = new LinkedHashSet<>(messageIds);
     List<Row> resent = new ArrayList<>();
     List<Row> waiting = new ArrayList<>();
-    requeue(
+    requeueSentAndCollectWaiting(
         sent ->
             readRowsOfIds(sent ? LOCK_SENT_BY_ID : SELECT_WAITING_BY_ID, messageIds).stream()
-                .filter(wanted)
+                .filter(rowFilter)
                 .toList(),
         resent,
         waiting);
@@ -143,16 +143,16 @@ public final class SentRows {
     return new Resent<>(messageIdsOf(resent), messageIdsOf(waiting), List.copyOf(left));
   }
 
-  public List<String> findIdsSentBetween(String topic, Instant from, Instant until, int most)
+  public List<String> findIdsSentBetween(String topic, Instant from, Instant until, int maxIds)
       throws SQLException {
     return transaction.queryWithLimit(
         SELECT_SENT_BETWEEN,
         row -> row.getString(1),
-        outbox,
+        outboxName,
         from.toEpochMilli(),
         until.toEpochMilli(),
         RowKey.truncateName(topic),
-        most);
+        maxIds);
   }
 
   /** Sorts ids by the order in which they were sent; those that are not kept come last. */
@@ -172,7 +172,8 @@ public final class SentRows {
    * Moves sent messages back into the outbox, and finds those that are still waiting there. A
    * message that a relay moves between the first two queries is found by the third.
    */
-  private void requeue(Search search, List<Row> resent, List<Row> waiting) throws SQLException {
+  private void requeueSentAndCollectWaiting(Search search, List<Row> resent, List<Row> waiting)
+      throws SQLException {
     List<Row> first = search.findRows(true);
     List<Row> there = search.findRows(false);
     resent.addAll(first);
@@ -194,10 +195,10 @@ public final class SentRows {
 
   private List<Row> readRowsOfKey(String sql, byte[] keyDigest, KeyNumbers numbers)
       throws SQLException {
-    int lane = Lanes.of(numbers.key(), OutboxMessages.LANES);
+    int lane = Lanes.of(numbers.key(), OutboxMessages.LANE_COUNT);
     int aside = OutboxTables.parkingLaneOf(lane);
     return transaction.queryList(
-        sql, SentRows::readRow, outbox, keyDigest, lane, aside, numbers.from(), numbers.to());
+        sql, SentRows::readRow, outboxName, keyDigest, lane, aside, numbers.from(), numbers.to());
   }
 
   /** Finds rows by exact message id, since some collations treat different letters as equal. */
@@ -205,7 +206,7 @@ public final class SentRows {
     Set<String> shown = new LinkedHashSet<>();
     messageIds.forEach(id -> shown.add(RowKey.truncateName(id)));
     List<Row> all =
-        IdList.queryInParts(transaction, sql, SentRows::readRow, List.copyOf(shown), outbox);
+        IdList.queryInParts(transaction, sql, SentRows::readRow, List.copyOf(shown), outboxName);
     all.removeIf(row -> !shown.contains(row.messageId));
     return all;
   }
@@ -231,7 +232,7 @@ public final class SentRows {
 
   /** The sent rows of an outbox, for the purge by age. */
   public static AgedRows purgeableRows(String outbox) {
-    return AgedRows.of(OutboxTables.SENT.name(), Time.millisColumn("sent_at"), "id")
+    return AgedRows.of(OutboxTables.SENT_MESSAGES.name(), Time.millisColumn("sent_at"), "id")
         .where("outbox = ?", outbox);
   }
 }

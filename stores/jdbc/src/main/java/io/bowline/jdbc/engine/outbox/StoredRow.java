@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The message of a row, or why it cannot be read.
  *
- * @param row null if the message cannot be decoded
+ * @param decodedRow null if the message cannot be decoded
  */
-record StoredRow(long id, @Nullable OutboxRow row, String decodingError) {
+record StoredRow(long id, @Nullable OutboxRow decodedRow, String decodingError) {
   /** Selects rows by id. The order makes PostgreSQL use the primary key despite its statistics. */
   static final String SELECT_BY_IDS =
       "select id, key_number, message from bowline_outbox where id in (%s) order by id";
@@ -24,12 +24,16 @@ record StoredRow(long id, @Nullable OutboxRow row, String decodingError) {
   /**
    * Decodes the message of a row, or records why that failed.
    *
-   * @param number the key number; negative if the message was sent before under that number
+   * @param signedKeyNumber the key number; negative if the message was sent before under that
+   *     number
    */
-  static StoredRow decode(long id, long number, byte[] message) {
+  static StoredRow decode(long id, long signedKeyNumber, byte[] message) {
     try {
       return new StoredRow(
-          id, new OutboxRow(id, Math.abs(number), OutboxCodec.decode(message), number < 0), "");
+          id,
+          new OutboxRow(
+              id, Math.abs(signedKeyNumber), OutboxCodec.decode(message), signedKeyNumber < 0),
+          "");
     } catch (IllegalStateException | IllegalArgumentException unreadable) {
       return new StoredRow(id, null, String.valueOf(unreadable.getMessage()));
     }

@@ -34,22 +34,22 @@ final class FirstMessages {
 
   private final Transaction transaction;
   private final Limits limits;
-  private long bytesLeft;
+  private long remainingByteBudget;
   private boolean hasSelectedMessage;
 
   /** The messages of a queue up to this row. */
   record Range(LockedQueue queue, long lastRow) {}
 
-  private record Size(long row, long bytes) {}
+  private record Size(long rowNumber, long bytes) {}
 
   FirstMessages(Transaction transaction, Limits limits) {
     this.transaction = transaction;
     this.limits = limits;
-    this.bytesLeft = limits.bytes();
+    this.remainingByteBudget = limits.bytes();
   }
 
   /** The most messages that fit into these bytes, if the first one always does. */
-  static long maxMessagesIn(long bytes) {
+  static long maxMessagesFittingIn(long bytes) {
     return Math.max(1, bytes / StoredMessage.OVERHEAD);
   }
 
@@ -65,10 +65,10 @@ final class FirstMessages {
         List<Size> ofQueue = sizes.get(queue.id);
         if (ofQueue == null) { // the queue's first messages were deleted manually
           MessageRows.refreshFirstRow(transaction, queue);
-          KeyRows.save(transaction, List.of(queue));
+          KeyRows.saveOrDeleteIfEmpty(transaction, List.of(queue));
           continue;
         }
-        long lastRow = takeWhileBytesFit(ofQueue);
+        long lastRow = takeFittingAndReturnLastRow(ofQueue);
         if (lastRow == 0) {
           return fitting;
         }
@@ -89,27 +89,30 @@ final class FirstMessages {
   private Range candidateRange(LockedQueue queue) {
     long most =
         queue.waitReason.isEmpty()
-            ? Math.min(limits.messagesOfQueue(), maxMessagesIn(bytesLeft))
+            ? Math.min(limits.messagesOfQueue(), maxMessagesFittingIn(remainingByteBudget))
             : 1;
-    return new Range(queue, queue.firstRow + most - 1);
+    return new Range(queue, queue.firstRowNumber + most - 1);
   }
 
   /** Takes the messages that fit, and returns the row of the last one; 0 if there is none. */
-  private long takeWhileBytesFit(List<Size> sizes) {
-    sizes.sort(comparingLong(Size::row));
+  private long takeFittingAndReturnLastRow(List<Size> sizes) {
+    sizes.sort(comparingLong(Size::rowNumber));
     long lastRow = 0;
     for (Size size : sizes) {
-      if (hasSelectedMessage && size.bytes > bytesLeft) {
+      if (hasSelectedMessage && size.bytes > remainingByteBudget) {
         break;
       }
       hasSelectedMessage = true;
-      bytesLeft -= size.bytes;
-      lastRow = size.row;
+      remainingByteBudget -= size.bytes;
+      lastRow = size.rowNumber;
     }
     return lastRow;
   }
 
-  /** Reads these messages. It leaves out a queue that another member has taken over and drained. */
+  /**
+   * Reads these ranges of messages from their retry queues. A queue that another member has taken
+   * over and drained is left out.
+   */
   static List<Leased> readRanges(Transaction transaction, List<Range> ranges) throws SQLException {
     transaction.forceIndexes();
     List<Leased> leased = new ArrayList<>();
@@ -127,16 +130,21 @@ final class FirstMessages {
     return leased;
   }
 
-  /** Deletes these messages, and notes which ones are the first now. */
+  /**
+   * Deletes these ranges of messages from their retry queues, and updates each queue's count and
+   * first message.
+   */
   static void deleteRanges(Transaction transaction, List<Range> ranges) throws SQLException {
     transaction.executeBatch(
-        DELETE_RANGE, ranges, one -> List.of(one.queue.rowKey, one.queue.firstRow, one.lastRow));
+        DELETE_RANGE,
+        ranges,
+        one -> List.of(one.queue.rowKey, one.queue.firstRowNumber, one.lastRow));
     List<Range> next = new ArrayList<>();
     for (Range range : ranges) {
-      range.queue.messageCount -= range.lastRow - range.queue.firstRow + 1;
-      range.queue.firstRow = range.lastRow + 1;
+      range.queue.messageCount -= range.lastRow - range.queue.firstRowNumber + 1;
+      range.queue.firstRowNumber = range.lastRow + 1;
       if (range.queue.messageCount > 0) {
-        next.add(new Range(range.queue, range.queue.firstRow));
+        next.add(new Range(range.queue, range.queue.firstRowNumber));
       }
     }
     for (List<Range> some : IdList.partition(next, MAX_QUEUES_PER_QUERY)) {
@@ -160,7 +168,7 @@ final class FirstMessages {
     Map<String, List<T>> byQueue = new HashMap<>();
     List<Object> values = new ArrayList<>();
     ranges.forEach(
-        one -> values.addAll(List.of(one.queue.rowKey, one.queue.firstRow, one.lastRow)));
+        one -> values.addAll(List.of(one.queue.rowKey, one.queue.firstRowNumber, one.lastRow)));
     transaction.queryList(
         String.join(
             " union all ", Collections.nCopies(ranges.size(), SELECT_RANGE.formatted(columns))),

@@ -33,8 +33,8 @@ public final class KeyRows {
           Script.RETRY);
 
   /**
-   * Stays below 1,000, since MariaDB turns a list of that many values into a join, which may lock
-   * other rows and in any order.
+   * The most queues that one query locks. It stays below 1,000, since MariaDB turns a list of that
+   * many values into a join, which may lock other rows and in any order.
    */
   private static final int MAX_LOCKS_PER_QUERY = 512;
 
@@ -44,8 +44,8 @@ public final class KeyRows {
           + " from bowline_retry_key where queue_key in (%s) order by queue_key for update";
 
   /**
-   * H2 skips parked keys only with the lower bound, and reads in the order of an index only if all
-   * its columns are named.
+   * Selects the due queues of a group. H2 skips parked keys only if the due time has a lower bound,
+   * and reads in the order of an index only if all its columns are named.
    */
   private static final String SELECT_DUE =
       "select %s from bowline_retry_key where group_key = ? and due_at between ? and %s"
@@ -86,7 +86,8 @@ public final class KeyRows {
     return locked;
   }
 
-  static Optional<Long> firstDueAt(Transaction transaction, Group group) throws SQLException {
+  static Optional<Long> readEarliestDueMillis(Transaction transaction, Group group)
+      throws SQLException {
     String query = transaction.dialect().withLimit(SELECT_DUE.formatted("due_at", "?"), "1");
     return transaction.queryFirst(query, row -> row.getLong(1), group.groupKey, 0L, Long.MAX_VALUE);
   }
@@ -95,27 +96,38 @@ public final class KeyRows {
    * Whether any queue is due, by one query that locks nothing. The time comes from a subquery,
    * since PostgreSQL would not use an index otherwise.
    */
-  static boolean hasDueQueue(Transaction transaction, Group group, long start) throws SQLException {
+  static boolean hasDueQueue(Transaction transaction, Group group, long earliestDueMillis)
+      throws SQLException {
     String query =
         SELECT_DUE.formatted("due_at", "(select " + transaction.dialect().nowMillisSql() + ")");
     return transaction
-        .queryFirst(transaction.dialect().withLimit(query, "1"), row -> 1, group.groupKey, start)
+        .queryFirst(
+            transaction.dialect().withLimit(query, "1"),
+            row -> 1,
+            group.groupKey,
+            earliestDueMillis)
         .isPresent();
   }
 
   /** Locks the queues that have been due for longest, and waits for none that is locked. */
-  static List<LockedQueue> lockDue(
-      Transaction transaction, Group group, long start, long now, long most) throws SQLException {
+  static List<LockedQueue> lockDueSkippingLocked(
+      Transaction transaction, Group group, long earliestDueMillis, long nowMillis, long maxQueues)
+      throws SQLException {
     String query = transaction.dialect().withLimit(SELECT_DUE.formatted(STATE_COLUMNS, "?"));
     return transaction.queryList(
-        query + " for update skip locked", KeyRows::readQueue, group.groupKey, start, now, most);
+        query + " for update skip locked",
+        KeyRows::readQueue,
+        group.groupKey,
+        earliestDueMillis,
+        nowMillis,
+        maxQueues);
   }
 
   private static LockedQueue readQueue(ResultSet row) throws SQLException {
     LockedQueue queue = new LockedQueue(HexFormat.of().formatHex(row.getBytes(8)));
     queue.messageCount = row.getLong(1);
-    queue.firstRow = row.getLong(2);
-    queue.lastRow = row.getLong(3);
+    queue.firstRowNumber = row.getLong(2);
+    queue.lastRowNumber = row.getLong(3);
     queue.firstStoredAtMillis = row.getLong(4);
     queue.dueAtMillis = row.getObject(5, Long.class);
     queue.leaseToken = row.getObject(6, Long.class);
@@ -125,13 +137,13 @@ public final class KeyRows {
 
   /** The keys of a lane whose queues were created after a version. */
   static Set<String> readKeysCreatedAfter(
-      Transaction transaction, Group group, int lane, long after) throws SQLException {
+      Transaction transaction, Group group, int lane, long laneVersion) throws SQLException {
     return Set.copyOf(
         transaction.queryList(
             SELECT_KEYS_CREATED_AFTER,
             row -> WholeText.decode(row.getBytes(1)),
             group.laneKey(lane),
-            after));
+            laneVersion));
   }
 
   /** All keys of these lanes, by lane. */
@@ -149,39 +161,40 @@ public final class KeyRows {
     return keys;
   }
 
-  static void insert(Transaction transaction, Group group, int lane, List<Created> created)
+  static void insert(Transaction transaction, Group group, int lane, List<Created> newQueues)
       throws SQLException {
     byte[] laneKey = group.laneKey(lane);
     transaction.executeBatch(
         INSERT,
-        created,
+        newQueues,
         one -> {
           List<@Nullable Object> values = new ArrayList<>(List.of(group.groupKey, laneKey, lane));
           values.add(one.key == null ? null : RowKey.truncateName(one.key));
           values.add(one.key == null ? null : WholeText.encode(one.key));
           values.add(one.laneVersion);
-          values.addAll(stateValues(one.queue));
+          values.addAll(stateColumnValues(one.queue));
           return values;
         });
   }
 
   /** Saves these queues, and deletes the empty ones. */
-  static void save(Transaction transaction, Collection<LockedQueue> queues) throws SQLException {
+  static void saveOrDeleteIfEmpty(Transaction transaction, Collection<LockedQueue> queues)
+      throws SQLException {
     transaction.executeBatch(
         UPDATE,
         queues.stream().filter(queue -> queue.messageCount > 0).toList(),
-        KeyRows::stateValues);
+        KeyRows::stateColumnValues);
     transaction.executeBatch(
         DELETE,
         queues.stream().filter(queue -> queue.messageCount <= 0).toList(),
         queue -> List.of(queue.rowKey));
   }
 
-  private static List<?> stateValues(LockedQueue queue) {
+  private static List<?> stateColumnValues(LockedQueue queue) {
     return Arrays.asList(
         queue.messageCount,
-        queue.firstRow,
-        queue.lastRow,
+        queue.firstRowNumber,
+        queue.lastRowNumber,
         queue.firstStoredAtMillis,
         queue.dueAtMillis,
         queue.leaseToken,

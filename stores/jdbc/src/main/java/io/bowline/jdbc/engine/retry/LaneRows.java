@@ -32,7 +32,7 @@ public final class LaneRows {
   private static final String SELECT_GROUPS =
       "select whole_group from bowline_retry_lane where topic_key = ?";
 
-  record Lane(int number, long claim, long version) {}
+  record Lane(int number, long claimNumber, long keySetVersion) {}
 
   private LaneRows() {}
 
@@ -57,10 +57,11 @@ public final class LaneRows {
   }
 
   /** Raises the claim of a lane, which stays locked. */
-  static Lane claim(Transaction transaction, Group group, int lane) throws SQLException {
+  static Lane lockAndIncrementClaimNumber(Transaction transaction, Group group, int lane)
+      throws SQLException {
     Lane was = lock(transaction, group, lane).orElse(null);
     if (was != null) {
-      Lane claimed = new Lane(lane, was.claim + 1, was.version);
+      Lane claimed = new Lane(lane, was.claimNumber + 1, was.keySetVersion);
       save(transaction, group, claimed);
       return claimed;
     }
@@ -77,6 +78,6 @@ public final class LaneRows {
   }
 
   static void save(Transaction transaction, Group group, Lane lane) throws SQLException {
-    transaction.update(UPDATE, lane.claim, lane.version, group.groupKey, lane.number);
+    transaction.update(UPDATE, lane.claimNumber, lane.keySetVersion, group.groupKey, lane.number);
   }
 }

@@ -18,9 +18,9 @@ final class LockedQueue {
   long messageCount;
 
   /** The number of the first message; reads start here, and so pass no deleted rows. */
-  long firstRow = 1;
+  long firstRowNumber = 1;
 
-  long lastRow;
+  long lastRowNumber;
   long firstStoredAtMillis;
 
   /** When the queue is due, or its lease ends; null if the queue is parked. */
@@ -43,31 +43,31 @@ final class LockedQueue {
   boolean beginsWith(List<Long> rows) {
     return !rows.isEmpty()
         && rows.size() <= messageCount
-        && messageCount == lastRow - firstRow + 1
-        && IntStream.range(0, rows.size()).allMatch(i -> rows.get(i) == firstRow + i);
+        && messageCount == lastRowNumber - firstRowNumber + 1
+        && IntStream.range(0, rows.size()).allMatch(i -> rows.get(i) == firstRowNumber + i);
   }
 
-  boolean hasToken(long wanted) {
-    return leaseToken != null && leaseToken == wanted;
+  boolean hasLeaseToken(long token) {
+    return leaseToken != null && leaseToken == token;
   }
 
-  boolean hasActiveLease(long now) {
-    return leaseToken != null && dueAtMillis != null && dueAtMillis > now;
+  boolean hasActiveLease(long nowMillis) {
+    return leaseToken != null && dueAtMillis != null && dueAtMillis > nowMillis;
   }
 
-  void lease(long newToken, Duration term, long now) {
+  void lease(long newToken, Duration leaseDuration, long nowMillis) {
     leaseToken = newToken;
-    dueAtMillis = millisAfter(now, term);
+    dueAtMillis = millisAfter(nowMillis, leaseDuration);
   }
 
-  void release(Wait wait, long now) {
+  void releaseAndScheduleOrPark(Wait wait, long nowMillis) {
     leaseToken = null;
-    dueAtMillis = wait.delay().map(delay -> millisAfter(now, delay)).orElse(null);
+    dueAtMillis = wait.delay().map(delay -> millisAfter(nowMillis, delay)).orElse(null);
     waitReason = wait.reason();
   }
 
   /** Adds a delay, rounded up to a millisecond, to a time in milliseconds. */
-  private static long millisAfter(long now, Duration delay) {
-    return now + delay.plusNanos(999_999).toMillis();
+  private static long millisAfter(long nowMillis, Duration delay) {
+    return nowMillis + delay.plusNanos(999_999).toMillis();
   }
 }

@@ -45,38 +45,38 @@ public final class MemberCalls implements RetryQueues {
             "Claiming lane " + lane + " for " + group,
             transaction -> {
               transaction.requireDurableCommit();
-              return LaneRows.claim(transaction, group, lane);
+              return LaneRows.lockAndIncrementClaimNumber(transaction, group, lane);
             });
     return transactions.run(
         "Reading the keys of lane " + lane + " of " + group,
-        transaction -> readKeysAfter(transaction, claimed, NO_VERSION));
+        transaction -> readKeysCreatedAfter(transaction, claimed, NO_VERSION));
   }
 
   /**
    * Reads the keys that were created in a lane after a version. The lane's row was read first, so
    * no key of its version can be missing.
    */
-  private LaneKeys readKeysAfter(Transaction transaction, Lane lane, long afterVersion)
+  private LaneKeys readKeysCreatedAfter(Transaction transaction, Lane lane, long afterVersion)
       throws SQLException {
     transaction.forceIndexes();
     Set<String> keys =
         KeyRows.readKeysCreatedAfter(transaction, group, lane.number(), afterVersion);
-    return new LaneKeys(lane.claim(), lane.version(), keys);
+    return new LaneKeys(lane.claimNumber(), lane.keySetVersion(), keys);
   }
 
   @Override
-  public Map<Integer, LaneKeys> entered(Map<Integer, Long> versions) {
+  public Map<Integer, LaneKeys> entered(Map<Integer, Long> lastSeenVersionByLane) {
     return transactions.run(
         "Reading the new keys of " + group,
         transaction -> {
           Map<Integer, LaneKeys> newer = new HashMap<>();
           List<Lane> whole = new ArrayList<>();
           for (Lane lane : LaneRows.readAll(transaction, group)) {
-            long known = versions.getOrDefault(lane.number(), Long.MAX_VALUE);
+            long known = lastSeenVersionByLane.getOrDefault(lane.number(), Long.MAX_VALUE);
             if (known == NO_VERSION) {
               whole.add(lane);
-            } else if (lane.version() > known) {
-              newer.put(lane.number(), readKeysAfter(transaction, lane, known));
+            } else if (lane.keySetVersion() > known) {
+              newer.put(lane.number(), readKeysCreatedAfter(transaction, lane, known));
             }
           }
           if (!whole.isEmpty()) {
@@ -94,13 +94,14 @@ public final class MemberCalls implements RetryQueues {
     Map<Integer, LaneKeys> all = new HashMap<>();
     for (Lane lane : lanes) {
       Set<String> ofLane = keys.getOrDefault(lane.number(), Set.of());
-      all.put(lane.number(), new LaneKeys(lane.claim(), lane.version(), ofLane));
+      all.put(lane.number(), new LaneKeys(lane.claimNumber(), lane.keySetVersion(), ofLane));
     }
     return all;
   }
 
   @Override
-  public Optional<Set<String>> append(int lane, OptionalLong claim, List<Append> appends) {
+  public Optional<Set<String>> append(
+      int lane, OptionalLong expectedClaimNumber, List<Append> appends) {
     List<String> ids =
         appends.stream()
             .map(
@@ -115,58 +116,59 @@ public final class MemberCalls implements RetryQueues {
           // The lane is locked even if nothing is written: a queue whose commit is in flight
           // must not count as missing.
           Lane locked = LaneRows.lock(transaction, group, lane).orElse(null);
-          return locked == null || claim.orElse(locked.claim()) != locked.claim()
+          return locked == null
+                  || expectedClaimNumber.orElse(locked.claimNumber()) != locked.claimNumber()
               ? Optional.empty()
-              : Optional.of(appendToLockedLane(transaction, locked, ids, appends));
+              : Optional.of(appendAndReturnMissingKeys(transaction, locked, ids, appends));
         });
   }
 
   /** The lock of the lane keeps other transactions from creating the missing queues. */
-  private Set<String> appendToLockedLane(
-      Transaction transaction, Lane lane, List<String> ids, List<Append> appends)
+  private Set<String> appendAndReturnMissingKeys(
+      Transaction transaction, Lane lane, List<String> queueIds, List<Append> appends)
       throws SQLException {
-    Map<String, LockedQueue> existing = KeyRows.lockQueues(transaction, ids);
+    Map<String, LockedQueue> existing = KeyRows.lockQueues(transaction, queueIds);
     long now = transaction.queryNowMillis();
     // The version follows the clock, so that it also exceeds the versions that members saw
     // before a failover.
-    long version = Math.max(lane.version() + 1, now * 1_000);
+    long version = Math.max(lane.keySetVersion() + 1, now * 1_000);
     Set<String> missing = new HashSet<>();
     List<Created> created = new ArrayList<>();
     List<Appended> messages = new ArrayList<>();
-    for (int i = 0; i < ids.size(); i++) {
+    for (int i = 0; i < queueIds.size(); i++) {
       Append append = appends.get(i);
-      LockedQueue queue = existing.get(ids.get(i));
+      LockedQueue queue = existing.get(queueIds.get(i));
       if (queue == null) {
         Wait create = append.create();
         if (create == null) {
           missing.add(append.key());
           continue;
         }
-        queue = new LockedQueue(ids.get(i));
+        queue = new LockedQueue(queueIds.get(i));
         queue.firstStoredAtMillis = now;
-        queue.release(create, now);
+        queue.releaseAndScheduleOrPark(create, now);
         created.add(new Created(queue, append.key(), version));
       }
       for (Content content : append.messages()) {
         queue.messageCount++;
-        messages.add(new Appended(queue, ++queue.lastRow, content));
+        messages.add(new Appended(queue, ++queue.lastRowNumber, content));
       }
     }
     if (!created.isEmpty()) {
-      LaneRows.save(transaction, group, new Lane(lane.number(), lane.claim(), version));
+      LaneRows.save(transaction, group, new Lane(lane.number(), lane.claimNumber(), version));
       KeyRows.insert(transaction, group, lane.number(), created);
     }
-    KeyRows.save(transaction, existing.values());
+    KeyRows.saveOrDeleteIfEmpty(transaction, existing.values());
     MessageRows.insert(transaction, messages, now);
     return missing;
   }
 
   @Override
-  public List<Leased> lease(long token, Duration term, Limits limits) {
+  public List<Leased> lease(long leaseToken, Duration leaseDuration, Limits limits) {
     List<Range> leased =
         transactions.run(
             "Leasing keys of " + group,
-            transaction -> leaseDueQueues(transaction, token, term, limits));
+            transaction -> leaseDueQueues(transaction, leaseToken, leaseDuration, limits));
     return leased.isEmpty()
         ? List.of()
         : transactions.run(
@@ -175,31 +177,35 @@ public final class MemberCalls implements RetryQueues {
   }
 
   private List<Range> leaseDueQueues(
-      Transaction transaction, long token, Duration term, Limits limits) throws SQLException {
+      Transaction transaction, long leaseToken, Duration leaseDuration, Limits limits)
+      throws SQLException {
     transaction.forceIndexes();
     long start =
-        Math.max(0, pollStart.findStartMillis(transaction, t -> KeyRows.firstDueAt(t, group)));
+        Math.max(
+            0,
+            pollStart.findStartMillis(transaction, t -> KeyRows.readEarliestDueMillis(t, group)));
     if (!KeyRows.hasDueQueue(transaction, group, start)) {
       return List.of();
     }
     transaction.requireDurableCommit();
     long now = transaction.queryNowMillis();
-    long most = Math.min(limits.queues(), FirstMessages.maxMessagesIn(limits.bytes()));
-    List<LockedQueue> due = KeyRows.lockDue(transaction, group, start, now, most);
+    long most = Math.min(limits.queues(), FirstMessages.maxMessagesFittingIn(limits.bytes()));
+    List<LockedQueue> due = KeyRows.lockDueSkippingLocked(transaction, group, start, now, most);
     List<Range> fitting = new FirstMessages(transaction, limits).selectWithinLimits(due);
     List<LockedQueue> leased = fitting.stream().map(Range::queue).toList();
-    leased.forEach(queue -> queue.lease(token, term, now));
-    KeyRows.save(transaction, leased);
+    leased.forEach(queue -> queue.lease(leaseToken, leaseDuration, now));
+    KeyRows.saveOrDeleteIfEmpty(transaction, leased);
     return fitting;
   }
 
   @Override
-  public Set<String> update(Duration term, List<Progress> progress) {
-    return update(term, progress, Map.of());
+  public Set<String> update(Duration leaseDuration, List<Progress> progress) {
+    return update(leaseDuration, progress, Map.of());
   }
 
   @Override
-  public Set<String> update(Duration term, List<Progress> progress, Map<String, Long> toFront) {
+  public Set<String> update(
+      Duration leaseDuration, List<Progress> progress, Map<String, Long> newFirstRowByQueueId) {
     List<String> ids = progress.stream().map(Progress::id).toList();
     return transactions.run(
         "Saving the progress of " + group,
@@ -212,7 +218,7 @@ public final class MemberCalls implements RetryQueues {
           Map<LockedQueue, Progress> changed = new LinkedHashMap<>();
           for (Progress one : progress) {
             LockedQueue queue = locked.get(one.id());
-            if (queue == null || !queue.hasToken(one.token())) {
+            if (queue == null || !queue.hasLeaseToken(one.token())) {
               lost.add(one.id());
             } else {
               changed.put(queue, one);
@@ -225,11 +231,11 @@ public final class MemberCalls implements RetryQueues {
                 transaction,
                 one.getKey(),
                 one.getValue(),
-                toFront.get(one.getValue().id()),
-                term,
+                newFirstRowByQueueId.get(one.getValue().id()),
+                leaseDuration,
                 now);
           }
-          KeyRows.save(transaction, changed.keySet());
+          KeyRows.saveOrDeleteIfEmpty(transaction, changed.keySet());
           return lost;
         });
   }
@@ -239,9 +245,9 @@ public final class MemberCalls implements RetryQueues {
    * share their statements.
    */
   private static void deleteCompletedMessages(
-      Transaction transaction, Map<LockedQueue, Progress> changed) throws SQLException {
+      Transaction transaction, Map<LockedQueue, Progress> progressByQueue) throws SQLException {
     List<Range> inOrder = new ArrayList<>();
-    for (Map.Entry<LockedQueue, Progress> one : changed.entrySet()) {
+    for (Map.Entry<LockedQueue, Progress> one : progressByQueue.entrySet()) {
       LockedQueue queue = one.getKey();
       List<Long> done = one.getValue().done();
       if (queue.beginsWith(done)) {
@@ -257,23 +263,23 @@ public final class MemberCalls implements RetryQueues {
       Transaction transaction,
       LockedQueue queue,
       Progress progress,
-      @Nullable Long toFront,
-      Duration term,
-      long now)
+      @Nullable Long rowToMoveToFront,
+      Duration leaseDuration,
+      long nowMillis)
       throws SQLException {
 
     String deadLettered = progress.deadLettered();
     if (deadLettered != null) {
       MessageRows.markSkipped(transaction, queue, deadLettered);
     }
-    if (toFront != null) {
-      MessageRows.moveToFront(transaction, queue, toFront);
+    if (rowToMoveToFront != null) {
+      MessageRows.moveToFront(transaction, queue, rowToMoveToFront);
     }
     Wait release = progress.release();
     if (release == null) {
-      queue.lease(progress.token(), term, now);
+      queue.lease(progress.token(), leaseDuration, nowMillis);
     } else {
-      queue.release(release, now);
+      queue.releaseAndScheduleOrPark(release, nowMillis);
     }
   }
 }

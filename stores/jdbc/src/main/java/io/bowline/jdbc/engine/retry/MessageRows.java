@@ -47,12 +47,12 @@ public final class MessageRows {
   private static final String SELECT_RANGE =
       "select %s from bowline_retry_message where queue_key = ? and row_id between ? and ?"
           + " order by queue_key, row_id";
-  private static final String UPDATE_COUNTS =
+  private static final String UPDATE_ATTEMPTS_AND_DEFERRALS =
       "update bowline_retry_message set attempts = ?, deferrals = ?"
           + " where queue_key = ? and row_id = ?";
-  private static final String RENUMBER =
+  private static final String UPDATE_ROW_NUMBER =
       "update bowline_retry_message set row_id = ? where queue_key = ? and row_id = ?";
-  private static final String RESET_COUNTS =
+  private static final String RESET_ATTEMPTS_AND_DEFERRALS =
       "update bowline_retry_message set attempts = 0, deferrals = 0"
           + " where queue_key = ? and row_id = ? and skipped = 0";
   private static final String COUNT_ROW_WITH_ID =
@@ -65,19 +65,19 @@ public final class MessageRows {
           + " message_size = octet_length(envelope) + octet_length(body) + ? where message_key = ?";
 
   /** A message that has its place in a queue, and no row yet. */
-  record Appended(LockedQueue queue, long row, Content content) {
+  record Appended(LockedQueue queue, long rowNumber, Content content) {
     long sizeBytes() {
       return (long) content.envelope().length + content.body().length;
     }
   }
 
-  private record Move(long from, long to) {}
+  private record Move(long oldRowNumber, long newRowNumber) {}
 
-  private record Place(long row, long storedAt) {}
+  private record Place(long rowNumber, long storedAtMillis) {}
 
   private MessageRows() {}
 
-  private static byte[] messageKey(LockedQueue queue, String messageId) {
+  private static byte[] digestOfQueueAndMessageId(LockedQueue queue, String messageId) {
     return WholeText.rowKeyOf(queue.id, messageId);
   }
 
@@ -85,13 +85,15 @@ public final class MessageRows {
    * Inserts several rows with each statement, since MySQL's driver sends a batch row by row. Their
    * number is a power of two, so that the database can reuse its plans.
    */
-  static void insert(Transaction transaction, List<Appended> messages, long now)
+  static void insert(Transaction transaction, List<Appended> messages, long nowMillis)
       throws SQLException {
     for (int from = 0; from < messages.size(); ) {
       int rows =
           Integer.highestOneBit(countRowsForOneInsert(messages.subList(from, messages.size())));
       List<Object> values = new ArrayList<>();
-      messages.subList(from, from + rows).forEach(one -> values.addAll(insertValues(one, now)));
+      messages
+          .subList(from, from + rows)
+          .forEach(one -> values.addAll(insertValues(one, nowMillis)));
       transaction.update(
           INSERT + String.join(", ", Collections.nCopies(rows, ROW_PLACEHOLDERS)),
           values.toArray());
@@ -112,18 +114,18 @@ public final class MessageRows {
     return most;
   }
 
-  private static List<Object> insertValues(Appended one, long now) {
+  private static List<Object> insertValues(Appended message, long nowMillis) {
     return List.of(
-        one.queue.rowKey,
-        messageKey(one.queue, one.content.id()),
-        one.sizeBytes(),
-        one.row,
-        WholeText.encode(one.content.id()),
-        one.content.envelope(),
-        one.content.body(),
-        one.content.attempts(),
-        one.content.deferrals(),
-        now);
+        message.queue.rowKey,
+        digestOfQueueAndMessageId(message.queue, message.content.id()),
+        message.sizeBytes(),
+        message.rowNumber,
+        WholeText.encode(message.content.id()),
+        message.content.envelope(),
+        message.content.body(),
+        message.content.attempts(),
+        message.content.deferrals(),
+        nowMillis);
   }
 
   static StoredMessage readMessage(ResultSet row) throws SQLException {
@@ -143,15 +145,15 @@ public final class MessageRows {
   }
 
   /** The first messages of a queue. */
-  static List<StoredMessage> readFirstMessages(Transaction transaction, byte[] queue, int most)
-      throws SQLException {
+  static List<StoredMessage> readFirstMessages(
+      Transaction transaction, byte[] queueRowKey, int maxMessages) throws SQLException {
     return transaction.queryWithLimit(
         SELECT_RANGE.formatted(MESSAGE_COLUMNS),
         MessageRows::readMessage,
-        queue,
+        queueRowKey,
         0,
         Long.MAX_VALUE,
-        most);
+        maxMessages);
   }
 
   /**
@@ -174,14 +176,14 @@ public final class MessageRows {
     queue.messageCount -= deleted;
     if (deleted > 0
         && queue.messageCount > 0
-        && !tryRefreshFirstRow(transaction, queue, queue.firstRow + deleted)) {
+        && !tryRefreshFirstRow(transaction, queue, queue.firstRowNumber + deleted)) {
       refreshFirstRow(transaction, queue);
     }
   }
 
   /** Notes which message of a queue is the first one now, or that it has none. */
   static void refreshFirstRow(Transaction transaction, LockedQueue queue) throws SQLException {
-    if (!tryRefreshFirstRow(transaction, queue, queue.lastRow)) {
+    if (!tryRefreshFirstRow(transaction, queue, queue.lastRowNumber)) {
       queue.messageCount = 0;
     }
   }
@@ -199,12 +201,12 @@ public final class MessageRows {
             query,
             row -> new Place(row.getLong(1), row.getLong(2)),
             queue.rowKey,
-            queue.firstRow,
+            queue.firstRowNumber,
             lastRow);
     first.ifPresent(
         place -> {
-          queue.firstRow = place.row;
-          queue.firstStoredAtMillis = place.storedAt;
+          queue.firstRowNumber = place.rowNumber;
+          queue.firstStoredAtMillis = place.storedAtMillis;
         });
     return first.isPresent();
   }
@@ -218,7 +220,7 @@ public final class MessageRows {
             rows.add(List.of(one.attempts(), one.deferrals(), queue.rowKey, one.row()));
           }
         });
-    transaction.executeBatch(UPDATE_COUNTS, rows, values -> values);
+    transaction.executeBatch(UPDATE_ATTEMPTS_AND_DEFERRALS, rows, values -> values);
   }
 
   /** Gives a row the first number of its queue; each earlier row takes that of its successor. */
@@ -229,7 +231,7 @@ public final class MessageRows {
             SELECT_RANGE.formatted("row_id"),
             found -> found.getLong(1),
             queue.rowKey,
-            queue.firstRow,
+            queue.firstRowNumber,
             row);
     if (!rows.contains(row)) {
       return;
@@ -240,33 +242,41 @@ public final class MessageRows {
       moves.add(new Move(rows.get(i), rows.get(i + 1)));
     }
     moves.add(new Move(unused, rows.get(0)));
-    transaction.executeBatch(RENUMBER, moves, move -> List.of(move.to, queue.rowKey, move.from));
+    transaction.executeBatch(
+        UPDATE_ROW_NUMBER,
+        moves,
+        move -> List.of(move.newRowNumber, queue.rowKey, move.oldRowNumber));
   }
 
   /**
    * Resets the attempts and deferrals of a queue's first message. A skipped message keeps its
    * counts, since its dead letter says how often it was tried.
    */
-  static void resetCountsOfFirst(Transaction transaction, LockedQueue queue) throws SQLException {
-    transaction.update(RESET_COUNTS, queue.rowKey, queue.firstRow);
+  static void resetAttemptsOfFirstMessage(Transaction transaction, LockedQueue queue)
+      throws SQLException {
+    transaction.update(RESET_ATTEMPTS_AND_DEFERRALS, queue.rowKey, queue.firstRowNumber);
   }
 
-  static boolean isFirst(Transaction transaction, LockedQueue queue, String messageId)
+  static boolean isFirstInQueue(Transaction transaction, LockedQueue queue, String messageId)
       throws SQLException {
     return transaction.queryLong(
-            COUNT_ROW_WITH_ID, queue.rowKey, queue.firstRow, messageKey(queue, messageId))
+            COUNT_ROW_WITH_ID,
+            queue.rowKey,
+            queue.firstRowNumber,
+            digestOfQueueAndMessageId(queue, messageId))
         > 0;
   }
 
   /** Marks all messages of a queue that have this id. */
   static void markSkipped(Transaction transaction, LockedQueue queue, String messageId)
       throws SQLException {
-    transaction.update(MARK_SKIPPED, messageKey(queue, messageId));
+    transaction.update(MARK_SKIPPED, digestOfQueueAndMessageId(queue, messageId));
   }
 
   /** Gives all messages of a queue that have this id another body. */
   static void editBody(Transaction transaction, LockedQueue queue, String messageId, byte[] body)
       throws SQLException {
-    transaction.update(SET_EDITED_BODY, body, body.length, messageKey(queue, messageId));
+    transaction.update(
+        SET_EDITED_BODY, body, body.length, digestOfQueueAndMessageId(queue, messageId));
   }
 }

@@ -36,9 +36,9 @@ public final class OperatorCalls implements StoredKeys {
   private static final String SELECT_KEYS_WHERE =
       "select queue_key, whole_key, lane, entered, messages, first_row, first_stored_at, due_at,"
           + " token, whole_reason from bowline_retry_key where ";
-  private static final String OLDEST_FIRST = "first_stored_at, lane, entered";
+  private static final String OLDEST_FIRST_SORT_COLUMNS = "first_stored_at, lane, entered";
   private static final String SELECT_PARKED =
-      SELECT_KEYS_WHERE + "group_key = ? and due_at is null order by " + OLDEST_FIRST;
+      SELECT_KEYS_WHERE + "group_key = ? and due_at is null order by " + OLDEST_FIRST_SORT_COLUMNS;
   private static final String SELECT_WAITING =
       SELECT_KEYS_WHERE + "group_key = ? and due_at >= 0 order by group_key, due_at";
   private static final String SELECT_BY_QUEUE_KEYS = SELECT_KEYS_WHERE + "queue_key in (%s)";
@@ -71,41 +71,46 @@ public final class OperatorCalls implements StoredKeys {
   }
 
   /** The age of the time in a column; zero if the column is null or its time is in the future. */
-  private static Duration readAge(ResultSet row, int column, long now) throws SQLException {
+  private static Duration readAge(ResultSet row, int column, long nowMillis) throws SQLException {
     long then = row.getLong(column);
-    return row.wasNull() ? Duration.ZERO : Duration.ofMillis(Math.max(0, now - then));
+    return row.wasNull() ? Duration.ZERO : Duration.ofMillis(Math.max(0, nowMillis - then));
   }
 
   @Override
-  public List<StoredKey> parked(int most) {
-    return listKeys("parked", SELECT_PARKED, OLDEST_FIRST, most);
+  public List<StoredKey> parked(int maxKeys) {
+    return listKeys("parked", SELECT_PARKED, OLDEST_FIRST_SORT_COLUMNS, maxKeys);
   }
 
   @Override
-  public List<StoredKey> waiting(int most) {
-    return listKeys("waiting", SELECT_WAITING, "due_at", most);
+  public List<StoredKey> waiting(int maxKeys) {
+    return listKeys("waiting", SELECT_WAITING, "due_at", maxKeys);
   }
 
-  private List<StoredKey> listKeys(String kind, String keys, String order, int most) {
-    checkLimit(most);
+  private List<StoredKey> listKeys(
+      String stateNameInErrors, String keysQuery, String sortColumns, int maxKeys) {
+    requirePositiveLimit(maxKeys);
     return transactions.run(
-        "Listing the " + kind + " keys of " + group,
+        "Listing the " + stateNameInErrors + " keys of " + group,
         transaction -> {
           transaction.forceIndexes();
           String query =
-              withFirstMessageSql(transaction, transaction.dialect().withLimit(keys), order);
-          return transaction.queryList(query, OperatorCalls::readStoredKey, group.groupKey, most);
+              withFirstMessageSql(
+                  transaction, transaction.dialect().withLimit(keysQuery), sortColumns);
+          return transaction.queryList(
+              query, OperatorCalls::readStoredKey, group.groupKey, maxKeys);
         });
   }
 
-  private static void checkLimit(int most) {
-    if (most < 1) {
-      throw new IllegalArgumentException("A limit is at least 1, but it was " + most);
+  private static void requirePositiveLimit(int limit) {
+    if (limit < 1) {
+      throw new IllegalArgumentException("A limit is at least 1, but it was " + limit);
     }
   }
 
-  private static String withFirstMessageSql(Transaction transaction, String keys, String order) {
-    return SELECT_WITH_FIRST_MESSAGE.formatted(transaction.dialect().nowMillisSql(), keys, order);
+  private static String withFirstMessageSql(
+      Transaction transaction, String keysQuery, String sortColumns) {
+    return SELECT_WITH_FIRST_MESSAGE.formatted(
+        transaction.dialect().nowMillisSql(), keysQuery, sortColumns);
   }
 
   private static StoredKey readStoredKey(ResultSet row) throws SQLException {
@@ -148,15 +153,16 @@ public final class OperatorCalls implements StoredKeys {
     transaction.forceIndexes();
     List<byte[]> queues =
         possibleQueueIds(transaction, key).stream().map(HexFormat.of()::parseHex).toList();
-    String query = withFirstMessageSql(transaction, SELECT_BY_QUEUE_KEYS, OLDEST_FIRST);
+    String query =
+        withFirstMessageSql(transaction, SELECT_BY_QUEUE_KEYS, OLDEST_FIRST_SORT_COLUMNS);
     return IdList.queryInParts(transaction, query, OperatorCalls::readStoredKey, queues).stream()
         .sorted(comparing(StoredKey::since))
         .toList();
   }
 
   @Override
-  public List<StoredMessage> messages(String key, int most) {
-    checkLimit(most);
+  public List<StoredMessage> messages(String key, int maxMessages) {
+    requirePositiveLimit(maxMessages);
     return transactions.run(
         "Reading the messages of " + describeKey(key),
         transaction -> {
@@ -164,7 +170,7 @@ public final class OperatorCalls implements StoredKeys {
           for (StoredKey ofLane : findInAllLanes(transaction, key)) {
             byte[] queue = HexFormat.of().parseHex(group.queueId(ofLane.lane(), key));
             messages.addAll(
-                MessageRows.readFirstMessages(transaction, queue, most - messages.size()));
+                MessageRows.readFirstMessages(transaction, queue, maxMessages - messages.size()));
           }
           return messages;
         });
@@ -182,7 +188,7 @@ public final class OperatorCalls implements StoredKeys {
         "Skipping a message of ",
         key,
         (transaction, queue, now) -> {
-          boolean applies = isParkedAt(transaction, queue, messageId);
+          boolean applies = isParkedWithFirstMessage(transaction, queue, messageId);
           if (applies) {
             MessageRows.markSkipped(transaction, queue, messageId);
           }
@@ -196,7 +202,7 @@ public final class OperatorCalls implements StoredKeys {
         "Editing a message of ",
         key,
         (transaction, queue, now) -> {
-          boolean applies = isParkedAt(transaction, queue, messageId);
+          boolean applies = isParkedWithFirstMessage(transaction, queue, messageId);
           if (applies) {
             MessageRows.editBody(transaction, queue, messageId, body);
           }
@@ -204,14 +210,14 @@ public final class OperatorCalls implements StoredKeys {
         });
   }
 
-  private static boolean isParkedAt(Transaction transaction, LockedQueue queue, String messageId)
-      throws SQLException {
-    return queue.dueAtMillis == null && MessageRows.isFirst(transaction, queue, messageId);
+  private static boolean isParkedWithFirstMessage(
+      Transaction transaction, LockedQueue queue, String messageId) throws SQLException {
+    return queue.dueAtMillis == null && MessageRows.isFirstInQueue(transaction, queue, messageId);
   }
 
   private interface Change {
     /** Applies the change to a queue, and returns false if the change does not apply to it. */
-    boolean apply(Transaction transaction, LockedQueue queue, long now) throws SQLException;
+    boolean apply(Transaction transaction, LockedQueue queue, long nowMillis) throws SQLException;
   }
 
   /** Applies a change to the queues of a key, and makes those due to which it applied. */
@@ -227,12 +233,13 @@ public final class OperatorCalls implements StoredKeys {
           List<LockedQueue> changed = new ArrayList<>();
           for (LockedQueue queue : queues) {
             if (change.apply(transaction, queue, now)) {
-              MessageRows.resetCountsOfFirst(transaction, queue);
-              queue.release(new Wait(Optional.of(Duration.ZERO), queue.waitReason), now);
+              MessageRows.resetAttemptsOfFirstMessage(transaction, queue);
+              queue.releaseAndScheduleOrPark(
+                  new Wait(Optional.of(Duration.ZERO), queue.waitReason), now);
               changed.add(queue);
             }
           }
-          KeyRows.save(transaction, changed);
+          KeyRows.saveOrDeleteIfEmpty(transaction, changed);
           return !changed.isEmpty();
         });
   }

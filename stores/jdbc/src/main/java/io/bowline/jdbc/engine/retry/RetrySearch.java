@@ -25,7 +25,11 @@ public final class RetrySearch {
 
   /** Finds the oldest matching messages of a topic, in all its groups. */
   public static List<Found> find(
-      Transaction transaction, String topic, @Nullable String id, @Nullable String key, int most)
+      Transaction transaction,
+      String topic,
+      @Nullable String id,
+      @Nullable String key,
+      int maxResults)
       throws SQLException {
     String condition = "";
     List<Object> values = new ArrayList<>();
@@ -38,7 +42,7 @@ public final class RetrySearch {
       condition += " and k.whole_key = ?";
       values.add(WholeText.encode(key));
     }
-    values.add(most);
+    values.add(maxResults);
     return transaction.queryWithLimit(
         FIND_MESSAGES.formatted(condition), RetrySearch::readMatch, values.toArray());
   }

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The marks of a chain, in a transaction that has locked the chain. */
+/**
+ * The rows that record how much a chain had sent at which time, in a transaction that has locked
+ * the chain.
+ */
 public final class SentMarkRows {
   private static final String MARK_TABLE = "bowline_sent_mark";
   private static final String RAISE_LAST_NUMBER =
@@ -39,14 +42,14 @@ public final class SentMarkRows {
   }
 
   /** Writes marks of one chain; of an existing mark and a new one the greater number stays. */
-  public void insertOrRaise(Transaction transaction, byte[] chain, List<SentMark> marks)
-      throws SQLException {
+  public void insertOrRaiseLastNumbers(
+      Transaction transaction, byte[] chainKey, List<SentMark> marks) throws SQLException {
     Map<Long, Long> greatest = new TreeMap<>();
     marks.forEach(mark -> greatest.merge(toEpochMicros(mark.at()), mark.number(), Math::max));
     for (Map.Entry<Long, Long> mark : greatest.entrySet()) {
       long number = mark.getValue();
-      if (!transaction.insertIfAbsent(INSERT, chain, mark.getKey(), number)) {
-        transaction.update(RAISE_LAST_NUMBER, number, number, chain, mark.getKey());
+      if (!transaction.insertIfAbsent(INSERT, chainKey, mark.getKey(), number)) {
+        transaction.update(RAISE_LAST_NUMBER, number, number, chainKey, mark.getKey());
       }
     }
   }
@@ -58,19 +61,20 @@ public final class SentMarkRows {
   }
 
   /**
-   * Keeps a mark if the next one of its chain is recent, because a report may begin with it. It is
-   * deleted together with a later one.
+   * Deletes expired marks of the sent log. A mark is kept if the next one of its chain is recent,
+   * because a report may begin with it; it is deleted together with a later one.
    */
-  private static int deleteExpiredMarks(Transaction transaction, List<Row> marks, long expiry)
+  private static int deleteExpiredMarks(Transaction transaction, List<Row> marks, long cutoffMillis)
       throws SQLException {
     int deleted = 0;
     for (Map.Entry<byte[], List<Row>> chain : AgedRows.groupByFirstKeyColumn(marks).entrySet()) {
       byte[] key = chain.getKey();
-      long last = (Long) chain.getValue().get(chain.getValue().size() - 1).keyValues().get(1);
+      long last =
+          (Long) chain.getValue().get(chain.getValue().size() - 1).primaryKeyValues().get(1);
       transaction.execute(LOCK_CHAIN, key); // no marks are added until the transaction ends
       List<Long> next =
           transaction.queryWithLimit(SELECT_LATER_MARKS, row -> row.getLong(1), key, last, 1);
-      boolean needed = !next.isEmpty() && next.get(0) > expiry * 1_000;
+      boolean needed = !next.isEmpty() && next.get(0) > cutoffMillis * 1_000;
       deleted += transaction.update(DELETE_MARKS_UP_TO, key, needed ? last - 1 : last);
       if (next.isEmpty()) {
         transaction.update(DELETE_CHAIN, key);

@@ -56,7 +56,7 @@ public final class KeySequenceRows {
       rowKey = RowKey.of(source, key.topic(), key.key());
     }
 
-    /** This key's parameters for the statement of {@link Dialect#incrementCountersSql}. */
+    /** This key's parameters for the statement of {@link Dialect#incrementKeyCountersSql}. */
     List<Object> bindValues(String source) {
       return List.of(
           rowKey,
@@ -91,7 +91,7 @@ public final class KeySequenceRows {
   }
 
   /**
-   * The parameters with which {@link Dialect#incrementCountersSql} of one row assigns the next
+   * The parameters with which {@link Dialect#incrementKeyCountersSql} of one row assigns the next
    * number of a key.
    */
   public static List<Object> bindValuesForNextNumber(String source, SequenceKey key) {
@@ -101,7 +101,7 @@ public final class KeySequenceRows {
   }
 
   /** Locks the row of a key until the transaction ends, and creates it if it is missing. */
-  public static void lockCounter(Transaction transaction, String source, SequenceKey key)
+  public static void lockOrCreateCounter(Transaction transaction, String source, SequenceKey key)
       throws SQLException {
     incrementCounters(transaction, source, List.of(new Assignment(source, key)));
   }
@@ -119,7 +119,7 @@ public final class KeySequenceRows {
       incrementCounters(transaction, source, List.of(none));
     } catch (SQLException failure) {
       Dialect dialect = transaction.dialect();
-      if (dialect.failureEndsTransaction() || !dialect.isDuplicate(failure)) {
+      if (dialect.failureEndsTransaction() || !dialect.isDuplicateKey(failure)) {
         throw failure;
       }
     }
@@ -159,46 +159,51 @@ public final class KeySequenceRows {
 
   /** Raises the existing counter of a key to this number, if it is lower. */
   public static void raiseCounter(
-      Transaction transaction, String source, SequenceKey key, long last) throws SQLException {
-    transaction.update(RAISE_COUNTER, last, new Assignment(source, key).rowKey, last);
+      Transaction transaction, String source, SequenceKey key, long minLastNumber)
+      throws SQLException {
+    transaction.update(
+        RAISE_COUNTER, minLastNumber, new Assignment(source, key).rowKey, minLastNumber);
   }
 
   private static void incrementCounters(
-      Transaction transaction, String source, List<Assignment> sorted) throws SQLException {
-    Object[] values = sorted.stream().flatMap(one -> one.bindValues(source).stream()).toArray();
+      Transaction transaction, String source, List<Assignment> assignmentsInLockOrder)
+      throws SQLException {
+    Object[] values =
+        assignmentsInLockOrder.stream().flatMap(one -> one.bindValues(source).stream()).toArray();
     try (PreparedStatement add =
         transaction.prepare(
             transaction.withoutSnapshotCheck(
-                transaction.dialect().incrementCountersSql(sorted.size())),
+                transaction.dialect().incrementKeyCountersSql(assignmentsInLockOrder.size())),
             values)) {
       if (add.execute()) {
         try (ResultSet rows = add.getResultSet()) {
-          readNextNumbers(rows, sorted);
+          readNextNumbers(rows, assignmentsInLockOrder);
           return;
         }
       }
     }
     // The rows are locked, so no other transaction has changed them.
-    queryNextNumbers(transaction, sorted);
+    queryNextNumbers(transaction, assignmentsInLockOrder);
   }
 
-  private static void queryNextNumbers(Transaction transaction, List<Assignment> sorted)
+  private static void queryNextNumbers(Transaction transaction, List<Assignment> assignments)
       throws SQLException {
-    String marks = String.join(", ", Collections.nCopies(sorted.size(), "?"));
-    Object[] keys = sorted.stream().map(assignment -> assignment.rowKey).toArray();
+    String marks = String.join(", ", Collections.nCopies(assignments.size(), "?"));
+    Object[] keys = assignments.stream().map(assignment -> assignment.rowKey).toArray();
     try (PreparedStatement select =
             transaction.prepare(SELECT_LAST_NUMBERS.formatted(marks), keys);
         ResultSet rows = select.executeQuery()) {
-      readNextNumbers(rows, sorted);
+      readNextNumbers(rows, assignments);
     }
   }
 
-  private static void readNextNumbers(ResultSet rows, List<Assignment> sorted) throws SQLException {
+  private static void readNextNumbers(ResultSet rows, List<Assignment> assignments)
+      throws SQLException {
     Map<ByteBuffer, Long> last = new HashMap<>();
     while (rows.next()) {
       last.put(ByteBuffer.wrap(rows.getBytes(1)), rows.getLong(2));
     }
-    for (Assignment assignment : sorted) {
+    for (Assignment assignment : assignments) {
       Long counted = last.get(ByteBuffer.wrap(assignment.rowKey));
       if (counted == null) {
         throw new IllegalStateException(

@@ -18,40 +18,46 @@ import org.jspecify.annotations.Nullable;
  * Describes rows that an index orders by age, and has the statements of a {@link Sweep} for them.
  * Times are milliseconds since 1970.
  *
- * @param keyColumns the primary key: one column, or a binary one and a number
+ * @param primaryKeyColumns the primary key: one column, or a binary one and a number
  * @param scopeCondition a condition for the columns of the index before the time, and "and"; or
  *     empty
- * @param scopeValues the parameters of that condition
+ * @param scopeConditionParameters the parameters of that condition
  * @param ownerColumns the columns that name the owner of a row
- * @param details further text columns that the deletion needs
+ * @param extraColumns further text columns that the deletion needs
  * @param customDeletion replaces the deletion by primary keys
  */
 public record AgedRows(
     String table,
-    List<String> keyColumns,
+    List<String> primaryKeyColumns,
     Time timeColumn,
     String scopeCondition,
-    List<Object> scopeValues,
+    List<Object> scopeConditionParameters,
     List<String> ownerColumns,
-    List<String> details,
+    List<String> extraColumns,
     @Nullable Deletion customDeletion) {
 
   /** A row with the values of its primary key. */
-  public record Row(List<Object> keyValues, long timeMillis, String owner, List<String> details) {}
+  public record Row(
+      List<Object> primaryKeyValues,
+      long timeMillis,
+      String owner,
+      List<String> extraColumnValues) {}
 
   /** Deletes the given rows if they are still expired, and returns how many it has deleted. */
   public interface Deletion {
-    int delete(Transaction transaction, List<Row> rows, long expiry) throws SQLException;
+    int delete(Transaction transaction, List<Row> rows, long cutoffMillis) throws SQLException;
   }
 
-  /** A column with a timestamp, or with the number {@code offset + factor * milliseconds}. */
-  public record Time(String column, long offset, long factor, boolean isTimestamp) {
+  /**
+   * A column with a timestamp, or with the number {@code offset + unitsPerMilli * milliseconds}.
+   */
+  public record Time(String column, long offset, long unitsPerMilli, boolean isTimestamp) {
     public static Time millisColumn(String column) {
       return scaledColumn(column, 0, 1);
     }
 
-    public static Time scaledColumn(String column, long offset, long factor) {
-      return new Time(column, offset, factor, false);
+    public static Time scaledColumn(String column, long offset, long unitsPerMilli) {
+      return new Time(column, offset, unitsPerMilli, false);
     }
 
     public static Time timestampColumn(String column) {
@@ -67,7 +73,7 @@ public record AgedRows(
     }
 
     private long toColumnValue(long millis) {
-      return offset + factor * millis;
+      return offset + unitsPerMilli * millis;
     }
 
     /**
@@ -75,33 +81,34 @@ public record AgedRows(
      * returned time.
      */
     private long toMillis(long value) {
-      return -Math.floorDiv(offset - value, factor);
+      return -Math.floorDiv(offset - value, unitsPerMilli);
     }
 
     private String laterThanCondition(Dialect dialect) {
-      return column + (factor < 0 ? " < " : " > ") + parameterExpression(dialect);
+      return column + (unitsPerMilli < 0 ? " < " : " > ") + parameterExpression(dialect);
     }
 
     private String notLaterThanCondition(Dialect dialect) {
-      return column + (factor < 0 ? " >= " : " <= ") + parameterExpression(dialect);
+      return column + (unitsPerMilli < 0 ? " >= " : " <= ") + parameterExpression(dialect);
     }
   }
 
   /** All rows of a table. */
-  public static AgedRows of(String table, Time time, String... key) {
-    return new AgedRows(table, List.of(key), time, "", List.of(), List.of(), List.of(), null);
+  public static AgedRows of(String table, Time time, String... keyColumnNames) {
+    return new AgedRows(
+        table, List.of(keyColumnNames), time, "", List.of(), List.of(), List.of(), null);
   }
 
   /** Returns a copy that covers only the rows that meet this condition. */
   public AgedRows where(String condition, Object... values) {
     return new AgedRows(
         table,
-        keyColumns,
+        primaryKeyColumns,
         timeColumn,
         condition + " and ",
         List.of(values),
         ownerColumns,
-        details,
+        extraColumns,
         customDeletion);
   }
 
@@ -109,31 +116,38 @@ public record AgedRows(
   public AgedRows withOwnerColumns(String... columns) {
     return new AgedRows(
         table,
-        keyColumns,
+        primaryKeyColumns,
         timeColumn,
         scopeCondition,
-        scopeValues,
+        scopeConditionParameters,
         List.of(columns),
-        details,
+        extraColumns,
         customDeletion);
   }
 
-  /** These columns are read as the details of each row. */
-  public AgedRows alsoReading(String... columns) {
+  /** Returns a copy that also reads these columns of each row, for its deletion. */
+  public AgedRows withExtraColumns(String... columns) {
     return new AgedRows(
         table,
-        keyColumns,
+        primaryKeyColumns,
         timeColumn,
         scopeCondition,
-        scopeValues,
+        scopeConditionParameters,
         ownerColumns,
         List.of(columns),
         customDeletion);
   }
 
-  public AgedRows withDeletion(Deletion other) {
+  public AgedRows withDeletion(Deletion deletion) {
     return new AgedRows(
-        table, keyColumns, timeColumn, scopeCondition, scopeValues, ownerColumns, details, other);
+        table,
+        primaryKeyColumns,
+        timeColumn,
+        scopeCondition,
+        scopeConditionParameters,
+        ownerColumns,
+        extraColumns,
+        deletion);
   }
 
   /** Joins the names of an owner into one text, by a separator that no stored name contains. */
@@ -141,18 +155,21 @@ public record AgedRows(
     return Stream.of(names).map(RowKey::truncateName).collect(joining("\0"));
   }
 
-  boolean hasOwners() {
+  boolean hasOwnerColumns() {
     return !ownerColumns.isEmpty();
   }
 
-  /** The oldest rows that are later than {@code after}, and not later than {@code expiry}. */
-  List<Row> readOldest(Transaction transaction, long after, long expiry, int most)
+  /**
+   * The oldest rows that are later than {@code afterMillis}, and not later than {@code
+   * cutoffMillis}.
+   */
+  List<Row> readOldest(Transaction transaction, long afterMillis, long cutoffMillis, int maxRows)
       throws SQLException {
     Dialect dialect = transaction.dialect();
     String query =
         "select %s, %s from %s where %s%s and %s order by %s.%s%s"
             .formatted(
-                Stream.of(keyColumns, ownerColumns, details)
+                Stream.of(primaryKeyColumns, ownerColumns, extraColumns)
                     .flatMap(List::stream)
                     .collect(joining(", ")),
                 timeColumn.selectExpression(dialect),
@@ -162,24 +179,28 @@ public record AgedRows(
                 timeColumn.notLaterThanCondition(dialect),
                 table,
                 timeColumn.column,
-                timeColumn.factor < 0 ? " desc" : "");
-    List<Object> values = new ArrayList<>(scopeValues);
-    values.addAll(List.of(timeColumn.toColumnValue(after), timeColumn.toColumnValue(expiry), most));
+                timeColumn.unitsPerMilli < 0 ? " desc" : "");
+    List<Object> values = new ArrayList<>(scopeConditionParameters);
+    values.addAll(
+        List.of(
+            timeColumn.toColumnValue(afterMillis),
+            timeColumn.toColumnValue(cutoffMillis),
+            maxRows));
     return transaction.queryWithLimit(query, this::readRow, values.toArray());
   }
 
   private Row readRow(ResultSet row) throws SQLException {
-    List<Object> values = new ArrayList<>(keyColumns.size());
+    List<Object> values = new ArrayList<>(primaryKeyColumns.size());
     int column = 1;
-    while (values.size() < keyColumns.size()) {
+    while (values.size() < primaryKeyColumns.size()) {
       values.add(row.getObject(column++));
     }
     String[] names = new String[ownerColumns.size()];
     for (int at = 0; at < names.length; at++) {
       names[at] = row.getString(column++);
     }
-    List<String> texts = new ArrayList<>(details.size());
-    while (texts.size() < details.size()) {
+    List<String> texts = new ArrayList<>(extraColumns.size());
+    while (texts.size() < extraColumns.size()) {
       texts.add(row.getString(column++));
     }
     return new Row(
@@ -187,43 +208,52 @@ public record AgedRows(
   }
 
   /**
-   * Claims a row until the transaction ends. Returns false if another transaction has claimed it.
+   * Locks a row against other purges until the transaction ends. Returns false if another
+   * transaction has locked it.
    */
-  boolean tryClaim(Transaction transaction, Row row) throws SQLException {
-    return transaction.dialect().tryClaimRow(transaction, table, keyColumns, row.keyValues);
+  boolean tryLockRow(Transaction transaction, Row row) throws SQLException {
+    return transaction
+        .dialect()
+        .tryLockRow(transaction, table, primaryKeyColumns, row.primaryKeyValues);
   }
 
   /**
    * Deletes the given rows if they are still expired. A row that was written again since it was
    * read has a later time, and stays.
    */
-  public int deleteIfExpired(Transaction transaction, List<Row> rows, long expiry)
+  public int deleteIfExpired(Transaction transaction, List<Row> rows, long cutoffMillis)
       throws SQLException {
     if (customDeletion != null) {
-      return customDeletion.delete(transaction, rows, expiry);
+      return customDeletion.delete(transaction, rows, cutoffMillis);
     }
     Dialect dialect = transaction.dialect();
     // The planner must not prefer the index of this condition to the primary key.
     String expired =
         "case when " + timeColumn.notLaterThanCondition(dialect) + " then 1 else 0 end = 1";
-    long bound = timeColumn.toColumnValue(expiry);
-    if (keyColumns.size() == 1) {
+    long bound = timeColumn.toColumnValue(cutoffMillis);
+    if (primaryKeyColumns.size() == 1) {
       return dialect.deleteByKeys(
-          transaction, table, keyColumns.get(0), keyColumnValues(rows, 0), expired, bound);
+          transaction, table, primaryKeyColumns.get(0), keyColumnValues(rows, 0), expired, bound);
     }
     int deleted = 0;
-    String condition = keyColumns.get(0) + " = ? and " + expired;
+    String condition = primaryKeyColumns.get(0) + " = ? and " + expired;
     for (Map.Entry<byte[], List<Row>> part : groupByFirstKeyColumn(rows).entrySet()) {
       List<Object> numbers = keyColumnValues(part.getValue(), 1);
       deleted +=
           dialect.deleteByKeys(
-              transaction, table, keyColumns.get(1), numbers, condition, part.getKey(), bound);
+              transaction,
+              table,
+              primaryKeyColumns.get(1),
+              numbers,
+              condition,
+              part.getKey(),
+              bound);
     }
     return deleted;
   }
 
   private static List<Object> keyColumnValues(List<Row> rows, int column) {
-    return rows.stream().map(row -> row.keyValues.get(column)).toList();
+    return rows.stream().map(row -> row.primaryKeyValues.get(column)).toList();
   }
 
   /** Groups rows by the binary first column of their key, in the order in which writers lock it. */
@@ -231,7 +261,9 @@ public record AgedRows(
     Comparator<byte[]> order = Arrays::compare;
     Map<byte[], List<Row>> parts = new TreeMap<>(order);
     for (Row row : rows) {
-      parts.computeIfAbsent((byte[]) row.keyValues.get(0), first -> new ArrayList<>()).add(row);
+      parts
+          .computeIfAbsent((byte[]) row.primaryKeyValues.get(0), first -> new ArrayList<>())
+          .add(row);
     }
     return parts;
   }

@@ -45,7 +45,7 @@ public final class BorrowedConnection {
     BorrowedConnection borrowed = new BorrowedConnection(connection, dialect);
     try {
       borrowed.setNetworkTimeout(Math.toIntExact(limits.networkTimeout().toMillis()));
-      borrowed.refuseCallersTransaction();
+      borrowed.requireNoOpenTransaction();
       borrowed.beginTransaction(preparation.defaultIsolation(), limits);
       return borrowed;
     } catch (Throwable failure) {
@@ -58,16 +58,16 @@ public final class BorrowedConnection {
   public static BorrowedConnection beginAtCurrentIsolation(Connection connection, Dialect dialect)
       throws SQLException {
     BorrowedConnection borrowed = new BorrowedConnection(connection, dialect);
-    borrowed.refuseCallersTransaction();
+    borrowed.requireNoOpenTransaction();
     if (borrowed.originalAutoCommit) {
       connection.setAutoCommit(false);
     }
     return borrowed;
   }
 
-  private void refuseCallersTransaction() throws SQLException {
+  private void requireNoOpenTransaction() throws SQLException {
     if (!originalAutoCommit) {
-      CallersTransaction.requireNoneOpen(connection, dialect);
+      CallersTransaction.requireNoOpenTransaction(connection, dialect);
     }
   }
 
@@ -125,7 +125,7 @@ public final class BorrowedConnection {
    * after their connection broke.
    */
   void restoreSettings() {
-    transaction.restoreSession();
+    transaction.restoreSessionSettingsOrAbort();
     try {
       if (originalAutoCommit && !connection.isClosed()) {
         connection.setAutoCommit(true);

@@ -54,7 +54,8 @@ public final class CallersTransaction {
    * @throws IllegalStateException if a transaction is open on it, or it is part of a Jakarta
    *     transaction
    */
-  public static void requireNoneOpen(Connection connection, Dialect dialect) throws SQLException {
+  public static void requireNoOpenTransaction(Connection connection, Dialect dialect)
+      throws SQLException {
     if (isInTransaction(connection, dialect)) {
       throw new IllegalStateException(
           "The data source returned a connection to "

@@ -25,7 +25,7 @@ public abstract class Dialect {
   static final String SET_READ_COMMITTED = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED";
 
   /** The SQL state of a change that is refused while a transaction is open. */
-  static final String TRANSACTION_OPEN_STATE = "25001";
+  static final String TRANSACTION_OPEN_SQL_STATE = "25001";
 
   /** The first words of statements that most databases commit implicitly. */
   static final Set<String> DDL_KEYWORDS =
@@ -57,7 +57,7 @@ public abstract class Dialect {
   public abstract String tableBytesQuery();
 
   /** An expression for a text that is equal only to the same characters, in any collation. */
-  public String exactTextExpression(String text) {
+  public String collationIndependentExpression(String text) {
     return text;
   }
 
@@ -68,14 +68,14 @@ public abstract class Dialect {
    * Adds to a script what cannot be added to its released file, because migration tools refuse a
    * changed file.
    */
-  public String completeScript(String script) {
+  public String patchReleasedScript(String script) {
     return script;
   }
 
   // Settings
 
   /** What is unsafe about the settings of this session, and about Bowline's tables in it. */
-  List<Hazard> findHazards(Connection connection) throws SQLException {
+  List<Hazard> findUnsafeSettings(Connection connection) throws SQLException {
     return List.of();
   }
 
@@ -100,18 +100,18 @@ public abstract class Dialect {
   }
 
   /** Converts a column that was set to {@link #nowTimestampSql} into milliseconds since 1970. */
-  public String toMillisSql(String timestamp) {
-    return "cast(extract(epoch from " + timestamp + ") * 1000 as bigint)";
+  public String toMillisSql(String timestampExpression) {
+    return "cast(extract(epoch from " + timestampExpression + ") * 1000 as bigint)";
   }
 
   /** The inverse of {@link #toMillisSql}. */
-  public abstract String toTimestampSql(String millis);
+  public abstract String toTimestampSql(String millisExpression);
 
   /**
    * Whether a locking query or a deletion waits for every locked row that it scans, and not only
    * for those that match. Even with a list of primary keys, a small table may be scanned.
    */
-  public boolean waitsForScannedRows() {
+  public boolean waitsForLocksOfScannedRows() {
     return false;
   }
 
@@ -135,10 +135,10 @@ public abstract class Dialect {
   }
 
   /**
-   * Claims the row with this primary key until the transaction ends. False if another transaction
-   * has claimed it.
+   * Locks the row with this primary key against other purges, until the transaction ends. False if
+   * another transaction has locked it.
    */
-  boolean tryClaimRow(Transaction transaction, String table, List<String> columns, List<Object> key)
+  boolean tryLockRow(Transaction transaction, String table, List<String> columns, List<Object> key)
       throws SQLException {
     String row =
         "select 1 from %s where %s = ?".formatted(table, String.join(" = ? and ", columns));
@@ -154,7 +154,7 @@ public abstract class Dialect {
    * An expression for the id of the session that has locked a row of this table. It is null if the
    * database does not reveal that to every account.
    */
-  public String lockHolderExpression(String table) {
+  public String lockingSessionIdExpression(String table) {
     return "null";
   }
 
@@ -162,14 +162,15 @@ public abstract class Dialect {
    * Inserts a row, or overwrites the row with these keys. All columns are parameters, in order,
    * except those whose name ends in {@code _at}: they are set to the database's time.
    */
-  public abstract String upsertSql(String table, List<String> keys, List<String> others);
+  public abstract String upsertSql(
+      String table, List<String> keyColumns, List<String> valueColumns);
 
   /**
    * Adds to the counters of some rows of table {@code bowline_key_sequence}, and creates missing
    * rows. The parameters of each row are its key, source, topic, key name and the number to add.
    * The statement may return the keys and new counters; if it does not, they are read afterwards.
    */
-  public abstract String incrementCountersSql(int rows);
+  public abstract String incrementKeyCountersSql(int rowCount);
 
   /** A table in a query by primary keys, which must lock no other rows even at SERIALIZABLE. */
   public String withPrimaryKeyHint(String table) {
@@ -185,14 +186,14 @@ public abstract class Dialect {
    * A locking statement that waits for other transactions and then uses their rows, where a setting
    * would make it fail on a row that is newer than the caller's snapshot.
    *
-   * @param seconds the time limit of the statement
+   * @param timeoutSeconds the time limit of the statement
    */
-  String withoutSnapshotCheck(String sql, int seconds) {
+  String withoutSnapshotCheck(String sql, int timeoutSeconds) {
     return sql;
   }
 
   /** Whether a transaction can have settings of any name, which a rollback undoes. */
-  public boolean hasLocalSettings() {
+  public boolean supportsTransactionLocalSettings() {
     return false;
   }
 
@@ -202,8 +203,9 @@ public abstract class Dialect {
   }
 
   /**
-   * As {@link #incrementCountersSql} for one row, but only if a condition holds, whose parameters
-   * come last. Empty unless it can stand in a {@code with} clause, and returns its counter there.
+   * As {@link #incrementKeyCountersSql} for one row, but only if a condition holds, whose
+   * parameters come last. Empty unless it can stand in a {@code with} clause, and returns its
+   * counter there.
    */
   public Optional<String> incrementCounterIfSql(String condition) {
     return Optional.empty();
@@ -223,21 +225,21 @@ public abstract class Dialect {
   }
 
   /** Limits a query to some rows: a number, or {@code ?} for a parameter. */
-  public String withLimit(String query, String rows) {
-    return query + " limit " + rows;
+  public String withLimit(String query, String limitExpression) {
+    return query + " limit " + limitExpression;
   }
 
   /**
    * Compares the first column of an index with a value, in a query that is ordered by all columns
    * of that index and must not be read by another one.
    */
-  public String leadingColumnEquals(String value) {
+  public String leadingIndexColumnEqualsSql(String value) {
     return "= " + value;
   }
 
   /**
    * An insert that leaves an existing row with this key unchanged. It either inserts nothing, or
-   * fails by {@link #isDuplicate}.
+   * fails by {@link #isDuplicateKey}.
    */
   public String ignoringDuplicates(String insert) {
     return insert;
@@ -250,8 +252,8 @@ public abstract class Dialect {
    * @return the {@linkplain InboxInsert#toHex keys} of the new rows; empty if the statement
    *     inserted nothing because a row exists, so that they must be inserted one by one
    */
-  public Optional<Set<String>> insertAbsent(Transaction transaction, InboxInsert insert)
-      throws SQLException {
+  public Optional<Set<String>> insertAbsentAndReturnKeys(
+      Transaction transaction, InboxInsert insert) throws SQLException {
     String sql = "insert" + InboxInsert.INTO_CLAUSE + insert.valuesClause(nowMillisSql());
     return transaction.insertIfAbsent(sql, insert.parameters())
         ? Optional.of(insert.hexKeys())
@@ -295,7 +297,8 @@ public abstract class Dialect {
    * Has the database end the current transaction if its client is silent for this long. Otherwise a
    * node that is paused or cut off would keep its locks until TCP gives up, which takes hours.
    */
-  TransactionSettings setIdleTimeout(Connection connection, Duration idle) throws SQLException {
+  TransactionSettings setIdleTimeout(Connection connection, Duration idleTimeout)
+      throws SQLException {
     return TransactionSettings.NONE;
   }
 
@@ -305,29 +308,31 @@ public abstract class Dialect {
   }
 
   /** Whether a statement that changes the isolation level can be sent together with a query. */
-  public boolean setsLevelWithStatement(Connection connection) {
+  public boolean canSendIsolationLevelWithQuery(Connection connection) {
     return false;
   }
 
   /**
    * A setting that ends with its transaction, and whose changes the server reports by itself.
    *
-   * @param raiseSql the statement that sets it
+   * @param raiseFlagSql the statement that sets it
    * @param evidence exists only if the transaction that has set it goes on; it may be missing even
    *     then
    */
-  record Flag(String raiseSql, TransactionCheck.Evidence evidence) {}
+  record Flag(String raiseFlagSql, TransactionCheck.Evidence evidence) {}
 
   /**
-   * Returns the flag that a transaction can raise; empty if this connection has no flag, or the
-   * flag is raised already.
+   * Returns a flag that a transaction can raise to show later, without a round trip, that it is
+   * still open; empty if this connection has no such flag, or it is raised already.
    */
-  Optional<Flag> availableFlag(Connection connection) {
+  Optional<Flag> availableTransactionAliveFlag(Connection connection) {
     return Optional.empty();
   }
 
-  /** Whether the driver knows that the flag of {@link Transaction#raiseFlag} is set. */
-  public boolean isFlagRaised(Connection connection) {
+  /**
+   * Whether the driver knows that the flag of {@link Transaction#raiseTransactionAliveFlag} is set.
+   */
+  public boolean isTransactionAliveFlagRaised(Connection connection) {
     return false;
   }
 
@@ -352,17 +357,17 @@ public abstract class Dialect {
    * next id. It has a row only if a table has a number of rows, which are its parameters. Empty if
    * the database soon removes the index entries of deleted rows.
    */
-  public Optional<String> transactionHorizonQuery() {
+  public Optional<String> oldestOpenTransactionQuery() {
     return Optional.empty();
   }
 
   /** Whether the driver can send several statements that return rows in one round trip. */
-  boolean canCombineQueries(Connection connection) {
+  boolean canSendQueriesInOneRoundTrip(Connection connection) {
     return false;
   }
 
   /** Whether a commit can follow a query in its round trip, and the driver then sends no other. */
-  boolean canCombineCommit(Connection connection) {
+  boolean canSendCommitWithQuery(Connection connection) {
     return false;
   }
 
@@ -394,10 +399,10 @@ public abstract class Dialect {
    * Marks the current transaction, and begins one if necessary. The mark disappears when the
    * transaction ends, and may disappear with a savepoint that was set before it.
    *
-   * @param name an SQL identifier for the mark
+   * @param savepointName an SQL identifier for the mark
    */
-  abstract TransactionCheck.Evidence markTransaction(Connection connection, String name)
-      throws SQLException;
+  abstract TransactionCheck.Evidence markTransactionToDetectEnd(
+      Connection connection, String savepointName) throws SQLException;
 
   /**
    * Whether a row that this transaction inserted into a table may be missing because of a rollback
@@ -416,10 +421,10 @@ public abstract class Dialect {
    * Whether a statement commits the transaction implicitly, as {@code create table} does on many
    * databases.
    *
-   * @param first its first word, in lower case
-   * @param second its second word, or empty
+   * @param firstWord its first word, in lower case
+   * @param secondWord its second word, or empty
    */
-  abstract boolean commitsImplicitly(String first, String second);
+  abstract boolean commitsImplicitly(String firstWord, String secondWord);
 
   // Failures
 
@@ -451,7 +456,7 @@ public abstract class Dialect {
   }
 
   /** Whether a row with this key exists, and nothing else: another error would lose a message. */
-  public boolean isDuplicate(SQLException failure) {
+  public boolean isDuplicateKey(SQLException failure) {
     return sqlStateOf(failure).equals("23505");
   }
 
@@ -511,25 +516,27 @@ public abstract class Dialect {
   }
 
   /** Joins the names of the key columns and the other columns with commas. */
-  static String joinColumnNames(List<String> keys, List<String> others) {
-    return Stream.of(keys, others).flatMap(List::stream).collect(Collectors.joining(", "));
+  static String joinColumnNames(List<String> keyColumns, List<String> valueColumns) {
+    return Stream.of(keyColumns, valueColumns)
+        .flatMap(List::stream)
+        .collect(Collectors.joining(", "));
   }
 
   /**
    * The value list for {@link #upsertSql}: the current time for each time column, and a parameter
    * for each other column.
    */
-  final String upsertValueList(List<String> keys, List<String> others) {
-    return Stream.of(keys, others)
+  final String upsertValueList(List<String> keyColumns, List<String> valueColumns) {
+    return Stream.of(keyColumns, valueColumns)
         .flatMap(List::stream)
         .map(column -> column.endsWith("_at") ? nowTimestampSql() : "?")
         .collect(Collectors.joining(", "));
   }
 
   /** Sets each column to a value, in which {@code %s} stands for the column. */
-  static String assignmentList(List<String> columns, String value) {
+  static String assignmentList(List<String> columns, String valueTemplate) {
     return columns.stream()
-        .map(column -> column + " = " + value.formatted(column))
+        .map(column -> column + " = " + valueTemplate.formatted(column))
         .collect(Collectors.joining(", "));
   }
 }

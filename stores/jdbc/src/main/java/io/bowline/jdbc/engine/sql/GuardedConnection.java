@@ -58,8 +58,11 @@ public final class GuardedConnection {
    * transaction.
    */
   public static GuardedConnection forHandler(
-      Connection connection, Dialect dialect, TransactionCheck check, boolean managed) {
-    return new GuardedConnection(connection, dialect, check, true, managed);
+      Connection connection,
+      Dialect dialect,
+      TransactionCheck check,
+      boolean hasTransactionManager) {
+    return new GuardedConnection(connection, dialect, check, true, hasTransactionManager);
   }
 
   /**
@@ -75,11 +78,11 @@ public final class GuardedConnection {
    * Returns the target of a guarded connection, and any other connection unchanged. The transaction
    * check does not see calls on the result, so it is only for calls that run no statement.
    */
-  static Connection withoutGuard(Connection lent) {
-    return Proxy.isProxyClass(lent.getClass())
-            && Proxy.getInvocationHandler(lent) instanceof Guard guard
+  static Connection withoutGuard(Connection possiblyGuarded) {
+    return Proxy.isProxyClass(possiblyGuarded.getClass())
+            && Proxy.getInvocationHandler(possiblyGuarded) instanceof Guard guard
         ? (Connection) guard.target
-        : lent;
+        : possiblyGuarded;
   }
 
   /** The connection that is passed to the handler. */
@@ -103,9 +106,9 @@ public final class GuardedConnection {
         : Connection.TRANSACTION_READ_COMMITTED;
   }
 
-  private <T> T newProxy(Class<T> type, Object target, String prepared) {
+  private <T> T newProxy(Class<T> type, Object target, String preparedFirstWord) {
     ClassLoader loader = GuardedConnection.class.getClassLoader();
-    Guard guard = new Guard(target, prepared);
+    Guard guard = new Guard(target, preparedFirstWord);
     return type.cast(Proxy.newProxyInstance(loader, new Class<?>[] {type}, guard));
   }
 
@@ -114,11 +117,11 @@ public final class GuardedConnection {
     private final Object target;
 
     /** The first word of the statement, if the target is a prepared one; otherwise empty. */
-    private final String preparedKeyword;
+    private final String firstWordOfPreparedSql;
 
-    Guard(Object target, String preparedKeyword) {
+    Guard(Object target, String firstWordOfPreparedSql) {
       this.target = target;
-      this.preparedKeyword = preparedKeyword;
+      this.firstWordOfPreparedSql = firstWordOfPreparedSql;
     }
 
     @Override
@@ -153,29 +156,31 @@ public final class GuardedConnection {
     }
 
     private @Nullable Object checkAndInvoke(
-        Method method, @Nullable Object @Nullable [] args, @Nullable Object first)
+        Method method, @Nullable Object @Nullable [] args, @Nullable Object firstArgument)
         throws Throwable {
       if (handlerReturned) {
         return answerAfterHandlerReturned(method);
       }
       String name = method.getName();
       if (target == connection && lentToHandler) {
-        refuseIfForbidden(method, first);
+        refuseIfForbidden(method, firstArgument);
         if (name.equals("setTransactionIsolation")) {
           return null; // the level is set already, and a pool would keep the change
         }
       }
       boolean executes = name.startsWith("execute") || name.equals("addBatch");
       String sql =
-          first instanceof String text && (executes || name.startsWith("prepare")) ? text : null;
-      String word = sql == null ? preparedKeyword : SqlText.firstWord(sql);
+          firstArgument instanceof String text && (executes || name.startsWith("prepare"))
+              ? text
+              : null;
+      String word = sql == null ? firstWordOfPreparedSql : SqlText.firstWord(sql);
       if (sql != null && SqlText.endsTransaction(dialect, sql)) {
         beforeTransactionEnds(word, "The statement '" + sql.strip().split("\\s", 2)[0] + " …'");
-      } else if (name.equals("commit") || (name.equals("rollback") && first == null)) {
+      } else if (name.equals("commit") || (name.equals("rollback") && firstArgument == null)) {
         beforeTransactionEnds(name, name + "()");
       }
       String action = executes && !name.endsWith("Batch") ? word : name;
-      notifyCheckBefore(action, word);
+      notifyTransactionCheckBeforeCall(action, word);
       Object result = invokeTarget(method, args);
       if (action.equals("rollback")) {
         transactionCheck.onRollbackToSavepoint();
@@ -202,25 +207,28 @@ public final class GuardedConnection {
    * Notifies the transaction check before a savepoint, a batch or a procedure call.
    *
    * @param action the name of a method, or the first word of the statement that it executes
-   * @param word the first word of the statement that the call is about; empty if there is none
+   * @param firstSqlWord the first word of the statement that the call is about; empty if there is
+   *     none
    */
-  private void notifyCheckBefore(String action, String word) throws SQLException {
+  private void notifyTransactionCheckBeforeCall(String action, String firstSqlWord)
+      throws SQLException {
     switch (action) {
       case "setSavepoint", "savepoint" -> transactionCheck.beforeSavepoint();
       case "executeBatch", "executeLargeBatch" -> transactionCheck.beforeBatch();
       default -> {}
     }
-    if (word.equals("call")) {
+    if (firstSqlWord.equals("call")) {
       transactionCheck.beforeProcedure();
     }
   }
 
   /** The user code is about to end the transaction. */
-  private void beforeTransactionEnds(String how, String what) throws SQLException {
+  private void beforeTransactionEnds(String endingKeyword, String callDescription)
+      throws SQLException {
     if (lentToHandler) {
-      throw forbiddenCallError(what);
+      throw forbiddenCallError(callDescription);
     }
-    if (!how.equals("rollback")) {
+    if (!endingKeyword.equals("rollback")) {
       transactionCheck.verifyIntact();
     }
     transactionCheck.resetForNextTransaction();
@@ -240,14 +248,15 @@ public final class GuardedConnection {
     };
   }
 
-  private void refuseIfForbidden(Method method, @Nullable Object first) throws SQLException {
+  private void refuseIfForbidden(Method method, @Nullable Object firstArgument)
+      throws SQLException {
     boolean refused =
         switch (method.getName()) {
           case "commit", "close", "abort", "setNetworkTimeout" -> true;
-          case "rollback" -> first == null; // a rollback to a savepoint is allowed
-          case "setAutoCommit", "setReadOnly" -> Boolean.TRUE.equals(first);
+          case "rollback" -> firstArgument == null; // a rollback to a savepoint is allowed
+          case "setAutoCommit", "setReadOnly" -> Boolean.TRUE.equals(firstArgument);
           case "setTransactionIsolation" ->
-              first instanceof Integer level && level != isolationLevel();
+              firstArgument instanceof Integer level && level != isolationLevel();
           default -> false;
         };
     if (refused) {
@@ -255,9 +264,9 @@ public final class GuardedConnection {
     }
   }
 
-  private static IllegalStateException forbiddenCallError(String what) {
+  private static IllegalStateException forbiddenCallError(String callDescription) {
     return new IllegalStateException(
-        what
+        callDescription
             + " cannot be used by a handler on its connection: the transaction is committed after"
             + " the handler returns, together with the row that records the message, and rolled"
             + " back if it throws. For work outside this transaction use another connection. With"
@@ -265,11 +274,11 @@ public final class GuardedConnection {
             + " a ManagedTransactionFactory with closeConnection=false");
   }
 
-  private @Nullable Object proxyIfJdbcObject(@Nullable Object result, String prepared) {
+  private @Nullable Object proxyIfJdbcObject(@Nullable Object result, String preparedFirstWord) {
     if (result instanceof Wrapper) {
       for (Class<?> type : PROXIED_TYPES) {
         if (type.isInstance(result)) {
-          return newProxy(type, result, prepared);
+          return newProxy(type, result, preparedFirstWord);
         }
       }
     }

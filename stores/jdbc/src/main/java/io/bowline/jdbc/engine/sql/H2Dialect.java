@@ -31,15 +31,15 @@ final class H2Dialect extends Dialect {
       "create local temporary table if not exists bowline_mark (n integer) transactional;"
           + " insert into bowline_mark values (1); delete from bowline_mark";
 
-  private static final String LOCK_TIMEOUT_STATE = "HYT00";
-  private static final String CONCURRENT_UPDATE_STATE = "90131";
+  private static final String LOCK_TIMEOUT_SQL_STATE = "HYT00";
+  private static final String CONCURRENT_UPDATE_SQL_STATE = "90131";
 
   /** The SQL states for a broken connection and for a database that is closed. */
-  private static final Set<String> BROKEN_CONNECTION_STATES = Set.of("90067", "90098", "90121");
+  private static final Set<String> BROKEN_CONNECTION_SQL_STATES = Set.of("90067", "90098", "90121");
 
-  private static final String READ_ONLY_STATE = "90097";
+  private static final String READ_ONLY_SQL_STATE = "90097";
 
-  private static final Set<String> IO_ERROR_STATES = Set.of("90028", "90031");
+  private static final Set<String> IO_ERROR_SQL_STATES = Set.of("90028", "90031");
 
   @Override
   String name() {
@@ -82,9 +82,9 @@ final class H2Dialect extends Dialect {
   }
 
   @Override
-  public String toTimestampSql(String millis) {
+  public String toTimestampSql(String millisExpression) {
     return "dateadd(millisecond, cast(%s as bigint), timestamp with time zone '1970-01-01 00:00:00Z')"
-        .formatted(millis);
+        .formatted(millisExpression);
   }
 
   @Override
@@ -93,19 +93,19 @@ final class H2Dialect extends Dialect {
   }
 
   @Override
-  public String upsertSql(String table, List<String> keys, List<String> others) {
+  public String upsertSql(String table, List<String> keyColumns, List<String> valueColumns) {
     return "merge into %s (%s) key (%s) values (%s)"
         .formatted(
             table,
-            joinColumnNames(keys, others),
-            String.join(", ", keys),
-            upsertValueList(keys, others));
+            joinColumnNames(keyColumns, valueColumns),
+            String.join(", ", keyColumns),
+            upsertValueList(keyColumns, valueColumns));
   }
 
   @Override
-  public String incrementCountersSql(int rows) {
+  public String incrementKeyCountersSql(int rowCount) {
     return "merge into bowline_key_sequence t using (values "
-        + String.join(", ", Collections.nCopies(rows, COUNTER_ROW_PLACEHOLDERS))
+        + String.join(", ", Collections.nCopies(rowCount, COUNTER_ROW_PLACEHOLDERS))
         + ") s (sequence_key, source, topic, key_name, last_number, drawn_at)"
         + " on t.sequence_key = s.sequence_key when matched then update set"
         + " last_number = t.last_number + s.last_number, drawn_at = s.drawn_at"
@@ -120,8 +120,8 @@ final class H2Dialect extends Dialect {
 
   /** H2 has isolation levels only for sessions, and no idle limit. */
   @Override
-  TransactionSettings beginReadCommitted(Connection connection, int usual, TimeLimits limits)
-      throws SQLException {
+  TransactionSettings beginReadCommitted(
+      Connection connection, int defaultIsolation, TimeLimits limits) throws SQLException {
     int before = connection.getTransactionIsolation();
     if (before == Connection.TRANSACTION_READ_COMMITTED) {
       return TransactionSettings.NONE;
@@ -148,9 +148,12 @@ final class H2Dialect extends Dialect {
     return () -> execute(session, "set lock_timeout " + before);
   }
 
-  /** H2 ignores the release of a savepoint. A transaction has an id from its first change on. */
+  /**
+   * Identifies the transaction by its id, since H2 ignores the release of a savepoint. A
+   * transaction has an id from its first change on.
+   */
   @Override
-  TransactionCheck.Evidence markTransaction(Connection connection, String name)
+  TransactionCheck.Evidence markTransactionToDetectEnd(Connection connection, String name)
       throws SQLException {
     if (queryText(connection, SELECT_TRANSACTION_ID).isEmpty()) {
       execute(connection, FORCE_TRANSACTION_ID);
@@ -169,28 +172,29 @@ final class H2Dialect extends Dialect {
   }
 
   @Override
-  boolean commitsImplicitly(String first, String second) {
-    return DDL_KEYWORDS.contains(first);
+  boolean commitsImplicitly(String firstWord, String secondWord) {
+    return DDL_KEYWORDS.contains(firstWord);
   }
 
   @Override
   public boolean isConflict(SQLException failure) {
     return super.isConflict(failure)
-        || Set.of(LOCK_TIMEOUT_STATE, CONCURRENT_UPDATE_STATE).contains(sqlStateOf(failure));
+        || Set.of(LOCK_TIMEOUT_SQL_STATE, CONCURRENT_UPDATE_SQL_STATE)
+            .contains(sqlStateOf(failure));
   }
 
   @Override
   boolean isConnectionBroken(SQLException failure) {
-    return BROKEN_CONNECTION_STATES.contains(sqlStateOf(failure));
+    return BROKEN_CONNECTION_SQL_STATES.contains(sqlStateOf(failure));
   }
 
   @Override
   boolean isUnableToWrite(SQLException failure) {
-    return isReadOnly(failure) || IO_ERROR_STATES.contains(sqlStateOf(failure));
+    return isReadOnly(failure) || IO_ERROR_SQL_STATES.contains(sqlStateOf(failure));
   }
 
   @Override
   boolean isReadOnly(SQLException failure) {
-    return sqlStateOf(failure).equals(READ_ONLY_STATE);
+    return sqlStateOf(failure).equals(READ_ONLY_SQL_STATE);
   }
 }

@@ -40,7 +40,7 @@ record Hazard(String description, Severity severity, Predicate<String> affectsTa
       List.of("bowline_inbox", "bowline_version", "bowline_outbox", "bowline_retry_message");
 
   /** A table that has no transactions, or does not survive a crash. */
-  static Hazard ofTable(String table, String text) {
+  static Hazard ofUnsafeTable(String table, String text) {
     return new Hazard(
         text, BEST_EFFORT_TABLES.contains(table) ? Severity.RISK : Severity.FATAL, table::equals);
   }

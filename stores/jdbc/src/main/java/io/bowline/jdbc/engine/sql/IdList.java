@@ -29,7 +29,7 @@ public final class IdList {
   }
 
   /** The length with padding: a power of two. */
-  public static int paddedSize(List<?> ids) {
+  public static int sizeRoundedUpToPowerOfTwo(List<?> ids) {
     return Math.max(1, Integer.highestOneBit(2 * ids.size() - 1));
   }
 
@@ -68,14 +68,15 @@ public final class IdList {
   }
 
   private static String withPlaceholders(String sql, List<?> ids) {
-    return sql.formatted("?" + ", ?".repeat(paddedSize(ids) - 1));
+    return sql.formatted("?" + ", ?".repeat(sizeRoundedUpToPowerOfTwo(ids) - 1));
   }
 
   /** The leading parameters followed by the ids, with the last id repeated as padding. */
-  private static Object[] bindValues(Object[] before, List<?> ids) {
-    Object[] values = Arrays.copyOf(before, before.length + paddedSize(ids));
-    for (int i = before.length; i < values.length; i++) {
-      values[i] = ids.get(Math.min(i - before.length, ids.size() - 1));
+  private static Object[] bindValues(Object[] leadingValues, List<?> ids) {
+    Object[] values =
+        Arrays.copyOf(leadingValues, leadingValues.length + sizeRoundedUpToPowerOfTwo(ids));
+    for (int i = leadingValues.length; i < values.length; i++) {
+      values[i] = ids.get(Math.min(i - leadingValues.length, ids.size() - 1));
     }
     return values;
   }

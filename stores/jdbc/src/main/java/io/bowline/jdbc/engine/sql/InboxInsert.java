@@ -9,7 +9,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Rows for table {@code bowline_inbox}, as {@link Dialect#insertAbsent} takes them.
+ * Rows for table {@code bowline_inbox}, as {@link Dialect#insertAbsentAndReturnKeys} takes them.
  *
  * @param rows with distinct keys, in the order in which they must be locked
  */
@@ -23,7 +23,7 @@ public record InboxInsert(byte[] groupKey, String group, List<Row> rows) {
   static final String INTO_CLAUSE = " into bowline_inbox (" + COLUMNS + ") ";
 
   /** The row of one message. */
-  public record Row(byte[] key, String topic, String id) {}
+  public record Row(byte[] key, String topic, String messageId) {}
 
   /** Formats a row key as hexadecimal text, so that sets can compare it. */
   public static String toHex(byte[] key) {
@@ -35,14 +35,14 @@ public record InboxInsert(byte[] groupKey, String group, List<Row> rows) {
   }
 
   /** A list of values for {@link #parameters}, with this expression for the time. */
-  String valuesClause(String time) {
-    String row = "(?, ?, ?, ?, ?, " + time + ")";
+  String valuesClause(String timeExpression) {
+    String row = "(?, ?, ?, ?, ?, " + timeExpression + ")";
     return "values " + String.join(", ", Collections.nCopies(rows.size(), row));
   }
 
   Object[] parameters() {
     return rows.stream()
-        .flatMap(row -> Stream.<Object>of(row.key, groupKey, row.topic, group, row.id))
+        .flatMap(row -> Stream.<Object>of(row.key, groupKey, row.topic, group, row.messageId))
         .toArray();
   }
 }

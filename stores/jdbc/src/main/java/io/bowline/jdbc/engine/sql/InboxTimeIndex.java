@@ -13,30 +13,35 @@ import java.util.List;
  */
 public final class InboxTimeIndex {
   /** The columns of the index. */
-  public static final String COLUMNS = prefixOf("message_id") + ", message_key";
+  public static final String COLUMNS = indexedIdPrefixSql("message_id") + ", message_key";
 
   /** A position in the index. Its parameters are the id and the key of a row. */
-  public static final String POSITION = prefixOf("?") + ", ?";
+  public static final String INDEX_POSITION_PLACEHOLDERS = indexedIdPrefixSql("?") + ", ?";
 
-  private static final String EXISTS = "select count(to_regclass('bowline_inbox_by_time'))";
+  private static final String INDEX_EXISTS_QUERY =
+      "select count(to_regclass('bowline_inbox_by_time'))";
 
   /**
    * What locates a row in either index.
    *
-   * @param id its {@code message_id}, or another one with the same base id
+   * @param messageId its {@code message_id}, or another one with the same base id
    */
-  public record Locator(byte[] key, String id) {}
+  public record Locator(byte[] rowKey, String messageId) {}
 
   private InboxTimeIndex() {}
 
-  /** It ends before the suffix of a derived id, so all messages with one key have one prefix. */
-  private static String prefixOf(String id) {
-    return "left(split_part(" + id + ", '~', 1), 8) collate \"C\"";
+  /**
+   * An SQL expression for the indexed prefix of a message id. The prefix ends before the suffix of
+   * a derived id, so all messages with one row key have the same prefix.
+   */
+  private static String indexedIdPrefixSql(String idExpression) {
+    return "left(split_part(" + idExpression + ", '~', 1), 8) collate \"C\"";
   }
 
   /** Whether the table has the index. Each call asks the database. */
   public static boolean exists(Transaction transaction) throws SQLException {
-    return transaction.dialect() instanceof PostgresqlDialect && transaction.queryLong(EXISTS) > 0;
+    return transaction.dialect() instanceof PostgresqlDialect
+        && transaction.queryLong(INDEX_EXISTS_QUERY) > 0;
   }
 
   /** Reads columns of those of these rows that exist, on any database and with either index. */
@@ -47,20 +52,25 @@ public final class InboxTimeIndex {
       return List.of();
     }
     String select = "select " + columns + " from bowline_inbox where ";
-    List<byte[]> keys = rows.stream().map(Locator::key).toList();
+    List<byte[]> keys = rows.stream().map(Locator::rowKey).toList();
     if (!(transaction.dialect() instanceof PostgresqlDialect)) {
       return IdList.queryInParts(transaction, select + "message_key in (%s)", reader, keys);
     }
-    String id = rows.get(0).id;
-    if (rows.stream().allMatch(row -> row.id.equals(id))) { // the server reuses this query's plan
-      String ofId = prefixOf("message_id") + " = " + prefixOf("?") + " and message_key in (%s)";
+    String id = rows.get(0).messageId;
+    if (rows.stream()
+        .allMatch(row -> row.messageId.equals(id))) { // the server reuses this query's plan
+      String ofId =
+          indexedIdPrefixSql("message_id")
+              + " = "
+              + indexedIdPrefixSql("?")
+              + " and message_key in (%s)";
       return IdList.queryInParts(transaction, select + ofId, reader, keys, id);
     }
     return transaction.queryList(
-        selectEach(columns),
+        lookUpEachRowSql(columns),
         reader,
         transaction.toTextArray(keys, InboxInsert::toHex),
-        transaction.toTextArray(rows, Locator::id));
+        transaction.toTextArray(rows, Locator::messageId));
   }
 
   /**
@@ -69,18 +79,21 @@ public final class InboxTimeIndex {
    */
   public static int delete(Transaction transaction, List<Locator> rows, long upToMillis)
       throws SQLException {
-    String found = selectEach("ctid as place, done_at") + " where done_at <= ?";
+    String found = lookUpEachRowSql("ctid as place, done_at") + " where done_at <= ?";
     return transaction.update(
         "delete from bowline_inbox where ctid = any (array(select place from (" + found + ") x))",
-        transaction.toTextArray(rows, row -> InboxInsert.toHex(row.key)),
-        transaction.toTextArray(rows, Locator::id),
+        transaction.toTextArray(rows, row -> InboxInsert.toHex(row.rowKey)),
+        transaction.toTextArray(rows, Locator::messageId),
         upToMillis);
   }
 
-  /** The limit keeps the planner from turning the lookups into a join with the whole table. */
-  private static String selectEach(String columns) {
+  /**
+   * A query that looks up each inbox row in the index. Its {@code limit 1} keeps the planner from
+   * turning the lookups into a join with the whole table.
+   */
+  private static String lookUpEachRowSql(String columns) {
     return ("select f.* from unnest(?, ?) as r (k, i), lateral (select %s from bowline_inbox"
             + " where (%s) = (%s, decode(k, 'hex')) limit 1) f")
-        .formatted(columns, COLUMNS, prefixOf("i"));
+        .formatted(columns, COLUMNS, indexedIdPrefixSql("i"));
   }
 }

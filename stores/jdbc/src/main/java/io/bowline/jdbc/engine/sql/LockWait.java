@@ -20,10 +20,10 @@ public record LockWait(String settingName, int seconds) {
    */
   public static final Duration DEFAULT = Duration.ofSeconds(20);
 
-  private static final Duration MAX_WAIT = Duration.ofDays(1);
+  private static final Duration MAX_CONFIGURABLE_WAIT = Duration.ofDays(1);
 
   /** The state of a statement that was cancelled. */
-  private static final String CANCELLED_STATE = "57014";
+  private static final String CANCELLED_SQL_STATE = "57014";
 
   /**
    * The wait for a lock has timed out. The transaction is not repeated, since it would wait as long
@@ -33,7 +33,7 @@ public record LockWait(String settingName, int seconds) {
     private static final long serialVersionUID = 1;
 
     private Exceeded(String message, SQLException cause) {
-      super(message, CANCELLED_STATE, cause);
+      super(message, CANCELLED_SQL_STATE, cause);
     }
   }
 
@@ -42,21 +42,24 @@ public record LockWait(String settingName, int seconds) {
    *
    * @throws IllegalArgumentException unless it is above 0 and at most a day
    */
-  public static LockWait of(String setting, Duration longest) {
-    if (longest.isNegative() || longest.isZero() || longest.compareTo(MAX_WAIT) > 0) {
+  public static LockWait of(String setting, Duration maxWait) {
+    if (maxWait.isNegative() || maxWait.isZero() || maxWait.compareTo(MAX_CONFIGURABLE_WAIT) > 0) {
       throw new IllegalArgumentException(
-          setting + " is above 0 and at most a day, but it was " + longest);
+          setting + " is above 0 and at most a day, but it was " + maxWait);
     }
-    return new LockWait(setting, (int) longest.plusSeconds(1).minusNanos(1).toSeconds());
+    return new LockWait(setting, (int) maxWait.plusSeconds(1).minusNanos(1).toSeconds());
   }
 
   /**
    * Runs statements that may wait for the lock of a row.
    *
-   * @param what the operation and what it locks, for the error
+   * @param description the operation and what it locks, for the error
    */
   public <T> T runWithLockTimeout(
-      Connection connection, Dialect dialect, Supplier<String> what, Transactions.Work<T> work)
+      Connection connection,
+      Dialect dialect,
+      Supplier<String> description,
+      Transactions.Work<T> work)
       throws SQLException {
     long begun = System.nanoTime();
     Dialect.Undo undo = dialect.setLockTimeout(connection, seconds);
@@ -70,7 +73,7 @@ public record LockWait(String settingName, int seconds) {
           ("%s did not end within %d s (%s). Probably another open transaction has done the same"
                   + " and holds the lock: roll back and repeat, and shorten that transaction or"
                   + " raise the limit. The database says: %s")
-              .formatted(what.get(), seconds, settingName, failure.getMessage()),
+              .formatted(description.get(), seconds, settingName, failure.getMessage()),
           failure);
     }
   }
@@ -80,9 +83,9 @@ public record LockWait(String settingName, int seconds) {
    * too many ways, so the time decides.
    */
   public static boolean isTimeout(
-      Dialect dialect, SQLException failure, long startNanos, int seconds) {
+      Dialect dialect, SQLException failure, long startNanos, int timeoutSeconds) {
     long early = TimeUnit.MILLISECONDS.toNanos(50); // the clocks of the database differ a little
-    return System.nanoTime() - startNanos >= TimeUnit.SECONDS.toNanos(seconds) - early
+    return System.nanoTime() - startNanos >= TimeUnit.SECONDS.toNanos(timeoutSeconds) - early
         && !dialect.needsNewConnection(failure)
         && !dialect.isRolledBack(failure);
   }

@@ -20,13 +20,13 @@ public final class Middleware {
       Dialect.findDriverClass(
           "org.apache.shardingsphere.driver.jdbc.core.connection.ShardingSphereConnection");
 
-  private static final String SHARDING_SPHERE_REFUSAL =
+  private static final String SHARDING_SPHERE_REFUSAL_MESSAGE =
       "it is reached through ShardingSphere-JDBC, which cannot run Bowline's statements, and whose"
           + " local transactions are not atomic across databases. Give Bowline, and the"
           + " transactions that append or handle messages, the data source of one physical"
           + " database";
 
-  private static final String DRUID_WALL_REFUSAL =
+  private static final String DRUID_FIREWALL_REFUSAL_MESSAGE =
       "Druid's filter wall rejects statements that Bowline needs on PostgreSQL. Remove that filter,"
           + " or set its options multi-statement-allow=true, none-base-statement-allow=true,"
           + " strict-syntax-check=false, function-check=false and"
@@ -49,16 +49,17 @@ public final class Middleware {
    */
   public static void requireSupported(Connection connection) throws SQLException {
     if (tryUnwrap(connection, SHARDING_SPHERE_CONNECTION_CLASS).isPresent()) {
-      throw UnsafeDatabase.refusalError(connection, List.of(SHARDING_SPHERE_REFUSAL));
+      throw UnsafeDatabase.refusalError(connection, List.of(SHARDING_SPHERE_REFUSAL_MESSAGE));
     }
-    if (hasDruidWall(connection)
+    if (hasDruidSqlFirewall(connection)
         && Dialects.of(connection.getMetaData()) instanceof PostgresqlDialect
-        && isRejectedByWall(connection, Dialect.SET_READ_COMMITTED + "; select 1")) {
-      throw UnsafeDatabase.refusalError(connection, List.of(DRUID_WALL_REFUSAL));
+        && isRejectedByDruidFirewall(connection, Dialect.SET_READ_COMMITTED + "; select 1")) {
+      throw UnsafeDatabase.refusalError(connection, List.of(DRUID_FIREWALL_REFUSAL_MESSAGE));
     }
   }
 
-  private static boolean isRejectedByWall(Connection connection, String sql) throws SQLException {
+  private static boolean isRejectedByDruidFirewall(Connection connection, String sql)
+      throws SQLException {
     try {
       connection.prepareStatement(sql).close();
       return false;
@@ -71,7 +72,7 @@ public final class Middleware {
   }
 
   /** Whether Druid's SQL firewall checks the statements of this connection. */
-  static boolean hasDruidWall(Connection connection) {
+  static boolean hasDruidSqlFirewall(Connection connection) {
     Object step = tryUnwrap(connection, DRUID_CONNECTION_CLASS).orElse(null);
     try {
       for (Method getter : DRUID_FILTER_GETTERS) {
@@ -83,10 +84,13 @@ public final class Middleware {
     return step instanceof List<?> filters && filters.contains("com.alibaba.druid.wall.WallFilter");
   }
 
-  /** Returns none for a version of Druid that lacks one of them. */
-  private static List<Method> findDruidFilterGetters(Class<?> connection) {
+  /**
+   * Finds the getters that lead from a Druid connection to its filters; empty for a version of
+   * Druid that lacks one of them.
+   */
+  private static List<Method> findDruidFilterGetters(Class<?> connectionClass) {
     try {
-      Method holder = connection.getMethod("getConnectionHolder");
+      Method holder = connectionClass.getMethod("getConnectionHolder");
       Method pool = holder.getReturnType().getMethod("getDataSource");
       return List.of(holder, pool, pool.getReturnType().getMethod("getFilterClassNames"));
     } catch (NoSuchMethodException | LinkageError otherVersion) {

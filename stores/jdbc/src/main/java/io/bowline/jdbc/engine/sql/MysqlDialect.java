@@ -68,14 +68,14 @@ final class MysqlDialect extends Dialect {
       "show session variables where variable_name in ('log_bin', 'sql_log_bin', 'binlog_format')";
 
   /** Tables with columns that may hold an empty text. */
-  private static final String TABLES_WITH_EMPTY_TEXTS =
+  private static final String TABLES_WITH_EMPTY_TEXTS_REGEX =
       "bowline_(outbox.*|version|key_sequence|retry_key|lock|worker_lease)";
 
   private static final int MAX_KEYS_PER_DELETE = 256;
 
-  private static final int DUPLICATE_ENTRY = 1062;
-  private static final int NO_SUCH_SAVEPOINT = 1305;
-  private static final int READ_ONLY_TRANSACTION = 1792;
+  private static final int DUPLICATE_ENTRY_CODE = 1062;
+  private static final int NO_SUCH_SAVEPOINT_CODE = 1305;
+  private static final int READ_ONLY_TRANSACTION_CODE = 1792;
 
   /**
    * The error codes of conflicts: record changed since it was read, lock wait timeout, too many
@@ -91,7 +91,8 @@ final class MysqlDialect extends Dialect {
   /**
    * The error codes for an option that forbids writes, a read-only transaction, and read-only mode.
    */
-  private static final Set<Integer> READ_ONLY_CODES = Set.of(1290, READ_ONLY_TRANSACTION, 1836);
+  private static final Set<Integer> READ_ONLY_CODES =
+      Set.of(1290, READ_ONLY_TRANSACTION_CODE, 1836);
 
   /**
    * The error codes of a server that cannot write: error writing a file (twice), disk full, out of
@@ -140,10 +141,10 @@ final class MysqlDialect extends Dialect {
    * such a prefix too, and the server obeys only the last prefix.
    */
   @Override
-  String withoutSnapshotCheck(String sql, int seconds) {
+  String withoutSnapshotCheck(String sql, int timeoutSeconds) {
     return snapshotIsolation
         ? "set statement innodb_snapshot_isolation=off, max_statement_time="
-            + seconds
+            + timeoutSeconds
             + " for "
             + sql
         : sql;
@@ -167,7 +168,7 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
-  public String exactTextExpression(String text) {
+  public String collationIndependentExpression(String text) {
     return "cast(" + text + " as binary)";
   }
 
@@ -196,12 +197,12 @@ final class MysqlDialect extends Dialect {
 
   /** The server's default engine may be one without transactions. */
   @Override
-  public String completeScript(String script) {
+  public String patchReleasedScript(String script) {
     return script.replace(TABLE_OPTIONS, ") engine=InnoDB character set utf8mb4;");
   }
 
   @Override
-  List<Hazard> findHazards(Connection connection) throws SQLException {
+  List<Hazard> findUnsafeSettings(Connection connection) throws SQLException {
     Transaction session = new Transaction(connection, this);
     List<Hazard> found =
         session.queryList(SELECT_NON_INNODB_TABLES, MysqlDialect::readEngineHazard);
@@ -213,7 +214,8 @@ final class MysqlDialect extends Dialect {
     String text =
         "table %1$s has the engine %2$s, but Bowline needs the transactions and row locks of"
             + " InnoDB. Run: alter table %1$s engine=InnoDB";
-    return Hazard.ofTable(row.getString(1), text.formatted(row.getString(1), row.getString(2)));
+    return Hazard.ofUnsafeTable(
+        row.getString(1), text.formatted(row.getString(1), row.getString(2)));
   }
 
   private static List<Hazard> readSettingHazards(ResultSet row) throws SQLException {
@@ -223,7 +225,8 @@ final class MysqlDialect extends Dialect {
       String text =
           "sql_mode has EMPTY_STRING_IS_NULL, so empty names cannot be stored. Remove that mode for"
               + " Bowline's connections";
-      found.add(new Hazard(text, Severity.FATAL, table -> table.matches(TABLES_WITH_EMPTY_TEXTS)));
+      found.add(
+          new Hazard(text, Severity.FATAL, table -> table.matches(TABLES_WITH_EMPTY_TEXTS_REGEX)));
     }
     if (modes.contains("ORACLE")) {
       String text =
@@ -278,27 +281,29 @@ final class MysqlDialect extends Dialect {
    */
   @Override
   public String nowTimestampSql() {
-    return inServerZone("utc_timestamp(6)");
+    return toServerTimeZoneSql("utc_timestamp(6)");
   }
 
   @Override
-  public String toMillisSql(String timestamp) {
-    String utc = "convert_tz(" + timestamp + ", @@global.time_zone, '+00:00')";
+  public String toMillisSql(String timestampExpression) {
+    String utc = "convert_tz(" + timestampExpression + ", @@global.time_zone, '+00:00')";
     return "timestampdiff(microsecond, '1970-01-01', " + utc + ") div 1000";
   }
 
   @Override
-  public String toTimestampSql(String millis) {
-    return inServerZone(
-        "timestampadd(microsecond, " + millis + " * 1000, timestamp '1970-01-01 00:00:00')");
+  public String toTimestampSql(String millisExpression) {
+    return toServerTimeZoneSql(
+        "timestampadd(microsecond, "
+            + millisExpression
+            + " * 1000, timestamp '1970-01-01 00:00:00')");
   }
 
-  private static String inServerZone(String utc) {
-    return "convert_tz(" + utc + ", '+00:00', @@global.time_zone)";
+  private static String toServerTimeZoneSql(String utcExpression) {
+    return "convert_tz(" + utcExpression + ", '+00:00', @@global.time_zone)";
   }
 
   @Override
-  public boolean waitsForScannedRows() {
+  public boolean waitsForLocksOfScannedRows() {
     return true;
   }
 
@@ -337,19 +342,20 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
-  public String upsertSql(String table, List<String> keys, List<String> others) {
+  public String upsertSql(String table, List<String> keyColumns, List<String> valueColumns) {
     return "insert into %s (%s) values (%s) on duplicate key update %s"
         .formatted(
             table,
-            joinColumnNames(keys, others),
-            upsertValueList(keys, others),
-            assignmentList(others, "values(%s)"));
+            joinColumnNames(keyColumns, valueColumns),
+            upsertValueList(keyColumns, valueColumns),
+            assignmentList(valueColumns, "values(%s)"));
   }
 
   @Override
-  public String incrementCountersSql(int rows) {
+  public String incrementKeyCountersSql(int rowCount) {
     String values =
-        String.join(", ", Collections.nCopies(rows, "(?, ?, ?, ?, ?, " + nowTimestampSql() + ")"));
+        String.join(
+            ", ", Collections.nCopies(rowCount, "(?, ?, ?, ?, ?, " + nowTimestampSql() + ")"));
     return "insert into bowline_key_sequence (sequence_key, source, topic, key_name, last_number,"
         + " drawn_at) values "
         + values
@@ -362,8 +368,8 @@ final class MysqlDialect extends Dialect {
    * transaction that waits for one of them. So it ignores existing rows.
    */
   @Override
-  public Optional<Set<String>> insertAbsent(Transaction transaction, InboxInsert insert)
-      throws SQLException {
+  public Optional<Set<String>> insertAbsentAndReturnKeys(
+      Transaction transaction, InboxInsert insert) throws SQLException {
     if (!returnsInsertedRows(transaction.metaData())) {
       return Optional.of(insertAndFindNewKeys(transaction, insert));
     }
@@ -412,7 +418,10 @@ final class MysqlDialect extends Dialect {
     return InboxInsert.toHex(row.getBytes(1));
   }
 
-  /** The columns are set in this order: {@code touched_at} is compared with the old token. */
+  /**
+   * The statement assigns {@code touched_at} before {@code token}: the server assigns from left to
+   * right, and the condition for {@code touched_at} must still see the old token.
+   */
   @Override
   public Optional<String> raiseFenceSql() {
     return Optional.of(
@@ -442,12 +451,12 @@ final class MysqlDialect extends Dialect {
   boolean isInTransaction(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute(
-          Middleware.hasDruidWall(connection)
+          Middleware.hasDruidSqlFirewall(connection)
               ? nextTransactionSettingSql(connection, "read_only = 0")
               : "set transaction read write");
       return false;
     } catch (SQLException failure) {
-      if (TRANSACTION_OPEN_STATE.equals(failure.getSQLState())) {
+      if (TRANSACTION_OPEN_SQL_STATE.equals(failure.getSQLState())) {
         return true;
       }
       throw failure;
@@ -459,13 +468,13 @@ final class MysqlDialect extends Dialect {
    * started, which would leave the isolation level to the next transaction of the application.
    */
   @Override
-  TransactionSettings beginReadCommitted(Connection connection, int usual, TimeLimits limits)
-      throws SQLException {
+  TransactionSettings beginReadCommitted(
+      Connection connection, int defaultIsolation, TimeLimits limits) throws SQLException {
     String set =
         idleTimeoutSql(limits.idleTimeout())
-            + (limits.sharedWithApplication() ? "" : DISABLE_SAFE_MODE);
+            + (limits.includesApplicationStatements() ? "" : DISABLE_SAFE_MODE);
     String restore =
-        RESTORE_IDLE_TIMEOUTS + (limits.sharedWithApplication() ? "" : RESTORE_SAFE_MODE);
+        RESTORE_IDLE_TIMEOUTS + (limits.includesApplicationStatements() ? "" : RESTORE_SAFE_MODE);
     String setLevel = isolationStatement(connection, "READ COMMITTED");
     try (Statement statement = connection.createStatement()) {
       if (isFromMysqlDriver(statement)) {
@@ -483,7 +492,7 @@ final class MysqlDialect extends Dialect {
 
   @Override
   public String isolationStatement(Connection connection, String level) throws SQLException {
-    return Middleware.hasDruidWall(connection)
+    return Middleware.hasDruidSqlFirewall(connection)
         ? nextTransactionSettingSql(connection, "isolation = '" + level.replace(' ', '-') + "'")
         : super.isolationStatement(connection, level);
   }
@@ -506,13 +515,14 @@ final class MysqlDialect extends Dialect {
    * transaction.
    */
   @Override
-  TransactionSettings setIdleTimeout(Connection connection, Duration idle) throws SQLException {
-    execute(connection, idleTimeoutSql(idle));
+  TransactionSettings setIdleTimeout(Connection connection, Duration idleTimeout)
+      throws SQLException {
+    execute(connection, idleTimeoutSql(idleTimeout));
     return TransactionSettings.sessionScoped(() -> execute(connection, RESTORE_IDLE_TIMEOUTS));
   }
 
-  private static String idleTimeoutSql(Duration idle) {
-    return SET_IDLE_TIMEOUTS.formatted(idle.plusMillis(999).toSeconds());
+  private static String idleTimeoutSql(Duration idleTimeout) {
+    return SET_IDLE_TIMEOUTS.formatted(idleTimeout.plusMillis(999).toSeconds());
   }
 
   /**
@@ -520,25 +530,26 @@ final class MysqlDialect extends Dialect {
    * Druid's wall allows savepoints only through the driver.
    */
   @Override
-  TransactionCheck.Evidence markTransaction(Connection connection, String name)
+  TransactionCheck.Evidence markTransactionToDetectEnd(Connection connection, String savepointName)
       throws SQLException {
     Savepoint ofDriver =
-        Middleware.hasDruidWall(connection) && driverSendsSavepointRelease(connection.getMetaData())
-            ? connection.setSavepoint(name)
+        Middleware.hasDruidSqlFirewall(connection)
+                && driverSendsSavepointRelease(connection.getMetaData())
+            ? connection.setSavepoint(savepointName)
             : null;
     if (ofDriver == null) {
-      execute(connection, "savepoint " + name);
+      execute(connection, "savepoint " + savepointName);
     }
     return () -> {
       try {
         if (ofDriver == null) {
-          execute(connection, "release savepoint " + name);
+          execute(connection, "release savepoint " + savepointName);
         } else {
           connection.releaseSavepoint(ofDriver);
         }
         return true;
       } catch (SQLException failure) {
-        if (failure.getErrorCode() == NO_SUCH_SAVEPOINT) {
+        if (failure.getErrorCode() == NO_SUCH_SAVEPOINT_CODE) {
           return false;
         }
         throw failure;
@@ -567,9 +578,9 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
-  boolean commitsImplicitly(String first, String second) {
-    return IMPLICIT_COMMIT_KEYWORDS.contains(first)
-        || (DDL_KEYWORDS.contains(first) && !second.equals("temporary"));
+  boolean commitsImplicitly(String firstWord, String secondWord) {
+    return IMPLICIT_COMMIT_KEYWORDS.contains(firstWord)
+        || (DDL_KEYWORDS.contains(firstWord) && !secondWord.equals("temporary"));
   }
 
   @Override
@@ -578,8 +589,8 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
-  public boolean isDuplicate(SQLException failure) {
-    return failure.getErrorCode() == DUPLICATE_ENTRY;
+  public boolean isDuplicateKey(SQLException failure) {
+    return failure.getErrorCode() == DUPLICATE_ENTRY_CODE;
   }
 
   @Override
@@ -599,7 +610,7 @@ final class MysqlDialect extends Dialect {
 
   @Override
   String adviceFor(SQLException failure) {
-    return failure.getErrorCode() == READ_ONLY_TRANSACTION || isWriteRefusedByDriver(failure)
+    return failure.getErrorCode() == READ_ONLY_TRANSACTION_CODE || isWriteRefusedByDriver(failure)
         ? ". Unless the server is a replica, turn transaction_read_only (on MariaDB 10"
             + " tx_read_only) off for this account"
         : "";

@@ -19,7 +19,7 @@ public final class OptionalIndex {
   private final String costIfMissing;
 
   /** The addresses of the databases for which the index was considered. */
-  private final Set<String> checkedAddresses = ConcurrentHashMap.newKeySet();
+  private final Set<String> checkedDatabaseAddresses = ConcurrentHashMap.newKeySet();
 
   /**
    * Describes an index. Keep the object in a constant, so that the index is suggested once in a
@@ -50,11 +50,11 @@ public final class OptionalIndex {
    */
   public void warnOnceIfMissing(Transaction transaction) throws SQLException {
     String address = transaction.redactedAddress();
-    if (checkedAddresses.contains(address)) {
+    if (checkedDatabaseAddresses.contains(address)) {
       return;
     }
     boolean missing = !exists(transaction);
-    if (checkedAddresses.add(address) && missing) {
+    if (checkedDatabaseAddresses.add(address) && missing) {
       log.warn(
           "Table {} at {} lacks the optional index {}, so {}. To add it, run {} from the jar of"
               + " bowline-store-jdbc. Logged once",

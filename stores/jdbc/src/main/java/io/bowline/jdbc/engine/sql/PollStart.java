@@ -21,7 +21,7 @@ public final class PollStart {
   /** How far in the past a new due time may be: 10 s. */
   private static final long MAX_BACKDATING_MILLIS = 10_000;
 
-  private static final long RENEWAL_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
+  private static final long RECOMPUTE_INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();
 
   /** A table with fewer rows is vacuumed before its deleted ones fill more than a few pages. */
   private static final int MIN_ROWS_OF_LARGE_TABLE = 5_000;
@@ -34,7 +34,7 @@ public final class PollStart {
    */
   private volatile boolean canReadCatalog;
 
-  private volatile State state = new State(START_OF_INDEX, System.nanoTime(), null, null);
+  private volatile State cachedStart = new State(START_OF_INDEX, System.nanoTime(), null, null);
 
   /**
    * The transactions of the server at one time.
@@ -43,7 +43,7 @@ public final class PollStart {
    * @param nextTransactionId the id that the next one to write will get
    */
   private record Horizon(long timeMillis, long oldestOpenTransactionId, long nextTransactionId) {
-    boolean hasEndedBy(Horizon later) {
+    boolean haveAllTransactionsEndedBy(Horizon later) {
       return nextTransactionId <= later.oldestOpenTransactionId;
     }
   }
@@ -51,14 +51,14 @@ public final class PollStart {
   /**
    * Where polls begin, and when that is computed again.
    *
-   * @param endedHorizon the latest horizon whose transactions have all ended
-   * @param awaitedHorizon the horizon that will take its place
+   * @param lastFullyEndedHorizon the latest horizon whose transactions have all ended
+   * @param horizonAwaitingTransactionEnds the horizon that will take its place
    */
   private record State(
       long startMillis,
-      long renewAtNanos,
-      @Nullable Horizon endedHorizon,
-      @Nullable Horizon awaitedHorizon) {}
+      long recomputeAtNanos,
+      @Nullable Horizon lastFullyEndedHorizon,
+      @Nullable Horizon horizonAwaitingTransactionEnds) {}
 
   public PollStart(Table table) {
     this.table = table;
@@ -67,23 +67,27 @@ public final class PollStart {
   /**
    * The start of a poll in this transaction.
    *
-   * @param first reads the first due time from the beginning of the index
+   * @param earliestDueReader reads the first due time from the beginning of the index
    */
-  public long findStartMillis(Transaction transaction, Transactions.Work<Optional<Long>> first)
+  public long findStartMillis(
+      Transaction transaction, Transactions.Work<Optional<Long>> earliestDueReader)
       throws SQLException {
-    State known = state;
-    Optional<String> query = transaction.dialect().transactionHorizonQuery();
-    if (query.isPresent() && System.nanoTime() - known.renewAtNanos >= 0) {
-      known = readNextState(known, transaction, query.get(), first);
-      state = known;
+    State known = cachedStart;
+    Optional<String> query = transaction.dialect().oldestOpenTransactionQuery();
+    if (query.isPresent() && System.nanoTime() - known.recomputeAtNanos >= 0) {
+      known = recomputeStart(known, transaction, query.get(), earliestDueReader);
+      cachedStart = known;
     }
     return known.startMillis;
   }
 
-  private State readNextState(
-      State known, Transaction transaction, String query, Transactions.Work<Optional<Long>> first)
+  private State recomputeStart(
+      State previous,
+      Transaction transaction,
+      String horizonQuery,
+      Transactions.Work<Optional<Long>> earliestDueReader)
       throws SQLException {
-    long renewAt = System.nanoTime() + RENEWAL_INTERVAL_NANOS;
+    long renewAt = System.nanoTime() + RECOMPUTE_INTERVAL_NANOS;
     canReadCatalog = canReadCatalog || transaction.dialect().canReadCatalog(transaction);
     if (!canReadCatalog) {
       return new State(START_OF_INDEX, renewAt, null, null);
@@ -91,7 +95,7 @@ public final class PollStart {
     Horizon now =
         transaction
             .queryFirst(
-                query,
+                horizonQuery,
                 row -> new Horizon(row.getLong(1), row.getLong(2), row.getLong(3)),
                 table.name(),
                 MIN_ROWS_OF_LARGE_TABLE)
@@ -99,22 +103,22 @@ public final class PollStart {
     if (now == null) {
       return new State(START_OF_INDEX, renewAt, null, null);
     }
-    Horizon ended = known.endedHorizon;
-    Horizon awaited = known.awaitedHorizon;
+    Horizon ended = previous.lastFullyEndedHorizon;
+    Horizon awaited = previous.horizonAwaitingTransactionEnds;
     if (awaited == null
         || awaited.nextTransactionId
             > now.nextTransactionId) { // ids go back when a server is restored
       awaited = now;
     }
-    if (awaited.hasEndedBy(now)) {
-      ended = now.hasEndedBy(now) ? now : awaited;
+    if (awaited.haveAllTransactionsEndedBy(now)) {
+      ended = now.haveAllTransactionsEndedBy(now) ? now : awaited;
       awaited = now;
     }
     if (ended == null) {
-      return new State(START_OF_INDEX, known.renewAtNanos, null, awaited);
+      return new State(START_OF_INDEX, previous.recomputeAtNanos, null, awaited);
     }
     long committed = Math.min(ended.timeMillis, now.timeMillis) - MAX_BACKDATING_MILLIS;
-    long start = Math.min(committed, first.runIn(transaction).orElse(committed));
+    long start = Math.min(committed, earliestDueReader.runIn(transaction).orElse(committed));
     return new State(start, renewAt, ended, awaited);
   }
 }

@@ -31,7 +31,7 @@ final class PostgresqlDialect extends Dialect {
   /**
    * Turns {@code synchronous_commit} on for this transaction if it is off. Stricter settings stay.
    */
-  private static final String COMMIT_TO_DISK =
+  private static final String ENABLE_SYNCHRONOUS_COMMIT =
       "select case when current_setting('synchronous_commit') = 'off'"
           + " then set_config('synchronous_commit', 'on', true) end";
 
@@ -57,20 +57,20 @@ final class PostgresqlDialect extends Dialect {
    * The SQL states for a prepared statement that exists already, or does not exist. Both show that
    * the connection has got another session.
    */
-  private static final Set<String> SWITCHED_SESSION_STATES = Set.of("42P05", "26000");
+  private static final Set<String> POOLER_SWITCHED_SESSION_SQL_STATES = Set.of("42P05", "26000");
 
   /**
    * The SQL states for a transaction that was idle for too long, and for a server that is shutting
    * down, has crashed or is starting.
    */
-  private static final Set<String> BROKEN_CONNECTION_STATES =
+  private static final Set<String> BROKEN_CONNECTION_SQL_STATES =
       Set.of("25P03", "57P01", "57P02", "57P03");
 
   /**
    * The SQL states for a duplicate key in the catalog, a duplicate table or index, and a duplicate
    * type.
    */
-  private static final Set<String> NAME_TAKEN_STATES = Set.of("23505", "42P07", "42710");
+  private static final Set<String> ALREADY_EXISTS_SQL_STATES = Set.of("23505", "42P07", "42710");
 
   /** The start of the transaction identifies it within its session, in any time zone. */
   private static final String SELECT_TRANSACTION_START =
@@ -101,11 +101,11 @@ final class PostgresqlDialect extends Dialect {
    * The setting that serves as a {@link Flag}. It only applies to transactions that begin later, so
    * a value that ends with the current one has no effect. Servers report it from version 14 on.
    */
-  private static final String FLAG_SETTING = "default_transaction_read_only";
+  private static final String TRANSACTION_ALIVE_FLAG_SETTING = "default_transaction_read_only";
 
   /**
-   * The setting that confirms the flag, since a handler could also turn the flag on by making its
-   * session read-only.
+   * The setting that confirms the flag by which an inbox recognizes its open transaction. The flag
+   * alone is not enough, since a handler could also turn it on by making its session read-only.
    */
   private static final String APPLICATION_NAME_SETTING = "application_name";
 
@@ -115,34 +115,35 @@ final class PostgresqlDialect extends Dialect {
    */
   private static final String DEFAULT_APPLICATION_NAME = "PostgreSQL JDBC Driver";
 
-  private static final String MARKED_APPLICATION_NAME =
+  private static final String APPLICATION_NAME_IN_INBOX_TRANSACTION =
       DEFAULT_APPLICATION_NAME + " (Bowline inbox)";
 
   /**
-   * Raises the flag and marks the default application name. The server compares the name, since the
-   * driver may not know it behind PgBouncer.
+   * Raises the flag by which an inbox recognizes its open transaction, and adds a suffix to the
+   * default application name. The server compares the name, since the driver may not know it behind
+   * PgBouncer.
    */
-  private static final String RAISE_FLAG =
+  private static final String RAISE_TRANSACTION_ALIVE_FLAG =
       ("select set_config('%s', 'on', true),"
               + " case current_setting('%s') when '%s' then set_config('%s', '%s', true) end")
           .formatted(
-              FLAG_SETTING,
+              TRANSACTION_ALIVE_FLAG_SETTING,
               APPLICATION_NAME_SETTING,
               DEFAULT_APPLICATION_NAME,
               APPLICATION_NAME_SETTING,
-              MARKED_APPLICATION_NAME);
+              APPLICATION_NAME_IN_INBOX_TRANSACTION);
 
   /** How often the creation of an index asks for the lock of its table, about every 2 s. */
   private static final int MAX_TABLE_LOCK_ATTEMPTS = 30;
 
-  private static final String LOCK_NOT_AVAILABLE = "55P03";
-  private static final String DEADLOCK = "40P01";
-  private static final String TRANSACTION_ABORTED = "25P02";
-  private static final String READ_ONLY_TRANSACTION = "25006";
-  private static final String IO_ERROR = "58030";
+  private static final String LOCK_NOT_AVAILABLE_SQL_STATE = "55P03";
+  private static final String DEADLOCK_SQL_STATE = "40P01";
+  private static final String TRANSACTION_ABORTED_SQL_STATE = "25P02";
+  private static final String READ_ONLY_TRANSACTION_SQL_STATE = "25006";
+  private static final String IO_ERROR_SQL_STATE = "58030";
 
   /** The class of insufficient resources: disk full, out of memory, too many connections. */
-  private static final String INSUFFICIENT_RESOURCES_CLASS = "53";
+  private static final String INSUFFICIENT_RESOURCES_STATE_PREFIX = "53";
 
   /** A method of the driver's public interface. */
   private static @Nullable Method findDriverMethod(String method, Class<?>... parameters) {
@@ -172,7 +173,7 @@ final class PostgresqlDialect extends Dialect {
    * and most rows seem to match, it scans the table by that key, even for a lane that is empty.
    */
   @Override
-  public String leadingColumnEquals(String value) {
+  public String leadingIndexColumnEqualsSql(String value) {
     return "= any (array[" + value + "])";
   }
 
@@ -190,9 +191,9 @@ final class PostgresqlDialect extends Dialect {
         statement.execute(sql);
         return;
       } catch (SQLException failure) {
-        if (NAME_TAKEN_STATES.contains(sqlStateOf(failure)) && !taken) {
+        if (ALREADY_EXISTS_SQL_STATES.contains(sqlStateOf(failure)) && !taken) {
           taken = true;
-        } else if (!LOCK_NOT_AVAILABLE.equals(sqlStateOf(failure))) {
+        } else if (!LOCK_NOT_AVAILABLE_SQL_STATE.equals(sqlStateOf(failure))) {
           throw failure;
         } else if (attempt < MAX_TABLE_LOCK_ATTEMPTS) {
           statement.execute("select pg_sleep(1)");
@@ -227,7 +228,7 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  List<Hazard> findHazards(Connection connection) throws SQLException {
+  List<Hazard> findUnsafeSettings(Connection connection) throws SQLException {
     Transaction session = new Transaction(connection, this);
     List<Hazard> found = new ArrayList<>(findSettingHazards(session));
     if (!canReadCatalog(session)) {
@@ -241,7 +242,7 @@ final class PostgresqlDialect extends Dialect {
       String text =
           "table %1$s is unlogged, so a crash or failover empties it. Run: alter table %1$s set"
               + " logged";
-      found.add(Hazard.ofTable(table, text.formatted(table)));
+      found.add(Hazard.ofUnsafeTable(table, text.formatted(table)));
     }
     for (String table : session.queryList(SELECT_SELDOM_VACUUMED_TABLES, row -> row.getString(1))) {
       String text =
@@ -304,8 +305,8 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  public String toTimestampSql(String millis) {
-    return "to_timestamp(" + millis + " / 1000.0)";
+  public String toTimestampSql(String millisExpression) {
+    return "to_timestamp(" + millisExpression + " / 1000.0)";
   }
 
   /**
@@ -313,7 +314,7 @@ final class PostgresqlDialect extends Dialect {
    * lacks.
    */
   @Override
-  boolean tryClaimRow(Transaction transaction, String table, List<String> columns, List<Object> key)
+  boolean tryLockRow(Transaction transaction, String table, List<String> columns, List<Object> key)
       throws SQLException {
     Stream<Object> texts =
         key.stream()
@@ -325,46 +326,47 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  public String lockHolderExpression(String table) {
+  public String lockingSessionIdExpression(String table) {
     return "(select min(pid) from pg_catalog.pg_locks where granted and transactionid = %s.xmax)"
         .formatted(table);
   }
 
   @Override
-  public String upsertSql(String table, List<String> keys, List<String> others) {
+  public String upsertSql(String table, List<String> keyColumns, List<String> valueColumns) {
     return "insert into %s (%s) values (%s) on conflict (%s) do update set %s"
         .formatted(
             table,
-            joinColumnNames(keys, others),
-            upsertValueList(keys, others),
-            String.join(", ", keys),
-            assignmentList(others, "excluded.%s"));
+            joinColumnNames(keyColumns, valueColumns),
+            upsertValueList(keyColumns, valueColumns),
+            String.join(", ", keyColumns),
+            assignmentList(valueColumns, "excluded.%s"));
   }
 
   @Override
-  public String incrementCountersSql(int rows) {
+  public String incrementKeyCountersSql(int rowCount) {
     String values =
-        String.join(", ", Collections.nCopies(rows, "(?, ?, ?, ?, ?, " + nowTimestampSql() + ")"));
-    return upsertCountersFrom("values " + values);
+        String.join(
+            ", ", Collections.nCopies(rowCount, "(?, ?, ?, ?, ?, " + nowTimestampSql() + ")"));
+    return upsertKeyCountersSql("values " + values);
   }
 
   @Override
   public Optional<String> incrementCounterIfSql(String condition) {
     return Optional.of(
-        upsertCountersFrom("select ?, ?, ?, ?, ?, " + nowTimestampSql() + " where " + condition));
+        upsertKeyCountersSql("select ?, ?, ?, ?, ?, " + nowTimestampSql() + " where " + condition));
   }
 
-  private static String upsertCountersFrom(String rows) {
+  private static String upsertKeyCountersSql(String rowSourceSql) {
     return "insert into bowline_key_sequence as t (sequence_key, source, topic, key_name,"
         + " last_number, drawn_at) "
-        + rows
+        + rowSourceSql
         + " on conflict (sequence_key) do update set last_number = t.last_number"
         + " + excluded.last_number, drawn_at = excluded.drawn_at"
         + " returning sequence_key, last_number";
   }
 
   @Override
-  public boolean hasLocalSettings() {
+  public boolean supportsTransactionLocalSettings() {
     return true;
   }
 
@@ -381,8 +383,8 @@ final class PostgresqlDialect extends Dialect {
 
   /** Passes the rows as arrays, so that the server plans one statement for batches of all sizes. */
   @Override
-  public Optional<Set<String>> insertAbsent(Transaction transaction, InboxInsert insert)
-      throws SQLException {
+  public Optional<Set<String>> insertAbsentAndReturnKeys(
+      Transaction transaction, InboxInsert insert) throws SQLException {
     String sql =
         "insert"
             + InboxInsert.INTO_CLAUSE
@@ -398,7 +400,7 @@ final class PostgresqlDialect extends Dialect {
             insert.group(),
             transaction.toTextArray(insert.rows(), row -> InboxInsert.toHex(row.key())),
             transaction.toTextArray(insert.rows(), InboxInsert.Row::topic),
-            transaction.toTextArray(insert.rows(), InboxInsert.Row::id));
+            transaction.toTextArray(insert.rows(), InboxInsert.Row::messageId));
     return Optional.of(Set.copyOf(inserted));
   }
 
@@ -411,10 +413,11 @@ final class PostgresqlDialect extends Dialect {
   }
 
   /** The driver's own connection, unless a wrapper hides it. */
-  private static Optional<Object> unwrapDriverConnection(Connection connection, Method wanted) {
+  private static Optional<Object> unwrapDriverConnection(
+      Connection connection, Method methodToCall) {
     try {
       return Optional.of(
-          GuardedConnection.withoutGuard(connection).unwrap(wanted.getDeclaringClass()));
+          GuardedConnection.withoutGuard(connection).unwrap(methodToCall.getDeclaringClass()));
     } catch (SQLException | RuntimeException hidden) {
       return Optional.empty();
     }
@@ -427,7 +430,7 @@ final class PostgresqlDialect extends Dialect {
       connection.setReadOnly(connection.isReadOnly());
       return false;
     } catch (SQLException open) {
-      if (!TRANSACTION_OPEN_STATE.equals(open.getSQLState())) {
+      if (!TRANSACTION_OPEN_SQL_STATE.equals(open.getSQLState())) {
         throw open;
       }
     }
@@ -444,7 +447,7 @@ final class PostgresqlDialect extends Dialect {
     try {
       return queryBoolean(connection, SELECT_HOLDS_LOCKS);
     } catch (SQLException failure) {
-      if (TRANSACTION_ABORTED.equals(failure.getSQLState())) {
+      if (TRANSACTION_ABORTED_SQL_STATE.equals(failure.getSQLState())) {
         return true; // an earlier statement of the transaction has failed
       }
       throw failure;
@@ -453,14 +456,14 @@ final class PostgresqlDialect extends Dialect {
 
   @Override
   Optional<String> durableCommitSql() {
-    return Optional.of(COMMIT_TO_DISK);
+    return Optional.of(ENABLE_SYNCHRONOUS_COMMIT);
   }
 
   @Override
-  TransactionSettings beginReadCommitted(Connection connection, int usual, TimeLimits limits)
-      throws SQLException {
+  TransactionSettings beginReadCommitted(
+      Connection connection, int defaultIsolation, TimeLimits limits) throws SQLException {
     Duration idle = limits.idleTimeout();
-    if (usual != Connection.TRANSACTION_READ_COMMITTED) {
+    if (defaultIsolation != Connection.TRANSACTION_READ_COMMITTED) {
       // With some settings the driver sends a savepoint or a query ahead of combined statements,
       // and after those the level can be confirmed, but not changed.
       execute(connection, SET_READ_COMMITTED);
@@ -471,8 +474,8 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  TransactionSettings setIdleTimeout(Connection connection, Duration idle) {
-    return TransactionSettings.transactionScoped(SET_IDLE_TIMEOUT + idle.toMillis());
+  TransactionSettings setIdleTimeout(Connection connection, Duration idleTimeout) {
+    return TransactionSettings.transactionScoped(SET_IDLE_TIMEOUT + idleTimeout.toMillis());
   }
 
   /**
@@ -480,27 +483,32 @@ final class PostgresqlDialect extends Dialect {
    * ahead; see {@link #beginReadCommitted}.
    */
   @Override
-  public boolean setsLevelWithStatement(Connection connection) {
+  public boolean canSendIsolationLevelWithQuery(Connection connection) {
     return readDriverProperty(connection, GET_AUTOSAVE).equals(Optional.of("NEVER"))
-        && canCombineQueries(connection);
+        && canSendQueriesInOneRoundTrip(connection);
   }
 
   @Override
-  Optional<Flag> availableFlag(Connection connection) {
-    return hasReportedValue(connection, FLAG_SETTING, "off") && !isApplicationNameMarked(connection)
+  Optional<Flag> availableTransactionAliveFlag(Connection connection) {
+    return hasReportedValue(connection, TRANSACTION_ALIVE_FLAG_SETTING, "off")
+            && !hasInboxApplicationName(connection)
         ? Optional.of(
             new Flag(
-                RAISE_FLAG, () -> isFlagRaised(connection) && isApplicationNameMarked(connection)))
+                RAISE_TRANSACTION_ALIVE_FLAG,
+                () ->
+                    isTransactionAliveFlagRaised(connection)
+                        && hasInboxApplicationName(connection)))
         : Optional.empty();
   }
 
   @Override
-  public boolean isFlagRaised(Connection connection) {
-    return hasReportedValue(connection, FLAG_SETTING, "on");
+  public boolean isTransactionAliveFlagRaised(Connection connection) {
+    return hasReportedValue(connection, TRANSACTION_ALIVE_FLAG_SETTING, "on");
   }
 
-  private static boolean isApplicationNameMarked(Connection connection) {
-    return hasReportedValue(connection, APPLICATION_NAME_SETTING, MARKED_APPLICATION_NAME);
+  private static boolean hasInboxApplicationName(Connection connection) {
+    return hasReportedValue(
+        connection, APPLICATION_NAME_SETTING, APPLICATION_NAME_IN_INBOX_TRANSACTION);
   }
 
   private static boolean hasReportedValue(Connection connection, String setting, String value) {
@@ -520,7 +528,7 @@ final class PostgresqlDialect extends Dialect {
 
   /** Unlike {@code txid_current}, {@code age} finds the next id without using it up. */
   @Override
-  public Optional<String> transactionHorizonQuery() {
+  public Optional<String> oldestOpenTransactionQuery() {
     return Optional.of(
         "select "
             + nowMillisSql()
@@ -534,7 +542,7 @@ final class PostgresqlDialect extends Dialect {
    * of the last query for those of the first.
    */
   @Override
-  boolean canCombineQueries(Connection connection) {
+  boolean canSendQueriesInOneRoundTrip(Connection connection) {
     return !readDriverProperty(connection, GET_PREPARE_THRESHOLD).equals(Optional.of("-1"));
   }
 
@@ -542,9 +550,9 @@ final class PostgresqlDialect extends Dialect {
    * Only PostgreSQL's own driver is known to notice a commit that is sent together with a query.
    */
   @Override
-  boolean canCombineCommit(Connection connection) {
+  boolean canSendCommitWithQuery(Connection connection) {
     return readDriverProperty(connection, GET_TRANSACTION_STATE).isPresent()
-        && canCombineQueries(connection);
+        && canSendQueriesInOneRoundTrip(connection);
   }
 
   @Override
@@ -563,7 +571,7 @@ final class PostgresqlDialect extends Dialect {
       execute(connection, "select 1");
       return false;
     } catch (SQLException failure) {
-      if (TRANSACTION_ABORTED.equals(failure.getSQLState())) {
+      if (TRANSACTION_ABORTED_SQL_STATE.equals(failure.getSQLState())) {
         return true;
       }
       throw failure;
@@ -587,39 +595,39 @@ final class PostgresqlDialect extends Dialect {
    * id.
    */
   @Override
-  TransactionCheck.Evidence markTransaction(Connection connection, String name)
+  TransactionCheck.Evidence markTransactionToDetectEnd(Connection connection, String name)
       throws SQLException {
     Optional<String> begun = queryText(connection, SELECT_TRANSACTION_START);
     return () -> begun.equals(queryText(connection, SELECT_TRANSACTION_START));
   }
 
   @Override
-  boolean commitsImplicitly(String first, String second) {
+  boolean commitsImplicitly(String firstWord, String secondWord) {
     return false;
   }
 
   @Override
   public boolean isConflict(SQLException failure) {
     return super.isConflict(failure)
-        || Set.of(DEADLOCK, LOCK_NOT_AVAILABLE).contains(sqlStateOf(failure));
+        || Set.of(DEADLOCK_SQL_STATE, LOCK_NOT_AVAILABLE_SQL_STATE).contains(sqlStateOf(failure));
   }
 
   @Override
   boolean isConnectionBroken(SQLException failure) {
-    return BROKEN_CONNECTION_STATES.contains(sqlStateOf(failure));
+    return BROKEN_CONNECTION_SQL_STATES.contains(sqlStateOf(failure));
   }
 
   @Override
   boolean isUnableToWrite(SQLException failure) {
     return isReadOnly(failure)
-        || SWITCHED_SESSION_STATES.contains(sqlStateOf(failure))
-        || sqlStateOf(failure).equals(IO_ERROR)
-        || sqlStateOf(failure).startsWith(INSUFFICIENT_RESOURCES_CLASS);
+        || POOLER_SWITCHED_SESSION_SQL_STATES.contains(sqlStateOf(failure))
+        || sqlStateOf(failure).equals(IO_ERROR_SQL_STATE)
+        || sqlStateOf(failure).startsWith(INSUFFICIENT_RESOURCES_STATE_PREFIX);
   }
 
   @Override
   boolean isReadOnly(SQLException failure) {
-    return sqlStateOf(failure).equals(READ_ONLY_TRANSACTION);
+    return sqlStateOf(failure).equals(READ_ONLY_TRANSACTION_SQL_STATE);
   }
 
   @Override
@@ -628,7 +636,7 @@ final class PostgresqlDialect extends Dialect {
       return ". Unless the server is a replica, turn default_transaction_read_only off for this"
           + " account";
     }
-    return SWITCHED_SESSION_STATES.contains(sqlStateOf(failure))
+    return POOLER_SWITCHED_SESSION_SQL_STATES.contains(sqlStateOf(failure))
         ? ". A pooler such as PgBouncer seems to share sessions without tracking their prepared"
             + " statements: add prepareThreshold=0 to the JDBC address, or set"
             + " max_prepared_statements in PgBouncer 1.21 or later"

@@ -42,13 +42,13 @@ public final class Purge implements Purging, AutoCloseable {
   /**
    * After this many uses of the store, the first pass starts even before its delay is over: 256.
    */
-  public static final int USES_BEFORE_FIRST_PASS = 256;
+  public static final int STORE_USES_BEFORE_FIRST_PASS = 256;
 
   /** Writers are throttled once the lag has grown by this much without a rest: 10 min. */
   private static final Duration LAG_GROWTH_BEFORE_THROTTLING = Duration.ofMinutes(10);
 
   /** How many rows throttled writers may add for each deleted one, so that the purge catches up. */
-  private static final double ROWS_ALLOWED_PER_DELETED_ROW = 0.8;
+  private static final double INSERTS_ALLOWED_PER_DELETED_ROW = 0.8;
 
   /**
    * How long after a step throttled writers wait for the next one, so that a stuck purge does not
@@ -67,16 +67,17 @@ public final class Purge implements Purging, AutoCloseable {
 
   private final List<Job> jobs = new CopyOnWriteArrayList<>();
   private final OncePerMinute warningLimiter = new OncePerMinute();
-  private final AtomicInteger usesUntilFirstPass = new AtomicInteger(USES_BEFORE_FIRST_PASS);
+  private final AtomicInteger storeUsesUntilFirstPass =
+      new AtomicInteger(STORE_USES_BEFORE_FIRST_PASS);
   private volatile long nextPassNanos = System.nanoTime() + FIRST_PASS_DELAY.toNanos();
 
   /** The jobs that the current pass has not finished. The first one is running. */
   private final Queue<Job> unfinishedJobs = new ArrayDeque<>();
 
-  private volatile long throttledUntilNanos = System.nanoTime();
+  private volatile long writersThrottledUntilNanos = System.nanoTime();
 
   /** The rows that throttled writers may add before the next step. */
-  private double allowedRows;
+  private double insertsAllowedWhileThrottled;
 
   private @Nullable Future<?> timer;
   private boolean closed;
@@ -89,11 +90,11 @@ public final class Purge implements Purging, AutoCloseable {
   /**
    * The result of one transaction.
    *
-   * @param foreignRows the rows of other owners that it has read past
+   * @param skippedRowsOfOtherOwners the rows of other owners that it has read past
    * @param hasMore whether the pass continues
    * @param lag how long ago the oldest remaining row expired
    */
-  public record Step(int deletedRows, int foreignRows, boolean hasMore, Duration lag) {
+  public record Step(int deletedRows, int skippedRowsOfOtherOwners, boolean hasMore, Duration lag) {
     public static final Step DONE = new Step(0, false, Duration.ZERO);
 
     public Step(int deletedRows, boolean hasMore, Duration lag) {
@@ -117,9 +118,9 @@ public final class Purge implements Purging, AutoCloseable {
   public void startPassIfDue() {
     long now = System.nanoTime();
     if (now - nextPassNanos >= 0
-        || (usesUntilFirstPass.get() > 0 && usesUntilFirstPass.decrementAndGet() == 0)) {
+        || (storeUsesUntilFirstPass.get() > 0 && storeUsesUntilFirstPass.decrementAndGet() == 0)) {
       nextPassNanos = now + DEFAULT_INTERVAL.toNanos();
-      usesUntilFirstPass.set(0);
+      storeUsesUntilFirstPass.set(0);
       startPass();
     }
   }
@@ -128,22 +129,24 @@ public final class Purge implements Purging, AutoCloseable {
    * Called before this many rows are added, without a connection. Waits for at most 1 s, and only
    * while the purge is outrun, makes progress, and is slower than the writers.
    */
-  public void throttleWriter(int rows) {
-    long until = throttledUntilNanos;
+  public void throttleWriter(int rowsToInsert) {
+    long until = writersThrottledUntilNanos;
     if (until - System.nanoTime() > 0) {
-      awaitAllowance(rows, until);
+      awaitInsertAllowance(rowsToInsert, until);
     }
   }
 
-  private synchronized void awaitAllowance(int rows, long until) {
+  private synchronized void awaitInsertAllowance(int rowsToInsert, long deadlineNanos) {
     try {
-      while (allowedRows <= 0 && !unfinishedJobs.isEmpty() && until - System.nanoTime() > 0) {
-        TimeUnit.NANOSECONDS.timedWait(this, until - System.nanoTime());
+      while (insertsAllowedWhileThrottled <= 0
+          && !unfinishedJobs.isEmpty()
+          && deadlineNanos - System.nanoTime() > 0) {
+        TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
       }
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
-    allowedRows -= rows;
+    insertsAllowedWhileThrottled -= rowsToInsert;
   }
 
   private synchronized void startPass() {
@@ -168,15 +171,17 @@ public final class Purge implements Purging, AutoCloseable {
       unfinishedJobs.add(job);
     }
     if (unfinishedJobs.isEmpty()) {
-      allowedRows = 0;
+      insertsAllowedWhileThrottled = 0;
     } else if (job.lagGrowth.compareTo(LAG_GROWTH_BEFORE_THROTTLING) > 0) {
-      // Foreign rows count, or writers would be held to their small part of a shared table.
-      int passed = step.deletedRows + step.foreignRows;
+      // Skipped rows of other owners count as progress. Otherwise writers that own a small part
+      // of a shared table would be throttled to that part of the purge's speed.
+      int passed = step.deletedRows + step.skippedRowsOfOtherOwners;
       if (passed > 0) {
-        allowedRows = Math.min(allowedRows, 0) + ROWS_ALLOWED_PER_DELETED_ROW * passed;
+        insertsAllowedWhileThrottled =
+            Math.min(insertsAllowedWhileThrottled, 0) + INSERTS_ALLOWED_PER_DELETED_ROW * passed;
       }
       if (step.deletedRows > 0) {
-        throttledUntilNanos = System.nanoTime() + MAX_THROTTLE_WAIT_NANOS;
+        writersThrottledUntilNanos = System.nanoTime() + MAX_THROTTLE_WAIT_NANOS;
       }
     }
     notifyAll();

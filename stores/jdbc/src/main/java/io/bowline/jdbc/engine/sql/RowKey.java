@@ -13,13 +13,13 @@ import java.util.stream.IntStream;
  */
 public final class RowKey {
   /** The length of a key in bytes. */
-  static final int LENGTH_BYTES = NameDigest.LENGTH;
+  static final int LENGTH_BYTES = NameDigest.LENGTH_BYTES;
 
   /** The most characters of a name in a column, which only people read. */
   private static final int MAX_COLUMN_CHARS = 255;
 
   /** The most names in an error. */
-  private static final int MAX_LISTED_NAMES = 5;
+  private static final int MAX_NAMES_IN_ERROR = 5;
 
   private RowKey() {}
 
@@ -45,8 +45,8 @@ public final class RowKey {
   }
 
   /** A name, truncated to this length. */
-  public static String truncateName(String name, int length) {
-    int end = Math.min(name.length(), length); // H2 counts a letter beyond 16 bits twice
+  public static String truncateName(String name, int maxChars) {
+    int end = Math.min(name.length(), maxChars); // H2 counts a letter beyond 16 bits twice
     boolean halved = end < name.length() && Character.isHighSurrogate(name.charAt(end - 1));
     String cut = name.substring(0, halved ? end - 1 : end);
     return cut.replace('\0', '?'); // PostgreSQL refuses the NUL character
@@ -59,11 +59,11 @@ public final class RowKey {
         String.join(
             ", ",
             distinct.stream()
-                .limit(MAX_LISTED_NAMES)
+                .limit(MAX_NAMES_IN_ERROR)
                 .map(name -> UserText.truncateAndEscape(name, MAX_COLUMN_CHARS))
                 .toList());
-    return distinct.size() > MAX_LISTED_NAMES
-        ? first + " and " + (distinct.size() - MAX_LISTED_NAMES) + " more"
+    return distinct.size() > MAX_NAMES_IN_ERROR
+        ? first + " and " + (distinct.size() - MAX_NAMES_IN_ERROR) + " more"
         : first;
   }
 }

@@ -14,7 +14,7 @@ final class SqlText {
   private static final Set<String> TRANSACTION_BOUNDARY_KEYWORDS =
       Set.of("commit", "abort", "end", "begin", "start");
 
-  private static final int MAX_WORDS = 4;
+  private static final int MAX_LEADING_WORDS_READ = 4;
 
   /** How many characters of a statement are read to find its first words. */
   private static final int MAX_SCANNED_CHARS = 100;
@@ -40,16 +40,16 @@ final class SqlText {
     return wordAt(firstWords(sql), 0);
   }
 
-  private static String wordAt(List<String> words, int at) {
-    return at < words.size() ? words.get(at) : "";
+  private static String wordAt(List<String> words, int index) {
+    return index < words.size() ? words.get(index) : "";
   }
 
   /** Reads only as much as necessary, since each statement of a handler is checked. */
   private static List<String> firstWords(String sql) {
-    List<String> words = new ArrayList<>(MAX_WORDS);
+    List<String> words = new ArrayList<>(MAX_LEADING_WORDS_READ);
     int at = indexOfFirstWord(sql);
     int end = Math.min(sql.length(), at + MAX_SCANNED_CHARS);
-    while (at < end && words.size() < MAX_WORDS) {
+    while (at < end && words.size() < MAX_LEADING_WORDS_READ) {
       int from = at;
       while (at < end && isWordCharacter(sql.charAt(at))) {
         at++;
@@ -63,8 +63,10 @@ final class SqlText {
     return words;
   }
 
-  private static boolean isWordCharacter(char one) {
-    return (one >= 'a' && one <= 'z') || (one >= 'A' && one <= 'Z') || one == '_';
+  private static boolean isWordCharacter(char character) {
+    return (character >= 'a' && character <= 'z')
+        || (character >= 'A' && character <= 'Z')
+        || character == '_';
   }
 
   /** The index of the first word, after blanks and comments. */

@@ -24,53 +24,54 @@ public final class Sweep implements Purge.Task {
   public static final int DEFAULT_PAGE_SIZE = 1_000;
 
   /** The most pages that a step tries to claim, and so the most instances that delete at once. */
-  private static final int MAX_CLAIM_ATTEMPTS = 4;
+  private static final int MAX_PAGE_LOCK_ATTEMPTS = 4;
 
   /** The position that precedes the time of every row. */
-  private static final long START_POSITION = -1;
+  private static final long BEFORE_ALL_ROWS_MILLIS = -1;
 
   /**
    * The sweep starts over daily, since a restore of the database can put rows behind its position.
    */
-  private static final long RESTART_INTERVAL_NANOS = Duration.ofDays(1).toNanos();
+  private static final long FULL_RESCAN_INTERVAL_NANOS = Duration.ofDays(1).toNanos();
 
   private final Transactions transactions;
   private final AgedRows rows;
   private final Duration retention;
   private final int pageSize;
-  private final Set<String> owners = ConcurrentHashMap.newKeySet();
+  private final Set<String> rowOwnersToPurge = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean hasNewOwner = new AtomicBoolean();
 
   /** Up to this time no row is left to delete. Only {@link #runStep} uses it. */
-  private long sweptUpToMillis = START_POSITION;
+  private long sweptUpToMillis = BEFORE_ALL_ROWS_MILLIS;
 
-  private long lastRestartNanos = System.nanoTime();
+  private long lastFullRescanNanos = System.nanoTime();
 
   /**
    * Consecutive expired rows of the index.
    *
-   * @param ownRows the rows that are to be deleted
-   * @param foreignCount how many rows of other owners the page has
-   * @param endMillis the time of the last row
+   * @param rowsToDelete the rows that are to be deleted
+   * @param otherOwnersRowCount how many rows of other owners the page has
+   * @param lastRowTimeMillis the time of the last row
    * @param hasMore whether further expired rows may follow
-   * @param endsAmongEqualTimes whether some following rows may have the time {@code endMillis} too
+   * @param endsAmongEqualTimes whether some following rows may have the time {@code
+   *     lastRowTimeMillis} too
    */
   private record Page(
-      List<Row> ownRows,
-      int foreignCount,
-      long endMillis,
+      List<Row> rowsToDelete,
+      int otherOwnersRowCount,
+      long lastRowTimeMillis,
       boolean hasMore,
       boolean endsAmongEqualTimes) {
     /**
      * The position after this page. Rows with the page's last time are read again as long as some
      * of them were deleted.
      */
-    long nextPosition(int deleted) {
-      return endsAmongEqualTimes && deleted > 0 ? endMillis - 1 : endMillis;
+    long nextPositionMillis(int deletedCount) {
+      return endsAmongEqualTimes && deletedCount > 0 ? lastRowTimeMillis - 1 : lastRowTimeMillis;
     }
   }
 
-  private record Progress(long position, Step step) {}
+  private record Progress(long positionMillis, Step step) {}
 
   /**
    * @param retention the age at which a row expires, by the database's clock
@@ -84,8 +85,8 @@ public final class Sweep implements Purge.Task {
   }
 
   /** Adds an {@linkplain AgedRows#ownerKeyOf owner} whose rows are deleted. */
-  public void addOwner(String owner) {
-    if (!owners.contains(owner) && owners.add(owner)) {
+  public void includeRowsOfOwner(String owner) {
+    if (!rowOwnersToPurge.contains(owner) && rowOwnersToPurge.add(owner)) {
       hasNewOwner.set(true);
     }
   }
@@ -93,26 +94,26 @@ public final class Sweep implements Purge.Task {
   /**
    * Whether this sweep deletes nothing, because the rows have owners and no owner was added to it.
    */
-  public boolean ownsNothing() {
-    return rows.hasOwners() && owners.isEmpty();
+  public boolean hasNoOwnerToPurge() {
+    return rows.hasOwnerColumns() && rowOwnersToPurge.isEmpty();
   }
 
-  private boolean isOwnRow(Row row) {
-    return !rows.hasOwners() || owners.contains(row.owner());
+  private boolean isRowOfIncludedOwner(Row row) {
+    return !rows.hasOwnerColumns() || rowOwnersToPurge.contains(row.owner());
   }
 
   @Override
   public Step runStep() {
-    if (ownsNothing()) {
+    if (hasNoOwnerToPurge()) {
       return Step.DONE;
     }
     if (hasNewOwner.getAndSet(false)
-        || System.nanoTime() - lastRestartNanos > RESTART_INTERVAL_NANOS) {
-      sweptUpToMillis = START_POSITION;
-      lastRestartNanos = System.nanoTime();
+        || System.nanoTime() - lastFullRescanNanos > FULL_RESCAN_INTERVAL_NANOS) {
+      sweptUpToMillis = BEFORE_ALL_ROWS_MILLIS;
+      lastFullRescanNanos = System.nanoTime();
     }
-    Progress progress = transactions.run(describeOperation(), this::deleteUnclaimedPage);
-    sweptUpToMillis = progress.position;
+    Progress progress = transactions.run(describeOperation(), this::deleteFirstUnlockedPage);
+    sweptUpToMillis = progress.positionMillis;
     return progress.step;
   }
 
@@ -120,20 +121,25 @@ public final class Sweep implements Purge.Task {
     return "Deleting expired rows of table " + rows.table();
   }
 
-  /** The position stays before a page of another instance, whose transaction may fail. */
-  private Progress deleteUnclaimedPage(Transaction transaction) throws SQLException {
-    long expiry = prepareAndReadCutoff(transaction, retention);
+  /**
+   * Deletes the first page of expired rows that no other instance is deleting. The sweep does not
+   * advance past another instance's page, since that transaction may fail.
+   */
+  private Progress deleteFirstUnlockedPage(Transaction transaction) throws SQLException {
+    long expiry = forceIndexesAndReadCutoffMillis(transaction, retention);
     long passed = sweptUpToMillis;
     long after = sweptUpToMillis;
-    for (int tried = 0; tried < MAX_CLAIM_ATTEMPTS; tried++) {
-      Page page = readPage(transaction, after, expiry, this::isOwnRow);
-      if (page.ownRows.isEmpty() || rows.tryClaim(transaction, page.ownRows.get(0))) {
+    for (int tried = 0; tried < MAX_PAGE_LOCK_ATTEMPTS; tried++) {
+      Page page = readPage(transaction, after, expiry, this::isRowOfIncludedOwner);
+      if (page.rowsToDelete.isEmpty() || rows.tryLockRow(transaction, page.rowsToDelete.get(0))) {
         Progress done = deletePage(transaction, page, expiry);
         return tried == 0 ? done : new Progress(passed, done.step);
       }
       passed =
-          tried == 0 ? Math.max(sweptUpToMillis, page.ownRows.get(0).timeMillis() - 1) : passed;
-      after = page.endMillis;
+          tried == 0
+              ? Math.max(sweptUpToMillis, page.rowsToDelete.get(0).timeMillis() - 1)
+              : passed;
+      after = page.lastRowTimeMillis;
     }
     return new Progress(passed, new Step(0, false, Duration.ofMillis(expiry - passed)));
   }
@@ -143,7 +149,7 @@ public final class Sweep implements Purge.Task {
    * returns their number.
    */
   public long deleteOlderThan(Duration age) {
-    return deleteMatching(age, this::isOwnRow);
+    return deleteMatching(age, this::isRowOfIncludedOwner);
   }
 
   /** Like {@link #deleteOlderThan(Duration)}, for the rows of every owner. */
@@ -151,18 +157,18 @@ public final class Sweep implements Purge.Task {
     return deleteMatching(age, row -> true);
   }
 
-  private long deleteMatching(Duration age, Predicate<Row> wanted) {
+  private long deleteMatching(Duration age, Predicate<Row> rowFilter) {
     long deleted = 0;
-    Progress progress = new Progress(START_POSITION, Step.DONE);
+    Progress progress = new Progress(BEFORE_ALL_ROWS_MILLIS, Step.DONE);
     do {
-      long after = progress.position;
+      long after = progress.positionMillis;
       progress =
           transactions.run(
               describeOperation(),
               transaction -> {
-                long expiry = prepareAndReadCutoff(transaction, age);
+                long expiry = forceIndexesAndReadCutoffMillis(transaction, age);
                 return deletePage(
-                    transaction, readPage(transaction, after, expiry, wanted), expiry);
+                    transaction, readPage(transaction, after, expiry, rowFilter), expiry);
               });
       deleted += progress.step.deletedRows();
     } while (progress.step.hasMore());
@@ -170,18 +176,22 @@ public final class Sweep implements Purge.Task {
   }
 
   /** Returns the time up to which rows have expired. */
-  private static long prepareAndReadCutoff(Transaction transaction, Duration age)
+  private static long forceIndexesAndReadCutoffMillis(Transaction transaction, Duration age)
       throws SQLException {
     transaction.forceIndexes();
-    return Math.max(START_POSITION, transaction.queryNowMillis() - age.toMillis());
+    return Math.max(BEFORE_ALL_ROWS_MILLIS, transaction.queryNowMillis() - age.toMillis());
   }
 
-  /** A page ends between two times if it can, so that all instances see the same pages. */
-  private Page readPage(Transaction transaction, long after, long expiry, Predicate<Row> wanted)
+  /**
+   * Reads a page of expired rows. If possible, it does not split rows with the same time, so that
+   * all instances see the same pages.
+   */
+  private Page readPage(
+      Transaction transaction, long afterMillis, long cutoffMillis, Predicate<Row> rowFilter)
       throws SQLException {
-    List<Row> read = rows.readOldest(transaction, after, expiry, pageSize);
+    List<Row> read = rows.readOldest(transaction, afterMillis, cutoffMillis, pageSize);
     if (read.isEmpty()) {
-      return new Page(read, 0, after, false, false);
+      return new Page(read, 0, afterMillis, false, false);
     }
     long last = read.get(read.size() - 1).timeMillis();
     boolean more = read.size() == pageSize;
@@ -189,14 +199,16 @@ public final class Sweep implements Purge.Task {
     List<Row> page =
         more && !split ? read.stream().filter(row -> row.timeMillis() < last).toList() : read;
     long end = page.get(page.size() - 1).timeMillis();
-    List<Row> own = page.stream().filter(wanted).toList();
+    List<Row> own = page.stream().filter(rowFilter).toList();
     return new Page(own, page.size() - own.size(), end, more, split);
   }
 
-  private Progress deletePage(Transaction transaction, Page page, long expiry) throws SQLException {
-    int deleted = rows.deleteIfExpired(transaction, page.ownRows, expiry);
-    Duration lag = Duration.ofMillis(page.hasMore ? expiry - page.endMillis : 0);
+  private Progress deletePage(Transaction transaction, Page page, long cutoffMillis)
+      throws SQLException {
+    int deleted = rows.deleteIfExpired(transaction, page.rowsToDelete, cutoffMillis);
+    Duration lag = Duration.ofMillis(page.hasMore ? cutoffMillis - page.lastRowTimeMillis : 0);
     return new Progress(
-        page.nextPosition(deleted), new Step(deleted, page.foreignCount, page.hasMore, lag));
+        page.nextPositionMillis(deleted),
+        new Step(deleted, page.otherOwnersRowCount, page.hasMore, lag));
   }
 }

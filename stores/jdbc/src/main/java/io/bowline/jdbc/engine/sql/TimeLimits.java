@@ -9,14 +9,14 @@ import java.time.Duration;
  * @param statementSeconds how long one of Bowline's statements may take
  * @param networkTimeout how long the client waits for a silent database
  * @param idleTimeout how long the database waits for a silent client
- * @param sharedWithApplication whether statements of the application run in it too, for which its
- *     own limits stay
+ * @param includesApplicationStatements whether statements of the application run in it too, for
+ *     which its own limits stay
  */
 public record TimeLimits(
     int statementSeconds,
     Duration networkTimeout,
     Duration idleTimeout,
-    boolean sharedWithApplication) {
+    boolean includesApplicationStatements) {
   private static final Duration NETWORK_TIMEOUT =
       Duration.ofSeconds(Transactions.NETWORK_TIMEOUT_SECONDS);
 

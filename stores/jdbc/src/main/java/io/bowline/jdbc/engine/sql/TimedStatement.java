@@ -30,20 +30,22 @@ final class TimedStatement implements InvocationHandler {
   private static final Logger log = LoggerFactory.getLogger(TimedStatement.class);
 
   /** The most requests to cancel that are in progress at once; further ones wait. */
-  private static final int MAX_THREADS = 4;
+  private static final int MAX_CANCEL_THREADS = 4;
 
   /** How long an idle thread is kept, in seconds. */
   private static final int THREAD_KEEP_ALIVE_SECONDS = 10;
 
   private static final ScheduledExecutorService TIMER =
       Threads.newTimer(
-          "bowline-statement-timeout", MAX_THREADS, Duration.ofSeconds(THREAD_KEEP_ALIVE_SECONDS));
+          "bowline-statement-timeout",
+          MAX_CANCEL_THREADS,
+          Duration.ofSeconds(THREAD_KEEP_ALIVE_SECONDS));
 
   /**
    * An empty task that is due before any timeout. The timer's thread is woken for each task that
    * becomes the first of its queue, which without this one would be nearly every statement.
    */
-  private static volatile Future<?> earliestTask = CompletableFuture.completedFuture(true);
+  private static volatile Future<?> noOpTaskAtQueueHead = CompletableFuture.completedFuture(true);
 
   private final Connection connection;
   private final PreparedStatement statement;
@@ -99,8 +101,8 @@ final class TimedStatement implements InvocationHandler {
   }
 
   private static Future<?> schedule(Runnable timeout, int seconds) {
-    if (earliestTask.isDone()) {
-      earliestTask = TIMER.schedule(() -> {}, 1, TimeUnit.SECONDS);
+    if (noOpTaskAtQueueHead.isDone()) {
+      noOpTaskAtQueueHead = TIMER.schedule(() -> {}, 1, TimeUnit.SECONDS);
     }
     return TIMER.schedule(timeout, seconds, TimeUnit.SECONDS);
   }

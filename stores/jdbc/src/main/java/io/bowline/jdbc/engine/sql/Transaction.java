@@ -24,12 +24,12 @@ public final class Transaction {
   private final Connection connection;
   private final Dialect dialect;
   private final int statementTimeoutSeconds;
-  private final Dialect.Undo sessionUndo;
-  private final boolean canRestartFromSettings;
-  private List<String> deferredStatements;
+  private final Dialect.Undo sessionSettingsRestorer;
+  private final boolean canCommitEarlyAndRestart;
+  private List<String> statementsToSendWithNext;
 
   /** The deferred statement whose rows are wanted, if there is one. */
-  private @Nullable DeferredQuery deferredQuery;
+  private @Nullable DeferredQuery queryToSendWithNext;
 
   private record DeferredQuery(String sql, RowConsumer consumer) {}
 
@@ -48,9 +48,9 @@ public final class Transaction {
       Dialect dialect,
       int statementTimeoutSeconds,
       TransactionSettings settings) {
-    this.sessionUndo = settings.sessionUndo();
-    this.deferredStatements = settings.deferredStatements();
-    this.canRestartFromSettings = settings.canRestartFromSettings();
+    this.sessionSettingsRestorer = settings.sessionSettingsRestorer();
+    this.statementsToSendWithNext = settings.deferredStatements();
+    this.canCommitEarlyAndRestart = settings.canCommitEarlyAndRestart();
     this.connection = connection;
     this.dialect = dialect;
     this.statementTimeoutSeconds = statementTimeoutSeconds;
@@ -58,20 +58,21 @@ public final class Transaction {
 
   /**
    * Limits how long a transaction that a manager has begun may be idle. The caller must {@link
-   * #restoreSession}.
+   * #restoreSessionSettingsOrAbort}.
    *
-   * @param first settings that are sent with the first statement, ahead of all others
+   * @param setupStatements settings that are sent with the first statement, ahead of all others
    */
   public static Transaction joinManaged(
-      Connection connection, Dialect dialect, List<String> first, Duration idle)
+      Connection connection, Dialect dialect, List<String> setupStatements, Duration idleTimeout)
       throws SQLException {
     Transaction transaction =
         new Transaction(
             connection,
             dialect,
             Transactions.STATEMENT_TIMEOUT_SECONDS,
-            dialect.setIdleTimeout(connection, idle));
-    transaction.deferredStatements = concatLists(first, transaction.deferredStatements);
+            dialect.setIdleTimeout(connection, idleTimeout));
+    transaction.statementsToSendWithNext =
+        concatLists(setupStatements, transaction.statementsToSendWithNext);
     return transaction;
   }
 
@@ -110,17 +111,17 @@ public final class Transaction {
 
   /** Prepares a statement with the time limit and these first parameters. The caller closes it. */
   public PreparedStatement prepare(String sql, Object... values) throws SQLException {
-    applySettings();
+    flushDeferredStatements();
     return bindAndSetTimeout(connection.prepareStatement(sql), values);
   }
 
   /** Sends the settings of the transaction, unless a statement has taken them along already. */
-  public void applySettings() throws SQLException {
-    if (deferredQuery != null && !deferredStatements.isEmpty()) {
+  public void flushDeferredStatements() throws SQLException {
+    if (queryToSendWithNext != null && !statementsToSendWithNext.isEmpty()) {
       execute("select 1"); // takes the deferred statements along, and reads their results
-    } else if (!deferredStatements.isEmpty()) {
-      Dialect.execute(connection, String.join("; ", deferredStatements));
-      deferredStatements = List.of();
+    } else if (!statementsToSendWithNext.isEmpty()) {
+      Dialect.execute(connection, String.join("; ", statementsToSendWithNext));
+      statementsToSendWithNext = List.of();
     }
   }
 
@@ -129,29 +130,31 @@ public final class Transaction {
   }
 
   /** Runs a statement, in one round trip with the settings that are not sent yet. */
-  private <T> T runStatement(String sql, Object[] values, Outcome<T> outcome) throws SQLException {
-    return runStatement(sql, values, false, outcome);
+  private <T> T runStatement(String sql, Object[] values, Outcome<T> resultReader)
+      throws SQLException {
+    return runStatement(sql, values, false, resultReader);
   }
 
-  private <T> T runStatement(String sql, Object[] values, boolean commit, Outcome<T> outcome)
+  private <T> T runStatement(
+      String sql, Object[] values, boolean alsoCommits, Outcome<T> resultReader)
       throws SQLException {
-    List<String> settings = deferredStatements;
+    List<String> settings = statementsToSendWithNext;
     String all = settings.isEmpty() ? sql : String.join("; ", concatLists(settings, List.of(sql)));
-    deferredStatements = List.of();
-    try (PreparedStatement statement = prepare(commit ? all + "; commit" : all, values)) {
-      if (commit) {
+    statementsToSendWithNext = List.of();
+    try (PreparedStatement statement = prepare(alsoCommits ? all + "; commit" : all, values)) {
+      if (alsoCommits) {
         statement.setFetchSize(0); // the commit would close a cursor
-        deferredStatements = settings;
+        statementsToSendWithNext = settings;
       }
       statement.execute();
       for (String setting : settings) {
-        if (deferredQuery != null && deferredQuery.sql.equals(setting)) {
-          consumeRows(statement, deferredQuery.consumer);
-          deferredQuery = null;
+        if (queryToSendWithNext != null && queryToSendWithNext.sql.equals(setting)) {
+          consumeRows(statement, queryToSendWithNext.consumer);
+          queryToSendWithNext = null;
         }
         statement.getMoreResults();
       }
-      return outcome.readFrom(statement);
+      return resultReader.readFrom(statement);
     }
   }
 
@@ -165,7 +168,7 @@ public final class Transaction {
     try {
       return update(dialect.ignoringDuplicates(insert), values) > 0;
     } catch (SQLException failure) {
-      if (dialect.isDuplicate(failure)) {
+      if (dialect.isDuplicateKey(failure)) {
         return false;
       }
       throw failure;
@@ -213,11 +216,12 @@ public final class Transaction {
    * is the first one, it may take the commit along, which saves a round trip. Any later statement
    * then begins a new transaction with the same settings.
    */
-  public void pollRows(String query, RowConsumer consumer, Object... values) throws SQLException {
+  public void forEachRowWithEarlyCommit(String query, RowConsumer consumer, Object... values)
+      throws SQLException {
     boolean commit =
-        canRestartFromSettings
-            && !deferredStatements.isEmpty()
-            && dialect.canCombineCommit(connection);
+        canCommitEarlyAndRestart
+            && !statementsToSendWithNext.isEmpty()
+            && dialect.canSendCommitWithQuery(connection);
     runStatement(query, values, commit, executed -> consumeRows(executed, consumer));
   }
 
@@ -281,8 +285,8 @@ public final class Transaction {
   }
 
   /** Prepares an insert that returns generated keys. The caller closes it. */
-  public PreparedStatement prepareForKeys(String sql) throws SQLException {
-    applySettings();
+  public PreparedStatement prepareReturningGeneratedKeys(String sql) throws SQLException {
+    flushDeferredStatements();
     return bindAndSetTimeout(connection.prepareStatement(sql, Statement.RETURN_GENERATED_KEYS));
   }
 
@@ -299,7 +303,7 @@ public final class Transaction {
   public void requireDurableCommit() throws SQLException {
     Optional<String> set = dialect.durableCommitSql();
     if (set.isPresent()) {
-      addSetting(set.get());
+      applyOrDeferSetting(set.get());
     }
   }
 
@@ -307,12 +311,12 @@ public final class Transaction {
    * Sets a flag with the next statement, if the database has one that ends with the transaction and
    * that the driver knows without asking. The result is {@link Dialect.Flag#evidence}.
    */
-  public TransactionCheck.Evidence raiseFlag() throws SQLException {
-    Optional<Dialect.Flag> flag = dialect.availableFlag(connection);
+  public TransactionCheck.Evidence raiseTransactionAliveFlag() throws SQLException {
+    Optional<Dialect.Flag> flag = dialect.availableTransactionAliveFlag(connection);
     if (flag.isEmpty()) {
       return TransactionCheck.Evidence.NONE;
     }
-    addSetting(flag.get().raiseSql());
+    applyOrDeferSetting(flag.get().raiseFlagSql());
     return flag.get().evidence();
   }
 
@@ -323,7 +327,7 @@ public final class Transaction {
   public void forceIndexes() throws SQLException {
     Optional<String> set = dialect.forceIndexesSql();
     if (set.isPresent()) {
-      addSetting(set.get());
+      applyOrDeferSetting(set.get());
     }
   }
 
@@ -331,37 +335,37 @@ public final class Transaction {
    * Applies a setting. If other settings wait for the first statement, it is sent with them, which
    * saves a round trip.
    */
-  private void addSetting(String sql) throws SQLException {
-    if (deferredStatements.isEmpty()) {
+  private void applyOrDeferSetting(String sql) throws SQLException {
+    if (statementsToSendWithNext.isEmpty()) {
       execute(sql);
     } else {
-      sendWithNext(sql);
+      sendWithNextStatement(sql);
     }
   }
 
   /** Runs a statement ahead of the next one, in the same round trip if the driver can do that. */
-  public void sendWithNext(String sql) throws SQLException {
-    if (dialect.canCombineQueries(connection)) {
-      deferredStatements = concatLists(deferredStatements, List.of(sql));
+  public void sendWithNextStatement(String sql) throws SQLException {
+    if (dialect.canSendQueriesInOneRoundTrip(connection)) {
+      statementsToSendWithNext = concatLists(statementsToSendWithNext, List.of(sql));
     } else {
       execute(sql);
     }
   }
 
-  /** As {@link #sendWithNext}, for one query whose rows are wanted. */
-  public void queryWithNext(String query, RowConsumer consumer) throws SQLException {
-    if (dialect.canCombineQueries(connection)) {
-      deferredStatements = concatLists(deferredStatements, List.of(query));
-      deferredQuery = new DeferredQuery(query, consumer);
+  /** As {@link #sendWithNextStatement}, for one query whose rows are wanted. */
+  public void queryWithNextStatement(String query, RowConsumer consumer) throws SQLException {
+    if (dialect.canSendQueriesInOneRoundTrip(connection)) {
+      statementsToSendWithNext = concatLists(statementsToSendWithNext, List.of(query));
+      queryToSendWithNext = new DeferredQuery(query, consumer);
     } else {
       forEachRow(query, consumer);
     }
   }
 
   /** Restores the settings of the session. If that fails, nobody may use the connection again. */
-  public void restoreSession() {
+  public void restoreSessionSettingsOrAbort() {
     try {
-      sessionUndo.close();
+      sessionSettingsRestorer.close();
     } catch (SQLException | RuntimeException failure) {
       log.debug("The settings of a session could not be restored, so it is ended", failure);
       Transactions.abort(connection);

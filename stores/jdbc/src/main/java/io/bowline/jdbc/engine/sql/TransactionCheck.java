@@ -22,16 +22,16 @@ public final class TransactionCheck {
           + " and roll back to it. No savepoint survives a deadlock, except on PostgreSQL";
 
   /** The SQL state of a transaction that was rolled back for an unknown reason. */
-  private static final String ROLLED_BACK_STATE = "40000";
+  private static final String ROLLED_BACK_SQL_STATE = "40000";
 
   private final Connection connection;
   private final Dialect dialect;
-  private final @Nullable String markName;
-  private @Nullable Evidence evidence;
-  private boolean needsEvidence;
+  private final @Nullable String evidenceSavepointName;
+  private @Nullable Evidence notRolledBackEvidence;
+  private boolean mustCheckForRollback;
   private @Nullable SQLException observedFailure;
   private @Nullable SQLException fatalFailure;
-  private boolean savepointSinceFatal;
+  private boolean hasSavepointSinceFatalFailure;
 
   /** Something in the database that disappears if the transaction is rolled back. */
   public interface Evidence {
@@ -50,46 +50,47 @@ public final class TransactionCheck {
   private TransactionCheck(
       Connection connection,
       Dialect dialect,
-      @Nullable String markName,
-      @Nullable Evidence evidence) {
+      @Nullable String evidenceSavepointName,
+      @Nullable Evidence notRolledBackEvidence) {
     this.connection = connection;
     this.dialect = dialect;
-    this.markName = markName;
-    this.evidence = evidence;
+    this.evidenceSavepointName = evidenceSavepointName;
+    this.notRolledBackEvidence = notRolledBackEvidence;
   }
 
   /** Creates the check for a transaction that has written a row before the user code runs. */
   public static TransactionCheck withRowEvidence(
-      Connection connection, Dialect dialect, Evidence row) {
-    return new TransactionCheck(connection, dialect, null, row);
+      Connection connection, Dialect dialect, Evidence rowExists) {
+    return new TransactionCheck(connection, dialect, null, rowExists);
   }
 
   /**
    * Creates the check for a transaction without a row as evidence. It sets a mark when necessary.
    *
-   * @param name an SQL identifier that no enclosing check of this transaction uses
+   * @param savepointName an SQL identifier that no enclosing check of this transaction uses
    */
   public static TransactionCheck withMarkEvidence(
-      Connection connection, Dialect dialect, String name) {
-    return new TransactionCheck(connection, dialect, name, null);
+      Connection connection, Dialect dialect, String savepointName) {
+    return new TransactionCheck(connection, dialect, savepointName, null);
   }
 
   /** From now on the user code can reach the connection without being observed. */
   public void beforeUnobservedAccess() throws SQLException {
-    markIfNoEvidence();
-    needsEvidence = true;
+    ensureRollbackIsDetectable();
+    mustCheckForRollback = true;
   }
 
   /**
-   * A procedure may catch a failure and roll back. Only a row can distinguish that from its commit.
+   * Called before user code calls a stored procedure, which may catch a failure and roll back. Only
+   * a row that the transaction wrote can distinguish that from a commit by the procedure.
    */
   void beforeProcedure() {
-    needsEvidence |= markName == null && !dialect.failureEndsTransaction();
+    mustCheckForRollback |= evidenceSavepointName == null && !dialect.failureEndsTransaction();
   }
 
   void beforeBatch() throws SQLException {
     if (dialect.hidesFailuresInBatch()) {
-      markIfNoEvidence();
+      ensureRollbackIsDetectable();
     }
   }
 
@@ -98,30 +99,30 @@ public final class TransactionCheck {
    * with that savepoint.
    */
   void beforeSavepoint() throws SQLException {
-    savepointSinceFatal = true;
+    hasSavepointSinceFatalFailure = true;
     if (!dialect.failureEndsTransaction()) {
-      markIfNoEvidence();
+      ensureRollbackIsDetectable();
     }
   }
 
-  private void markIfNoEvidence() throws SQLException {
-    if (evidence == null && markName != null) {
-      evidence = dialect.markTransaction(connection, markName);
+  private void ensureRollbackIsDetectable() throws SQLException {
+    if (notRolledBackEvidence == null && evidenceSavepointName != null) {
+      notRolledBackEvidence = dialect.markTransactionToDetectEnd(connection, evidenceSavepointName);
     }
   }
 
   /** A savepoint from before a failure exists only if the transaction survived that failure. */
   void onRollbackToSavepoint() {
     observedFailure = null;
-    if (!savepointSinceFatal) {
+    if (!hasSavepointSinceFatalFailure) {
       fatalFailure = null;
     }
   }
 
   /** The user code ended the transaction deliberately, so the next one is checked instead. */
   void resetForNextTransaction() {
-    evidence = null;
-    needsEvidence = false;
+    notRolledBackEvidence = null;
+    mustCheckForRollback = false;
     observedFailure = null;
     fatalFailure = null;
   }
@@ -131,12 +132,12 @@ public final class TransactionCheck {
     if (observedFailure == null || !dialect.failureEndsTransaction()) {
       observedFailure = thrown;
     }
-    needsEvidence |= !dialect.failureEndsTransaction();
+    mustCheckForRollback |= !dialect.failureEndsTransaction();
     for (SQLException one : SqlFailure.chainedFailures(thrown)) {
       SqlFailure kind = SqlFailure.classify(dialect, one);
       if (fatalFailure == null && (kind == SqlFailure.LOST || kind == SqlFailure.BROKEN)) {
         fatalFailure = one;
-        savepointSinceFatal = false;
+        hasSavepointSinceFatalFailure = false;
       }
     }
   }
@@ -154,7 +155,7 @@ public final class TransactionCheck {
    */
   public void verifyIntact() throws SQLException {
     verifyNotAborted();
-    if (needsEvidence && evidence != null && !evidence.exists()) {
+    if (mustCheckForRollback && notRolledBackEvidence != null && !notRolledBackEvidence.exists()) {
       throw new Ended(observedFailure);
     }
   }
@@ -176,7 +177,7 @@ public final class TransactionCheck {
             + CAUGHT_FAILURE_ADVICE
             + describeCause(cause);
     return cause == null || SqlFailure.classify(dialect, cause) == SqlFailure.OTHER
-        ? new SQLTransactionRollbackException(message, ROLLED_BACK_STATE, cause)
+        ? new SQLTransactionRollbackException(message, ROLLED_BACK_SQL_STATE, cause)
         : new SQLTransactionRollbackException(
             message, cause.getSQLState(), cause.getErrorCode(), cause);
   }
@@ -195,7 +196,7 @@ public final class TransactionCheck {
               + " deadlock, or ended the transaction itself"
               + CAUGHT_FAILURE_ADVICE
               + describeCause(cause),
-          ROLLED_BACK_STATE,
+          ROLLED_BACK_SQL_STATE,
           cause);
     }
   }

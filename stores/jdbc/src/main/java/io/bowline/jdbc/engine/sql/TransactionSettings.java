@@ -8,12 +8,14 @@ import java.util.List;
  *
  * @param deferredStatements statements that are sent together with the first statement of the
  *     transaction, so that they cost no round trip
- * @param sessionUndo restores what the database can only set for a whole session
- * @param canRestartFromSettings whether the transaction is Bowline's own, and the deferred
+ * @param sessionSettingsRestorer restores what the database can only set for a whole session
+ * @param canCommitEarlyAndRestart whether the transaction is Bowline's own, and the deferred
  *     statements are all that another one like it needs
  */
 record TransactionSettings(
-    List<String> deferredStatements, Dialect.Undo sessionUndo, boolean canRestartFromSettings) {
+    List<String> deferredStatements,
+    Dialect.Undo sessionSettingsRestorer,
+    boolean canCommitEarlyAndRestart) {
   static final TransactionSettings NONE = new TransactionSettings(List.of(), () -> {}, false);
 
   /** All settings of a transaction of Bowline's own; they end with it. */

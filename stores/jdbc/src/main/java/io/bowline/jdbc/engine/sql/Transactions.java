@@ -47,13 +47,14 @@ public final class Transactions {
   /**
    * The shortest time between discarding two connections, so that a pool is not emptied at once.
    */
-  private static final long MIN_DISCARD_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+  private static final long MIN_CONNECTION_DISCARD_INTERVAL_NANOS =
+      TimeUnit.MILLISECONDS.toNanos(200);
 
   private final DataSource dataSource;
-  private final List<Table> tables;
-  private final AtomicLong nextDiscardNanos = new AtomicLong(System.nanoTime());
+  private final List<Table> requiredTables;
+  private final AtomicLong nextConnectionDiscardNanos = new AtomicLong(System.nanoTime());
   private volatile @Nullable Dialect checkedDialect;
-  private volatile List<String> risks = List.of();
+  private volatile List<String> unsafeSettingWarnings = List.of();
   private volatile @Nullable Kind databaseKind;
 
   /**
@@ -71,7 +72,7 @@ public final class Transactions {
   /** Transactions that use these tables, whose existence is checked before the first one. */
   public Transactions(DataSource dataSource, Table... tables) {
     this.dataSource = CallersTransaction.unwrapSpringProxy(dataSource);
-    this.tables = List.of(tables);
+    this.requiredTables = List.of(tables);
   }
 
   /**
@@ -91,16 +92,16 @@ public final class Transactions {
    * Runs work and commits it, with a time limit: no attempt begins later, and each statement may
    * take that long, but at least 1 s and at most {@value #STATEMENT_TIMEOUT_SECONDS} s.
    */
-  public <T> T run(String what, Duration longest, Work<T> work) {
+  public <T> T run(String operation, Duration timeLimit, Work<T> work) {
     long begun = System.nanoTime();
-    Duration within = longest.compareTo(RETRY_WINDOW) < 0 ? longest : RETRY_WINDOW;
+    Duration within = timeLimit.compareTo(RETRY_WINDOW) < 0 ? timeLimit : RETRY_WINDOW;
     int seconds =
         (int) Math.max(1, Math.min(STATEMENT_TIMEOUT_SECONDS, within.plusMillis(999).toSeconds()));
     for (int attempt = 1; ; attempt++) {
-      Connection connection = openConnectionFor(what);
+      Connection connection = openConnectionFor(operation);
       long connected = System.nanoTime();
       try {
-        return runAttempt(connection, what, seconds, work);
+        return runAttempt(connection, operation, seconds, work);
       } catch (SQLException failure) {
         boolean last = attempt == MAX_ATTEMPTS || System.nanoTime() - begun > within.toNanos();
         Kind known = databaseKind;
@@ -110,7 +111,7 @@ public final class Transactions {
           throw new JdbcStoreException(
               "%s at %s failed, attempt %d of at most %d: %s%s"
                   .formatted(
-                      what,
+                      operation,
                       describeDatabase(known),
                       attempt,
                       MAX_ATTEMPTS,
@@ -119,7 +120,7 @@ public final class Transactions {
               failure,
               false);
         }
-        log.debug("{} is retried after attempt {}", what, attempt, failure);
+        log.debug("{} is retried after attempt {}", operation, attempt, failure);
       }
     }
   }
@@ -142,10 +143,11 @@ public final class Transactions {
   }
 
   /** A pool may return connections that broke while they were idle; nothing is committed yet. */
-  private static boolean isRetryable(SQLException failure, @Nullable Kind known) {
-    return known == null
+  private static boolean isRetryable(SQLException failure, @Nullable Kind detectedKind) {
+    return detectedKind == null
         ? Dialects.all().stream().anyMatch(dialect -> dialect.needsNewConnection(failure))
-        : known.dialect.isRetryable(failure) || known.dialect.needsNewConnection(failure);
+        : detectedKind.dialect.isRetryable(failure)
+            || detectedKind.dialect.needsNewConnection(failure);
   }
 
   private static String timeoutHint(int seconds) {
@@ -154,8 +156,8 @@ public final class Transactions {
         + " s, and may have waited for a row that another open transaction has locked: ";
   }
 
-  private static String describeDatabase(@Nullable Kind known) {
-    return known == null ? "the database" : known.redactedAddress;
+  private static String describeDatabase(@Nullable Kind detectedKind) {
+    return detectedKind == null ? "the database" : detectedKind.redactedAddress;
   }
 
   private static String describeFailure(SQLException failure) {
@@ -166,12 +168,13 @@ public final class Transactions {
         + SqlFailure.adviceFor(failure);
   }
 
-  private <T> T runAttempt(Connection connection, String what, int seconds, Work<T> work)
+  private <T> T runAttempt(
+      Connection connection, String operation, int statementTimeoutSeconds, Work<T> work)
       throws SQLException {
-    BorrowedConnection borrowed = beginOn(connection, TimeLimits.ofStore(seconds));
+    BorrowedConnection borrowed = beginOn(connection, TimeLimits.ofStore(statementTimeoutSeconds));
     try {
       T result = work.runIn(borrowed.transaction());
-      commit(borrowed, what);
+      commit(borrowed, operation);
       return result;
     } catch (Throwable failure) {
       rollBackAfterFailure(borrowed, failure);
@@ -185,7 +188,7 @@ public final class Transactions {
    * Commits. Unless the database reports that it has refused the commit, a failed commit may have
    * succeeded.
    */
-  private void commit(BorrowedConnection borrowed, String what) throws SQLException {
+  private void commit(BorrowedConnection borrowed, String operation) throws SQLException {
     try {
       borrowed.connection().commit();
     } catch (SQLException failure) {
@@ -194,7 +197,7 @@ public final class Transactions {
       }
       throw new JdbcStoreException(
           "%s at %s: the result of the commit is unknown, so it may have succeeded: %s"
-              .formatted(what, describeDatabase(databaseKind), describeFailure(failure)),
+              .formatted(operation, describeDatabase(databaseKind), describeFailure(failure)),
           failure,
           true);
     }
@@ -206,15 +209,15 @@ public final class Transactions {
    */
   public void rollBackAfterFailure(BorrowedConnection borrowed, Throwable failure) {
     rollBack(borrowed.connection(), failure);
-    if (isReadOnly(borrowed.dialect(), failure) && tryAcquireDiscardPermit()) {
+    if (isReadOnly(borrowed.dialect(), failure) && tryAcquireConnectionDiscardPermit()) {
       abortAndClose(borrowed.connection(), failure);
     }
   }
 
   /** Discards the connection of a read-only server after a manager has rolled back. */
-  public void discardIfReadOnly(
+  public void discardConnectionIfServerReadOnly(
       ManagedTransactions manager, Connection connection, Dialect dialect, Throwable failure) {
-    if (isReadOnly(dialect, failure) && tryAcquireDiscardPermit()) {
+    if (isReadOnly(dialect, failure) && tryAcquireConnectionDiscardPermit()) {
       manager.afterRollback(() -> abort(connection));
     }
   }
@@ -223,10 +226,12 @@ public final class Transactions {
     return SqlFailure.findSqlException(failure).filter(dialect::isReadOnly).isPresent();
   }
 
-  private boolean tryAcquireDiscardPermit() {
+  private boolean tryAcquireConnectionDiscardPermit() {
     long now = System.nanoTime();
-    long at = nextDiscardNanos.get();
-    return now - at >= 0 && nextDiscardNanos.compareAndSet(at, now + MIN_DISCARD_INTERVAL_NANOS);
+    long at = nextConnectionDiscardNanos.get();
+    return now - at >= 0
+        && nextConnectionDiscardNanos.compareAndSet(
+            at, now + MIN_CONNECTION_DISCARD_INTERVAL_NANOS);
   }
 
   /**
@@ -273,7 +278,7 @@ public final class Transactions {
     Kind known = databaseKind;
     if (known == null) {
       int isolation = connection.getTransactionIsolation();
-      Dialect dialect = detectDialect(connection);
+      Dialect dialect = detectDialectAndCheckTables(connection);
       Optional<String> against = dialect.findReadCommittedObstacle(connection);
       if (against.isPresent()) {
         throw UnsafeDatabase.refusalError(connection, List.of(against.get()));
@@ -324,15 +329,15 @@ public final class Transactions {
    * The dialect of the database, read from a connection in a transaction of the caller. The first
    * call checks the tables and the settings.
    */
-  public Dialect detectDialect(Connection connection) throws SQLException {
+  public Dialect detectDialectAndCheckTables(Connection connection) throws SQLException {
     Dialect known = checkedDialect;
     if (known == null) {
       Middleware.requireSupported(connection);
       known = Dialects.of(connection.getMetaData()).forSession(connection);
-      risks =
+      unsafeSettingWarnings =
           UnsafeDatabase.checkSettings(
-              connection, known, tables.stream().map(Table::name).toList());
-      for (Table table : tables) {
+              connection, known, requiredTables.stream().map(Table::name).toList());
+      for (Table table : requiredTables) {
         table.requireReadable(connection, known);
       }
       checkedDialect = known;
@@ -341,7 +346,7 @@ public final class Transactions {
   }
 
   /** The unsafe settings that the first transaction has found, and that only degrade health. */
-  public List<String> risks() {
-    return risks;
+  public List<String> unsafeSettingWarnings() {
+    return unsafeSettingWarnings;
   }
 }

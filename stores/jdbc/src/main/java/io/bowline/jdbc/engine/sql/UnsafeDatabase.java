@@ -32,7 +32,7 @@ public final class UnsafeDatabase extends IllegalStateException {
     if (tables.isEmpty()) {
       return List.of();
     }
-    List<Hazard> all = dialect.findHazards(connection);
+    List<Hazard> all = dialect.findUnsafeSettings(connection);
     List<Hazard> own = all.stream().filter(hazard -> hazard.affectsAny(tables)).toList();
     if (own.stream().anyMatch(Hazard::isFatal)) {
       throw refusalError(

@@ -25,7 +25,7 @@ public final class MissingTables {
    *
    * @throws RuntimeException if the database cannot answer, as during an outage
    */
-  public Map<String, String> findWithScripts(Collection<String> tables) {
+  public Map<String, String> findScriptsByMissingTable(Collection<String> tables) {
     Map<String, String> missing = new TreeMap<>();
     for (String table : tables) {
       try {

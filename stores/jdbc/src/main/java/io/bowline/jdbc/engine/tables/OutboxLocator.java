@@ -14,22 +14,25 @@ import java.util.function.Supplier;
  * Finds out which outbox table a transaction writes to, usually without a round trip. Thread-safe.
  */
 final class OutboxLocator {
-  private static final String POSTGRESQL_TABLE_ID =
+  private static final String POSTGRESQL_TABLE_ID_QUERY =
       "select cast(to_regclass('bowline_outbox') as oid)";
 
-  private static final String MYSQL_TABLE_COUNT =
+  private static final String MYSQL_OUTBOX_TABLE_COUNT_QUERY =
       "select count(*) from information_schema.tables where table_name = 'bowline_outbox'";
 
   /** How often MySQL's server is asked whether its driver knows the selected database: 5 s. */
-  private static final long DRIVER_CHECK_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long SELECTED_DATABASE_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  private volatile long nextDriverCheckNanos = System.nanoTime();
+  private volatile long nextSelectedDatabaseCheckNanos = System.nanoTime();
 
-  /** MySQL's driver does not notice the statement {@code USE}, so then each append must ask. */
-  private volatile boolean driverMissesSelection;
+  /**
+   * Whether the driver has missed a {@code USE} statement, as MySQL's does. Each append must then
+   * ask the server which database is selected.
+   */
+  private volatile boolean driverMissesDatabaseSwitches;
 
   /** Whether the account has an outbox table in several databases; assumed until it is counted. */
-  private volatile boolean reachesSeveralTables = true;
+  private volatile boolean accountSeesSeveralOutboxTables = true;
 
   /**
    * One outbox table.
@@ -38,20 +41,24 @@ final class OutboxLocator {
    */
   record Location(DatabaseAddress address, long tableId) {}
 
-  /** The result is known after the next statement of the transaction. */
+  /**
+   * Finds the outbox table that this transaction writes to. The returned supplier has the answer
+   * only after the transaction's next statement.
+   */
   Supplier<Location> locateWithNextStatement(Transaction transaction) throws SQLException {
     DatabaseAddress address = findAddress(transaction);
     AtomicLong tableId = new AtomicLong();
     if (transaction.dialect().equals(Dialects.POSTGRESQL)) {
-      transaction.queryWithNext(POSTGRESQL_TABLE_ID, row -> tableId.set(row.getLong(1)));
+      transaction.queryWithNextStatement(
+          POSTGRESQL_TABLE_ID_QUERY, row -> tableId.set(row.getLong(1)));
     }
     return () -> new Location(address, tableId.get());
   }
 
   /** Finds out whether {@code USE} could lead to another table. For a background transaction. */
-  void countReachableTables(Transaction transaction) throws SQLException {
-    if (isMysql(transaction) && !driverTracksSelection(transaction.databaseAddress())) {
-      reachesSeveralTables = transaction.queryLong(MYSQL_TABLE_COUNT) > 1;
+  void detectSeveralOutboxTables(Transaction transaction) throws SQLException {
+    if (isMysql(transaction) && !driverTracksSelectedDatabase(transaction.databaseAddress())) {
+      accountSeesSeveralOutboxTables = transaction.queryLong(MYSQL_OUTBOX_TABLE_COUNT_QUERY) > 1;
     }
   }
 
@@ -59,20 +66,20 @@ final class OutboxLocator {
     return !List.of(Dialects.POSTGRESQL, Dialects.H2).contains(transaction.dialect());
   }
 
-  private static boolean driverTracksSelection(DatabaseAddress address) {
+  private static boolean driverTracksSelectedDatabase(DatabaseAddress address) {
     return address.url().startsWith("jdbc:mariadb:");
   }
 
   private DatabaseAddress findAddress(Transaction transaction) throws SQLException {
     DatabaseAddress ofDriver = transaction.databaseAddress();
     boolean mustAsk =
-        driverMissesSelection
-            || (reachesSeveralTables && !driverTracksSelection(ofDriver))
-            || System.nanoTime() - nextDriverCheckNanos >= 0;
+        driverMissesDatabaseSwitches
+            || (accountSeesSeveralOutboxTables && !driverTracksSelectedDatabase(ofDriver))
+            || System.nanoTime() - nextSelectedDatabaseCheckNanos >= 0;
     if (!isMysql(transaction) || !mustAsk) {
       return ofDriver;
     }
-    nextDriverCheckNanos = System.nanoTime() + DRIVER_CHECK_NANOS;
+    nextSelectedDatabaseCheckNanos = System.nanoTime() + SELECTED_DATABASE_CHECK_INTERVAL_NANOS;
     String selected =
         transaction
             .queryFirst("select database()", row -> String.valueOf(row.getString(1)))
@@ -80,7 +87,7 @@ final class OutboxLocator {
     if (selected.equalsIgnoreCase(ofDriver.catalog())) {
       return ofDriver;
     }
-    driverMissesSelection = true;
+    driverMissesDatabaseSwitches = true;
     return new DatabaseAddress(ofDriver.url(), selected);
   }
 }

@@ -47,7 +47,9 @@ public final class StoreTables {
           new Layout("bowline_inbox", GROUP_OWNER_COLUMNS, dialect -> "done_at"),
           new Layout(VersionRows.TABLE_NAME, GROUP_OWNER_COLUMNS, dialect -> "touched_at"),
           new Layout(
-              DedupeRows.TABLE_NAME, GROUP_OWNER_COLUMNS, dialect -> DedupeRows.TIME_EXPRESSION),
+              DedupeRows.TABLE_NAME,
+              GROUP_OWNER_COLUMNS,
+              dialect -> DedupeRows.ROW_TIME_MILLIS_SQL),
           new Layout(
               "bowline_attempt",
               GROUP_OWNER_COLUMNS,
@@ -60,7 +62,7 @@ public final class StoreTables {
           new Layout("bowline_outbox_number", OUTBOX_OWNER_COLUMNS, dialect -> "recorded"));
 
   /** The other tables that can grow. */
-  private static final List<Layout> OTHER_TABLES =
+  private static final List<Layout> OTHER_GROWING_TABLES =
       List.of(
           new Layout("bowline_outbox", OUTBOX_OWNER_COLUMNS, dialect -> "appended_at"),
           new Layout("bowline_outbox_parked", OUTBOX_OWNER_COLUMNS, dialect -> "parked_at"),
@@ -136,7 +138,7 @@ public final class StoreTables {
   /** Measures each table that can grow. */
   public List<Size> measureSizes() {
     return measureSizes(
-        Stream.of(GROUP_TABLES, SENT_TABLES, OTHER_TABLES).flatMap(List::stream).toList());
+        Stream.of(GROUP_TABLES, SENT_TABLES, OTHER_GROWING_TABLES).flatMap(List::stream).toList());
   }
 
   private List<Size> measureSizes(List<Layout> tables) {
@@ -159,8 +161,8 @@ public final class StoreTables {
                 table.ownerColumns,
                 table.timeExpression.apply(dialect),
                 table.name,
-                dialect.exactTextExpression("row_owner"),
-                dialect.exactTextExpression("row_topic"));
+                dialect.collationIndependentExpression("row_owner"),
+                dialect.collationIndependentExpression("row_topic"));
     List<Rows> rows = transaction.queryList(query, row -> readRowSummary(table, row));
     long bytes = transaction.queryLong(dialect.tableBytesQuery(), table.name);
     return Optional.of(new Size(table.name, bytes, rows));
@@ -194,23 +196,24 @@ public final class StoreTables {
 
   /** The rows of a group in one of {@link #groupTableNames}; empty if it has none. */
   public Optional<Rows> summarizeGroup(String table, String topic, String group) {
-    return scanGroupRows(table, topic, group, Optional.empty());
+    return summarizeAndOptionallyDelete(table, topic, group, Optional.empty());
   }
 
   /** Deletes the rows of a group, topic and table that were last written up to this time. */
   public void deleteUpTo(Rows rows, Instant upTo) {
-    var unused = scanGroupRows(rows.table, rows.topic, rows.owner, Optional.of(upTo));
+    var unused =
+        summarizeAndOptionallyDelete(rows.table, rows.topic, rows.owner, Optional.of(upTo));
   }
 
   /** Reads the rows of a group by their unique index, and deletes those up to a time if given. */
-  private Optional<Rows> scanGroupRows(
-      String name, String topic, String group, Optional<Instant> deleteUpTo) {
-    Layout table = GROUP_TABLES.get(groupTableNames().indexOf(name));
+  private Optional<Rows> summarizeAndOptionallyDelete(
+      String tableName, String topic, String group, Optional<Instant> deleteUpTo) {
+    Layout table = GROUP_TABLES.get(groupTableNames().indexOf(tableName));
     if (!runInTransaction(table::isReadable)) {
       return Optional.empty();
     }
     Optional<Rows> all = Optional.empty();
-    boolean byTime = name.equals("bowline_inbox") && runInTransaction(InboxTimeIndex::exists);
+    boolean byTime = tableName.equals("bowline_inbox") && runInTransaction(InboxTimeIndex::exists);
     Locator position = new Locator(new byte[0], "");
     while (true) {
       Locator after = position;
@@ -218,8 +221,8 @@ public final class StoreTables {
           runInTransaction(
               t ->
                   byTime
-                      ? readByTime(t, table, topic, group, after)
-                      : readPage(t, table, topic, group, after.key()));
+                      ? readPageByInboxTimeIndex(t, table, topic, group, after)
+                      : readPage(t, table, topic, group, after.rowKey()));
       // Some collations treat different letters as equal.
       List<GroupRow> own =
           page.stream()
@@ -228,7 +231,10 @@ public final class StoreTables {
       deleteUpTo.ifPresent(
           time ->
               runInTransaction(
-                  t -> byTime ? deleteByTime(t, own, time) : deleteRows(t, table, own, time)));
+                  t ->
+                      byTime
+                          ? deleteByInboxTimeIndex(t, own, time)
+                          : deleteRows(t, table, own, time)));
       all =
           Stream.concat(all.stream(), own.stream().map(GroupRow::summary)).reduce(Rows::mergeWith);
       if (page.size() < PAGE_SIZE) {
@@ -243,7 +249,7 @@ public final class StoreTables {
   }
 
   private static List<GroupRow> readPage(
-      Transaction transaction, Layout table, String topic, String group, byte[] after)
+      Transaction transaction, Layout table, String topic, String group, byte[] afterRowKey)
       throws SQLException {
     transaction.forceIndexes();
     String query =
@@ -258,18 +264,21 @@ public final class StoreTables {
         row -> new GroupRow(new Locator(row.getBytes(6), ""), readRowSummary(table, row)),
         topic,
         group,
-        after,
+        afterRowKey,
         PAGE_SIZE);
   }
 
-  private static List<GroupRow> readByTime(
+  private static List<GroupRow> readPageByInboxTimeIndex(
       Transaction transaction, Layout inbox, String topic, String group, Locator after)
       throws SQLException {
     transaction.forceIndexes();
     String query =
         ("select %1$s, 1, done_at, done_at, message_key, message_id from bowline_inbox"
                 + " where topic = ? and group_name = ? and (%2$s) > (%3$s) order by %2$s")
-            .formatted(GROUP_OWNER_COLUMNS, InboxTimeIndex.COLUMNS, InboxTimeIndex.POSITION);
+            .formatted(
+                GROUP_OWNER_COLUMNS,
+                InboxTimeIndex.COLUMNS,
+                InboxTimeIndex.INDEX_POSITION_PLACEHOLDERS);
     return transaction.queryWithLimit(
         query,
         row ->
@@ -277,13 +286,13 @@ public final class StoreTables {
                 new Locator(row.getBytes(6), row.getString(7)), readRowSummary(inbox, row)),
         topic,
         group,
-        after.id(),
-        after.key(),
+        after.messageId(),
+        after.rowKey(),
         PAGE_SIZE);
   }
 
-  private static int deleteByTime(Transaction transaction, List<GroupRow> rows, Instant upTo)
-      throws SQLException {
+  private static int deleteByInboxTimeIndex(
+      Transaction transaction, List<GroupRow> rows, Instant upTo) throws SQLException {
     transaction.forceIndexes();
     return InboxTimeIndex.delete(
         transaction, rows.stream().map(GroupRow::locator).toList(), upTo.toEpochMilli());
@@ -295,10 +304,11 @@ public final class StoreTables {
     transaction.forceIndexes();
     List<byte[]> keys = new ArrayList<>();
     for (GroupRow row : rows) {
-      keys.add(row.locator.key());
+      keys.add(row.locator.rowKey());
       if (table.name.equals(VersionRows.TABLE_NAME)) {
-        // The scan misses this row, which names no topic.
-        keys.add(VersionRows.unprovenRowKey(row.locator.key()));
+        // Also deletes the row with the key's unproven numbers. The scan by topic misses that
+        // row, since it names no topic.
+        keys.add(VersionRows.unprovenNumbersRowKey(row.locator.rowKey()));
       }
     }
     Dialect dialect = transaction.dialect();

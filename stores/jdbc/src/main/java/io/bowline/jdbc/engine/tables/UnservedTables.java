@@ -30,26 +30,26 @@ import org.slf4j.LoggerFactory;
 public final class UnservedTables {
   private static final Logger log = LoggerFactory.getLogger(UnservedTables.class);
 
-  private static final String LIVE_RELAYS =
+  private static final String COUNT_LIVE_RELAYS_SQL_PREFIX =
       "select count(*) from bowline_outbox_relay where outbox = ? and alive_until > ";
 
   /** How long the result for a table is used, and how long the default table may lack a relay. */
   private static final Duration RECHECK_AFTER = Duration.ofSeconds(30);
 
-  private static final int MAX_TABLES = 10_000;
+  private static final int MAX_TRACKED_TABLES = 10_000;
   private static final int MAX_REPORTED_TABLES = 10;
 
-  private final String outbox;
+  private final String outboxName;
   private final Transactions transactions;
   private final OutboxLocator locator = new OutboxLocator();
-  private final OncePerMinute warnings = new OncePerMinute();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
 
   /** The last result for each table but the default one. Guarded by itself. */
-  private final Map<Location, Finding> findings = new BoundedMap<>(MAX_TABLES);
+  private final Map<Location, Finding> relayStatusByTable = new BoundedMap<>(MAX_TRACKED_TABLES);
 
-  private volatile @Nullable Location defaultTable;
+  private volatile @Nullable Location tableWithoutRouting;
   private volatile boolean checkIsDue;
-  private volatile List<String> problems = List.of();
+  private volatile List<String> missingRelayWarnings = List.of();
 
   private enum Relays {
     RUNNING,
@@ -57,37 +57,38 @@ public final class UnservedTables {
     UNKNOWN
   }
 
-  private record Finding(DatabaseAddress address, Relays relays, long checkedAtNanos) {}
+  private record Finding(DatabaseAddress address, Relays relayStatus, long checkedAtNanos) {}
 
-  public UnservedTables(String outbox, Transactions transactions) {
-    this.outbox = outbox;
+  public UnservedTables(String outboxName, Transactions transactions) {
+    this.outboxName = outboxName;
     this.transactions = transactions;
   }
 
   /** Runs statements that write messages, and records the table that they have written to. */
-  public <T> T observeWrite(Transaction transaction, Transactions.Work<T> write)
+  public <T> T runWriteAndRecordTable(Transaction transaction, Transactions.Work<T> write)
       throws SQLException {
     Supplier<Location> located = locator.locateWithNextStatement(transaction);
     T result = write.runIn(transaction);
     Location table = located.get();
-    if (!table.equals(defaultTable) && !hasRecentFinding(table)) {
-      Finding finding = findRelays(transaction, table);
-      synchronized (findings) {
-        findings.put(table, finding);
+    if (!table.equals(tableWithoutRouting) && !wasRecentlyCheckedForRelays(table)) {
+      Finding finding = checkForRunningRelays(transaction, table);
+      synchronized (relayStatusByTable) {
+        relayStatusByTable.put(table, finding);
       }
     }
     checkIsDue = true;
     return result;
   }
 
-  private boolean hasRecentFinding(Location table) {
-    synchronized (findings) {
-      Finding last = findings.get(table);
+  private boolean wasRecentlyCheckedForRelays(Location table) {
+    synchronized (relayStatusByTable) {
+      Finding last = relayStatusByTable.get(table);
       return last != null && System.nanoTime() - last.checkedAtNanos < RECHECK_AFTER.toNanos();
     }
   }
 
-  private Finding findRelays(Transaction transaction, Location table) throws SQLException {
+  private Finding checkForRunningRelays(Transaction transaction, Location table)
+      throws SQLException {
     DatabaseAddress address = table.address();
     boolean isPostgresql = transaction.dialect().equals(Dialects.POSTGRESQL);
     if (isPostgresql) {
@@ -112,7 +113,9 @@ public final class UnservedTables {
 
   private Relays queryRelays(Transaction transaction) throws SQLException {
     try {
-      return transaction.queryLong(LIVE_RELAYS + transaction.dialect().nowMillisSql(), outbox) > 0
+      return transaction.queryLong(
+                  COUNT_LIVE_RELAYS_SQL_PREFIX + transaction.dialect().nowMillisSql(), outboxName)
+              > 0
           ? Relays.RUNNING
           : Relays.NONE;
     } catch (SQLException failure) {
@@ -124,60 +127,60 @@ public final class UnservedTables {
   }
 
   /**
-   * Updates the {@link #problems}, and logs them once a minute. It must be called about every 10 s,
-   * by a thread without routing. It uses the database only if there were appends.
+   * Updates the {@link #missingRelayWarnings}, and logs them once a minute. It must be called about
+   * every 10 s, by a thread without routing. It uses the database only if there were appends.
    */
-  public void checkTables() {
+  public void checkAndLogMissingRelays() {
     if (checkIsDue) {
       checkIsDue = false;
       List<String> found = new ArrayList<>();
       try {
         transactions
-            .run("Finding the relays of outbox " + outbox, this::checkDefaultTable)
+            .run("Finding the relays of outbox " + outboxName, this::checkDefaultTable)
             .map(this::describeMissingRelay)
             .ifPresent(found::add);
       } catch (RuntimeException failure) { // as from a routing data source without a default
         checkIsDue = true;
-        log.debug("The default table of outbox {} cannot be checked", outbox, failure);
+        log.debug("The default table of outbox {} cannot be checked", outboxName, failure);
       }
-      synchronized (findings) {
-        findings.remove(defaultTable);
-        findings.values().stream()
-            .filter(one -> one.relays != Relays.RUNNING)
+      synchronized (relayStatusByTable) {
+        relayStatusByTable.remove(tableWithoutRouting);
+        relayStatusByTable.values().stream()
+            .filter(one -> one.relayStatus != Relays.RUNNING)
             .limit(MAX_REPORTED_TABLES)
             .map(this::describeProblem)
             .forEach(found::add);
       }
-      problems = List.copyOf(found);
+      missingRelayWarnings = List.copyOf(found);
     }
-    problems.stream()
-        .filter(warnings::allows)
+    missingRelayWarnings.stream()
+        .filter(warningLimiter::allows)
         .forEach(problem -> log.warn("{}. Logged once a minute", problem));
   }
 
   private Optional<Finding> checkDefaultTable(Transaction transaction) throws SQLException {
     Supplier<Location> located = locator.locateWithNextStatement(transaction);
-    boolean isEmpty = new OutboxRows(transaction, outbox).countUpTo(1) == 0;
-    defaultTable = located.get();
-    locator.countReachableTables(transaction);
-    Finding finding = isEmpty ? null : findRelays(transaction, located.get());
-    if (finding == null || finding.relays != Relays.NONE) {
+    boolean isEmpty = new OutboxRows(transaction, outboxName).countUpTo(1) == 0;
+    tableWithoutRouting = located.get();
+    locator.detectSeveralOutboxTables(transaction);
+    Finding finding = isEmpty ? null : checkForRunningRelays(transaction, located.get());
+    if (finding == null || finding.relayStatus != Relays.NONE) {
       return Optional.empty();
     }
     checkIsDue = true;
-    Duration waited = new OutboxRows(transaction, outbox).countPending(1).oldest();
+    Duration waited = new OutboxRows(transaction, outboxName).countPending(1).oldest();
     return waited.compareTo(RECHECK_AFTER) < 0 ? Optional.empty() : Optional.of(finding);
   }
 
   private String describeMissingRelay(Finding ofDefaultTable) {
     return "Messages of outbox %s wait in %s, where no relay is running. Check that an instance has its relay turned on, and reaches the broker"
-        .formatted(outbox, ofDefaultTable.address);
+        .formatted(outboxName, ofDefaultTable.address);
   }
 
   private String describeProblem(Finding finding) {
     String appended =
-        "Messages of outbox %s were appended in %s".formatted(outbox, finding.address);
-    return finding.relays == Relays.NONE
+        "Messages of outbox %s were appended in %s".formatted(outboxName, finding.address);
+    return finding.relayStatus == Relays.NONE
         ? appended
             + ", where no relay was running, so they are not sent. Run a relay there: name each"
             + " database in a bean of type BowlineDatabases, or let all schemas share one outbox"
@@ -187,8 +190,11 @@ public final class UnservedTables {
             + " of type BowlineDatabases";
   }
 
-  /** A sentence for each table in which messages may be stranded. It asks no server. */
-  public List<String> problems() {
-    return problems;
+  /**
+   * A warning for each outbox table in which messages may wait without a relay. Does not query the
+   * database.
+   */
+  public List<String> missingRelayWarnings() {
+    return missingRelayWarnings;
   }
 }

@@ -56,9 +56,12 @@ public record NumberRanges(List<Range> ranges) {
   }
 
   /** Whether the set contains a number strictly between the two bounds. */
-  boolean containsAnyBetween(long above, long below) {
+  boolean containsAnyBetween(long lowerExclusive, long upperExclusive) {
     return ranges.stream()
-        .anyMatch(range -> Math.max(range.from(), above + 1) <= Math.min(range.to(), below - 1));
+        .anyMatch(
+            range ->
+                Math.max(range.from(), lowerExclusive + 1)
+                    <= Math.min(range.to(), upperExclusive - 1));
   }
 
   /** Returns this set with a range added, both ends included. The range may be empty. */
@@ -82,13 +85,13 @@ public record NumberRanges(List<Range> ranges) {
   }
 
   /**
-   * Limits the set to {@link #MAX_RANGES} ranges: joins the lowest ones up to {@code last},
+   * Limits the set to {@link #MAX_RANGES} ranges: joins the lowest ones up to {@code mergeUpTo},
    * including the numbers between them, and drops the highest ones above it.
    */
-  NumberRanges limitRangeCount(long last) {
+  NumberRanges limitRangeCount(long mergeUpTo) {
     List<Range> all = new ArrayList<>(ranges);
     while (all.size() > MAX_RANGES) {
-      if (all.get(1).to() <= last) {
+      if (all.get(1).to() <= mergeUpTo) {
         Range lowest = all.remove(0);
         all.set(0, new Range(lowest.from(), all.get(0).to()));
       } else {

@@ -11,12 +11,15 @@ import java.util.regex.Pattern;
  * record, which is how its numbers are found. Times are milliseconds since 1970. Pure.
  *
  * @param lastTrackedNumber the last number of the key when this record was written
- * @param numbers the numbers without a proof
- * @param epoch the greatest epoch of their messages
- * @param appliedByMillis none of them was applied later, by the database's clock
+ * @param numbersAppliedWithoutId the numbers without a proof
+ * @param highestEpoch the greatest epoch of their messages
+ * @param latestAppliedAtMillis none of them was applied later, by the database's clock
  */
 record UnprovenNumbers(
-    long lastTrackedNumber, NumberRanges numbers, long epoch, long appliedByMillis) {
+    long lastTrackedNumber,
+    NumberRanges numbersAppliedWithoutId,
+    long highestEpoch,
+    long latestAppliedAtMillis) {
   static final UnprovenNumbers NONE = new UnprovenNumbers(0, NumberRanges.NONE, 0, 0);
 
   /** How far the clock of a sender may be ahead of the database's: 5 s. */
@@ -31,47 +34,51 @@ record UnprovenNumbers(
   /**
    * Adds the numbers by which a key has advanced since this record was written.
    *
-   * @param touchedAt when the key was last changed
+   * @param changedAtMillis when the key was last changed
    */
-  UnprovenNumbers catchUpWith(VersionState key, long touchedAt) {
-    if (key.lastNumber() < lastTrackedNumber) {
-      return NONE.catchUpWith(key, touchedAt); // the row of the key was deleted, and began again
+  UnprovenNumbers withUntrackedNumbersOf(VersionState keyState, long changedAtMillis) {
+    if (keyState.lastNumber() < lastTrackedNumber) {
+      return NONE.withUntrackedNumbersOf(
+          keyState, changedAtMillis); // the row of the key was deleted, and began again
     }
-    if (key.lastNumber() == lastTrackedNumber) {
+    if (keyState.lastNumber() == lastTrackedNumber) {
       return this;
     }
     NumberRanges more =
-        numbers
-            .withRange(lastTrackedNumber + 1, key.lastNumber())
-            .limitRangeCount(key.lastNumber());
-    return new UnprovenNumbers(key.lastNumber(), more, key.epoch(), touchedAt);
+        numbersAppliedWithoutId
+            .withRange(lastTrackedNumber + 1, keyState.lastNumber())
+            .limitRangeCount(keyState.lastNumber());
+    return new UnprovenNumbers(keyState.lastNumber(), more, keyState.epoch(), changedAtMillis);
   }
 
   /** The record after this version has advanced the key to a number. */
-  UnprovenNumbers withLastTrackedNumber(long last) {
-    return new UnprovenNumbers(last, numbers, epoch, appliedByMillis);
+  UnprovenNumbers withLastTrackedNumber(long lastNumber) {
+    return new UnprovenNumbers(
+        lastNumber, numbersAppliedWithoutId, highestEpoch, latestAppliedAtMillis);
   }
 
   /**
    * Whether a message may be the one that was applied under its number: nothing shows that it is
    * another.
    *
-   * @param resentMillis for how long later producers may send a message again; 0 if they never do
+   * @param resendWindowMillis for how long later producers may send a message again; 0 if they
+   *     never do
    */
-  boolean mayInclude(String messageId, Stamp stamp, long number, long resentMillis) {
+  boolean mayHaveBeenApplied(String messageId, Stamp stamp, long number, long resendWindowMillis) {
     boolean resent =
-        resentMillis > 0 && (stamp.epoch() >> EPOCH_RANDOM_BITS) <= appliedByMillis + resentMillis;
-    return numbers.contains(number)
+        resendWindowMillis > 0
+            && (stamp.epoch() >> EPOCH_RANDOM_BITS) <= latestAppliedAtMillis + resendWindowMillis;
+    return numbersAppliedWithoutId.contains(number)
         && messageId.equals(stamp.id())
-        && (stamp.epoch() <= epoch || resent)
-        && !isCreatedLater(messageId);
+        && (stamp.epoch() <= highestEpoch || resent)
+        && !isIdCreatedAfterLastApplied(messageId);
   }
 
   /** Ids are UUIDs of version 7 by default, which begin with their time. */
-  private boolean isCreatedLater(String messageId) {
+  private boolean isIdCreatedAfterLastApplied(String messageId) {
     Matcher uuid = UUID_V7.matcher(messageId);
     return uuid.matches()
         && Long.parseLong(uuid.group(1) + uuid.group(2), 16)
-            > appliedByMillis + MAX_CLOCK_SKEW_MILLIS;
+            > latestAppliedAtMillis + MAX_CLOCK_SKEW_MILLIS;
   }
 }

@@ -24,7 +24,7 @@ import java.util.Optional;
  */
 public final class VersionClaim implements InboxRun.Claim {
   private final VersionRows rows;
-  private final VersionProofs proofs;
+  private final VersionProofs processedMessageRecords;
   private final VersionRule rule;
   private final Stamp stamp;
   private final KeyOfSource key;
@@ -33,7 +33,7 @@ public final class VersionClaim implements InboxRun.Claim {
   private final VersionRetries retries;
   private final VersionRetries.Call delivery;
   private Verdict verdict = Verdict.WAIT;
-  private VersionState stateBefore = VersionState.NEW;
+  private VersionState keyStateBeforeMessage = VersionState.NEW;
 
   /**
    * Creates the claim for one delivery.
@@ -43,14 +43,14 @@ public final class VersionClaim implements InboxRun.Claim {
    */
   public VersionClaim(
       VersionRows rows,
-      VersionProofs proofs,
+      VersionProofs processedMessageRecords,
       VersionRule rule,
       VersionRetries retries,
       KeyOfSource key,
       Stamp stamp,
       Received.Origin origin) {
     this.rows = rows;
-    this.proofs = proofs;
+    this.processedMessageRecords = processedMessageRecords;
     this.rule = rule;
     this.stamp = stamp;
     this.key = key;
@@ -62,7 +62,7 @@ public final class VersionClaim implements InboxRun.Claim {
 
   /** Records that the verdict was committed. */
   public void onCommitted() {
-    if (verdict == Verdict.WAIT && rule.acceptsHoles()) {
+    if (verdict == Verdict.WAIT && rule.skipsMissingNumbersAfterWait()) {
       retries.recordDeferred(delivery);
     } else {
       retries.recordCompleted(delivery);
@@ -75,57 +75,60 @@ public final class VersionClaim implements InboxRun.Claim {
   }
 
   /** Whether a later message could overtake this one after its failure, unless that is recorded. */
-  public boolean mayBeOvertaken() {
-    return verdict.callsHandler() && rule.allowsJumps(stateBefore);
+  public boolean mayBeOvertakenAfterFailure() {
+    return verdict.callsHandler() && rule.allowsSkippingAhead(keyStateBeforeMessage);
   }
 
   /**
    * Records that this message has arrived without taking effect, so that later ones wait for it.
    */
-  public void recordUnapplied(Transaction transaction) throws SQLException {
-    rows.recordUnapplied(
-        transaction, rowKey, key.topic(), stateBefore.lastNumber(), keyNumber.sequence());
+  public void recordArrivedButUnapplied(Transaction transaction) throws SQLException {
+    rows.recordArrivedButUnapplied(
+        transaction, rowKey, key.topic(), keyStateBeforeMessage.lastNumber(), keyNumber.sequence());
   }
 
   @Override
-  public List<Received> recordNew(Transaction transaction, List<Received> messages)
+  public List<Received> recordAndReturnNewMessages(Transaction transaction, List<Received> messages)
       throws SQLException {
     verdict = decideAndRecord(transaction, messages.get(0));
-    if (verdict.callsHandler() && !proofs.recordApplied(transaction, messages.get(0))) {
+    if (verdict.callsHandler()
+        && !processedMessageRecords.recordAppliedIfNew(transaction, messages.get(0))) {
       verdict = Verdict.DUPLICATE; // the message was applied under another number
     }
     return verdict.callsHandler() ? messages : List.of();
   }
 
   @Override
-  public Optional<Evidence> evidence(Transaction transaction, List<Received> messages) {
+  public Optional<Evidence> recordExistenceCheck(Transaction transaction, List<Received> messages) {
     return Optional.of(
-        () -> proofs.readState(transaction, messages.get(0)) == VersionProofs.State.APPLIED);
+        () ->
+            processedMessageRecords.readState(transaction, messages.get(0))
+                == VersionProofs.State.APPLIED);
   }
 
   private Verdict decideAndRecord(Transaction transaction, Received message) throws SQLException {
     Row known = lockOrCreateRow(transaction);
-    stateBefore = known.state();
+    keyStateBeforeMessage = known.state();
     NumberRanges unapplied =
-        rule.mayJump(stateBefore, keyNumber)
-            ? rows.readUnapplied(transaction, rowKey)
+        rule.maySkipAheadTo(keyStateBeforeMessage, keyNumber)
+            ? rows.lockAndReadUnappliedNumbers(transaction, rowKey)
             : NumberRanges.NONE;
     Step step =
         rule.decide(
-            stateBefore,
+            keyStateBeforeMessage,
             keyNumber,
             key.epoch(),
             known.readAtMillis(),
-            retries.isLowestWaiting(delivery),
+            retries.hasLowestWaitingKeyNumber(delivery),
             unapplied);
-    if (keyNumber.sequence() <= stateBefore.lastNumber()) {
-      return decideForOldNumber(transaction, message, known, step.verdict());
+    if (keyNumber.sequence() <= keyStateBeforeMessage.lastNumber()) {
+      return decideForAlreadyPassedNumber(transaction, message, known, step.verdict());
     }
-    if (!step.nextState().equals(stateBefore)) {
+    if (!step.nextState().equals(keyStateBeforeMessage)) {
       rows.save(transaction, rowKey, known, step.nextState());
     }
-    if (!step.verdict().callsHandler() && rule.allowsJumps(stateBefore)) {
-      recordUnapplied(transaction);
+    if (!step.verdict().callsHandler() && rule.allowsSkippingAhead(keyStateBeforeMessage)) {
+      recordArrivedButUnapplied(transaction);
     }
     return step.verdict();
   }
@@ -133,11 +136,12 @@ public final class VersionClaim implements InboxRun.Claim {
   /**
    * Decides about a message whose number the key has passed.
    *
-   * @param refusal why it is refused, unless more is known than its number
+   * @param verdictIfUnrecorded why it is refused, unless more is known than its number
    */
-  private Verdict decideForOldNumber(
-      Transaction transaction, Received message, Row known, Verdict refusal) throws SQLException {
-    VersionProofs.State proof = proofs.readState(transaction, message);
+  private Verdict decideForAlreadyPassedNumber(
+      Transaction transaction, Received message, Row lockedKeyRow, Verdict verdictIfUnrecorded)
+      throws SQLException {
+    VersionProofs.State proof = processedMessageRecords.readState(transaction, message);
     if (proof == VersionProofs.State.APPLIED) {
       return Verdict.DUPLICATE;
     }
@@ -145,17 +149,19 @@ public final class VersionClaim implements InboxRun.Claim {
       return Verdict.APPLY_ADMITTED;
     }
     if (proof == VersionProofs.State.UNKNOWN
-        && refusal == Verdict.USED
-        && rows.readUnproven(transaction, rowKey, known)
-            .mayInclude(
+        && verdictIfUnrecorded == Verdict.USED
+        && rows.readNumbersAppliedWithoutId(transaction, rowKey, lockedKeyRow)
+            .mayHaveBeenApplied(
                 message.id(),
                 stamp,
                 keyNumber.sequence(),
-                rule.allowsResends() ? proofs.retention().toMillis() : 0)) {
+                rule.allowsResendsByLaterProducer()
+                    ? processedMessageRecords.retention().toMillis()
+                    : 0)) {
       return Verdict.ASSUMED_DUPLICATE;
     }
-    proofs.recordRefused(transaction, message);
-    return refusal;
+    processedMessageRecords.recordRefused(transaction, message);
+    return verdictIfUnrecorded;
   }
 
   private Row lockOrCreateRow(Transaction transaction) throws SQLException {
@@ -177,8 +183,8 @@ public final class VersionClaim implements InboxRun.Claim {
   }
 
   /** The state of the key before this message. */
-  public VersionState stateBefore() {
-    return stateBefore;
+  public VersionState keyStateBeforeMessage() {
+    return keyStateBeforeMessage;
   }
 
   /** Describes the message in error messages. */

@@ -47,14 +47,17 @@ public final class VersionProofs {
     ADMITTED(-3);
 
     /** The value that stands for this state in column {@code last_number}. */
-    private final long code;
+    private final long storedCode;
 
-    State(long code) {
-      this.code = code;
+    State(long storedCode) {
+      this.storedCode = storedCode;
     }
 
     private static State fromCode(long code) {
-      return List.of(values()).stream().filter(one -> one.code == code).findAny().orElse(UNKNOWN);
+      return List.of(values()).stream()
+          .filter(one -> one.storedCode == code)
+          .findAny()
+          .orElse(UNKNOWN);
     }
   }
 
@@ -73,7 +76,7 @@ public final class VersionProofs {
    * The row key of an applied message. It covers key and body too, since some senders use one id
    * for several messages.
    */
-  private byte[] proofKey(Received message) {
+  private byte[] appliedMessageRowKey(Received message) {
     long body = new Digest(message.topic()).of(message.body());
     return RowKey.of(
         "applied", group, message.topic(), message.key().orElse(""), message.id(), body);
@@ -82,7 +85,7 @@ public final class VersionProofs {
   /**
    * The row key of a refused message. It needs only the message id, which is what an operator has.
    */
-  private byte[] refusalKey(String messageId) {
+  private byte[] refusedMessageRowKey(String messageId) {
     return RowKey.of("refused", group, messageId);
   }
 
@@ -91,51 +94,55 @@ public final class VersionProofs {
    *
    * @return false if it took effect before
    */
-  boolean recordApplied(Transaction transaction, Received message) throws SQLException {
-    return insertIfAbsent(transaction, proofKey(message), message, State.APPLIED);
+  boolean recordAppliedIfNew(Transaction transaction, Received message) throws SQLException {
+    return insertIfAbsent(transaction, appliedMessageRowKey(message), message, State.APPLIED);
   }
 
   /** Records that a message is dead-lettered, so that it can be admitted. */
   void recordRefused(Transaction transaction, Received message) throws SQLException {
-    byte[] row = refusalKey(message.id());
+    byte[] row = refusedMessageRowKey(message.id());
     if (!insertIfAbsent(transaction, row, message, State.REFUSED)) {
       transaction.update(RENEW_TIMESTAMP.formatted(transaction.dialect().nowMillisSql()), row);
     }
   }
 
   /**
-   * Admits a refused message. The row keeps its time, so it is deleted before the later proof.
+   * Allows a refused message to be processed. Its row keeps its time, so it is purged before the
+   * later record that the message was applied.
    *
    * @return false if no such message was refused
    */
-  public boolean admit(Transaction transaction, String messageId) throws SQLException {
-    byte[] row = refusalKey(messageId);
-    transaction.update(UPDATE_STATE, State.ADMITTED.code, row);
+  public boolean admitRefusedMessage(Transaction transaction, String messageId)
+      throws SQLException {
+    byte[] row = refusedMessageRowKey(messageId);
+    transaction.update(UPDATE_STATE, State.ADMITTED.storedCode, row);
     return readState(transaction, row) == State.ADMITTED;
   }
 
-  /** What is known of a message. */
+  /** Reads whether a message was applied, refused or admitted. */
   State readState(Transaction transaction, Received message) throws SQLException {
-    State applied = readState(transaction, proofKey(message));
-    return applied == State.APPLIED ? applied : readState(transaction, refusalKey(message.id()));
+    State applied = readState(transaction, appliedMessageRowKey(message));
+    return applied == State.APPLIED
+        ? applied
+        : readState(transaction, refusedMessageRowKey(message.id()));
   }
 
-  private static State readState(Transaction transaction, byte[] key) throws SQLException {
+  private static State readState(Transaction transaction, byte[] rowKey) throws SQLException {
     return transaction
-        .queryFirst(SELECT_STATE, row -> State.fromCode(row.getLong(1)), key)
+        .queryFirst(SELECT_STATE, row -> State.fromCode(row.getLong(1)), rowKey)
         .orElse(State.UNKNOWN);
   }
 
-  private boolean insertIfAbsent(Transaction transaction, byte[] key, Received message, State state)
-      throws SQLException {
+  private boolean insertIfAbsent(
+      Transaction transaction, byte[] rowKey, Received message, State state) throws SQLException {
     return transaction.insertIfAbsent(
         INSERT.formatted(transaction.dialect().nowMillisSql()),
-        key,
+        rowKey,
         groupKey,
         RowKey.truncateName(message.topic()),
         RowKey.truncateName(group),
         RowKey.truncateName(message.id()),
-        state.code);
+        state.storedCode);
   }
 
   /**

@@ -23,7 +23,7 @@ public final class VersionRetries {
   static final int MAX_TRACKED_NUMBERS = 100_000;
 
   /** The deliveries after which no lower number was deferred; the least recent key first. */
-  private final Map<ByteBuffer, NavigableMap<Long, Set<Origin>>> deferredByKey =
+  private final Map<ByteBuffer, NavigableMap<Long, Set<Origin>>> deferredDeliveriesByKey =
       new LinkedHashMap<>(16, 0.75f, true);
 
   private int trackedNumberCount;
@@ -33,24 +33,24 @@ public final class VersionRetries {
    *
    * @param rowKey identifies its key
    */
-  record Call(ByteBuffer rowKey, long number, Origin origin) {}
+  record Call(ByteBuffer rowKey, long keyNumber, Origin origin) {}
 
   /** Whether this delivery was deferred before, and no lower number of its key since. */
-  synchronized boolean isLowestWaiting(Call call) {
-    NavigableMap<Long, Set<Origin>> key = deferredByKey.get(call.rowKey);
-    return key != null && key.getOrDefault(call.number, Set.of()).contains(call.origin);
+  synchronized boolean hasLowestWaitingKeyNumber(Call call) {
+    NavigableMap<Long, Set<Origin>> key = deferredDeliveriesByKey.get(call.rowKey);
+    return key != null && key.getOrDefault(call.keyNumber, Set.of()).contains(call.origin);
   }
 
   /** Records that a delivery is too early, and will be retried. */
   synchronized void recordDeferred(Call call) {
     NavigableMap<Long, Set<Origin>> key =
-        deferredByKey.computeIfAbsent(call.rowKey, row -> new TreeMap<>());
+        deferredDeliveriesByKey.computeIfAbsent(call.rowKey, row -> new TreeMap<>());
     trackedNumberCount -= key.size();
-    key.tailMap(call.number, false).clear();
-    key.computeIfAbsent(call.number, number -> new HashSet<>()).add(call.origin);
+    key.tailMap(call.keyNumber, false).clear();
+    key.computeIfAbsent(call.keyNumber, number -> new HashSet<>()).add(call.origin);
     trackedNumberCount += key.size();
-    Iterator<NavigableMap<Long, Set<Origin>>> oldest = deferredByKey.values().iterator();
-    while (trackedNumberCount > MAX_TRACKED_NUMBERS && deferredByKey.size() > 1) {
+    Iterator<NavigableMap<Long, Set<Origin>>> oldest = deferredDeliveriesByKey.values().iterator();
+    while (trackedNumberCount > MAX_TRACKED_NUMBERS && deferredDeliveriesByKey.size() > 1) {
       trackedNumberCount -= oldest.next().size();
       oldest.remove();
     }
@@ -60,13 +60,13 @@ public final class VersionRetries {
    * Records that a delivery is done: the consumer begins again with the first message of the key.
    */
   synchronized void recordCompleted(Call call) {
-    NavigableMap<Long, Set<Origin>> key = deferredByKey.remove(call.rowKey);
+    NavigableMap<Long, Set<Origin>> key = deferredDeliveriesByKey.remove(call.rowKey);
     trackedNumberCount -= key == null ? 0 : key.size();
   }
 
   /** Records that a delivery failed: it is retried before any other, or ends as a dead letter. */
   synchronized void recordFailed(Call call) {
-    boolean lowest = isLowestWaiting(call);
+    boolean lowest = hasLowestWaitingKeyNumber(call);
     recordCompleted(call);
     if (lowest) {
       recordDeferred(call);

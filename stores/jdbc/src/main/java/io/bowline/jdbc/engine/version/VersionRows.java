@@ -33,7 +33,7 @@ public final class VersionRows {
           + TABLE_NAME
           + " set epoch = ?, last_number = ?, skipped = ?, waits_first = ?, waits_last = ?,"
           + " waits_since = ?, touched_at = %s where version_key = ?";
-  private static final String SELECT_UNPROVEN =
+  private static final String SELECT_NUMBERS_APPLIED_WITHOUT_ID =
       "select last_number, skipped, epoch, waits_first from "
           + TABLE_NAME
           + " where version_key = ?";
@@ -47,8 +47,11 @@ public final class VersionRows {
           + TABLE_NAME
           + " where group_key = ? and waits_since > 0 order by waits_since";
 
-  /** The second row of a key has no names, so that a query for a key by name finds one row. */
-  private static final KeyOfSource UNNAMED_KEY = new KeyOfSource("", "", 0, "");
+  /**
+   * The blank names in the row that holds a key's {@link UnprovenNumbers}, so that a query for the
+   * key by name finds only its main row.
+   */
+  private static final KeyOfSource BLANK_NAMES_FOR_AUXILIARY_ROW = new KeyOfSource("", "", 0, "");
 
   private final String group;
   private final byte[] groupKey;
@@ -66,7 +69,7 @@ public final class VersionRows {
   }
 
   /** Reads a row and locks it until the transaction ends; empty if it does not exist. */
-  public Optional<Row> readAndLock(Transaction transaction, byte[] key) throws SQLException {
+  public Optional<Row> readAndLock(Transaction transaction, byte[] rowKey) throws SQLException {
     Dialect dialect = transaction.dialect();
     String select =
         "select "
@@ -77,7 +80,7 @@ public final class VersionRows {
             + TABLE_NAME
             + " where version_key = ? for update";
     return transaction.queryFirst(
-        select, row -> new Row(readState(row), row.getLong(7), row.getLong(8)), key);
+        select, row -> new Row(readState(row), row.getLong(7), row.getLong(8)), rowKey);
   }
 
   private static VersionState readState(ResultSet row) throws SQLException {
@@ -91,31 +94,35 @@ public final class VersionRows {
   }
 
   /** Inserts the row of a new key; an existing one is not changed. */
-  public void insertNewKey(Transaction transaction, byte[] key, KeyOfSource of)
+  public void insertNewKey(Transaction transaction, byte[] rowKey, KeyOfSource sourceKey)
       throws SQLException {
     insertIfAbsent(
-        transaction, key, of, new VersionState(of.epoch(), 0, NumberRanges.NONE, 0, 0, 0));
+        transaction,
+        rowKey,
+        sourceKey,
+        new VersionState(sourceKey.epoch(), 0, NumberRanges.NONE, 0, 0, 0));
   }
 
   /** Inserts a row in which no number is waited for; false if it exists. */
   private boolean insertIfAbsent(
-      Transaction transaction, byte[] key, KeyOfSource of, VersionState state) throws SQLException {
+      Transaction transaction, byte[] rowKey, KeyOfSource sourceKey, VersionState state)
+      throws SQLException {
     Dialect dialect = transaction.dialect();
     String insert =
         "insert into %s (%s) values (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 0, 0, %s)"
             .formatted(TABLE_NAME, TABLE.columns(), dialect.nowMillisSql());
     return transaction.insertIfAbsent(
         insert,
-        key,
+        rowKey,
         groupKey,
-        RowKey.truncateName(of.topic()),
+        RowKey.truncateName(sourceKey.topic()),
         RowKey.truncateName(group),
-        RowKey.truncateName(of.source()),
+        RowKey.truncateName(sourceKey.source()),
         state.epoch(),
-        RowKey.truncateName(of.key()),
+        RowKey.truncateName(sourceKey.key()),
         state.lastNumber(),
         state.skippedNumbers().format(),
-        state.lowestWaiting());
+        state.lowestWaitingNumber());
   }
 
   /** The key whose numbers a row counts, for people. */
@@ -124,90 +131,99 @@ public final class VersionRows {
   /**
    * Updates the state of a key.
    *
-   * @param known its locked row
+   * @param lockedRow its locked row
    */
-  public void save(Transaction transaction, byte[] key, Row known, VersionState next)
+  public void save(Transaction transaction, byte[] rowKey, Row lockedRow, VersionState nextState)
       throws SQLException {
-    writeState(transaction, key, next);
-    byte[] second = unprovenRowKey(key);
+    writeState(transaction, rowKey, nextState);
+    byte[] second = unprovenNumbersRowKey(rowKey);
     String follow = ADVANCE_TRACKED_NUMBER.formatted(transaction.dialect().nowMillisSql());
-    if (transaction.update(follow, next.lastNumber(), second, known.state().lastNumber()) == 0) {
+    if (transaction.update(follow, nextState.lastNumber(), second, lockedRow.state().lastNumber())
+        == 0) {
       UnprovenNumbers unproven =
-          readUnproven(transaction, key, known).withLastTrackedNumber(next.lastNumber());
+          readNumbersAppliedWithoutId(transaction, rowKey, lockedRow)
+              .withLastTrackedNumber(nextState.lastNumber());
       VersionState columns =
           new VersionState(
-              unproven.epoch(),
+              unproven.highestEpoch(),
               unproven.lastTrackedNumber(),
-              unproven.numbers(),
-              unproven.appliedByMillis(),
+              unproven.numbersAppliedWithoutId(),
+              unproven.latestAppliedAtMillis(),
               0,
               0);
-      if (!insertIfAbsent(transaction, second, UNNAMED_KEY, columns)) {
+      if (!insertIfAbsent(transaction, second, BLANK_NAMES_FOR_AUXILIARY_ROW, columns)) {
         writeState(transaction, second, columns);
       }
     }
   }
 
   /**
-   * The numbers of a key that were applied without a proof.
+   * The numbers of a key that were applied without a record of their message ids.
    *
-   * @param known its locked row
+   * @param lockedRow its locked row
    */
-  UnprovenNumbers readUnproven(Transaction transaction, byte[] key, Row known) throws SQLException {
-    if (known.state().lastNumber() == 0) {
+  UnprovenNumbers readNumbersAppliedWithoutId(Transaction transaction, byte[] rowKey, Row lockedRow)
+      throws SQLException {
+    if (lockedRow.state().lastNumber() == 0) {
       return UnprovenNumbers.NONE;
     }
     return transaction
         .queryFirst(
-            SELECT_UNPROVEN,
+            SELECT_NUMBERS_APPLIED_WITHOUT_ID,
             row ->
                 new UnprovenNumbers(
                     row.getLong(1),
                     NumberRanges.parse(row.getString(2)),
                     row.getLong(3),
                     row.getLong(4)),
-            unprovenRowKey(key))
+            unprovenNumbersRowKey(rowKey))
         .orElse(UnprovenNumbers.NONE)
-        .catchUpWith(known.state(), known.touchedAtMillis());
+        .withUntrackedNumbersOf(lockedRow.state(), lockedRow.touchedAtMillis());
   }
 
   /**
    * Reads the numbers of a key that have failed or waited. Only numbers above the key's last
    * applied number are meaningful.
    */
-  NumberRanges readUnapplied(Transaction transaction, byte[] key) throws SQLException {
-    return readAndLock(transaction, unappliedKey(key))
+  NumberRanges lockAndReadUnappliedNumbers(Transaction transaction, byte[] rowKey)
+      throws SQLException {
+    return readAndLock(transaction, unappliedNumbersRowKey(rowKey))
         .map(row -> row.state().skippedNumbers())
         .orElse(NumberRanges.NONE);
   }
 
   /**
-   * Adds to {@link #readUnapplied}. It needs no lock on the key's own row, which a failed
-   * transaction may still hold.
+   * Adds to {@link #lockAndReadUnappliedNumbers}. It needs no lock on the key's own row, which a
+   * failed transaction may still hold.
    *
-   * @param last the last number of the key that was applied
+   * @param lastAppliedNumber the last number of the key that was applied
    */
-  void recordUnapplied(Transaction transaction, byte[] key, String topic, long last, long number)
+  void recordArrivedButUnapplied(
+      Transaction transaction, byte[] rowKey, String topic, long lastAppliedNumber, long number)
       throws SQLException {
     insertIfAbsent(
-        transaction, unappliedKey(key), new KeyOfSource(topic, "", 0, ""), VersionState.NEW);
-    NumberRanges known = readUnapplied(transaction, key);
+        transaction,
+        unappliedNumbersRowKey(rowKey),
+        new KeyOfSource(topic, "", 0, ""),
+        VersionState.NEW);
+    NumberRanges known = lockAndReadUnappliedNumbers(transaction, rowKey);
     if (!known.contains(number)) {
-      NumberRanges numbers = known.withRange(number, number).limitRangeCount(last);
-      writeState(transaction, unappliedKey(key), new VersionState(0, 0, numbers, 0, 0, 0));
+      NumberRanges numbers = known.withRange(number, number).limitRangeCount(lastAppliedNumber);
+      writeState(
+          transaction, unappliedNumbersRowKey(rowKey), new VersionState(0, 0, numbers, 0, 0, 0));
     }
   }
 
-  private static byte[] unappliedKey(byte[] key) {
-    return RowKey.of("unapplied", HexFormat.of().formatHex(key));
+  private static byte[] unappliedNumbersRowKey(byte[] mainRowKey) {
+    return RowKey.of("unapplied", HexFormat.of().formatHex(mainRowKey));
   }
 
   /** The primary key of the row that holds a key's unproven numbers. */
-  public static byte[] unprovenRowKey(byte[] key) {
-    return RowKey.of("unproven", HexFormat.of().formatHex(key));
+  public static byte[] unprovenNumbersRowKey(byte[] mainRowKey) {
+    return RowKey.of("unproven", HexFormat.of().formatHex(mainRowKey));
   }
 
-  private static void writeState(Transaction transaction, byte[] key, VersionState state)
+  private static void writeState(Transaction transaction, byte[] rowKey, VersionState state)
       throws SQLException {
     String save = UPDATE_STATE.formatted(transaction.dialect().nowMillisSql());
     transaction.update(
@@ -215,17 +231,18 @@ public final class VersionRows {
         state.epoch(),
         state.lastNumber(),
         state.skippedNumbers().format(),
-        state.lowestWaiting(),
-        state.highestWaiting(),
+        state.lowestWaitingNumber(),
+        state.highestWaitingNumber(),
         state.waitingSinceMillis(),
-        key);
+        rowKey);
   }
 
   /** The keys whose next number is missing, those that wait longest first. */
-  public List<WaitingKey> listWaitingKeys(Transaction transaction, int most) throws SQLException {
+  public List<WaitingKey> listWaitingKeys(Transaction transaction, int maxKeys)
+      throws SQLException {
     return List.copyOf(
         transaction.queryWithLimit(
-            SELECT_WAITING_KEYS, VersionRows::readWaitingKey, groupKey, most));
+            SELECT_WAITING_KEYS, VersionRows::readWaitingKey, groupKey, maxKeys));
   }
 
   private static WaitingKey readWaitingKey(ResultSet row) throws SQLException {

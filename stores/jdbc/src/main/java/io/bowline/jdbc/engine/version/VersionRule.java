@@ -11,10 +11,13 @@ import io.bowline.message.Stamp.KeyNumber;
  * @param epochMode how numbers of different producers of a source are related
  * @param acceptsAnyFirstNumber whether a new key may begin with any number
  * @param maxWaitMillis how long to wait for a missing number
- * @param acceptsHoles whether it is skipped then
+ * @param skipsMissingNumbersAfterWait whether it is skipped then
  */
 public record VersionRule(
-    Epochs epochMode, boolean acceptsAnyFirstNumber, long maxWaitMillis, boolean acceptsHoles) {
+    Epochs epochMode,
+    boolean acceptsAnyFirstNumber,
+    long maxWaitMillis,
+    boolean skipsMissingNumbersAfterWait) {
 
   /** How numbers of different producers of a source are related. */
   public enum Epochs {
@@ -70,48 +73,49 @@ public record VersionRule(
    *
    * @param number that of the stamp
    * @param epoch that of the stamp
-   * @param now milliseconds since 1970 by the database's clock
-   * @param lowest whether it is known that no lower number waits in this member
-   * @param unapplied numbers that have arrived, and have failed or waited; needed only if {@link
-   *     #mayJump}
+   * @param nowMillis milliseconds since 1970 by the database's clock
+   * @param isLowestWaiting whether it is known that no lower number waits in this member
+   * @param unappliedNumbers numbers that have arrived, and have failed or waited; needed only if
+   *     {@link #maySkipAheadTo}
    */
   Step decide(
       VersionState state,
       KeyNumber number,
       long epoch,
-      long now,
-      boolean lowest,
-      NumberRanges unapplied) {
+      long nowMillis,
+      boolean isLowestWaiting,
+      NumberRanges unappliedNumbers) {
     long sequence = number.sequence();
     if (sequence <= state.lastNumber()) {
-      return new Step(verdictForOldNumber(state, sequence, epoch), state);
+      return new Step(verdictForAlreadyPassedNumber(state, sequence, epoch), state);
     }
     NumberRanges skipped =
         state
             .skippedNumbers()
             .withRange(Math.max(number.firstVoided(), state.lastNumber() + 1), number.lastVoided());
     NumberRanges past = skipped.withRange(state.lastNumber() + 1, sequence - 1).without(sequence);
-    VersionState applied = state.advanceTo(sequence, epoch, past, now);
+    VersionState applied = state.advanceTo(sequence, epoch, past, nowMillis);
     if (skipped.containsAll(state.lastNumber() + 1, sequence - 1)
-        || canStartSequenceAt(state, number, unapplied)) {
+        || canStartSequenceAt(state, number, unappliedNumbers)) {
       return new Step(Verdict.APPLY, applied);
     }
-    VersionState waiting = state.withWaitingNumber(sequence, skipped, now);
-    long waited = now - waiting.waitingSinceMillis();
+    VersionState waiting = state.withWaitingNumber(sequence, skipped, nowMillis);
+    long waited = nowMillis - waiting.waitingSinceMillis();
     if (waited < maxWaitMillis) {
       return new Step(Verdict.WAIT, waiting);
     }
-    if (!acceptsHoles) {
+    if (!skipsMissingNumbersAfterWait) {
       return new Step(Verdict.MISSING, waiting);
     }
     // A lower number that does not wait in this member waits in another member, or was
     // dead-lettered meanwhile.
-    boolean noneElsewhere = waiting.lowestWaiting() == sequence || waited >= 2 * maxWaitMillis;
-    boolean passes = state.highestWaiting() == 0 || (lowest && noneElsewhere);
+    boolean noneElsewhere =
+        waiting.lowestWaitingNumber() == sequence || waited >= 2 * maxWaitMillis;
+    boolean passes = state.highestWaitingNumber() == 0 || (isLowestWaiting && noneElsewhere);
     return passes ? new Step(Verdict.APPLY_PAST_HOLE, applied) : new Step(Verdict.WAIT, waiting);
   }
 
-  private Verdict verdictForOldNumber(VersionState state, long sequence, long epoch) {
+  private Verdict verdictForAlreadyPassedNumber(VersionState state, long sequence, long epoch) {
     if (state.skippedNumbers().contains(sequence)) {
       return Verdict.LATE;
     }
@@ -119,41 +123,45 @@ public record VersionRule(
   }
 
   /** Whether no earlier number has to be waited for, although the state does not contain it. */
-  private boolean canStartSequenceAt(VersionState state, KeyNumber number, NumberRanges unapplied) {
+  private boolean canStartSequenceAt(
+      VersionState state, KeyNumber number, NumberRanges unappliedNumbers) {
     long sequence = number.sequence();
-    if (!mayJump(state, number) || unapplied.containsAnyBetween(state.lastNumber(), sequence)) {
+    if (!maySkipAheadTo(state, number)
+        || unappliedNumbers.containsAnyBetween(state.lastNumber(), sequence)) {
       return false;
     }
-    return restartsCount(number)
-        || state.highestWaiting() == 0
-        || (unapplied.contains(sequence) && sequence < state.lowestWaiting());
+    return restartsProducerNumbering(number)
+        || state.highestWaitingNumber() == 0
+        || (unappliedNumbers.contains(sequence) && sequence < state.lowestWaitingNumber());
   }
 
   /** Whether a number may be applied although it does not follow the last one. */
-  boolean mayJump(VersionState state, KeyNumber number) {
+  boolean maySkipAheadTo(VersionState state, KeyNumber number) {
     return number.sequence() > state.lastNumber() + 1
-        && (restartsCount(number) || (acceptsAnyFirstNumber && state.lastNumber() == 0));
+        && (restartsProducerNumbering(number)
+            || (acceptsAnyFirstNumber && state.lastNumber() == 0));
   }
 
-  /** Whether some later number of a key in this state {@linkplain #mayJump may jump}. */
-  boolean allowsJumps(VersionState state) {
+  /** Whether some later number of a key in this state {@linkplain #maySkipAheadTo may jump}. */
+  boolean allowsSkippingAhead(VersionState state) {
     return epochMode == Epochs.APART || (acceptsAnyFirstNumber && state.lastNumber() == 0);
   }
 
   /** A producer that counts in memory marks a key as new also after it has forgotten the key. */
-  private boolean restartsCount(KeyNumber number) {
+  private boolean restartsProducerNumbering(KeyNumber number) {
     return number.first() && epochMode == Epochs.APART;
   }
 
   /** Whether a later producer may send messages of an earlier one again. */
-  boolean allowsResends() {
+  boolean allowsResendsByLaterProducer() {
     return epochMode == Epochs.AGAIN;
   }
 
   /** Identifies a sequence: one key of one source. */
-  public byte[] rowKey(KeyOfSource of, String group) {
+  public byte[] rowKey(KeyOfSource sourceKey, String group) {
     return epochMode == Epochs.APART
-        ? RowKey.of(of.topic(), group, of.source(), of.epoch(), of.key())
-        : RowKey.of(of.topic(), group, of.source(), of.key());
+        ? RowKey.of(
+            sourceKey.topic(), group, sourceKey.source(), sourceKey.epoch(), sourceKey.key())
+        : RowKey.of(sourceKey.topic(), group, sourceKey.source(), sourceKey.key());
   }
 }

@@ -47,8 +47,8 @@ final class ConflictsTest {
   @Test
   void aHandlerMayDeclareAConflictUnprocessable() {
     Exception conflict = new OptimisticLockingFailureException("a test");
-    assertFalse(Conflicts.isDecidedByHandler(conflict));
-    assertTrue(Conflicts.isDecidedByHandler(new Unprocessable("outdated", conflict)));
+    assertFalse(Conflicts.isOutcomeChosenByHandler(conflict));
+    assertTrue(Conflicts.isOutcomeChosenByHandler(new Unprocessable("outdated", conflict)));
   }
 
   @Test
@@ -71,14 +71,15 @@ final class ConflictsTest {
     conflicts.recordSuccess(message("winner"), 2, 0);
     assertTrue(conflicts.tryPostpone(message("a"), false, 1));
     assertFalse(
-        conflicts.tryPostpone(message("b"), false, Conflicts.CONTENTION_DURATION.toNanos()));
+        conflicts.tryPostpone(
+            message("b"), false, Conflicts.ASSUMED_CONTENTION_DURATION.toNanos()));
   }
 
   @Test
   void aMessageThatWaitsForALockIsNotRepeatedWithinItsLaterCalls() {
     Conflicts conflicts = new Conflicts();
-    assertEquals(10, conflicts.maxTransactions(message("a"), 0));
+    assertEquals(10, conflicts.maxTransactionAttempts(message("a"), 0));
     assertTrue(conflicts.tryPostpone(message("a"), true, 0));
-    assertEquals(1, conflicts.maxTransactions(message("a"), 1));
+    assertEquals(1, conflicts.maxTransactionAttempts(message("a"), 1));
   }
 }

@@ -34,7 +34,9 @@ final class InboxEntryTest {
       for (InboxEntry writer : entries) {
         for (InboxEntry reader : entries) {
           assertEquals(
-              writer.equals(reader), reader.matchesStoredId(writer.storedId()), writer.storedId());
+              writer.equals(reader),
+              reader.matchesStoredId(writer.messageIdColumnValue()),
+              writer.messageIdColumnValue());
         }
       }
     }

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class LeaseOwnerTest {
   @Test
   void aLeaseEndsAtMostItsLengthFromNow() {
-    String stored = LeaseOwner.formatWithLength("shop/one", Duration.ofMillis(300));
+    String stored = LeaseOwner.formatWithLeaseDuration("shop/one", Duration.ofMillis(300));
     assertEquals(1_200, LeaseOwner.latestEndMillis(stored, 1_200, 1_000));
     assertEquals(1_300, LeaseOwner.latestEndMillis(stored, 9_000, 1_000));
   }

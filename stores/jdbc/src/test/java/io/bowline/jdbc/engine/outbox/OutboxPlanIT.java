@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
-import static io.bowline.jdbc.engine.outbox.OutboxRows.completeLaneQuery;
-import static io.bowline.jdbc.engine.outbox.OutboxRows.withFirstRows;
+import static io.bowline.jdbc.engine.outbox.OutboxRows.withFirstRowOfLaneSubquery;
+import static io.bowline.jdbc.engine.outbox.OutboxRows.withOutboxConditionAndLimit;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -170,25 +170,29 @@ final class OutboxPlanIT {
                 "0",
                 "100"),
             plan(
-                completeLaneQuery(dialect, LaneScan.SELECT_PARKED_STATE_AFTER),
+                withOutboxConditionAndLimit(dialect, LaneScan.SELECT_PARKED_STATE_AFTER),
                 outbox,
                 "7",
                 "1",
                 "100"),
             plan(
-                completeLaneQuery(dialect, OutboxParking.SELECT_ROW_IDS_OF_KEY),
+                withOutboxConditionAndLimit(dialect, OutboxParking.SELECT_ROW_IDS_OF_KEY),
                 outbox,
                 "-8",
                 "'k'",
                 "100"),
             plan(LaneQueries.lanesWithRowsQuery(dialect).formatted("7, 8"), outbox, "0"),
-            plan(withFirstRows(dialect, OutboxRows.SELECT_READY_LANES), outbox, "'relay'"),
-            plan(withFirstRows(dialect, OutboxRows.SELECT_OLDEST_APPEND_TIME), outbox));
+            plan(
+                withFirstRowOfLaneSubquery(dialect, OutboxRows.SELECT_RELAY_LANES_WITH_ROWS),
+                outbox,
+                "'relay'"),
+            plan(
+                withFirstRowOfLaneSubquery(dialect, OutboxRows.SELECT_OLDEST_APPEND_TIME), outbox));
     assertAll(plans.stream().map(plan -> () -> assertByIndex(plan)));
     if (dialect.supportsArrays()) {
       String plan =
           plan(
-              LaneQueries.arrayQuery(dialect),
+              LaneQueries.multiLaneArrayQuery(dialect),
               "'{7}'",
               "'{1}'",
               "'{0}'",

@@ -28,7 +28,7 @@ final class PurgeTest {
   @AutoClose private final Purge purge = new Purge();
 
   private void useUntilTheFirstPass() {
-    for (int use = 0; use < Purge.USES_BEFORE_FIRST_PASS; use++) {
+    for (int use = 0; use < Purge.STORE_USES_BEFORE_FIRST_PASS; use++) {
       purge.startPassIfDue();
     }
   }

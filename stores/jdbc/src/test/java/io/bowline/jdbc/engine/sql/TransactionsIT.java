@@ -184,7 +184,7 @@ final class TransactionsIT {
       int isolation = connection.getTransactionIsolation();
       int timeout = connection.getNetworkTimeout();
       BorrowedConnection borrowed = transactions.beginOn(connection, TimeLimits.ofStore(1));
-      borrowed.transaction().applySettings();
+      borrowed.transaction().flushDeferredStatements();
       assertFalse(connection.getAutoCommit());
       assertEquals("READ COMMITTED", isolation(connection));
       connection.rollback();
@@ -205,7 +205,7 @@ final class TransactionsIT {
       connection.setTransactionIsolation(Connection.TRANSACTION_REPEATABLE_READ);
       Transactions fresh = new Transactions(database);
       BorrowedConnection borrowed = fresh.beginOn(connection, TimeLimits.ofStore(1));
-      borrowed.transaction().applySettings();
+      borrowed.transaction().flushDeferredStatements();
       assertEquals("READ COMMITTED", isolation(connection));
       connection.rollback();
       borrowed.restoreSettings();

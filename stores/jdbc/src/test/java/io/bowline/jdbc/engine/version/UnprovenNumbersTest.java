@@ -14,7 +14,7 @@ final class UnprovenNumbersTest {
   private static final long RESENT_MILLIS = 60_000;
 
   private final UnprovenNumbers numbers =
-      UnprovenNumbers.NONE.catchUpWith(
+      UnprovenNumbers.NONE.withUntrackedNumbersOf(
           new VersionState(epoch(APPLIED), 2, NumberRanges.NONE, 0, 0, 0), APPLIED);
 
   private static long epoch(long opened) {
@@ -22,7 +22,8 @@ final class UnprovenNumbersTest {
   }
 
   private boolean isSkipped(String id, long opened) {
-    return numbers.mayInclude(id, new Stamp(id, "shop", epoch(opened), null), 2, RESENT_MILLIS);
+    return numbers.mayHaveBeenApplied(
+        id, new Stamp(id, "shop", epoch(opened), null), 2, RESENT_MILLIS);
   }
 
   @Test

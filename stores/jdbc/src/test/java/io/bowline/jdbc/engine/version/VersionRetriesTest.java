@@ -40,9 +40,10 @@ final class VersionRetriesTest {
     /** Whether it has left the consumer. */
     boolean handles(Call call) {
       now += random.nextInt(4) == 0 ? random.nextLong(1_000) : 0;
-      KeyNumber number = new KeyNumber(call.number(), 0, false);
+      KeyNumber number = new KeyNumber(call.keyNumber(), 0, false);
       Step step =
-          rule.decide(state, number, 1, now, retries.isLowestWaiting(call), NumberRanges.NONE);
+          rule.decide(
+              state, number, 1, now, retries.hasLowestWaitingKeyNumber(call), NumberRanges.NONE);
       if (step.verdict() == Verdict.WAIT) {
         state = step.nextState();
         retries.recordDeferred(call);
@@ -52,11 +53,13 @@ final class VersionRetriesTest {
         List<Call> passed =
             waiting.stream()
                 .filter(
-                    other -> state.lastNumber() < other.number() && other.number() < call.number())
+                    other ->
+                        state.lastNumber() < other.keyNumber()
+                            && other.keyNumber() < call.keyNumber())
                 .toList();
         assertEquals(List.of(), passed, () -> call + " at " + state);
       }
-      if (step.verdict().callsHandler() && call.number() % 7 == 0) {
+      if (step.verdict().callsHandler() && call.keyNumber() % 7 == 0) {
         retries.recordFailed(call);
       } else {
         state = step.nextState();
@@ -109,7 +112,7 @@ final class VersionRetriesTest {
     VersionRetries retries = new VersionRetries();
     retries.recordDeferred(call(0, 6, 0));
     retries.recordFailed(call(0, 6, 0));
-    assertTrue(retries.isLowestWaiting(call(0, 6, 0)));
+    assertTrue(retries.hasLowestWaitingKeyNumber(call(0, 6, 0)));
   }
 
   @Test
@@ -119,7 +122,7 @@ final class VersionRetriesTest {
     for (int number = 1; number <= VersionRetries.MAX_TRACKED_NUMBERS + 1; number++) {
       retries.recordDeferred(call(1, number, number));
     }
-    assertFalse(retries.isLowestWaiting(call(0, 2, 0)));
-    assertTrue(retries.isLowestWaiting(call(1, 1, 1)));
+    assertFalse(retries.hasLowestWaitingKeyNumber(call(0, 2, 0)));
+    assertTrue(retries.hasLowestWaitingKeyNumber(call(1, 1, 1)));
   }
 }

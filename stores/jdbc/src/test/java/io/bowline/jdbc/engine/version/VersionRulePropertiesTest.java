@@ -97,7 +97,7 @@ final class VersionRulePropertiesTest {
       assertTrue(number > before, () -> number + " twice or late: " + reported());
       for (long n = before + 1; n < number; n++) {
         long hole = n;
-        boolean explained = voided.contains(n) || rule.acceptsHoles();
+        boolean explained = voided.contains(n) || rule.skipsMissingNumbersAfterWait();
         assertTrue(explained, () -> hole + " was passed over: " + reported());
       }
       applied.add(number);
@@ -116,8 +116,8 @@ final class VersionRulePropertiesTest {
           state.epoch(),
           state.lastNumber(),
           NumberRanges.parse(state.skippedNumbers().format()),
-          state.lowestWaiting(),
-          state.highestWaiting(),
+          state.lowestWaitingNumber(),
+          state.highestWaitingNumber(),
           state.waitingSinceMillis());
     }
   }

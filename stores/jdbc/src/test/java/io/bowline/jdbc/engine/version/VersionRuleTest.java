@@ -47,8 +47,8 @@ final class VersionRuleTest {
   void aHigherOneWaitsForThoseBetween() {
     assertEquals(Verdict.WAIT, takes(STRICT, 3));
     assertEquals(Verdict.WAIT, takes(STRICT, 2));
-    assertEquals(2, state.lowestWaiting());
-    assertEquals(3, state.highestWaiting());
+    assertEquals(2, state.lowestWaitingNumber());
+    assertEquals(3, state.highestWaitingNumber());
     assertEquals(Verdict.APPLY, takes(STRICT, 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 2));
     assertEquals(Verdict.APPLY, takes(STRICT, 3));

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /** What the failures of the driver mean. Pure. */
 public final class Failures {
-  private static final int NO_SUCH_TRANSACTION = 251;
+  private static final int NO_SUCH_TRANSACTION_CODE = 251;
 
   /**
    * The error codes for a write conflict, a lock that was not granted, and a collection newer than
@@ -52,7 +52,7 @@ public final class Failures {
     }
     boolean broken =
         isTransient(mongo)
-            || isUnknownCommit(mongo)
+            || isCommitResultUnknown(mongo)
             || mongo instanceof MongoSocketException
             || mongo instanceof MongoTimeoutException
             || mongo instanceof MongoNotPrimaryException
@@ -65,12 +65,12 @@ public final class Failures {
    * failover, at its time limit, or after a failed write.
    */
   public static Optional<MongoException> findServerAbort(Throwable failure) {
-    return findMongoException(failure).filter(mongo -> mongo.getCode() == NO_SUCH_TRANSACTION);
+    return findMongoException(failure).filter(mongo -> mongo.getCode() == NO_SUCH_TRANSACTION_CODE);
   }
 
   /** Says why the server aborts a transaction, which its error does not. */
-  public static String explainAbort(String transaction) {
-    return transaction
+  public static String explainAbort(String transactionDescription) {
+    return transactionDescription
         + " was aborted by the server. That happens after every failed write, such as one with a"
         + " duplicate key, even if the exception is caught: use an upsert instead. It also happens"
         + " after transactionLifetimeLimitSeconds, for example if a write without the session waits"
@@ -89,7 +89,7 @@ public final class Failures {
         .isPresent();
   }
 
-  static boolean isUnknownCommit(MongoException failure) {
+  static boolean isCommitResultUnknown(MongoException failure) {
     return failure.hasErrorLabel(MongoException.UNKNOWN_TRANSACTION_COMMIT_RESULT_LABEL);
   }
 }

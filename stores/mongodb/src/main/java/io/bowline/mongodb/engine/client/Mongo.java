@@ -48,12 +48,12 @@ public final class Mongo {
   private static final String TRANSACTION_LIFETIME_PARAMETER = "transactionLifetimeLimitSeconds";
   private static final Duration DEFAULT_TRANSACTION_LIFETIME = Duration.ofSeconds(60);
   private static final int MIN_WIRE_VERSION = 17;
-  private static final int NOT_IN_STABLE_API = 323;
-  private static final int SNAPSHOT_TOO_OLD = 239;
+  private static final int NOT_IN_STABLE_API_CODE = 323;
+  private static final int SNAPSHOT_TOO_OLD_CODE = 239;
   private static final int MAX_SNAPSHOT_ATTEMPTS = 3;
 
   /** How often the collections are checked, since tests and restores drop them: every minute. */
-  private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration COLLECTION_CHECK_INTERVAL = Duration.ofMinutes(1);
 
   private final MongoClient client;
   private final String databaseName;
@@ -65,9 +65,9 @@ public final class Mongo {
   private final LongAccumulator latestClusterTime = new LongAccumulator(Mongo::laterClusterTime, 0);
 
   /** When the collections are to be checked again, as a time of {@link System#nanoTime}. */
-  private final AtomicLong nextCheckNanos = new AtomicLong();
+  private final AtomicLong nextCollectionCheckNanos = new AtomicLong();
 
-  private volatile boolean firstCheckPassed;
+  private volatile boolean firstSetupCheckPassed;
   private volatile boolean defaultWriteConcernIsMajority;
 
   /** A server that cannot be used, or collections that are missing. */
@@ -80,10 +80,10 @@ public final class Mongo {
   }
 
   /** Wraps a database for a store that needs these collections, without contacting the server. */
-  public Mongo(MongoClient client, String databaseName, Schema... needed) {
+  public Mongo(MongoClient client, String databaseName, Schema... neededCollections) {
     this.client = client;
     this.databaseName = databaseName;
-    this.requiredCollections = List.of(needed);
+    this.requiredCollections = List.of(neededCollections);
     this.databaseWithoutTimeout =
         client
             .getDatabase(databaseName)
@@ -96,18 +96,18 @@ public final class Mongo {
   }
 
   /** Reaches this database for a store that needs other collections. */
-  public Mongo withRequiredCollections(Schema... others) {
-    return new Mongo(client, databaseName, others);
+  public Mongo withRequiredCollections(Schema... neededCollections) {
+    return new Mongo(client, databaseName, neededCollections);
   }
 
   /** A collection for operations outside a transaction. */
-  public MongoCollection<Document> collection(Schema which) {
-    return databaseWithTimeout.getCollection(which.collectionName());
+  public MongoCollection<Document> collection(Schema schema) {
+    return databaseWithTimeout.getCollection(schema.collectionName());
   }
 
   /** A collection for operations in a transaction, whose settings apply. */
-  public MongoCollection<Document> collectionForTransaction(Schema which) {
-    return databaseWithoutTimeout.getCollection(which.collectionName());
+  public MongoCollection<Document> collectionForTransaction(Schema schema) {
+    return databaseWithoutTimeout.getCollection(schema.collectionName());
   }
 
   public ClientSession startSession() {
@@ -128,42 +128,42 @@ public final class Mongo {
   /**
    * Runs operations.
    *
-   * @param what for errors, such as {@code "Reading outbox shop"}
+   * @param description for errors, such as {@code "Reading outbox shop"}
    * @throws MongoStoreException if one fails
    * @throws Refusal if the database cannot be used
    */
-  public <T> T runOperation(String what, Supplier<T> work) {
+  public <T> T runOperation(String description, Supplier<T> work) {
     try {
       checkSetupIfDue();
-      return runRestoringIndexes(work);
+      return runRecreatingMissingIndexes(work);
     } catch (MongoException failure) {
       String remedy =
-          failure.getCode() == SNAPSHOT_TOO_OLD
+          failure.getCode() == SNAPSHOT_TOO_OLD_CODE
               ? ". Set the server's parameter minSnapshotHistoryWindowInSeconds to 10 or more"
               : "";
       throw new MongoStoreException(
           "%s in MongoDB's database %s failed: %s%s"
-              .formatted(what, databaseName, failure.getMessage(), remedy),
+              .formatted(description, databaseName, failure.getMessage(), remedy),
           failure);
     }
   }
 
-  private <T> T runRestoringIndexes(Supplier<T> work) {
+  private <T> T runRecreatingMissingIndexes(Supplier<T> work) {
     try {
       return work.get();
     } catch (MongoException failure) {
       if (!Failures.isMissingIndex(failure)) {
         throw failure;
       }
-      restoreCollections();
+      recreateMissingCollections();
       return work.get();
     }
   }
 
   /** As {@link #runOperation}, with writes that every later {@link #readSnapshot} must show. */
-  public <T> T runWrite(String what, Function<ClientSession, T> work) {
+  public <T> T runWrite(String description, Function<ClientSession, T> work) {
     return runOperation(
-        what,
+        description,
         () -> {
           try (ClientSession session = startSession()) {
             T result = work.apply(session);
@@ -175,9 +175,10 @@ public final class Mongo {
   }
 
   /** As {@link #runWrite}, in a transaction that is repeated after conflicts. */
-  public <T> T runTransaction(String what, Function<ClientSession, T> work) {
+  public <T> T runTransaction(String description, Function<ClientSession, T> work) {
     return runWrite(
-        what, session -> Transactions.runWithRetries(session, OPERATION_TIMEOUT, work::apply));
+        description,
+        session -> Transactions.runWithRetries(session, OPERATION_TIMEOUT, work::apply));
   }
 
   /**
@@ -185,9 +186,9 @@ public final class Mongo {
    * primary that is new, or that has been replaced, may offer an older state than an earlier call
    * has seen; that is refused.
    */
-  public <T> T readSnapshot(String what, Function<ClientSession, T> work) {
+  public <T> T readSnapshot(String description, Function<ClientSession, T> work) {
     return runOperation(
-        what,
+        description,
         () -> {
           for (int attempt = 0; attempt < MAX_SNAPSHOT_ATTEMPTS; attempt++) {
             long least = latestClusterTime.get();
@@ -223,9 +224,9 @@ public final class Mongo {
   /**
    * Checks that a failover cannot undo the transaction of a session once it is committed.
    *
-   * @param refusal the start of the error
+   * @param errorPrefix the start of the error
    */
-  public void requireMajority(ClientSession session, String refusal) {
+  public void requireMajorityWriteConcern(ClientSession session, String errorPrefix) {
     WriteConcern concern = session.getTransactionOptions().getWriteConcern();
     Object named = concern == null ? null : concern.getWObject();
     if (named == null && defaultWriteConcernIsMajority) {
@@ -235,7 +236,7 @@ public final class Mongo {
     if (!w.equals(MAJORITY)) {
       throw new Refusal(
           "%s, since the transaction has %s write concern w=%s, and a failover could undo its commit. Use w=majority, in the connection string or the options of the transaction"
-              .formatted(refusal, named == null ? "the server's default" : "the", w));
+              .formatted(errorPrefix, named == null ? "the server's default" : "the", w));
     }
     if (named == null) {
       defaultWriteConcernIsMajority = true;
@@ -256,7 +257,7 @@ public final class Mongo {
   }
 
   /** How long the server lets a transaction live; its default if that cannot be read. */
-  public Duration transactionLifetime() {
+  public Duration queryTransactionLifetimeLimit() {
     try {
       Document answer =
           runAdminCommand(
@@ -285,15 +286,15 @@ public final class Mongo {
    */
   public void checkSetupIfDue() {
     long now = System.nanoTime();
-    long due = nextCheckNanos.get();
-    if (!firstCheckPassed) {
+    long due = nextCollectionCheckNanos.get();
+    if (!firstSetupCheckPassed) {
       checkServerAndCollections();
-      nextCheckNanos.set(now + CHECK_INTERVAL.toNanos());
-      firstCheckPassed = true;
+      nextCollectionCheckNanos.set(now + COLLECTION_CHECK_INTERVAL.toNanos());
+      firstSetupCheckPassed = true;
     } else if (now - due >= 0
-        && nextCheckNanos.compareAndSet(due, now + CHECK_INTERVAL.toNanos())) {
+        && nextCollectionCheckNanos.compareAndSet(due, now + COLLECTION_CHECK_INTERVAL.toNanos())) {
       try {
-        restoreCollections();
+        recreateMissingCollections();
       } catch (MongoException | Refusal failure) { // the caller's own operation may still work
         log.warn("The collections of {} could not be checked: {}", this, failure.getMessage());
       }
@@ -304,7 +305,7 @@ public final class Mongo {
    * MongoDB creates a dropped collection at its next write, but without the indexes by which the
    * outbox is read and the inbox expires.
    */
-  private void restoreCollections() {
+  private void recreateMissingCollections() {
     List<Schema> missing = missingCollections();
     if (missing.isEmpty()) {
       return;
@@ -361,19 +362,19 @@ public final class Mongo {
    * Refuses a sharded collection: two shards can give their rows the same id, and upserts need the
    * whole shard key.
    */
-  private void requireUnsharded(Schema one) {
-    if (readCollectionStats(one).getBoolean("sharded", false)) {
+  private void requireUnsharded(Schema schema) {
+    if (readCollectionStats(schema).getBoolean("sharded", false)) {
       throw new Refusal(
           "The collection %s of MongoDB's database %s is sharded, but Bowline's collections must each be on one shard: unshard it. Your own collections may be sharded"
-              .formatted(one.collectionName(), databaseName));
+              .formatted(schema.collectionName(), databaseName));
     }
   }
 
-  private Document readCollectionStats(Schema one) {
+  private Document readCollectionStats(Schema schema) {
     try {
-      return databaseWithTimeout.runCommand(new Document("collStats", one.collectionName()));
+      return databaseWithTimeout.runCommand(new Document("collStats", schema.collectionName()));
     } catch (MongoCommandException failure) {
-      if (failure.getErrorCode() != NOT_IN_STABLE_API) {
+      if (failure.getErrorCode() != NOT_IN_STABLE_API_CODE) {
         throw failure;
       }
       throw new Refusal(
@@ -391,8 +392,8 @@ public final class Mongo {
   }
 
   /** The distinct texts in a field of the documents that match a filter, sorted. */
-  public Set<String> findDistinctTexts(Schema which, String field, Bson filter) {
-    return collection(which)
+  public Set<String> findDistinctTexts(Schema schema, String field, Bson filter) {
+    return collection(schema)
         .aggregate(distinctPipeline(field, filter))
         .map(group -> group.getString("_id"))
         .into(new TreeSet<>());
@@ -409,7 +410,7 @@ public final class Mongo {
   }
 
   /** The server's time after this span, for an update pipeline. */
-  public static Document nowPlus(Duration span) {
+  public static Document serverTimePlusExpression(Duration span) {
     return new Document("$add", List.of("$$NOW", span.toMillis()));
   }
 

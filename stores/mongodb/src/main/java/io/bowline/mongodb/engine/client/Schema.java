@@ -38,7 +38,7 @@ public enum Schema {
   /** The index of the outbox that has only the messages of parked keys. */
   public static final String PARKED_ROWS_INDEX = "parked_by_key";
 
-  private static final int NAMESPACE_EXISTS = 48;
+  private static final int NAMESPACE_EXISTS_CODE = 48;
 
   private final String collectionName;
 
@@ -54,10 +54,10 @@ public enum Schema {
     return new IndexModel(Indexes.ascending(fields), new IndexOptions().name(name));
   }
 
-  private static IndexModel ttlIndex(String field, Duration after) {
+  private static IndexModel ttlIndex(String field, Duration expireAfter) {
     return new IndexModel(
         Indexes.ascending(field),
-        new IndexOptions().name("expiry").expireAfter(after.toSeconds(), TimeUnit.SECONDS));
+        new IndexOptions().name("expiry").expireAfter(expireAfter.toSeconds(), TimeUnit.SECONDS));
   }
 
   public String collectionName() {
@@ -69,7 +69,7 @@ public enum Schema {
     try {
       database.createCollection(collectionName);
     } catch (MongoCommandException failure) {
-      if (failure.getErrorCode() != NAMESPACE_EXISTS) {
+      if (failure.getErrorCode() != NAMESPACE_EXISTS_CODE) {
         throw failure;
       }
     }

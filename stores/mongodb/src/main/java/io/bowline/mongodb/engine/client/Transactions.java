@@ -48,12 +48,12 @@ public final class Transactions {
    * given time.
    */
   public static <T, E extends Exception> T runWithRetries(
-      ClientSession session, Duration within, Work<T, E> work) throws E {
+      ClientSession session, Duration timeLimit, Work<T, E> work) throws E {
     long begun = System.nanoTime();
     int aborts = 0;
     for (int attempt = 1; ; attempt++) {
       try {
-        return runAndCommit(session, within, work);
+        return runAndCommit(session, timeLimit, work);
       } catch (RuntimeException failure) {
         MongoException aborted = Failures.findServerAbort(failure).orElse(null);
         if (aborted != null && ++aborts == MAX_SERVER_ABORTS) {
@@ -65,8 +65,8 @@ public final class Transactions {
           throw explained;
         }
         if (!Failures.isTransient(failure)
-            || System.nanoTime() - begun > within.toNanos()
-            || !backOff(attempt)) {
+            || System.nanoTime() - begun > timeLimit.toNanos()
+            || !backOffUnlessInterrupted(attempt)) {
           throw failure;
         }
       }
@@ -126,7 +126,7 @@ public final class Transactions {
    * Gives a timeout to the open transaction of a session, before its first operation. The server
    * knows nothing of that transaction yet, so beginning it again costs no request.
    */
-  public static void setTimeout(ClientSession session, Duration timeout) {
+  public static void restartWithTimeout(ClientSession session, Duration timeout) {
     TransactionOptions given = session.getTransactionOptions();
     session.abortTransaction();
     session.startTransaction(
@@ -163,7 +163,7 @@ public final class Transactions {
         session.commitTransaction();
         return;
       } catch (MongoException failure) {
-        if (attempt == MAX_COMMIT_ATTEMPTS || !Failures.isUnknownCommit(failure)) {
+        if (attempt == MAX_COMMIT_ATTEMPTS || !Failures.isCommitResultUnknown(failure)) {
           throw failure;
         }
       }
@@ -171,10 +171,10 @@ public final class Transactions {
   }
 
   /** Waits for a random, growing time after a conflict; false if the thread is interrupted. */
-  public static boolean backOff(int conflicts) {
+  public static boolean backOffUnlessInterrupted(int conflictCount) {
     LockSupport.parkNanos(
         ThreadLocalRandom.current()
-            .nextLong(BASE_BACKOFF_NANOS << Math.min(conflicts, MAX_BACKOFF_DOUBLINGS)));
+            .nextLong(BASE_BACKOFF_NANOS << Math.min(conflictCount, MAX_BACKOFF_DOUBLINGS)));
     return !Thread.currentThread().isInterrupted();
   }
 }

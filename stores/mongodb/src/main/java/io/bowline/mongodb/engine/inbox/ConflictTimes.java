@@ -21,22 +21,23 @@ final class ConflictTimes {
    */
   private static final int MAX_TRACKED_MESSAGES = 100_000;
 
-  private final Map<ByteBuffer, Duration> timeByMessage = new BoundedMap<>(MAX_TRACKED_MESSAGES);
+  private final Map<ByteBuffer, Duration> conflictDurationByMessage =
+      new BoundedMap<>(MAX_TRACKED_MESSAGES);
 
   /** Adds to the conflict time of each message, and returns the longest total among them. */
-  synchronized Duration addAndGetLongest(List<Received> messages, Duration time) {
+  synchronized Duration addAndGetLongest(List<Received> messages, Duration conflictDuration) {
     return messages.stream()
         .map(ConflictTimes::messageDigest)
         .distinct()
-        .map(key -> timeByMessage.merge(key, time, Duration::plus))
+        .map(key -> conflictDurationByMessage.merge(key, conflictDuration, Duration::plus))
         .max(Comparator.naturalOrder())
-        .orElse(time);
+        .orElse(conflictDuration);
   }
 
   /** Forgets messages that are processed. */
   synchronized void remove(List<Received> messages) {
-    if (!timeByMessage.isEmpty()) {
-      messages.forEach(message -> timeByMessage.remove(messageDigest(message)));
+    if (!conflictDurationByMessage.isEmpty()) {
+      messages.forEach(message -> conflictDurationByMessage.remove(messageDigest(message)));
     }
   }
 

@@ -46,7 +46,7 @@ public final class InboxRecords {
    *
    * @return the messages that were not recorded before, in their order
    */
-  List<Received> recordNew(ClientSession session, List<Received> messages) {
+  List<Received> recordAndReturnNewMessages(ClientSession session, List<Received> messages) {
     List<Entry> entries = messages.stream().map(one -> new Entry(one, InboxIds.of(one))).toList();
     List<Entry> fresh = insertMissing(session, entries, entry -> entry.ids.ownId());
     List<Entry> events = fresh.stream().filter(entry -> entry.ids.eventId().isPresent()).toList();
@@ -74,12 +74,14 @@ public final class InboxRecords {
 
   /** Inserts and returns the missing entries. Upserts, since a duplicate key ends a transaction. */
   private List<Entry> insertMissing(
-      ClientSession session, List<Entry> entries, Function<Entry, String> id) {
+      ClientSession session, List<Entry> entries, Function<Entry, String> idOfEntry) {
     if (entries.isEmpty()) {
       return entries;
     }
     List<UpdateOneModel<Document>> upserts =
-        entries.stream().map(entry -> toUpsert(entry.message.topic(), id.apply(entry))).toList();
+        entries.stream()
+            .map(entry -> toUpsert(entry.message.topic(), idOfEntry.apply(entry)))
+            .toList();
     return mongo
         .collectionForTransaction(Schema.INBOX)
         .bulkWrite(session, upserts)
@@ -100,7 +102,8 @@ public final class InboxRecords {
             .append("doneAt", new Document("$ifNull", List.of("$doneAt", "$$NOW")))
             .append(
                 "expiresAt",
-                new Document("$ifNull", List.of("$expiresAt", Mongo.nowPlus(retention))));
+                new Document(
+                    "$ifNull", List.of("$expiresAt", Mongo.serverTimePlusExpression(retention))));
     return new UpdateOneModel<>(
         eq(NameDigest.of(topic, group, id)),
         Mongo.setFieldsPipeline(fields),

@@ -43,14 +43,14 @@ public final class InboxRun implements NeededStore {
   private final InboxRecords records;
   private final MongoTransactions transactions;
   private final ConflictTimes conflictTimes = new ConflictTimes();
-  private final LongAdder duplicates = new LongAdder();
+  private final LongAdder duplicateCount = new LongAdder();
 
   /** How many handlers are running inside their transactions. */
   private final AtomicInteger runningHandlers = new AtomicInteger();
 
   /** Processes messages that were not processed before. */
   public interface Work {
-    void process(List<Received> fresh, ClientSession session) throws Exception;
+    void process(List<Received> newMessages, ClientSession session) throws Exception;
   }
 
   public InboxRun(Mongo mongo, InboxRecords records, MongoTransactions transactions) {
@@ -60,7 +60,7 @@ public final class InboxRun implements NeededStore {
   }
 
   /** Transactions that Bowline begins itself. */
-  public static MongoTransactions ownTransactions(Mongo mongo, Duration timeout) {
+  public static MongoTransactions bowlineManagedTransactions(Mongo mongo, Duration timeout) {
     return work -> {
       try (ClientSession session = mongo.startSession()) {
         Transactions.runAndCommit(
@@ -98,7 +98,7 @@ public final class InboxRun implements NeededStore {
         if (!lost && attempt.mayHaveHandledDuplicate()) {
           continue; // the failure may be the handler's answer to its own earlier effect
         }
-        if (lost && attempt.writingRecords) {
+        if (lost && attempt.isWritingInboxRecords) {
           // Another member is processing the message. If that member was killed, its
           // transaction stays open for a minute.
           throw toPostponed(failure);
@@ -117,7 +117,7 @@ public final class InboxRun implements NeededStore {
           }
           failIfConflictsPersist(conflictTimes.addAndGetLongest(messages, since), failure);
         }
-        if (verdict != InboxVerdict.AGAIN || !Transactions.backOff(++conflicts)) {
+        if (verdict != InboxVerdict.AGAIN || !Transactions.backOffUnlessInterrupted(++conflicts)) {
           throw toPostponed(failure);
         }
         log.debug("{} is repeated", messages, failure);
@@ -136,11 +136,11 @@ public final class InboxRun implements NeededStore {
    * server ends every transaction within one and a half times its lifetime, so a conflict that
    * lasts for twice that time is not one with a transaction that a killed process has left open.
    */
-  private void failIfConflictsPersist(Duration conflicts, Exception failure) {
-    if (conflicts.compareTo(mongo.transactionLifetime().multipliedBy(2)) > 0) {
+  private void failIfConflictsPersist(Duration conflictDuration, Exception failure) {
+    if (conflictDuration.compareTo(mongo.queryTransactionLifetimeLimit().multipliedBy(2)) > 0) {
       throw new MongoStoreException(
           "A handler has had write conflicts for %d s, longer than a transaction can live in %s. Probably it writes a document both in the transaction of the inbox and outside it, as with REQUIRES_NEW: write it in only one of them"
-              .formatted(conflicts.toSeconds(), mongo),
+              .formatted(conflictDuration.toSeconds(), mongo),
           Failures.findMongoException(failure).orElseThrow());
     }
   }
@@ -154,28 +154,28 @@ public final class InboxRun implements NeededStore {
   private final class Attempt {
     private final List<Received> messages;
     private final Work work;
-    private final List<Received> presumedNewMessages;
+    private final List<Received> messagesToHandleBeforeRecording;
     private Phase phase = Phase.BEFORE;
     private List<Received> newMessages = List.of();
-    private boolean writingRecords;
+    private boolean isWritingInboxRecords;
 
     /**
-     * @param presumedNewMessages the messages to handle before they are recorded; empty to record
-     *     first
+     * @param messagesToHandleBeforeRecording the messages to handle before they are recorded; empty
+     *     to record first
      */
-    Attempt(List<Received> messages, Work work, List<Received> presumedNewMessages) {
+    Attempt(List<Received> messages, Work work, List<Received> messagesToHandleBeforeRecording) {
       this.messages = messages;
       this.work = work;
-      this.presumedNewMessages = presumedNewMessages;
+      this.messagesToHandleBeforeRecording = messagesToHandleBeforeRecording;
     }
 
     /** Whether the handler may have been given a message that another member has processed. */
     boolean mayHaveHandledDuplicate() {
       try {
-        return !presumedNewMessages.isEmpty()
-            && (phase != Phase.HANDLER || records.isAnyRecorded(presumedNewMessages));
+        return !messagesToHandleBeforeRecording.isEmpty()
+            && (phase != Phase.HANDLER || records.isAnyRecorded(messagesToHandleBeforeRecording));
       } catch (MongoException unknown) {
-        log.debug("The records of {} could not be read", presumedNewMessages, unknown);
+        log.debug("The records of {} could not be read", messagesToHandleBeforeRecording, unknown);
         return true;
       }
     }
@@ -184,16 +184,19 @@ public final class InboxRun implements NeededStore {
       mongo.checkSetupIfDue();
       transactions.run(
           session -> Transactions.runInOpenTransaction(session, this::recordAndHandle));
-      duplicates.add((long) messages.size() - newMessages.size());
+      duplicateCount.add((long) messages.size() - newMessages.size());
       if (newMessages.isEmpty()) {
-        CurrentCall.markSkipped();
+        CurrentCall.recordHandlerSkipped();
       }
     }
 
     private boolean recordAndHandle(ClientSession session) throws Exception {
       phase = Phase.BEFORE;
-      mongo.requireMajority(session, "No message is processed by the inbox");
-      newMessages = presumedNewMessages.isEmpty() ? recordMessages(session) : presumedNewMessages;
+      mongo.requireMajorityWriteConcern(session, "No message is processed by the inbox");
+      newMessages =
+          messagesToHandleBeforeRecording.isEmpty()
+              ? recordMessages(session)
+              : messagesToHandleBeforeRecording;
       if (!newMessages.isEmpty()) {
         phase = Phase.HANDLER;
         runningHandlers.incrementAndGet();
@@ -204,23 +207,24 @@ public final class InboxRun implements NeededStore {
         }
       }
       phase = Phase.COMMIT;
-      if (!presumedNewMessages.isEmpty() && !recordMessages(session).equals(newMessages)) {
+      if (!messagesToHandleBeforeRecording.isEmpty()
+          && !recordMessages(session).equals(newMessages)) {
         throw new IllegalStateException("Another member has processed one of " + messages);
       }
       return true;
     }
 
     private List<Received> recordMessages(ClientSession session) {
-      writingRecords = true;
-      List<Received> recorded = records.recordNew(session, messages);
-      writingRecords = false;
+      isWritingInboxRecords = true;
+      List<Received> recorded = records.recordAndReturnNewMessages(session, messages);
+      isWritingInboxRecords = false;
       return recorded;
     }
   }
 
   /** How many duplicates were received. */
-  public long duplicates() {
-    return duplicates.sum();
+  public long duplicateCount() {
+    return duplicateCount.sum();
   }
 
   @Override
@@ -240,14 +244,15 @@ public final class InboxRun implements NeededStore {
   @Override
   public void checkAtStart() {
     Mongo.Refusal refusal =
-        Threads.checkWithin("bowline-database-check", START_CHECK_TIMEOUT, this::findRefusal)
+        Threads.runCheckWithTimeout(
+                "bowline-database-check", START_CHECK_TIMEOUT, this::findUnusableSetup)
             .orElse(null);
     if (refusal != null) {
       throw new IllegalStateException("The inbox is not started. " + refusal.getMessage(), refusal);
     }
   }
 
-  private Optional<Mongo.Refusal> findRefusal() {
+  private Optional<Mongo.Refusal> findUnusableSetup() {
     try {
       mongo.checkSetupIfDue();
       return Optional.empty();
@@ -261,7 +266,7 @@ public final class InboxRun implements NeededStore {
    * the database count as running for the consumer, but not here.
    */
   @Override
-  public boolean canExplain(Standstill standstill) {
+  public boolean couldOutageExplain(Standstill standstill) {
     return runningHandlers.get() == 0;
   }
 }

@@ -50,9 +50,9 @@ public final class PlacementDocuments implements PlacementStore {
     return PlacementCodec.read(Mongo.readBytes(stored, "state"));
   }
 
-  private List<Placement> findPlacements(String what, Bson filter) {
+  private List<Placement> findPlacements(String description, Bson filter) {
     return mongo.runOperation(
-        what,
+        description,
         () ->
             placements
                 .find(filter)
@@ -71,7 +71,7 @@ public final class PlacementDocuments implements PlacementStore {
   }
 
   @Override
-  public boolean replace(@Nullable Placement expected, Placement next) {
+  public boolean compareAndSet(@Nullable Placement expected, Placement next) {
     String owner = ownerKey(next.owner());
     Bson id = eq(NameDigest.of(owner, next.topic()));
     Document fields = new Document("owner", owner).append("state", PlacementCodec.write(next));
@@ -129,7 +129,7 @@ public final class PlacementDocuments implements PlacementStore {
   }
 
   @Override
-  public Set<String> topics(String outbox) {
+  public Set<String> readOutboxTopics(String outbox) {
     return mongo.runOperation(
         "Listing the topics in outbox " + outbox,
         () -> mongo.findDistinctTexts(Schema.OUTBOX, "topic", eq("outbox", outbox)));

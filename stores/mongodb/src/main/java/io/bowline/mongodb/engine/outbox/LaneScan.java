@@ -47,14 +47,14 @@ public final class LaneScan {
   private static final int MAX_INLINE_MESSAGE_BYTES = 4_096;
 
   /** Up to this many lanes are read without asking first which of them have rows. */
-  private static final int MAX_LANES_WITHOUT_PROBE = 4;
+  private static final int MAX_LANES_WITHOUT_EMPTY_CHECK = 4;
 
-  private static final Document WITHOUT_LARGE_MESSAGES =
+  private static final Document PROJECTION_WITHOUT_LARGE_MESSAGES =
       Document.parse(
           "{$project: {_id: 0, id: 1, lane: 1, line: 1, number: 1, messageId: 1, size: 1, message: {$cond: [{$lte: [{$binarySize: '$message'}, %d]}, '$message', '$$REMOVE']}}}"
               .formatted(MAX_INLINE_MESSAGE_BYTES));
 
-  private static final Document INDEXED_FIELDS =
+  private static final Document INDEXED_FIELDS_PROJECTION =
       Document.parse("{$project: {_id: 0, lane: 1, id: 1, messageId: 1}}");
 
   /** The first rows of a lane that meet a condition. */
@@ -66,41 +66,47 @@ public final class LaneScan {
   private record Found(List<RowDocument> rows, Map<Binary, Long> lastIdByParkedKey) {}
 
   private final Mongo mongo;
-  private final String outbox;
+  private final String outboxName;
   private final OutboxParking parking;
   private final MongoCollection<Document> rows;
 
-  public LaneScan(Mongo mongo, String outbox, OutboxParking parking) {
+  public LaneScan(Mongo mongo, String outboxName, OutboxParking parking) {
     this.mongo = mongo;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
     this.parking = parking;
     this.rows = mongo.collection(Schema.OUTBOX);
   }
 
   /** Reads the rows that the relay does not know yet, and the requested sums of row ids. */
-  public LanePages read(List<LaneSeek> seeks, long bytes) {
+  public LanePages read(List<LaneSeek> seeks, long maxBytes) {
     Map<LaneLease, Long> sums = new HashMap<>();
     Map<LaneLease, List<OutboxRow>> read = new LinkedHashMap<>();
     mongo
         .readSnapshot(
-            "Reading outbox " + outbox, session -> findRowsAndSumIds(session, seeks, bytes, sums))
+            "Reading outbox " + outboxName,
+            session -> findRowsAndSumIds(session, seeks, maxBytes, sums))
         .forEach(
             (lease, found) -> {
               found.lastIdByParkedKey.forEach(
-                  (keyDigest, last) -> parking.moveParkedRowsAside(lease.lane(), keyDigest, last));
+                  (keyDigest, last) ->
+                      parking.moveAsideOrCompleteUnparking(lease.lane(), keyDigest, last));
               read.put(lease, decodeOrPark(lease, found.rows));
             });
     return new LanePages(read, sums);
   }
 
   private Map<LaneLease, Found> findRowsAndSumIds(
-      ClientSession session, List<LaneSeek> seeks, long bytes, Map<LaneLease, Long> sums) {
-    sums.clear(); // drops the sums of an earlier attempt
-    Map<LaneLease, Found> found = findPages(session, findUnknownPages(session, seeks), bytes);
+      ClientSession session,
+      List<LaneSeek> seeks,
+      long maxBytes,
+      Map<LaneLease, Long> idSumsToFill) {
+    idSumsToFill.clear(); // drops the sums of an earlier attempt
+    Map<LaneLease, Found> found =
+        readPagesWithinByteLimit(session, planPagesOfRowsNewToRelay(session, seeks), maxBytes);
     for (LaneSeek seek : seeks) {
       if (seek.sum() == Sum.ALWAYS
           || (seek.sum() == Sum.WITH_ROWS && found.containsKey(seek.lease()))) {
-        sums.put(
+        idSumsToFill.put(
             seek.lease(), sumIds(session, seek.lease().lane(), seek.from(), seek.knownBefore()));
       }
     }
@@ -111,7 +117,7 @@ public final class LaneScan {
    * Builds the pages for the rows after the last known one of each lane, and for the rare unknown
    * rows before it. The latter are found in the index, so that no known document is fetched again.
    */
-  private List<Page> findUnknownPages(ClientSession session, List<LaneSeek> seeks) {
+  private List<Page> planPagesOfRowsNewToRelay(ClientSession session, List<LaneSeek> seeks) {
     Map<Integer, List<Document>> listed =
         aggregateByLane(
             session,
@@ -130,7 +136,8 @@ public final class LaneScan {
           earlier.add(id);
         }
       }
-      Bson later = read.known().isEmpty() ? Filters.empty() : afterIdFilter(lastKnownId(read));
+      Bson later =
+          read.known().isEmpty() ? Filters.empty() : afterIdFilter(highestRowIdInRelayMemory(read));
       Bson unknown =
           earlier.isEmpty() ? later : or(in("id", RowDocument.toTimestamps(earlier)), later);
       pages.add(new Page(read.lease(), read.most(), and(seekFilter(seek), unknown)));
@@ -140,13 +147,13 @@ public final class LaneScan {
 
   private List<Bson> idsUpToLastKnownPipeline(LaneSeek seek) {
     LaneRead read = seek.remainder();
-    Bson upToKnown = lte("id", RowDocument.toTimestamp(lastKnownId(read)));
+    Bson upToKnown = lte("id", RowDocument.toTimestamp(highestRowIdInRelayMemory(read)));
     int most = (int) Math.min(Integer.MAX_VALUE, (long) read.known().size() + read.most());
     return pipelineOf(
-        new Page(read.lease(), most, and(seekFilter(seek), upToKnown)), INDEXED_FIELDS);
+        new Page(read.lease(), most, and(seekFilter(seek), upToKnown)), INDEXED_FIELDS_PROJECTION);
   }
 
-  private static long lastKnownId(LaneRead read) {
+  private static long highestRowIdInRelayMemory(LaneRead read) {
     return Collections.max(read.known().keySet());
   }
 
@@ -163,9 +170,12 @@ public final class LaneScan {
     return gt("id", RowDocument.toTimestamp(id));
   }
 
-  private Map<LaneLease, Found> findPages(ClientSession session, List<Page> asked, long bytes) {
+  private Map<LaneLease, Found> readPagesWithinByteLimit(
+      ClientSession session, List<Page> requestedPages, long maxBytes) {
     List<Page> pages =
-        asked.size() > MAX_LANES_WITHOUT_PROBE ? skipEmptyLanes(session, asked) : asked;
+        requestedPages.size() > MAX_LANES_WITHOUT_EMPTY_CHECK
+            ? skipEmptyLanes(session, requestedPages)
+            : requestedPages;
     Map<Integer, List<RowDocument>> byLane = readFirstRows(session, pages);
     if (byLane.isEmpty()) {
       return Map.of();
@@ -173,7 +183,7 @@ public final class LaneScan {
     Set<LaneLease> held = new HashSet<>();
     mongo
         .collection(Schema.LANES)
-        .find(session, eq("outbox", outbox))
+        .find(session, eq("outbox", outboxName))
         .map(OutboxLanes::toLease)
         .into(held);
     Set<Binary> parked =
@@ -193,7 +203,7 @@ public final class LaneScan {
       for (RowDocument row : all) {
         if (parked.contains(row.keyDigest())) {
           inTheWay.put(row.keyDigest(), row.id());
-        } else if (count == 0 || row.bodySizeBytes() <= bytes - size) {
+        } else if (count == 0 || row.bodySizeBytes() <= maxBytes - size) {
           taken.add(row);
           size += row.bodySizeBytes();
           count++;
@@ -201,7 +211,7 @@ public final class LaneScan {
           break;
         }
       }
-      found.put(page.lease(), new Found(loadMessages(session, taken), inTheWay));
+      found.put(page.lease(), new Found(loadLargeMessages(session, taken), inTheWay));
     }
     return found;
   }
@@ -214,7 +224,7 @@ public final class LaneScan {
 
   private Set<Integer> lanesWithRows(ClientSession session) {
     return rows.aggregate(
-            session, Mongo.distinctPipeline("lane", and(eq("outbox", outbox), gt("lane", -1))))
+            session, Mongo.distinctPipeline("lane", and(eq("outbox", outboxName), gt("lane", -1))))
         .map(group -> group.getInteger("_id"))
         .into(new HashSet<>());
   }
@@ -223,7 +233,10 @@ public final class LaneScan {
   private Map<Integer, List<RowDocument>> readFirstRows(ClientSession session, List<Page> pages) {
     Map<Integer, List<RowDocument>> first = new HashMap<>();
     aggregateByLane(
-            session, pages.stream().map(page -> pipelineOf(page, WITHOUT_LARGE_MESSAGES)).toList())
+            session,
+            pages.stream()
+                .map(page -> pipelineOf(page, PROJECTION_WITHOUT_LARGE_MESSAGES))
+                .toList())
         .forEach(
             (lane, stored) ->
                 first.put(
@@ -262,22 +275,26 @@ public final class LaneScan {
   }
 
   private Bson laneFilter(int lane) {
-    return and(eq("outbox", outbox), eq("lane", lane));
+    return and(eq("outbox", outboxName), eq("lane", lane));
   }
 
-  private List<RowDocument> loadMessages(ClientSession session, List<RowDocument> taken) {
+  private List<RowDocument> loadLargeMessages(
+      ClientSession session, List<RowDocument> selectedRows) {
     List<Long> large =
-        taken.stream().filter(row -> row.message() == null).map(RowDocument::id).toList();
+        selectedRows.stream()
+            .filter(row -> row.encodedMessage() == null)
+            .map(RowDocument::id)
+            .toList();
     if (large.isEmpty()) {
-      return taken;
+      return selectedRows;
     }
     Map<Long, RowDocument> whole = new HashMap<>();
     rows.find(
             session,
-            and(laneFilter(taken.get(0).lane()), in("id", RowDocument.toTimestamps(large))))
+            and(laneFilter(selectedRows.get(0).lane()), in("id", RowDocument.toTimestamps(large))))
         .map(RowDocument::of)
         .forEach(row -> whole.put(row.id(), row));
-    return taken.stream().map(row -> whole.getOrDefault(row.id(), row)).toList();
+    return selectedRows.stream().map(row -> whole.getOrDefault(row.id(), row)).toList();
   }
 
   /** Decodes rows, and parks the key of each unreadable row. */
@@ -300,7 +317,7 @@ public final class LaneScan {
   /** The lanes of a relay that have rows. */
   public List<Integer> findLanesWithRows(OutboxLanes lanes, String relay) {
     return mongo.readSnapshot(
-        "Querying outbox " + outbox,
+        "Querying outbox " + outboxName,
         session ->
             lanes.findLeasesOf(relay).stream()
                 .map(LaneLease::lane)
@@ -308,18 +325,21 @@ public final class LaneScan {
                 .toList());
   }
 
-  public long sumOfIds(int lane, long last) {
+  public long sumOfIds(int lane, long lastRowId) {
     return mongo.readSnapshot(
-        "Checking lane " + lane + " of outbox " + outbox,
-        session -> sumIds(session, lane, last, List.of()));
+        "Checking lane " + lane + " of outbox " + outboxName,
+        session -> sumIds(session, lane, lastRowId, List.of()));
   }
 
-  private long sumIds(ClientSession session, int lane, long last, List<Long> except) {
-    Bson others = except.isEmpty() ? Filters.empty() : nin("id", RowDocument.toTimestamps(except));
+  private long sumIds(ClientSession session, int lane, long lastRowId, List<Long> excludedRowIds) {
+    Bson others =
+        excludedRowIds.isEmpty()
+            ? Filters.empty()
+            : nin("id", RowDocument.toTimestamps(excludedRowIds));
     List<Bson> pipeline =
         List.of(
             Aggregates.match(
-                and(laneFilter(lane), lte("id", RowDocument.toTimestamp(last)), others)),
+                and(laneFilter(lane), lte("id", RowDocument.toTimestamp(lastRowId)), others)),
             Document.parse(
                 "{$group: {_id: 0, count: {$sum: 1}, seconds: {$sum: {$tsSecond: '$id'}},"
                     + " increments: {$sum: {$tsIncrement: '$id'}}}}"));

@@ -24,11 +24,11 @@ public final class OutboxAppend {
   private static final Logger log = LoggerFactory.getLogger(OutboxAppend.class);
 
   private final Mongo mongo;
-  private final String outbox;
+  private final String outboxName;
 
-  public OutboxAppend(Mongo mongo, String outbox) {
+  public OutboxAppend(Mongo mongo, String outboxName) {
     this.mongo = mongo;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
   }
 
   /**
@@ -39,17 +39,17 @@ public final class OutboxAppend {
    *     is that of the commits
    */
   public boolean append(ClientSession session, List<Message> messages, @Nullable String source) {
-    mongo.requireMajority(session, "Nothing is appended to outbox " + outbox);
+    mongo.requireMajorityWriteConcern(session, "Nothing is appended to outbox " + outboxName);
     List<Document> rows =
-        messages.stream().map(one -> RowDocument.toNewDocument(outbox, one)).toList();
+        messages.stream().map(one -> RowDocument.toNewDocument(outboxName, one)).toList();
     if (source != null) {
-      assignNumbers(session, messages, rows, new KeyCounters(mongo, source));
+      assignKeyNumbers(session, messages, rows, new KeyCounters(mongo, source));
     }
     mongo.collectionForTransaction(Schema.OUTBOX).insertMany(session, rows);
     return true;
   }
 
-  private static void assignNumbers(
+  private static void assignKeyNumbers(
       ClientSession session, List<Message> messages, List<Document> rows, KeyCounters counters) {
     Map<SequenceKey, List<Document>> byKey = new LinkedHashMap<>();
     for (int i = 0; i < rows.size(); i++) {
@@ -80,9 +80,10 @@ public final class OutboxAppend {
     try {
       mongo.collectionForTransaction(Schema.OUTBOX).insertMany(session, List.of(twice, twice));
     } catch (MongoBulkWriteException expected) {
-      log.debug("A transaction is aborted, since its append to outbox {} failed", outbox, expected);
+      log.debug(
+          "A transaction is aborted, since its append to outbox {} failed", outboxName, expected);
     } catch (MongoException unanswered) {
-      log.debug("A transaction is abandoned after its append to {} failed", outbox, unanswered);
+      log.debug("A transaction is abandoned after its append to {} failed", outboxName, unanswered);
       if (Failures.findServerAbort(unanswered).isEmpty()) {
         // The transaction may still be open. The server refuses a transaction number that never
         // began, so the session skips to the next one.

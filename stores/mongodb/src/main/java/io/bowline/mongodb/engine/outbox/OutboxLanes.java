@@ -37,18 +37,18 @@ import org.bson.conversions.Bson;
  * conditional write, so a relay that freezes leaves no lock behind. Thread-safe.
  */
 public final class OutboxLanes {
-  private static final Date ALREADY_EXPIRED = Date.from(Instant.EPOCH);
+  private static final Date EXPIRED_LEASE_END = Date.from(Instant.EPOCH);
   private static final Bson RELEASE_LEASE =
-      Updates.combine(Updates.set("owner", ""), Updates.set("freeAt", ALREADY_EXPIRED));
+      Updates.combine(Updates.set("owner", ""), Updates.set("freeAt", EXPIRED_LEASE_END));
 
   private final Mongo mongo;
-  private final String outbox;
+  private final String outboxName;
   private final MongoCollection<Document> lanes;
   private final MongoCollection<Document> relays;
 
-  public OutboxLanes(Mongo mongo, String outbox) {
+  public OutboxLanes(Mongo mongo, String outboxName) {
     this.mongo = mongo;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
     this.lanes = mongo.collection(Schema.LANES);
     this.relays = mongo.collection(Schema.RELAYS);
   }
@@ -57,8 +57,8 @@ public final class OutboxLanes {
     return new LaneLease(lane.getInteger("lane"), lane.getString("owner"), lane.getLong("epoch"));
   }
 
-  private String documentId(Object name) {
-    return outbox + " " + name;
+  private String documentId(Object laneOrRelay) {
+    return outboxName + " " + laneOrRelay;
   }
 
   /** Matches the document of a lane while this lease is valid. */
@@ -69,15 +69,15 @@ public final class OutboxLanes {
 
   public Standing renewLeases(String relay, Duration lease) {
     return mongo.runOperation(
-        "Renewing the lanes of outbox " + outbox, () -> registerAndRenew(relay, lease));
+        "Renewing the lanes of outbox " + outboxName, () -> registerAndRenew(relay, lease));
   }
 
   private Standing registerAndRenew(String relay, Duration lease) {
-    Instant until = registerRelay(relay, lease);
+    Instant until = registerRelayAndReturnExpiry(relay, lease);
     Instant now = until.minus(lease);
     Instant latest = now.plus(Collections.max(List.of(lease, OutboxRelayBuilder.LONGEST_LEASE)));
     lanes.updateMany(
-        and(eq("outbox", outbox), eq("owner", relay)), Updates.set("freeAt", Date.from(until)));
+        and(eq("outbox", outboxName), eq("owner", relay)), Updates.set("freeAt", Date.from(until)));
     List<LaneLease> mine = new ArrayList<>();
     int free = 0;
     for (Document lane : readOrCreateLanes()) {
@@ -92,21 +92,24 @@ public final class OutboxLanes {
     }
     Bson alive =
         and(
-            eq("outbox", outbox),
+            eq("outbox", outboxName),
             gt("aliveUntil", Date.from(now)),
             lte("aliveUntil", Date.from(latest.plus(lease))));
     return new Standing(mine, (int) relays.countDocuments(alive), free);
   }
 
-  /** Whether the relay is registered, and its leases and the counts still match {@code known}. */
-  public boolean isUnchanged(String relay, Standing known) {
+  /**
+   * Whether the relay is registered, and its leases and the counts still match {@code
+   * lastStanding}.
+   */
+  public boolean isRelayStandingUnchanged(String relay, Standing lastStanding) {
     return mongo.runOperation(
-        "Reading the lanes of outbox " + outbox,
+        "Reading the lanes of outbox " + outboxName,
         () -> {
           Instant now = Instant.ofEpochMilli(mongo.queryNowMillis());
           List<String> alive =
               relays
-                  .find(and(eq("outbox", outbox), gt("aliveUntil", Date.from(now))))
+                  .find(and(eq("outbox", outboxName), gt("aliveUntil", Date.from(now))))
                   .map(one -> one.getString("_id"))
                   .into(new ArrayList<>());
           List<LaneLease> leases =
@@ -116,15 +119,16 @@ public final class OutboxLanes {
                   .toList();
           List<LaneLease> mine = leases.stream().filter(one -> one.relay().equals(relay)).toList();
           return alive.contains(documentId(relay))
-              && known.equals(
-                  new Standing(mine, alive.size(), OutboxMessages.LANES - leases.size()));
+              && lastStanding.equals(
+                  new Standing(mine, alive.size(), OutboxMessages.LANE_COUNT - leases.size()));
         });
   }
 
   /** Registers the relay or renews its registration, and returns when the registration expires. */
-  private Instant registerRelay(String relay, Duration lease) {
+  private Instant registerRelayAndReturnExpiry(String relay, Duration lease) {
     Document fields =
-        new Document("outbox", Mongo.literal(outbox)).append("aliveUntil", Mongo.nowPlus(lease));
+        new Document("outbox", Mongo.literal(outboxName))
+            .append("aliveUntil", Mongo.serverTimePlusExpression(lease));
     FindOneAndUpdateOptions options =
         new FindOneAndUpdateOptions().upsert(true).returnDocument(ReturnDocument.AFTER);
     return Objects.requireNonNull(
@@ -137,17 +141,17 @@ public final class OutboxLanes {
   /** Reads the lanes, and first creates any that are missing. */
   private List<Document> readOrCreateLanes() {
     List<Document> found = readLanes();
-    if (found.size() == OutboxMessages.LANES) {
+    if (found.size() == OutboxMessages.LANE_COUNT) {
       return found;
     }
     List<UpdateOneModel<Document>> missing = new ArrayList<>();
-    for (int lane = 0; lane < OutboxMessages.LANES; lane++) {
+    for (int lane = 0; lane < OutboxMessages.LANE_COUNT; lane++) {
       Document first =
-          new Document("outbox", outbox)
+          new Document("outbox", outboxName)
               .append("lane", lane)
               .append("owner", "")
               .append("epoch", 0L)
-              .append("freeAt", ALREADY_EXPIRED);
+              .append("freeAt", EXPIRED_LEASE_END);
       missing.add(
           new UpdateOneModel<>(
               eq(documentId(lane)), Updates.setOnInsert(first), new UpdateOptions().upsert(true)));
@@ -157,12 +161,15 @@ public final class OutboxLanes {
   }
 
   private List<Document> readLanes() {
-    return lanes.find(eq("outbox", outbox)).sort(Sorts.ascending("lane")).into(new ArrayList<>());
+    return lanes
+        .find(eq("outbox", outboxName))
+        .sort(Sorts.ascending("lane"))
+        .into(new ArrayList<>());
   }
 
   public List<LaneLease> acquireFreeLanes(String relay, int maxLanes, Duration lease) {
     return mongo.runWrite(
-        "Taking lanes of outbox " + outbox,
+        "Taking lanes of outbox " + outboxName,
         session -> acquireFreeLanes(session, relay, maxLanes, lease));
   }
 
@@ -181,7 +188,7 @@ public final class OutboxLanes {
     Document fields =
         new Document("owner", Mongo.literal(relay))
             .append("epoch", new Document("$add", List.of("$epoch", 1L)))
-            .append("freeAt", Mongo.nowPlus(lease));
+            .append("freeAt", Mongo.serverTimePlusExpression(lease));
     lanes.updateMany(
         session,
         and(lte("freeAt", now), anyValidLeaseFilter(free)),
@@ -209,16 +216,16 @@ public final class OutboxLanes {
   public void releaseLeases(List<LaneLease> leases) {
     if (!leases.isEmpty()) {
       mongo.runOperation(
-          "Releasing lanes of outbox " + outbox,
+          "Releasing lanes of outbox " + outboxName,
           () -> lanes.updateMany(anyValidLeaseFilter(leases), RELEASE_LEASE));
     }
   }
 
   public void deregisterRelay(String relay) {
     mongo.runOperation(
-        "Leaving outbox " + outbox,
+        "Leaving outbox " + outboxName,
         () -> {
-          lanes.updateMany(and(eq("outbox", outbox), eq("owner", relay)), RELEASE_LEASE);
+          lanes.updateMany(and(eq("outbox", outboxName), eq("owner", relay)), RELEASE_LEASE);
           return relays.deleteOne(eq(documentId(relay)));
         });
   }

@@ -57,30 +57,30 @@ public final class OutboxParking {
   private static final int MAX_ROWS_PER_MOVE = 1_000;
 
   /** The field that marks a key as being unparked; its value is unique to each unparking. */
-  private static final String RELEASE_MARKER_FIELD = "release";
+  private static final String UNPARKING_ID_FIELD = "release";
 
   private final Mongo mongo;
-  private final String outbox;
+  private final String outboxName;
   private final OutboxLanes lanes;
   private final MongoCollection<Document> parkedKeys;
   private final OncePerMinute warningLimiter = new OncePerMinute();
 
-  public OutboxParking(Mongo mongo, String outbox, OutboxLanes lanes) {
+  public OutboxParking(Mongo mongo, String outboxName, OutboxLanes lanes) {
     this.mongo = mongo;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
     this.lanes = lanes;
     this.parkedKeys = mongo.collection(Schema.PARKED);
   }
 
   /** The document id of a parked key; has the outbox name, since digests repeat across outboxes. */
   private String documentId(Binary keyDigest) {
-    return outbox + " " + HexFormat.of().formatHex(keyDigest.getData());
+    return outboxName + " " + HexFormat.of().formatHex(keyDigest.getData());
   }
 
   /** The digests of the parked keys among the given ones. */
   Set<Binary> findParkedAmong(ClientSession session, List<Binary> keyDigests) {
     if (parkedKeys
-            .find(session, eq("outbox", outbox))
+            .find(session, eq("outbox", outboxName))
             .projection(Projections.include("_id"))
             .first()
         == null) {
@@ -108,20 +108,20 @@ public final class OutboxParking {
             reason));
   }
 
-  void parkUnreadable(LaneLease lease, RowDocument row, String failure) {
+  void parkUnreadable(LaneLease lease, RowDocument row, String decodingError) {
     String reason =
         "The document of message %s in bowline_outbox cannot be read: %s. A newer version may have written it, so first upgrade this relay and unpark. Otherwise correct it, or drop it, which loses the message"
             .formatted(
                 UserText.truncateAndEscape(row.messageId(), RowDocument.MAX_DISPLAY_CODE_POINTS),
-                failure);
+                decodingError);
     Bson itself =
         and(
-            eq("outbox", outbox),
+            eq("outbox", outboxName),
             eq("lane", row.lane()),
             eq("id", RowDocument.toTimestamp(row.id())));
     Document names =
         mongo.runOperation(
-            "Reading outbox " + outbox,
+            "Reading outbox " + outboxName,
             () ->
                 mongo
                     .collection(Schema.OUTBOX)
@@ -140,14 +140,15 @@ public final class OutboxParking {
                 row.messageId(),
                 reason))
         && warningLimiter.allows("unreadable")) {
-      log.warn("A key of outbox {} is parked. {}. Logged at most once a minute", outbox, reason);
+      log.warn(
+          "A key of outbox {} is parked. {}. Logged at most once a minute", outboxName, reason);
     }
   }
 
-  private boolean parkIfLeaseHeld(LaneLease lease, long id, Binary keyDigest, Document fields) {
+  private boolean parkIfLeaseHeld(LaneLease lease, long rowId, Binary keyDigest, Document fields) {
     boolean held =
         mongo.runTransaction(
-            "Parking a key of outbox " + outbox,
+            "Parking a key of outbox " + outboxName,
             session -> {
               // This write makes the transaction conflict with a concurrent takeover of the lane.
               if (mongo
@@ -161,22 +162,24 @@ public final class OutboxParking {
               return true;
             });
     if (held) {
-      moveParkedRowsAside(lease.lane(), keyDigest, id);
+      moveAsideOrCompleteUnparking(lease.lane(), keyDigest, rowId);
     }
     return held;
   }
 
   /** Parks a key without a refused message; false if it is parked already. */
   public boolean park(String topic, String key, String reason) {
-    Document fields = parkedKeyFields(Lanes.of(key, OutboxMessages.LANES), topic, key, "", reason);
+    Document fields =
+        parkedKeyFields(Lanes.of(key, OutboxMessages.LANE_COUNT), topic, key, "", reason);
     Binary keyDigest = new Binary(OutboxMessages.keyDigest(topic, key));
     return mongo.runTransaction(
-        "Parking a key of outbox " + outbox, session -> insertIfAbsent(session, keyDigest, fields));
+        "Parking a key of outbox " + outboxName,
+        session -> insertIfAbsent(session, keyDigest, fields));
   }
 
   private Document parkedKeyFields(
       int lane, String topic, String key, String messageId, String reason) {
-    return new Document("outbox", outbox)
+    return new Document("outbox", outboxName)
         .append("lane", lane)
         .append("topic", topic)
         .append("key", RowDocument.truncate(key, RowDocument.MAX_DISPLAY_CODE_POINTS))
@@ -201,22 +204,23 @@ public final class OutboxParking {
   }
 
   /**
-   * Moves some rows of a parked key out of their lane, or completes its release.
+   * Moves some rows of a parked key out of their lane, or completes its unparking if that has
+   * begun.
    *
-   * @param lastId later rows stay, so that no backlog of other keys is scanned
+   * @param lastRowId later rows stay, so that no backlog of other keys is scanned
    */
-  void moveParkedRowsAside(int lane, Binary keyDigest, long lastId) {
+  void moveAsideOrCompleteUnparking(int lane, Binary keyDigest, long lastRowId) {
     Bson ofKey =
         and(
-            eq("outbox", outbox),
+            eq("outbox", outboxName),
             eq("lane", lane),
             eq("line", keyDigest),
-            lte("id", RowDocument.toTimestamp(lastId)));
+            lte("id", RowDocument.toTimestamp(lastRowId)));
     boolean parked =
         mongo.runTransaction(
-            "Moving the messages of a parked key of outbox " + outbox,
+            "Moving the messages of a parked key of outbox " + outboxName,
             session -> {
-              if (!lockParkedKey(session, keyDigest, Filters.empty())) {
+              if (!lockKeyIfParked(session, keyDigest, Filters.empty())) {
                 return false;
               }
               MongoCollection<Document> rows = mongo.collectionForTransaction(Schema.OUTBOX);
@@ -231,7 +235,7 @@ public final class OutboxParking {
               return true;
             });
     if (!parked) {
-      completeRelease(keyDigest);
+      completeUnparking(keyDigest);
     }
   }
 
@@ -243,9 +247,9 @@ public final class OutboxParking {
    * Locks a key if it is parked, is not being released and meets a condition, and returns whether
    * it did. A transaction that changes the key's document then conflicts with this one.
    */
-  boolean lockParkedKey(ClientSession session, Binary keyDigest, Bson condition) {
+  boolean lockKeyIfParked(ClientSession session, Binary keyDigest, Bson condition) {
     Bson parked =
-        and(eq(documentId(keyDigest)), Filters.exists(RELEASE_MARKER_FIELD, false), condition);
+        and(eq(documentId(keyDigest)), Filters.exists(UNPARKING_ID_FIELD, false), condition);
     return mongo
             .collectionForTransaction(Schema.PARKED)
             .updateOne(session, parked, Updates.inc("changes", 1))
@@ -254,27 +258,29 @@ public final class OutboxParking {
   }
 
   /**
-   * Marks a key as being released. The transaction must have {@linkplain #lockParkedKey locked} the
-   * key.
+   * Marks a key as being unparked. The transaction must have {@linkplain #lockKeyIfParked locked}
+   * the key.
    */
-  void beginRelease(ClientSession session, Binary keyDigest) {
+  void beginUnparking(ClientSession session, Binary keyDigest) {
     mongo
         .collectionForTransaction(Schema.PARKED)
         .updateOne(
             session,
             eq(documentId(keyDigest)),
-            Updates.set(RELEASE_MARKER_FIELD, UUID.randomUUID().toString()));
+            Updates.set(UNPARKING_ID_FIELD, UUID.randomUUID().toString()));
   }
 
-  /** Moves a marked key's rows back and deletes its document; false if the key is not marked. */
-  boolean completeRelease(Binary keyDigest) {
+  /**
+   * Moves the rows of a key that is being unparked back into their lane, and deletes the key's
+   * document; false if no unparking has begun.
+   */
+  boolean completeUnparking(Binary keyDigest) {
     return mongo.runWrite(
-        "Unparking in outbox " + outbox,
+        "Unparking in outbox " + outboxName,
         session -> {
           Document key =
               parkedKeys
-                  .find(
-                      session, and(eq(documentId(keyDigest)), Filters.exists(RELEASE_MARKER_FIELD)))
+                  .find(session, and(eq(documentId(keyDigest)), Filters.exists(UNPARKING_ID_FIELD)))
                   .first();
           if (key == null) {
             return false;
@@ -289,7 +295,7 @@ public final class OutboxParking {
               session,
               and(
                   eq(documentId(keyDigest)),
-                  eq(RELEASE_MARKER_FIELD, key.getString(RELEASE_MARKER_FIELD))));
+                  eq(UNPARKING_ID_FIELD, key.getString(UNPARKING_ID_FIELD))));
           return true;
         });
   }
@@ -298,15 +304,15 @@ public final class OutboxParking {
     return documentIds(
         mongo
             .collection(Schema.OUTBOX)
-            .find(session, movedAsideFilter(keyDigest))
+            .find(session, rowsInParkingLaneFilter(keyDigest))
             .hintString(Schema.PARKED_ROWS_INDEX)
             .projection(Projections.include("_id"))
             .limit(MAX_ROWS_PER_MOVE));
   }
 
   /** Matches the rows of a key that were moved aside. */
-  Bson movedAsideFilter(Binary keyDigest) {
-    return and(eq("outbox", outbox), eq("line", keyDigest), lt("lane", 0));
+  Bson rowsInParkingLaneFilter(Binary keyDigest) {
+    return and(eq("outbox", outboxName), eq("line", keyDigest), lt("lane", 0));
   }
 
   /** The lane of a parked key. */
@@ -320,21 +326,21 @@ public final class OutboxParking {
   }
 
   public List<Parked> listParked(int maxKeys) {
-    return maxKeys < 1 ? List.of() : findParkedMatching(eq("outbox", outbox), maxKeys);
+    return maxKeys < 1 ? List.of() : findParkedMatching(eq("outbox", outboxName), maxKeys);
   }
 
   public Optional<Parked> findParked(Binary keyDigest) {
     return findParkedMatching(eq(documentId(keyDigest)), 1).stream().findFirst();
   }
 
-  private List<Parked> findParkedMatching(Bson filter, int most) {
+  private List<Parked> findParkedMatching(Bson filter, int maxKeys) {
     return mongo.runOperation(
-        "Reading the parked keys of outbox " + outbox,
+        "Reading the parked keys of outbox " + outboxName,
         () ->
             parkedKeys
                 .find(filter)
                 .sort(Sorts.ascending("parkedAt"))
-                .limit(most)
+                .limit(maxKeys)
                 .map(OutboxParking::toParked)
                 .into(new ArrayList<>()));
   }

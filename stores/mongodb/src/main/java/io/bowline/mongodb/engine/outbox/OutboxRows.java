@@ -34,13 +34,13 @@ import org.bson.conversions.Bson;
 /** Counts and deletes the messages of an outbox. Thread-safe. */
 public final class OutboxRows {
   private final Mongo mongo;
-  private final String outbox;
+  private final String outboxName;
   private final OutboxLanes lanes;
   private final MongoCollection<Document> rows;
 
-  public OutboxRows(Mongo mongo, String outbox, OutboxLanes lanes) {
+  public OutboxRows(Mongo mongo, String outboxName, OutboxLanes lanes) {
     this.mongo = mongo;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
     this.lanes = lanes;
     this.rows = mongo.collection(Schema.OUTBOX);
   }
@@ -59,14 +59,16 @@ public final class OutboxRows {
   }
 
   /** Deletes confirmed rows by their ids alone; returns the leases that are no longer valid. */
-  public Set<LaneLease> deleteByIds(Map<LaneLease, List<Long>> confirmed) {
-    return deleteForValidLeases(confirmed, ids -> in("id", RowDocument.toTimestamps(ids)));
+  public Set<LaneLease> deleteByIds(Map<LaneLease, List<Long>> confirmedRowIds) {
+    return deleteAndReturnLostLeases(
+        confirmedRowIds, ids -> in("id", RowDocument.toTimestamps(ids)));
   }
 
   /** As {@link #deleteByIds}, but only rows that still hold confirmed messages. */
-  public Set<LaneLease> deleteIfUnchanged(Map<LaneLease, Map<Long, String>> confirmed) {
-    return deleteForValidLeases(
-        confirmed,
+  public Set<LaneLease> deleteIfUnchanged(
+      Map<LaneLease, Map<Long, String>> confirmedMessageIdsByRowId) {
+    return deleteAndReturnLostLeases(
+        confirmedMessageIdsByRowId,
         ids ->
             and(in("id", RowDocument.toTimestamps(ids.keySet())), in("messageId", ids.values())));
   }
@@ -76,10 +78,10 @@ public final class OutboxRows {
    * would keep open for a minute. A takeover after the check is harmless, since the deleted
    * messages are confirmed.
    */
-  private <T> Set<LaneLease> deleteForValidLeases(
+  private <T> Set<LaneLease> deleteAndReturnLostLeases(
       Map<LaneLease, T> confirmed, Function<T, Bson> filter) {
     return mongo.runWrite(
-        "Deleting sent messages of outbox " + outbox,
+        "Deleting sent messages of outbox " + outboxName,
         session -> {
           Set<LaneLease> lost = new HashSet<>(confirmed.keySet());
           List<DeleteManyModel<Document>> deletions = new ArrayList<>();
@@ -90,7 +92,7 @@ public final class OutboxRows {
             deletions.add(
                 new DeleteManyModel<>(
                     and(
-                        eq("outbox", outbox),
+                        eq("outbox", outboxName),
                         lane,
                         filter.apply(Objects.requireNonNull(confirmed.get(lease)))),
                     new DeleteOptions().hintString(Schema.LANE_INDEX)));
@@ -105,32 +107,33 @@ public final class OutboxRows {
   /** How many messages wait, counted up to a limit. */
   public long countUpTo(long limit) {
     return mongo.runOperation(
-        "Counting outbox " + outbox,
+        "Counting outbox " + outboxName,
         () ->
             rows.countDocuments(
-                eq("outbox", outbox),
+                eq("outbox", outboxName),
                 new CountOptions().limit((int) limit).hintString(Schema.LANE_INDEX)));
   }
 
   /** Counts messages and parked keys up to a limit. */
   public Pending countPending(int limit) {
     return mongo.runOperation(
-        "Counting outbox " + outbox,
+        "Counting outbox " + outboxName,
         () ->
             new Pending(
                 countUpTo(limit),
-                findOldestAge(),
+                findAgeOfOldestUnparked(),
                 (int)
                     mongo
                         .collection(Schema.PARKED)
-                        .countDocuments(eq("outbox", outbox), new CountOptions().limit(limit))));
+                        .countDocuments(
+                            eq("outbox", outboxName), new CountOptions().limit(limit))));
   }
 
   /** The age of the oldest unparked row. Reads only the first index entry of each lane. */
-  private Duration findOldestAge() {
-    List<Integer> all = IntStream.range(0, OutboxMessages.LANES).boxed().toList();
+  private Duration findAgeOfOldestUnparked() {
+    List<Integer> all = IntStream.range(0, OutboxMessages.LANE_COUNT).boxed().toList();
     Document first =
-        rows.find(and(eq("outbox", outbox), in("lane", all)))
+        rows.find(and(eq("outbox", outboxName), in("lane", all)))
             .sort(Sorts.ascending("id"))
             .projection(Projections.include("id"))
             .hintString(Schema.LANE_INDEX)

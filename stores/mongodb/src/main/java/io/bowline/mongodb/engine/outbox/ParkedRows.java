@@ -38,30 +38,33 @@ import org.jspecify.annotations.Nullable;
 /** The messages of parked keys, as an operator reads, changes and releases them. Thread-safe. */
 public final class ParkedRows {
   private final Mongo mongo;
-  private final String outbox;
+  private final String outboxName;
   private final OutboxParking parking;
   private final MongoCollection<Document> rows;
 
   /** The counters of key numbers; null if the outbox has no key sequences. */
-  private final @Nullable KeyCounters counters;
+  private final @Nullable KeyCounters keyNumberCounters;
 
-  public ParkedRows(Mongo mongo, String outbox, OutboxParking parking, @Nullable String source) {
+  public ParkedRows(
+      Mongo mongo, String outboxName, OutboxParking parking, @Nullable String source) {
     this.mongo = mongo;
-    this.outbox = outbox;
+    this.outboxName = outboxName;
     this.parking = parking;
     this.rows = mongo.collectionForTransaction(Schema.OUTBOX);
-    this.counters = source == null ? null : new KeyCounters(mongo, source);
+    this.keyNumberCounters = source == null ? null : new KeyCounters(mongo, source);
   }
 
   /** Matches the rows of a parked key, including those that no relay has moved aside yet. */
-  private Optional<Bson> findFilterOfKey(ClientSession session, Binary keyDigest) {
+  private Optional<Bson> rowFilterIfKeyIsParked(ClientSession session, Binary keyDigest) {
     return parking
         .findLane(session, keyDigest)
-        .map(lane -> or(parking.movedAsideFilter(keyDigest), keyInLaneFilter(lane, keyDigest)));
+        .map(
+            lane ->
+                or(parking.rowsInParkingLaneFilter(keyDigest), keyInLaneFilter(lane, keyDigest)));
   }
 
   private Bson keyInLaneFilter(int lane, Binary keyDigest) {
-    return and(eq("outbox", outbox), eq("lane", lane), eq("line", keyDigest));
+    return and(eq("outbox", outboxName), eq("lane", lane), eq("line", keyDigest));
   }
 
   private FindIterable<Document> findInIdOrder(ClientSession session, Bson filter) {
@@ -73,15 +76,15 @@ public final class ParkedRows {
    * named, since trying out plans on large messages takes the server longer than an operation may.
    */
   private List<Object> findFirstIds(
-      ClientSession session, Binary keyDigest, Bson condition, int most) {
+      ClientSession session, Binary keyDigest, Bson condition, int maxRows) {
     Integer lane = parking.findLane(session, keyDigest).orElse(null);
-    if (lane == null || most < 1) {
+    if (lane == null || maxRows < 1) {
       return List.of();
     }
     List<Document> found = new ArrayList<>();
     Map.of(
             Schema.PARKED_ROWS_INDEX,
-            parking.movedAsideFilter(keyDigest),
+            parking.rowsInParkingLaneFilter(keyDigest),
             Schema.LANE_INDEX,
             keyInLaneFilter(lane, keyDigest))
         .forEach(
@@ -89,11 +92,11 @@ public final class ParkedRows {
                 findInIdOrder(session, and(ofKey, condition))
                     .hintString(index)
                     .projection(Projections.include("id"))
-                    .limit(most)
+                    .limit(maxRows)
                     .into(found));
     return found.stream()
         .sorted(Comparator.comparing(row -> row.get("id", BsonTimestamp.class)))
-        .limit(most)
+        .limit(maxRows)
         .map(row -> row.get("_id"))
         .toList();
   }
@@ -102,17 +105,18 @@ public final class ParkedRows {
     return Objects.requireNonNull(rows.find(session, eq(id)).first());
   }
 
-  public List<OutboxRow> readFirstRows(Binary keyDigest, int most, long bytes) {
+  public List<OutboxRow> readFirstRows(Binary keyDigest, int maxRows, long maxBytes) {
     return mongo.runTransaction(
-        "Reading parked messages of outbox " + outbox,
+        "Reading parked messages of outbox " + outboxName,
         session ->
-            readFirstRows(session, findFirstIds(session, keyDigest, Filters.empty(), most), bytes));
+            readFirstRows(
+                session, findFirstIds(session, keyDigest, Filters.empty(), maxRows), maxBytes));
   }
 
-  private List<OutboxRow> readFirstRows(ClientSession session, List<Object> ids, long bytes) {
+  private List<OutboxRow> readFirstRows(ClientSession session, List<Object> ids, long maxBytes) {
     List<OutboxRow> first = new ArrayList<>();
     long size = 0;
-    while (first.size() < ids.size() && size < bytes) {
+    while (first.size() < ids.size() && size < maxBytes) {
       RowDocument row = RowDocument.of(readRow(session, ids.get(first.size())));
       first.add(row.decodeRow());
       size += row.bodySizeBytes();
@@ -123,11 +127,14 @@ public final class ParkedRows {
   /** Whether the rows of a key have no numbers, or the source has a counter for the key. */
   public boolean isUnnumberedOrHasCounter(Binary keyDigest) {
     return mongo.runTransaction(
-        "Reading the numbers of a parked key of outbox " + outbox,
+        "Reading the numbers of a parked key of outbox " + outboxName,
         session ->
-            findFilterOfKey(session, keyDigest)
+            rowFilterIfKeyIsParked(session, keyDigest)
                 .map(filter -> rows.find(session, and(filter, gt("number", 0L))).first())
-                .map(row -> counters != null && counters.hasCounter(session, readFullKey(row)))
+                .map(
+                    row ->
+                        keyNumberCounters != null
+                            && keyNumberCounters.hasCounter(session, readUntruncatedKey(row)))
                 .orElse(true));
   }
 
@@ -135,11 +142,11 @@ public final class ParkedRows {
   public boolean unpark(Binary keyDigest) {
     boolean begun =
         mongo.runTransaction(
-            "Unparking in outbox " + outbox,
+            "Unparking in outbox " + outboxName,
             session ->
-                parking.lockParkedKey(session, keyDigest, Filters.empty())
-                    && beginRelease(session, keyDigest));
-    return parking.completeRelease(keyDigest) || begun;
+                parking.lockKeyIfParked(session, keyDigest, Filters.empty())
+                    && assignNumbersAndBeginUnparking(session, keyDigest));
+    return parking.completeUnparking(keyDigest) || begun;
   }
 
   /**
@@ -153,25 +160,25 @@ public final class ParkedRows {
     boolean replaced =
         !messageId.isEmpty()
             && mongo.runTransaction(
-                "Changing a parked message of outbox " + outbox,
+                "Changing a parked message of outbox " + outboxName,
                 session ->
-                    replaceRefusedMessage(session, keyDigest, messageId, replacement)
-                        && beginRelease(session, keyDigest));
+                    replaceOrDeleteRefusedMessage(session, keyDigest, messageId, replacement)
+                        && assignNumbersAndBeginUnparking(session, keyDigest));
     if (replaced) {
-      parking.completeRelease(keyDigest);
+      parking.completeUnparking(keyDigest);
     }
     return replaced;
   }
 
-  private boolean replaceRefusedMessage(
+  private boolean replaceOrDeleteRefusedMessage(
       ClientSession session, Binary keyDigest, String messageId, @Nullable Message replacement) {
-    if (!parking.lockParkedKey(
+    if (!parking.lockKeyIfParked(
         session,
         keyDigest,
         eq("messageId", RowDocument.truncate(messageId, RowDocument.MAX_DISPLAY_CODE_POINTS)))) {
       return false;
     }
-    Bson ofKey = findFilterOfKey(session, keyDigest).orElseThrow();
+    Bson ofKey = rowFilterIfKeyIsParked(session, keyDigest).orElseThrow();
     List<Object> ids = findFirstIds(session, keyDigest, messageIdFilter(messageId), 1);
     if (ids.isEmpty()) {
       return false;
@@ -180,16 +187,19 @@ public final class ParkedRows {
     Bson itself = eq(refused.get("_id"));
     if (replacement != null) {
       rows.updateOne(
-          session, itself, new Document("$set", RowDocument.messageFields(outbox, replacement)));
+          session,
+          itself,
+          new Document("$set", RowDocument.messageFields(outboxName, replacement)));
       return true;
     }
     rows.deleteOne(session, itself);
     long number = refused.getLong("number");
     if (number > 0) { // the number of each later message decreases by one, so that no gap remains
-      if (counters == null || counters.addAndGet(session, readFullKey(refused), -1) < 0) {
+      if (keyNumberCounters == null
+          || keyNumberCounters.addAndGet(session, readUntruncatedKey(refused), -1) < 0) {
         throw new IllegalStateException(
             "Dropping a message of outbox %s, which has a sequence number: set the source as for its relays (keySequences)"
-                .formatted(outbox));
+                .formatted(outboxName));
       }
       rows.updateMany(session, and(ofKey, gt("number", number)), Updates.inc("number", -1L));
     }
@@ -204,7 +214,7 @@ public final class ParkedRows {
   }
 
   /** The topic and key of a row; from its message if readable, since the field may be truncated. */
-  private static SequenceKey readFullKey(Document row) {
+  private static SequenceKey readUntruncatedKey(Document row) {
     try {
       Message message = RowDocument.of(row).decodeRow().message();
       return new SequenceKey(message.topic(), message.key().orElse(""));
@@ -213,11 +223,12 @@ public final class ParkedRows {
     }
   }
 
-  private boolean beginRelease(ClientSession session, Binary keyDigest) {
-    if (counters != null) {
-      assignMissingNumbers(session, findFilterOfKey(session, keyDigest).orElseThrow(), counters);
+  private boolean assignNumbersAndBeginUnparking(ClientSession session, Binary keyDigest) {
+    if (keyNumberCounters != null) {
+      assignMissingNumbers(
+          session, rowFilterIfKeyIsParked(session, keyDigest).orElseThrow(), keyNumberCounters);
     }
-    parking.beginRelease(session, keyDigest);
+    parking.beginUnparking(session, keyDigest);
     return true;
   }
 
@@ -225,16 +236,18 @@ public final class ParkedRows {
    * Numbers rows that were appended without key sequences. All numbers of the key are reassigned in
    * row order, so that they ascend and none is skipped.
    */
-  private void assignMissingNumbers(ClientSession session, Bson ofKey, KeyCounters from) {
-    Document lacking = rows.find(session, and(ofKey, eq("number", 0L))).first();
+  private void assignMissingNumbers(
+      ClientSession session, Bson keyFilter, KeyCounters keyCounters) {
+    Document lacking = rows.find(session, and(keyFilter, eq("number", 0L))).first();
     if (lacking == null
         || !Arrays.equals(
             Mongo.readBytes(lacking, "line"),
-            OutboxMessages.keyDigest(readFullKey(lacking).topic(), readFullKey(lacking).key()))) {
+            OutboxMessages.keyDigest(
+                readUntruncatedKey(lacking).topic(), readUntruncatedKey(lacking).key()))) {
       return; // no row lacks a number, or the message has no key
     }
     List<Document> all =
-        findInIdOrder(session, ofKey)
+        findInIdOrder(session, keyFilter)
             .projection(Projections.include("number"))
             .into(new ArrayList<>());
     List<Long> numbers = new ArrayList<>();
@@ -244,7 +257,7 @@ public final class ParkedRows {
         .sorted()
         .forEach(numbers::add);
     int count = all.size() - numbers.size();
-    long last = from.addAndGet(session, readFullKey(lacking), count);
+    long last = keyCounters.addAndGet(session, readUntruncatedKey(lacking), count);
     LongStream.rangeClosed(last - count + 1, last).forEach(numbers::add);
     List<UpdateOneModel<Document>> updates = new ArrayList<>();
     for (int i = 0; i < all.size(); i++) {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * next time of the cluster. So ids ascend without a counter, for which all appends would conflict.
  *
  * @param keyDigest identifies its key
- * @param message null if it has not been read
+ * @param encodedMessage null if it has not been read
  */
 record RowDocument(
     long id,
@@ -30,7 +30,7 @@ record RowDocument(
     long keyNumber,
     String messageId,
     int bodySizeBytes,
-    byte @Nullable [] message) {
+    byte @Nullable [] encodedMessage) {
   /** Row ids count seconds from this epoch second, so that they stay positive until 2088. */
   private static final long ID_BASE_EPOCH_SECOND = 1_600_000_000L;
 
@@ -86,8 +86,8 @@ record RowDocument(
         .append("message", new Binary(encoded));
   }
 
-  static String truncate(String text, int codePoints) {
-    int count = Math.min(codePoints, text.codePointCount(0, text.length()));
+  static String truncate(String text, int maxCodePoints) {
+    int count = Math.min(maxCodePoints, text.codePointCount(0, text.length()));
     return text.substring(0, text.offsetByCodePoints(0, count));
   }
 
@@ -104,8 +104,8 @@ record RowDocument(
   }
 
   /** The sum of row ids modulo 2^64, from their count and the sums of their timestamps' parts. */
-  static long sumOfRowIds(long count, long seconds, long increments) {
-    return ((seconds - count * ID_BASE_EPOCH_SECOND) << Integer.SIZE) + increments;
+  static long sumOfRowIds(long count, long sumOfSeconds, long sumOfIncrements) {
+    return ((sumOfSeconds - count * ID_BASE_EPOCH_SECOND) << Integer.SIZE) + sumOfIncrements;
   }
 
   /** When a row was appended, in milliseconds since 1970, rounded down to a second. */
@@ -122,9 +122,9 @@ record RowDocument(
    * @throws IllegalStateException if the message cannot be decoded, or has not been read
    */
   OutboxRow decodeRow() {
-    if (message == null) {
+    if (encodedMessage == null) {
       throw new IllegalStateException("It has no field message");
     }
-    return new OutboxRow(id, keyNumber, OutboxCodec.decode(message));
+    return new OutboxRow(id, keyNumber, OutboxCodec.decode(encodedMessage));
   }
 }

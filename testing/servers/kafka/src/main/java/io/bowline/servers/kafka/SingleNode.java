@@ -78,12 +78,12 @@ public final class SingleNode {
     return new Uuid(1, properties.getProperty("controller.quorum.voters").hashCode()).toString();
   }
 
-  private static void awaitServing(String address, int id)
+  private static void awaitServing(String address, int nodeId)
       throws IOException, InterruptedException {
     long end = System.nanoTime() + STARTUP_TIMEOUT.toNanos();
     Map<String, Object> client = Map.of(AdminClientConfig.BOOTSTRAP_SERVERS_CONFIG, address);
     try (Admin admin = Admin.create(client)) {
-      while (!isServing(admin, id)) {
+      while (!isServing(admin, nodeId)) {
         if (System.nanoTime() - end > 0) {
           throw new IOException("Some partition has no leader " + STARTUP_TIMEOUT + " after start");
         }
@@ -92,10 +92,10 @@ public final class SingleNode {
     }
   }
 
-  private static boolean isServing(Admin admin, int id) throws InterruptedException {
+  private static boolean isServing(Admin admin, int nodeId) throws InterruptedException {
     try {
       Collection<Node> nodes = admin.describeCluster().nodes().get();
-      if (nodes.stream().noneMatch(node -> node.id() == id)) {
+      if (nodes.stream().noneMatch(node -> node.id() == nodeId)) {
         return false;
       }
       Set<String> topics =

@@ -40,20 +40,20 @@ public final class AllInOne {
    */
   public static void main(String[] args) {
     try {
-      Loopback.enforce();
+      Loopback.restrictPortsToLoopback();
       NamesrvStartup.main0(new String[] {"-c", args[0]});
       // Starts a controller only if one is configured.
       NamesrvStartup.controllerManagerMain();
       RPCHook credentials =
           args.length < 7 ? null : new AclClientRPCHook(new SessionCredentials(args[5], args[6]));
       if (!args[4].equals("local")) {
-        startBroker(args[1], credentials);
+        startBrokerAndAwaitRegistration(args[1], credentials);
         if (args[4].equals("cluster")) {
           ProxyStartup.main(new String[] {"-pc", args[2], "-pm", "cluster"});
         }
       } else {
         ProxyStartup.main(new String[] {"-bc", args[1], "-pc", args[2], "-pm", "local"});
-        forceRegistration(args[3], credentials);
+        forceAndAwaitNameServerRegistration(args[3], credentials);
       }
       System.out.println("READY");
     } catch (Exception | Error e) {
@@ -64,18 +64,20 @@ public final class AllInOne {
   }
 
   /** Starts a master without a proxy, and waits until it is registered. */
-  static void startBroker(String brokerConfig, @Nullable RPCHook credentials) throws Exception {
+  static void startBrokerAndAwaitRegistration(String brokerConfig, @Nullable RPCHook credentials)
+      throws Exception {
     Properties settings = new Properties();
     try (InputStream in = Files.newInputStream(Path.of(brokerConfig))) {
       settings.load(in);
     }
     System.setProperty(MixAll.NAMESRV_ADDR_PROPERTY, settings.getProperty("namesrvAddr"));
     BrokerStartup.main(new String[] {"-c", brokerConfig});
-    forceRegistration("127.0.0.1:" + settings.getProperty("listenPort"), credentials);
+    forceAndAwaitNameServerRegistration(
+        "127.0.0.1:" + settings.getProperty("listenPort"), credentials);
   }
 
-  private static void forceRegistration(String broker, @Nullable RPCHook credentials)
-      throws Exception {
+  private static void forceAndAwaitNameServerRegistration(
+      String broker, @Nullable RPCHook credentials) throws Exception {
     Properties unchanged = new Properties();
     unchanged.setProperty("brokerPermission", "6");
     DefaultMQAdminExt admin = new DefaultMQAdminExt(credentials);

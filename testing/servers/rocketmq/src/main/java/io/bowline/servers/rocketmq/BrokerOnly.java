@@ -10,7 +10,7 @@ public final class BrokerOnly {
 
   /** Takes the arguments of RocketMQ's {@code mqbroker}. */
   public static void main(String[] args) {
-    Loopback.enforce();
+    Loopback.restrictPortsToLoopback();
     BrokerStartup.main(args);
   }
 }

@@ -10,9 +10,9 @@ public final class ClusterPart {
   /** Takes {@code master} and its broker.conf, or {@code proxy} and its rmq-proxy.json. */
   public static void main(String[] args) {
     try {
-      Loopback.enforce();
+      Loopback.restrictPortsToLoopback();
       if (args[0].equals("master")) {
-        AllInOne.startBroker(args[1], null);
+        AllInOne.startBrokerAndAwaitRegistration(args[1], null);
       } else {
         ProxyStartup.main(new String[] {"-pc", args[1], "-pm", "cluster"});
       }

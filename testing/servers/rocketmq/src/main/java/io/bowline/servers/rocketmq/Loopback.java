@@ -34,7 +34,7 @@ final class Loopback {
    *
    * @throws IllegalStateException if this version of RocketMQ has other classes or methods
    */
-  static void enforce() {
+  static void restrictPortsToLoopback() {
     try {
       Loopback loopback = new Loopback();
       loopback.patchRemotingAddress();
@@ -87,12 +87,12 @@ final class Loopback {
   }
 
   /** Defines the class, for which Java needs another class of the same package. */
-  private static void definePatchedClass(CtClass changed, Class<?> neighbour)
+  private static void definePatchedClass(CtClass changed, Class<?> classInSamePackage)
       throws NotFoundException, CannotCompileException, IOException, IllegalAccessException {
     if (!changed.isModified()) {
       throw new NotFoundException("the listening address in " + changed.getName());
     }
-    MethodHandles.privateLookupIn(neighbour, MethodHandles.lookup())
+    MethodHandles.privateLookupIn(classInSamePackage, MethodHandles.lookup())
         .defineClass(changed.toBytecode());
   }
 }

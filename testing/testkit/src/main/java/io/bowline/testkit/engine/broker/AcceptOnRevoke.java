@@ -13,8 +13,8 @@ public final class AcceptOnRevoke implements LaneListener {
   private @Nullable Delivery heldDelivery;
   private boolean accepted;
 
-  public void hold(Subscription by, Delivery delivery) {
-    subscription = by;
+  public void acceptWhenRevoked(Subscription owningSubscription, Delivery delivery) {
+    subscription = owningSubscription;
     heldDelivery = delivery;
   }
 

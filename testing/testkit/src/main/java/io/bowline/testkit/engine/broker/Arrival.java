@@ -23,9 +23,9 @@ public record Arrival(Delivery delivery, String text, long polledAtNanos, Term a
    */
   public record Term(boolean assigned, int revocationCount) {}
 
-  static Arrival of(Delivery delivery, Term term) {
+  static Arrival of(Delivery delivery, Term laneAssignment) {
     String text = new String(delivery.body(), UTF_8);
-    return new Arrival(delivery, text, System.nanoTime(), term);
+    return new Arrival(delivery, text, System.nanoTime(), laneAssignment);
   }
 
   @Override

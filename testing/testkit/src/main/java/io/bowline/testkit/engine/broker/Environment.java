@@ -51,10 +51,10 @@ public final class Environment implements AutoCloseable {
   /** The timeout for tests that need a short one: 3 s. */
   public static final Duration SHORT_TIMEOUT = Duration.ofSeconds(3);
 
-  private static final String RUN_ID = UUID.randomUUID().toString().substring(0, 8);
+  private static final String TEST_RUN_ID = UUID.randomUUID().toString().substring(0, 8);
   private static final AtomicInteger NAME_COUNTER = new AtomicInteger();
-  private static final long SEND_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
-  private static final int MAX_UNSETTLED = 500;
+  private static final long SEND_RETRY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final int MAX_UNSETTLED_DELIVERIES = 500;
 
   private final BrokerFixture fixture;
   private final Transport transport;
@@ -69,7 +69,7 @@ public final class Environment implements AutoCloseable {
     }
 
     public SubscriptionSpec subscriptionSpec() {
-      return new SubscriptionSpec(topic, group(), MAX_UNSETTLED);
+      return new SubscriptionSpec(topic, group(), MAX_UNSETTLED_DELIVERIES);
     }
 
     public Place withGroup(String group) {
@@ -88,7 +88,7 @@ public final class Environment implements AutoCloseable {
   }
 
   /** The default transport, for Bowline's own producers and consumers. */
-  public Connected connected() {
+  public Connected defaultConnection() {
     return new Connected(transport, fixture.config(), opened -> {});
   }
 
@@ -105,7 +105,7 @@ public final class Environment implements AutoCloseable {
 
   /** Returns a topic name that no other test uses. */
   public static String uniqueName() {
-    return "conformance-" + RUN_ID + "-" + NAME_COUNTER.incrementAndGet();
+    return "conformance-" + TEST_RUN_ID + "-" + NAME_COUNTER.incrementAndGet();
   }
 
   public Place createTopic(int lanes) {
@@ -116,12 +116,12 @@ public final class Environment implements AutoCloseable {
     String topic = uniqueName();
     List<String> names = IntStream.range(0, groups).mapToObj(i -> topic + "-g" + i).toList();
     transport.admin().ensure(new TopicSpec(topic, lanes, names));
-    transport.lanes(topic); // as a producer asks before its first send
+    transport.lanes(topic); // a producer also looks up the lanes before its first send
     return new Place(topic, names);
   }
 
   /** Sends these texts to a lane, one after another, and waits until all are confirmed. */
-  public void storeTexts(Place place, int lane, String... texts) {
+  public void sendTextsAndConfirm(Place place, int lane, String... texts) {
     List<CompletableFuture<Receipt>> sends =
         List.of(texts).stream()
             .map(text -> transport.send(Samples.message(place.topic(), lane, text)))
@@ -130,8 +130,8 @@ public final class Environment implements AutoCloseable {
   }
 
   /** Sends messages by a new producer of this source, and checks that all are confirmed. */
-  public void send(String source, List<Message> messages) {
-    try (ReliableProducer producer = new ProducerBuilder(connected(), source).open()) {
+  public void sendByNewProducer(String source, List<Message> messages) {
+    try (ReliableProducer producer = new ProducerBuilder(defaultConnection(), source).open()) {
       Assertions.assertEquals(List.of(), producer.sendAll(messages).join().unconfirmed());
     }
   }
@@ -143,18 +143,20 @@ public final class Environment implements AutoCloseable {
   }
 
   /** Sends "text 1", "text 2" … until one is confirmed, and returns that one. */
-  public String sendUntilConfirmed(Transport by, Place place, int lane, String text) {
+  public String sendUntilConfirmed(
+      Transport sendingTransport, Place place, int lane, String textPrefix) {
     long deadline = System.nanoTime() + awaitTimeout().toNanos();
     for (int attempt = 1; ; attempt++) {
-      String next = text + " " + attempt;
-      Throwable failure = awaitFailureOrNull(by.send(Samples.message(place.topic(), lane, next)));
+      String next = textPrefix + " " + attempt;
+      Throwable failure =
+          awaitFailureOrNull(sendingTransport.send(Samples.message(place.topic(), lane, next)));
       if (failure == null) {
         return next;
       }
       if (deadline - System.nanoTime() < 0) {
         throw new AssertionFailedError("No send was confirmed within " + awaitTimeout(), failure);
       }
-      LockSupport.parkNanos(SEND_PAUSE_NANOS);
+      LockSupport.parkNanos(SEND_RETRY_PAUSE_NANOS);
     }
   }
 
@@ -168,7 +170,7 @@ public final class Environment implements AutoCloseable {
   }
 
   /** Waits for the result, and returns whether it was confirmed. */
-  public boolean isConfirmed(CompletableFuture<Receipt> send) {
+  public boolean awaitWhetherConfirmed(CompletableFuture<Receipt> send) {
     return awaitFailureOrNull(send) == null;
   }
 
@@ -205,41 +207,44 @@ public final class Environment implements AutoCloseable {
     return transport.subscribe(place.subscriptionSpec(), new IgnoringListener());
   }
 
-  /** A member that accepts everything. */
+  /** Starts a group member that acknowledges every delivery. */
   public Member startAcceptingMember(Place place) {
     return startMember(transport, place, true);
   }
 
-  /** A member that settles nothing. */
-  public Member startHoldingMember(Place place) {
+  /** Starts a group member that receives deliveries, but settles none by itself. */
+  public Member startNonAckingMember(Place place) {
     return startMember(transport, place, false);
   }
 
-  public Member startMember(Transport by, Place place, boolean accepts) {
-    Member member = Member.join(by, place.subscriptionSpec(), accepts, this);
+  public Member startMember(Transport memberTransport, Place place, boolean acceptsDeliveries) {
+    Member member = Member.join(memberTransport, place.subscriptionSpec(), acceptsDeliveries, this);
     members.add(member);
     cleanups.push(member::close);
     return member;
   }
 
-  public OtherMember startOtherMember(Place place, int accepts) {
-    OtherMember other = fixture.startMember(place.subscriptionSpec(), accepts);
+  public OtherMember startKillableMember(Place place, int deliveriesToAccept) {
+    OtherMember other = fixture.startMember(place.subscriptionSpec(), deliveriesToAccept);
     cleanups.push(other::close);
     return other;
   }
 
-  /** Runs at the end of the environment, before earlier resources are closed. */
-  public void addCleanup(Runnable ending) {
-    cleanups.push(ending);
+  /**
+   * Registers a cleanup to run when the environment closes. Cleanups run in reverse order of
+   * registration.
+   */
+  public void addCleanup(Runnable cleanup) {
+    cleanups.push(cleanup);
   }
 
-  /** Receives every delivery of every member, in order. */
+  /** Returns the callback by which members record their deliveries, in order of arrival. */
   Consumer<Arrival> arrivalRecorder() {
     return allArrivals::add;
   }
 
   /** The texts that any member received, each once, in the order of their first arrival. */
-  public List<String> firstArrivals() {
+  public List<String> distinctReceivedTexts() {
     return allArrivals.stream().map(Arrival::text).distinct().toList();
   }
 
@@ -248,10 +253,15 @@ public final class Environment implements AutoCloseable {
   }
 
   /** Waits until the condition is true, and fails after the fixture's patience. */
-  public void await(String what, BooleanSupplier holds, Supplier<?> found) {
-    if (!holdsWithin(awaitTimeout(), holds)) {
+  public void await(String description, BooleanSupplier condition, Supplier<?> actualState) {
+    if (!holdsWithin(awaitTimeout(), condition)) {
       throw new AssertionFailedError(
-          "Waited " + awaitTimeout().toSeconds() + " s for " + what + "; found " + found.get());
+          "Waited "
+              + awaitTimeout().toSeconds()
+              + " s for "
+              + description
+              + "; found "
+              + actualState.get());
     }
   }
 
@@ -259,14 +269,14 @@ public final class Environment implements AutoCloseable {
    * Retries a call until it succeeds: with short timeouts, a busy machine may need several
    * attempts.
    */
-  public <T> T retryUntilAnswered(String what, Supplier<T> question) {
+  public <T> T retryUntilAnswered(String description, Supplier<T> brokerCall) {
     AtomicReference<@Nullable T> answer = new AtomicReference<>();
     AtomicReference<@Nullable TransportException> failure = new AtomicReference<>();
     await(
-        what,
+        description,
         () -> {
           try {
-            answer.set(question.get());
+            answer.set(brokerCall.get());
           } catch (TransportException notYet) {
             failure.set(notYet);
           }
@@ -281,7 +291,7 @@ public final class Environment implements AutoCloseable {
    * waits all the same, the resource is released after the fixture's patience, and the test fails.
    * A call that does not wait returns long before that, however slow the machine is.
    */
-  public <T> T callExpectingNoBlock(String what, Runnable unblock, Supplier<T> call) {
+  public <T> T callExpectingNoBlock(String description, Runnable unblock, Supplier<T> call) {
     Thread caller = Thread.currentThread();
     AtomicBoolean over = new AtomicBoolean();
     CompletableFuture<Void> late =
@@ -295,7 +305,8 @@ public final class Environment implements AutoCloseable {
             CompletableFuture.delayedExecutor(
                 awaitTimeout().toMillis(),
                 TimeUnit.MILLISECONDS,
-                task -> new Thread(task, "let-go").start())); // waits for no other test's task
+                // A new thread, so that no other test's task delays it.
+                task -> new Thread(task, "let-go").start()));
     long begun = System.nanoTime();
     boolean inTime = false;
     T result;
@@ -310,17 +321,17 @@ public final class Environment implements AutoCloseable {
     }
     if (!inTime) {
       throw new AssertionFailedError(
-          what + " waited " + awaitTimeout().toSeconds() + " s for what was held");
+          description + " waited " + awaitTimeout().toSeconds() + " s for what was held");
     }
     long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun);
-    System.out.printf("[bowline] %s took %d ms%n", what, millis);
+    System.out.printf("[bowline] %s took %d ms%n", description, millis);
     return result;
   }
 
   /** Like {@link #callExpectingNoBlock}, for a call without a result. */
-  public void runExpectingNoBlock(String what, Runnable unblock, Runnable call) {
+  public void runExpectingNoBlock(String description, Runnable unblock, Runnable call) {
     callExpectingNoBlock(
-        what,
+        description,
         unblock,
         () -> {
           call.run();
@@ -348,15 +359,18 @@ public final class Environment implements AutoCloseable {
   /** Waits until the member has received these texts. */
   public void awaitTexts(Member member, String... texts) {
     List<String> expected = List.of(texts);
-    await(expected + " to arrive", () -> member.texts().containsAll(expected), member::texts);
+    await(
+        expected + " to arrive",
+        () -> member.receivedTexts().containsAll(expected),
+        member::receivedTexts);
   }
 
   /** Whether the condition became true within this time. */
-  public boolean holdsWithin(Duration time, BooleanSupplier holds) {
+  public boolean holdsWithin(Duration timeout, BooleanSupplier condition) {
     return Patience.holdsWithin(
-        time,
+        timeout,
         () -> {
-          boolean held = holds.getAsBoolean();
+          boolean held = condition.getAsBoolean();
           if (!held) {
             members.forEach(Member::assertNotFailed);
           }

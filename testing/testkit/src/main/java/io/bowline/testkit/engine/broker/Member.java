@@ -38,15 +38,15 @@ public final class Member implements AutoCloseable {
   private final Consumer<Arrival> arrivalRecorder;
   private final CompletableFuture<Void> joinedGroup = new CompletableFuture<>();
   private final CompletableFuture<Void> leftGroup = new CompletableFuture<>();
-  private final Queue<Consumer<Subscription>> commands = new ConcurrentLinkedQueue<>();
+  private final Queue<Consumer<Subscription>> callsBetweenPolls = new ConcurrentLinkedQueue<>();
   private final List<Arrival> arrivals = new CopyOnWriteArrayList<>();
   private final Set<Integer> assignedLanes = ConcurrentHashMap.newKeySet();
   private final Map<Integer, Integer> revocationsByLane = new ConcurrentHashMap<>();
   private final Set<Integer> revokedOrLostLanes = ConcurrentHashMap.newKeySet();
   private final Set<Integer> lostLanes = ConcurrentHashMap.newKeySet();
   private volatile int pollSize = MAX_DELIVERIES_PER_POLL;
-  private volatile boolean leaving;
-  private volatile @Nullable Throwable failure;
+  private volatile boolean leaveRequested;
+  private volatile @Nullable Throwable pollLoopFailure;
 
   private Member(
       boolean acceptsDeliveries, Duration awaitTimeout, Consumer<Arrival> arrivalRecorder) {
@@ -59,8 +59,9 @@ public final class Member implements AutoCloseable {
    * Joins the group, and returns when the subscription exists. Every delivery is also recorded in
    * the environment.
    */
-  static Member join(Transport transport, SubscriptionSpec spec, boolean accepts, Environment env) {
-    Member member = new Member(accepts, env.awaitTimeout(), env.arrivalRecorder());
+  static Member join(
+      Transport transport, SubscriptionSpec spec, boolean acceptsDeliveries, Environment env) {
+    Member member = new Member(acceptsDeliveries, env.awaitTimeout(), env.arrivalRecorder());
     Thread thread =
         new Thread(() -> member.runPollLoop(transport, spec), "member-of-" + spec.group());
     thread.setDaemon(true);
@@ -72,25 +73,25 @@ public final class Member implements AutoCloseable {
   private void runPollLoop(Transport transport, SubscriptionSpec spec) {
     try (Subscription subscription = transport.subscribe(spec, new Witness())) {
       joinedGroup.complete(null);
-      while (!leaving) {
-        runCommands(subscription);
-        if (!leaving) {
+      while (!leaveRequested) {
+        runQueuedCalls(subscription);
+        if (!leaveRequested) {
           subscription
               .poll(pollSize, POLL_WAIT)
               .forEach(delivery -> onDelivery(subscription, delivery));
         }
       }
-      runCommands(subscription);
+      runQueuedCalls(subscription);
     } catch (Throwable problem) {
-      failure = problem;
+      pollLoopFailure = problem;
       joinedGroup.completeExceptionally(problem);
     } finally {
       leftGroup.complete(null);
     }
   }
 
-  private void runCommands(Subscription subscription) {
-    for (var next = commands.poll(); next != null; next = commands.poll()) {
+  private void runQueuedCalls(Subscription subscription) {
+    for (var next = callsBetweenPolls.poll(); next != null; next = callsBetweenPolls.poll()) {
       next.accept(subscription);
     }
   }
@@ -109,7 +110,7 @@ public final class Member implements AutoCloseable {
   /** Runs this on the member's thread between two polls, and returns its result. */
   public <T> T callBetweenPolls(Function<Subscription, T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    commands.add(
+    callsBetweenPolls.add(
         subscription -> {
           try {
             result.complete(work.apply(subscription));
@@ -148,7 +149,7 @@ public final class Member implements AutoCloseable {
     boolean accepted =
         callBetweenPolls(
             subscription -> {
-              leaving = true;
+              leaveRequested = true;
               subscription.close();
               return subscription.accept(arrival.delivery());
             });
@@ -157,8 +158,8 @@ public final class Member implements AutoCloseable {
   }
 
   /** Sets how many deliveries each poll requests from now on. */
-  public void setPollSize(int max) {
-    pollSize = max;
+  public void setPollSize(int maxDeliveries) {
+    pollSize = maxDeliveries;
   }
 
   public List<Arrival> arrivals() {
@@ -166,7 +167,7 @@ public final class Member implements AutoCloseable {
   }
 
   /** The received bodies as text, in order. */
-  public List<String> texts() {
+  public List<String> receivedTexts() {
     return arrivals.stream().map(Arrival::text).toList();
   }
 
@@ -175,7 +176,8 @@ public final class Member implements AutoCloseable {
     return arrivals.stream()
         .filter(arrival -> arrival.text().equals(text))
         .reduce((earlier, later) -> later)
-        .orElseThrow(() -> new AssertionError(text + " never arrived; what did: " + texts()));
+        .orElseThrow(
+            () -> new AssertionError(text + " never arrived; what did: " + receivedTexts()));
   }
 
   /** How often this text was delivered. */
@@ -195,50 +197,51 @@ public final class Member implements AutoCloseable {
 
   /** Fails if the member's thread has ended with an exception. */
   void assertNotFailed() {
-    Throwable problem = failure;
+    Throwable problem = pollLoopFailure;
     if (problem != null) {
       throw new AssertionError("The member ended by an exception: " + problem, problem);
     }
   }
 
-  /** Leaves the group in order. */
+  /** Leaves the group gracefully, and waits until the subscription is closed. */
   @Override
   public void close() {
-    leaving = true;
+    leaveRequested = true;
     awaitResult(leftGroup, "leave the group");
   }
 
-  private <T> T awaitResult(CompletableFuture<T> result, String what) {
+  private <T> T awaitResult(CompletableFuture<T> result, String actionDescription) {
     try {
       return result.get(awaitTimeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       assertNotFailed();
-      throw new AssertionError("A member did not " + what + " within " + awaitTimeout);
+      throw new AssertionError("A member did not " + actionDescription + " within " + awaitTimeout);
     } catch (ExecutionException e) {
-      throw new AssertionError("A member failed to " + what + ": " + e.getCause(), e.getCause());
+      throw new AssertionError(
+          "A member failed to " + actionDescription + ": " + e.getCause(), e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new AssertionError("Interrupted while a member should " + what);
+      throw new AssertionError("Interrupted while a member should " + actionDescription);
     }
   }
 
   private final class Witness implements LaneListener {
     @Override
-    public void assigned(Set<Integer> more) {
-      assignedLanes.addAll(more);
+    public void assigned(Set<Integer> lanes) {
+      assignedLanes.addAll(lanes);
     }
 
     @Override
-    public void revoking(Set<Integer> fewer) {
-      assignedLanes.removeAll(fewer);
-      revokedOrLostLanes.addAll(fewer);
-      fewer.forEach(lane -> revocationsByLane.merge(lane, 1, Integer::sum));
+    public void revoking(Set<Integer> lanes) {
+      assignedLanes.removeAll(lanes);
+      revokedOrLostLanes.addAll(lanes);
+      lanes.forEach(lane -> revocationsByLane.merge(lane, 1, Integer::sum));
     }
 
     @Override
-    public void lost(Set<Integer> fewer) {
-      lostLanes.addAll(fewer);
-      revoking(fewer);
+    public void lost(Set<Integer> lanes) {
+      lostLanes.addAll(lanes);
+      revoking(lanes);
     }
   }
 }

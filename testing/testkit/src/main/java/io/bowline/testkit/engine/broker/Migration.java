@@ -32,13 +32,16 @@ import java.util.stream.IntStream;
 public final class Migration {
   private static final int KEYS = 7;
 
-  /** The messages between two steps. */
+  /** How many messages are sent or handled between two steps of the migration. */
   private static final int MESSAGES_PER_STEP = 40;
 
   /** The most messages that are sent and not handled, beside those that a step asks for. */
   private static final int MAX_UNHANDLED = 3 * MESSAGES_PER_STEP;
 
-  /** The old programs, and what their replacements need. */
+  /**
+   * The producer and consumer of the other library, and what is needed to replace them with
+   * Bowline's.
+   */
   public interface Pair {
     /** Sends by the old producer, and waits for the broker's confirm. */
     void sendByOldProducer(String key, String text) throws Exception;
@@ -90,19 +93,19 @@ public final class Migration {
   private final Set<Integer> handledNumbers = new LinkedHashSet<>();
   private final Semaphore sendPermits = new Semaphore(MAX_UNHANDLED);
   private final ReentrantLock sendLock = new ReentrantLock(true);
-  private final FutureTask<Boolean> traffic = new FutureTask<>(this::sendUntilStopped);
+  private final FutureTask<Boolean> sendingTask = new FutureTask<>(this::sendUntilStopped);
   private final List<AutoCloseable> runningClients = new ArrayList<>();
   private final AtomicInteger oldConsumerCalls = new AtomicInteger();
   private final AtomicInteger newConsumerCalls = new AtomicInteger();
-  private volatile CompletableFuture<Boolean> resumed = CompletableFuture.completedFuture(true);
-  private Sender sender;
+  private volatile CompletableFuture<Boolean> handlerGate = CompletableFuture.completedFuture(true);
+  private Sender currentSender;
   private volatile int sentCount;
   private volatile boolean trafficStopped;
 
   public Migration(Bowline bowline, Pair pair) {
     this.bowline = bowline;
     this.pair = pair;
-    this.sender = pair::sendByOldProducer;
+    this.currentSender = pair::sendByOldProducer;
   }
 
   /** Moves the consumer, then the producer. */
@@ -118,17 +121,17 @@ public final class Migration {
   private void runMigration(boolean consumerFirst) throws Exception {
     try {
       runningClients.add(pair.startOldConsumer(text -> handleText(text, oldConsumerCalls)));
-      new Thread(traffic, "migration-traffic").start();
+      new Thread(sendingTask, "migration-traffic").start();
       awaitHandled(MESSAGES_PER_STEP);
       if (consumerFirst) {
-        moveConsumer();
-        moveProducer();
+        replaceOldConsumer();
+        replaceOldProducer();
       } else {
-        moveProducer();
-        moveConsumer();
+        replaceOldProducer();
+        replaceOldConsumer();
       }
       stopTraffic();
-      traffic.get();
+      sendingTask.get();
       awaitHandled(sentCount);
     } finally {
       resumeHandling();
@@ -140,7 +143,7 @@ public final class Migration {
     assertAllHandledInOrder();
   }
 
-  private void moveConsumer() throws Exception {
+  private void replaceOldConsumer() throws Exception {
     if (pair.consumersOverlap()) {
       startNewConsumer();
       int before = oldConsumerCalls.get();
@@ -167,15 +170,15 @@ public final class Migration {
    * Replaces the producer while there is a backlog from both producers, since without one any
    * routing keeps the order.
    */
-  private void moveProducer() throws Exception {
-    resumed = new CompletableFuture<>();
+  private void replaceOldProducer() throws Exception {
+    handlerGate = new CompletableFuture<>();
     awaitMoreSent();
     sendLock.lock();
     try {
       pair.beforeNewProducer(this::resumeHandling);
       ReliableProducer producer = bowline.producer("migrated").open();
       runningClients.add(producer);
-      sender = (key, text) -> producer.send(pair.newMessage(text).key(key)).get();
+      currentSender = (key, text) -> producer.send(pair.newMessage(text).key(key)).get();
     } finally {
       sendLock.unlock();
     }
@@ -185,7 +188,7 @@ public final class Migration {
   }
 
   private void resumeHandling() {
-    resumed.complete(true);
+    handlerGate.complete(true);
   }
 
   private boolean sendUntilStopped() throws Exception {
@@ -193,7 +196,7 @@ public final class Migration {
       sendLock.lock();
       try {
         int number = sentCount;
-        sender.send("key-" + number % KEYS, Integer.toString(number));
+        currentSender.send("key-" + number % KEYS, Integer.toString(number));
         sentCount = number + 1;
       } finally {
         sendLock.unlock();
@@ -207,10 +210,10 @@ public final class Migration {
     sendPermits.release();
   }
 
-  private void handleText(String text, AtomicInteger calls) {
-    resumed.join();
+  private void handleText(String text, AtomicInteger callCounter) {
+    handlerGate.join();
     recordHandled(Integer.parseInt(text));
-    calls.incrementAndGet();
+    callCounter.incrementAndGet();
   }
 
   private synchronized void recordHandled(int number) {
@@ -235,15 +238,15 @@ public final class Migration {
     awaitUnlessTrafficFails(messages + " messages are handled", () -> handledCount() >= messages);
   }
 
-  private void awaitUnlessTrafficFails(String what, BooleanSupplier holds)
+  private void awaitUnlessTrafficFails(String description, BooleanSupplier condition)
       throws InterruptedException, ExecutionException {
-    BooleanSupplier failed = () -> !trafficStopped && traffic.isDone();
+    BooleanSupplier failed = () -> !trafficStopped && sendingTask.isDone();
     Patience.until(
-        what,
-        () -> holds.getAsBoolean() || failed.getAsBoolean(),
+        description,
+        () -> condition.getAsBoolean() || failed.getAsBoolean(),
         () -> handledCount() + " of " + sentCount + " handled");
     if (failed.getAsBoolean()) {
-      traffic.get();
+      sendingTask.get();
     }
   }
 

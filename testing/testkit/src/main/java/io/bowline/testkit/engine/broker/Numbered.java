@@ -10,19 +10,19 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** Messages whose texts are consecutive numbers, under this many keys in turn. */
-public record Numbered(int keys) {
+public record Numbered(int keyCount) {
   /** The messages with the numbers from {@code from} up to but not including {@code to}. */
   public List<Message> messages(String topic, int from, int to) {
     return IntStream.range(from, to)
-        .mapToObj(i -> Message.to(topic).key("k" + i % keys).text(Integer.toString(i)))
+        .mapToObj(i -> Message.to(topic).key("k" + i % keyCount).text(Integer.toString(i)))
         .toList();
   }
 
   /** Checks that the numbers of each key rise. */
-  public void assertInOrder(Collection<String> texts) {
+  public void assertOrderPerKey(Collection<String> texts) {
     texts.stream()
         .map(Integer::valueOf)
-        .collect(Collectors.groupingBy(number -> number % keys))
+        .collect(Collectors.groupingBy(number -> number % keyCount))
         .forEach(
             (key, numbers) ->
                 assertEquals(numbers.stream().sorted().toList(), numbers, "key k" + key));

@@ -31,9 +31,9 @@ public final class Round {
   }
 
   /** Sends rounds until the condition is true or the time is over. */
-  public void sendUntil(Duration time, BooleanSupplier holds) {
-    long deadline = System.nanoTime() + time.toNanos();
-    while (!holds.getAsBoolean() && deadline - System.nanoTime() > 0) {
+  public void sendUntil(Duration timeout, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + timeout.toNanos();
+    while (!condition.getAsBoolean() && deadline - System.nanoTime() > 0) {
       Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
       roundNumber++;
       for (int i = 0; i < KEYS; i++) {
@@ -44,7 +44,7 @@ public final class Round {
       }
       sends.values().forEach(env::awaitReceipt);
       sentTexts.addAll(sends.keySet());
-      env.holdsWithin(ROUND_INTERVAL, holds);
+      env.holdsWithin(ROUND_INTERVAL, condition);
     }
   }
 
@@ -68,7 +68,7 @@ public final class Round {
    * the lane, not the next one.
    */
   public static List<String> findSkippedNumbers(List<Arrival> arrivals) {
-    record Line(int term, String key) {}
+    record Line(int revocationCount, String key) {}
     List<String> holes = new ArrayList<>();
     Map<Line, Integer> latest = new HashMap<>();
     for (Arrival arrival : arrivals) {

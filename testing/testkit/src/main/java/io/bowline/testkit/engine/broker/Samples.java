@@ -14,7 +14,10 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Messages that a faulty transport could change. */
+/**
+ * Builds sample messages for transport tests, including edge cases that a faulty transport could
+ * corrupt.
+ */
 public final class Samples {
   private static final int MANY_HEADERS = 40;
 
@@ -46,10 +49,10 @@ public final class Samples {
   }
 
   /** A key with this prefix that belongs to this lane; the same at each call. */
-  public static String keyInLane(String prefix, int lane, int lanes) {
+  public static String keyInLane(String prefix, int lane, int laneCount) {
     return IntStream.iterate(0, i -> i + 1)
         .mapToObj(i -> prefix + "-" + i)
-        .filter(key -> Lanes.of(key, lanes) == lane)
+        .filter(key -> Lanes.of(key, laneCount) == lane)
         .findFirst()
         .orElseThrow();
   }
@@ -87,10 +90,16 @@ public final class Samples {
     return withIdAndStamp(new Outgoing("", topic, 0, key, headers, body));
   }
 
-  private static Outgoing withIdAndStamp(Outgoing plain) {
+  private static Outgoing withIdAndStamp(Outgoing unstampedMessage) {
     String id = UUID.randomUUID().toString();
-    Map<String, String> headers = new LinkedHashMap<>(plain.headers());
+    Map<String, String> headers = new LinkedHashMap<>(unstampedMessage.headers());
     headers.put(StampCodec.HEADER, StampCodec.write(new Stamp(id, "conformance", 1, null)));
-    return new Outgoing(id, plain.topic(), plain.lane(), plain.key(), headers, plain.body());
+    return new Outgoing(
+        id,
+        unstampedMessage.topic(),
+        unstampedMessage.lane(),
+        unstampedMessage.key(),
+        headers,
+        unstampedMessage.body());
   }
 }

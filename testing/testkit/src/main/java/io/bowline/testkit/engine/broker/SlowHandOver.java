@@ -13,7 +13,7 @@ public final class SlowHandOver implements LaneListener {
 
   private final Environment env;
   private final Set<Integer> ownedLanes = new HashSet<>();
-  private final Set<Integer> sharedLanes = new TreeSet<>();
+  private final Set<Integer> lanesWithTwoOwners = new TreeSet<>();
   private boolean handedOver;
 
   /** Creates a listener that compares its lanes with what the environment's members receive. */
@@ -36,7 +36,7 @@ public final class SlowHandOver implements LaneListener {
 
   @Override
   public void lost(Set<Integer> lanes) {
-    recordSharedLanes();
+    recordLanesWithTwoOwners();
     handedOver |= ownedLanes.removeAll(lanes);
   }
 
@@ -45,14 +45,14 @@ public final class SlowHandOver implements LaneListener {
   }
 
   /** The lanes of which another member received a message while this one owned them. */
-  public Set<Integer> sharedLanes() {
-    return sharedLanes;
+  public Set<Integer> lanesWithTwoOwners() {
+    return lanesWithTwoOwners;
   }
 
-  public void recordSharedLanes() {
+  public void recordLanesWithTwoOwners() {
     env.allArrivals().stream()
         .map(arrival -> arrival.delivery().lane())
         .filter(ownedLanes::contains)
-        .forEach(sharedLanes::add);
+        .forEach(lanesWithTwoOwners::add);
   }
 }

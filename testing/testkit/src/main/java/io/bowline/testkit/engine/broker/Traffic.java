@@ -35,8 +35,8 @@ public final class Traffic {
   private final Environment env;
   private final Place place;
   private final ReliableProducer producer;
-  private final Map<String, Integer> lastSentByKey = new HashMap<>();
-  private final Map<String, Integer> lastHandledByKey = new HashMap<>();
+  private final Map<String, Integer> lastSentNumberByKey = new HashMap<>();
+  private final Map<String, Integer> lastHandledNumberByKey = new HashMap<>();
   private final List<String> orderViolations = new ArrayList<>();
   private long handledCount;
 
@@ -52,9 +52,9 @@ public final class Traffic {
   }
 
   /** This many keys of a lane that begin with this name; the same at each call. */
-  public static List<String> keysInLane(String name, int lane, int count) {
+  public static List<String> keysInLane(String keyPrefix, int lane, int count) {
     return IntStream.iterate(0, i -> i + 1)
-        .mapToObj(i -> name + "-" + i)
+        .mapToObj(i -> keyPrefix + "-" + i)
         .filter(key -> laneOf(key) == lane)
         .limit(count)
         .toList();
@@ -64,14 +64,17 @@ public final class Traffic {
     return Lanes.of(key, LANES);
   }
 
-  /** Sends a run of this length for one key after the other, and waits for the receipts. */
-  public void sendRuns(List<String> keys, int length) {
+  /**
+   * Sends this many consecutive messages for each key, one key after the other, and waits for the
+   * receipts.
+   */
+  public void sendKeyByKey(List<String> keys, int messagesPerKey) {
     // The producer may interleave keys that it has at the same time.
-    keys.forEach(key -> sendToKeys(Collections.nCopies(length, key)));
+    keys.forEach(key -> sendToKeys(Collections.nCopies(messagesPerKey, key)));
   }
 
   /** Sends this many messages to a lane, with 20 keys in turn, and waits for the receipts. */
-  public void sendSpread(int lane, int count) {
+  public void sendAcrossKeysOfLane(int lane, int count) {
     List<String> keys = keysInLane("spread", lane, 20);
     sendToKeys(IntStream.range(0, count).mapToObj(i -> keys.get(i % keys.size())).toList());
   }
@@ -87,30 +90,33 @@ public final class Traffic {
   }
 
   private synchronized Message nextMessage(String key) {
-    int number = lastSentByKey.merge(key, 1, Integer::sum);
+    int number = lastSentNumberByKey.merge(key, 1, Integer::sum);
     return Message.to(place.topic()).key(key).text(Integer.toString(number));
   }
 
   /** Counts a message as handled. A redelivery is allowed, and is not counted. */
-  public synchronized void handle(Received message) {
+  public synchronized void recordHandled(Received message) {
     String key = message.key().orElseThrow();
     int number = Integer.parseInt(message.text());
-    int before = lastHandledByKey.getOrDefault(key, 0);
+    int before = lastHandledNumberByKey.getOrDefault(key, 0);
     if (number > before + 1) {
       orderViolations.add(key + ": " + number + " after " + before);
     }
     if (number > before) {
-      lastHandledByKey.put(key, number);
+      lastHandledNumberByKey.put(key, number);
       handledCount++;
     }
   }
 
-  /** The numbers of messages that have not been handled, for those of these keys that have any. */
-  public synchronized Map<String, Integer> unhandledByKey(Predicate<String> keys) {
+  /**
+   * Counts the unhandled messages of each key that matches the filter. Keys without any are left
+   * out.
+   */
+  public synchronized Map<String, Integer> unhandledCountsByKey(Predicate<String> keyFilter) {
     Map<String, Integer> left = new TreeMap<>();
-    lastSentByKey.forEach(
-        (key, count) -> left.put(key, count - lastHandledByKey.getOrDefault(key, 0)));
-    left.entrySet().removeIf(one -> one.getValue() == 0 || !keys.test(one.getKey()));
+    lastSentNumberByKey.forEach(
+        (key, count) -> left.put(key, count - lastHandledNumberByKey.getOrDefault(key, 0)));
+    left.entrySet().removeIf(one -> one.getValue() == 0 || !keyFilter.test(one.getKey()));
     return left;
   }
 
@@ -119,28 +125,29 @@ public final class Traffic {
   }
 
   /** Waits until all messages of these keys are handled, and checks the order of each key. */
-  public void awaitHandled(String what, Predicate<String> keys) {
-    awaitHandled(what, keys, () -> {});
+  public void awaitHandled(String description, Predicate<String> keyFilter) {
+    awaitHandled(description, keyFilter, () -> {});
   }
 
   /** Waits for the messages, with a step that runs before each check. */
-  public void awaitHandled(String what, Predicate<String> keys, Runnable step) {
-    BooleanSupplier done = () -> unhandledByKey(keys).isEmpty();
+  public void awaitHandled(
+      String description, Predicate<String> keyFilter, Runnable beforeEachCheck) {
+    BooleanSupplier done = () -> unhandledCountsByKey(keyFilter).isEmpty();
     // The timeout starts again with each step of progress, since a backlog may be of any
     // length.
     while (!done.getAsBoolean()) {
       long before = handledCount();
       env.await(
-          what + " to be handled",
+          description + " to be handled",
           () -> {
-            step.run();
+            beforeEachCheck.run();
             return handledCount() > before || done.getAsBoolean();
           },
-          () -> "unhandled: " + unhandledByKey(keys));
+          () -> "unhandled: " + unhandledCountsByKey(keyFilter));
       env.holdsWithin(
           Environment.SHORT_TIMEOUT,
           () -> {
-            step.run();
+            beforeEachCheck.run();
             return done.getAsBoolean();
           });
     }

@@ -33,19 +33,19 @@ public final class ChildJvm {
   /** The line that a child prints when it is ready. */
   static final String READY_LINE = "joined";
 
-  /** The beginning of a line with a count. */
+  /** The prefix of the output lines in which a child reports its progress count. */
   static final String PROGRESS_PREFIX = "progress ";
 
-  private static final int TAIL_LINES = 40;
+  private static final int MAX_DIAGNOSTIC_LINES = 40;
   private static final List<String> JVM_OPTIONS = List.of("-Xmx192m", "-Dfile.encoding=UTF-8");
 
   private final Process process;
   private final Path argumentFile;
   private final DataOutputStream childStdin;
   private final Deque<String> diagnosticLines = new ArrayDeque<>();
-  private final List<Thread> readers = new ArrayList<>();
+  private final List<Thread> outputReaders = new ArrayList<>();
   private final CompletableFuture<Boolean> readySignal = new CompletableFuture<>();
-  private volatile long progress;
+  private volatile long lastReportedCount;
 
   /** The settings of a child; their text form contains no secret. */
   public interface Settings {
@@ -58,24 +58,27 @@ public final class ChildJvm {
     this.childStdin = new DataOutputStream(process.getOutputStream());
   }
 
-  /** Starts a child that reports only its progress, and returns when it has joined. */
+  /**
+   * Starts a child JVM that reports only its progress, and returns once it has reported that it is
+   * ready.
+   */
   public static ChildJvm start(Class<?> main, Settings settings) {
     return start(main, settings, line -> false);
   }
 
   /**
-   * Starts a child, and returns when it has joined.
+   * Starts a child JVM, and returns once it has reported that it is ready.
    *
-   * @param understood receives each line, on another thread; lines that it does not understand are
-   *     shown after a failure
+   * @param tryHandleLine receives each other output line, on another thread, and returns whether it
+   *     recognized the line; unrecognized lines are shown after a failure
    */
-  static ChildJvm start(Class<?> main, Settings settings, Predicate<String> understood) {
+  static ChildJvm start(Class<?> main, Settings settings, Predicate<String> tryHandleLine) {
     try {
       Path arguments = Files.createTempFile("bowline-member", ".args");
       JavaCommand java = JavaCommand.of(main).options(JVM_OPTIONS);
       ChildJvm child = new ChildJvm(new ProcessBuilder(java.toList(arguments)).start(), arguments);
       child.startOutputReader(
-          child.process.getInputStream(), line -> child.onOutputLine(line, understood));
+          child.process.getInputStream(), line -> child.onOutputLine(line, tryHandleLine));
       child.startOutputReader(child.process.getErrorStream(), child::addDiagnostic);
       // The child's standard input stays open: when it closes, the child knows that this JVM
       // has ended.
@@ -105,14 +108,14 @@ public final class ChildJvm {
       kill();
       String when =
           "it ended, or did not join within " + Patience.limit().toSeconds() + " s; it said:\n";
-      throw new IllegalStateException("Starting " + settings + ": " + when + diagnostics());
+      throw new IllegalStateException("Starting " + settings + ": " + when + recentOutput());
     }
   }
 
   private void startOutputReader(InputStream stream, Consumer<String> listener) {
     Thread reader = new Thread(() -> readAll(stream, listener), "member-process-reader");
     reader.setDaemon(true);
-    readers.add(reader);
+    outputReaders.add(reader);
     reader.start();
   }
 
@@ -129,7 +132,7 @@ public final class ChildJvm {
   /** Waits until all output of the ended process has been read. */
   private void awaitOutputRead() {
     try {
-      for (Thread reader : readers) {
+      for (Thread reader : outputReaders) {
         reader.join(TimeUnit.SECONDS.toMillis(5));
       }
     } catch (InterruptedException e) {
@@ -137,12 +140,12 @@ public final class ChildJvm {
     }
   }
 
-  private void onOutputLine(String line, Predicate<String> understood) {
+  private void onOutputLine(String line, Predicate<String> tryHandleLine) {
     if (line.equals(READY_LINE)) {
       readySignal.complete(true);
     } else if (line.startsWith(PROGRESS_PREFIX)) {
-      progress = Long.parseLong(line.substring(PROGRESS_PREFIX.length()));
-    } else if (!understood.test(line)) {
+      lastReportedCount = Long.parseLong(line.substring(PROGRESS_PREFIX.length()));
+    } else if (!tryHandleLine.test(line)) {
       addDiagnostic(line);
     }
   }
@@ -150,14 +153,14 @@ public final class ChildJvm {
   private void addDiagnostic(String line) {
     synchronized (diagnosticLines) {
       diagnosticLines.addLast(line);
-      if (diagnosticLines.size() > TAIL_LINES) {
+      if (diagnosticLines.size() > MAX_DIAGNOSTIC_LINES) {
         diagnosticLines.removeFirst();
       }
     }
   }
 
   /** The child's last lines of standard error and of unrecognised output, for failure messages. */
-  public String diagnostics() {
+  public String recentOutput() {
     synchronized (diagnosticLines) {
       return String.join("\n", diagnosticLines);
     }
@@ -168,35 +171,35 @@ public final class ChildJvm {
   }
 
   /** The last count that the child reported; 0 before the first. */
-  public long progress() {
-    return progress;
+  public long lastReportedCount() {
+    return lastReportedCount;
   }
 
   /**
-   * Asks the child to end in order, and waits for that.
+   * Asks the child to shut down gracefully, and waits for that.
    *
    * @throws AssertionError if it fails, or has not ended within this time
    */
-  public void stopGracefully(Duration within) {
+  public void stopGracefully(Duration timeout) {
     try {
       childStdin.write('l');
       childStdin.flush();
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "Writing to process " + pid() + ", which said:\n" + diagnostics(), e);
+          "Writing to process " + pid() + ", which said:\n" + recentOutput(), e);
     }
-    if (!awaitExit(within.toMillis()) || exitStatus() != 0) {
+    if (!awaitExit(timeout.toMillis()) || exitStatus() != 0) {
       throw new AssertionError(
           "Process %d did not end in order within %s; it said:%n%s"
-              .formatted(pid(), within, diagnostics()));
+              .formatted(pid(), timeout, recentOutput()));
     }
     kill();
   }
 
   /** Waits until the child has ended by itself; false if it still runs after this time. */
-  public boolean awaitExit(long millis) {
+  public boolean awaitExit(long timeoutMillis) {
     try {
-      return process.waitFor(millis, TimeUnit.MILLISECONDS);
+      return process.waitFor(timeoutMillis, TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

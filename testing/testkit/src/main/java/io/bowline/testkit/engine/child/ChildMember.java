@@ -31,8 +31,9 @@ public final class ChildMember implements OtherMember {
     return new ChildMember(jvm, received, settled);
   }
 
-  private static boolean collectIfPrefixed(String line, String start, List<String> rest) {
-    return line.startsWith(start) && rest.add(line.substring(start.length()));
+  private static boolean collectIfPrefixed(
+      String line, String prefix, List<String> collectedTexts) {
+    return line.startsWith(prefix) && collectedTexts.add(line.substring(prefix.length()));
   }
 
   @Override
@@ -57,6 +58,6 @@ public final class ChildMember implements OtherMember {
 
   @Override
   public String toString() {
-    return "a member in process " + jvm.pid() + ", which last said:\n" + jvm.diagnostics();
+    return "a member in process " + jvm.pid() + ", which last said:\n" + jvm.recentOutput();
   }
 }

@@ -15,12 +15,12 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * The main class of a process that creates ids. It writes each one to a file, and prints at
- * intervals how many there are. If none is available it retries. It ends in order after {@link
+ * intervals how many there are. If none is available it retries. It ends gracefully after {@link
  * ChildJvm#stopGracefully}, and at once when its standard input ends.
  */
 public final class IdProcess {
   private static final int IDS_PER_BATCH = 100;
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long BATCH_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final IdSettings settings;
   private final Parent parent;
@@ -33,7 +33,7 @@ public final class IdProcess {
 
   /** Runs until it is asked to leave, is killed, or its parent has ended. */
   public static void main(String[] arguments) throws Exception {
-    Parent parent = Parent.attach();
+    Parent parent = Parent.takeOverStandardStreams();
     IdProcess process = new IdProcess(IdSettings.read(parent.input()), parent);
     Thread drawing = new Thread(process::generateIds, "drawing");
     drawing.start();
@@ -45,7 +45,7 @@ public final class IdProcess {
   }
 
   private void generateIds() {
-    try (BufferedWriter file = Files.newBufferedWriter(settings.file())) {
+    try (BufferedWriter file = Files.newBufferedWriter(settings.outputFile())) {
       MessageIds ids = openIdsWithRetries();
       parent.reportReady();
       long drawn = 0;
@@ -53,7 +53,7 @@ public final class IdProcess {
         drawn += writeIdBatch(ids, file);
         file.flush();
         parent.reportProgress(drawn);
-        LockSupport.parkNanos(PAUSE_NANOS);
+        LockSupport.parkNanos(BATCH_PAUSE_NANOS);
       }
       stopRequested.await();
       if (ids instanceof AutoCloseable open) {
@@ -67,12 +67,12 @@ public final class IdProcess {
 
   private MessageIds openIdsWithRetries() throws ReflectiveOperationException {
     Opener opener = Parent.newInstance(settings.openerClassName(), Opener.class);
-    Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(settings.skewMillis()));
+    Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(settings.clockSkewMillis()));
     while (true) {
       try {
-        return opener.open(settings.address(), settings.name(), clock);
+        return opener.open(settings.storeAddress(), settings.sharedGeneratorName(), clock);
       } catch (IdsUnavailable notYet) {
-        LockSupport.parkNanos(100 * PAUSE_NANOS);
+        LockSupport.parkNanos(100 * BATCH_PAUSE_NANOS);
       }
     }
   }
@@ -87,11 +87,11 @@ public final class IdProcess {
         drawn++;
       }
     } catch (IdsUnavailable notNow) {
-      LockSupport.parkNanos(10 * PAUSE_NANOS);
+      LockSupport.parkNanos(10 * BATCH_PAUSE_NANOS);
     } catch (RuntimeException trouble) {
       // For example, a paused process holds the lock on a row of the store.
       System.err.println(trouble);
-      LockSupport.parkNanos(10 * PAUSE_NANOS);
+      LockSupport.parkNanos(10 * BATCH_PAUSE_NANOS);
     }
     return drawn;
   }

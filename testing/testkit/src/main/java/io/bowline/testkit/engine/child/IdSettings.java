@@ -10,23 +10,28 @@ import java.nio.file.Path;
  * The settings of an {@link IdProcess}.
  *
  * @param openerClassName the class that opens its ids
- * @param address of the store; may contain a password
- * @param name the shared name in the store
- * @param skewMillis by how much its clock is ahead
- * @param file the file for its ids
+ * @param storeAddress of the store; may contain a password
+ * @param sharedGeneratorName the shared name in the store
+ * @param clockSkewMillis by how much its clock is ahead
+ * @param outputFile the file for its ids
  * @param maxIds how many ids it creates
  */
 public record IdSettings(
-    String openerClassName, String address, String name, long skewMillis, Path file, long maxIds)
+    String openerClassName,
+    String storeAddress,
+    String sharedGeneratorName,
+    long clockSkewMillis,
+    Path outputFile,
+    long maxIds)
     implements ChildJvm.Settings {
 
   @Override
   public void write(DataOutputStream out) throws IOException {
     out.writeUTF(openerClassName);
-    out.writeUTF(address);
-    out.writeUTF(name);
-    out.writeLong(skewMillis);
-    out.writeUTF(file.toString());
+    out.writeUTF(storeAddress);
+    out.writeUTF(sharedGeneratorName);
+    out.writeLong(clockSkewMillis);
+    out.writeUTF(outputFile.toString());
     out.writeLong(maxIds);
   }
 
@@ -43,6 +48,12 @@ public record IdSettings(
   /** Describes the settings without the address, which may contain a password. */
   @Override
   public String toString() {
-    return openerClassName + " of " + name + ", clock ahead by " + skewMillis + " ms, to " + file;
+    return openerClassName
+        + " of "
+        + sharedGeneratorName
+        + ", clock ahead by "
+        + clockSkewMillis
+        + " ms, to "
+        + outputFile;
   }
 }

@@ -21,7 +21,7 @@ import java.util.Set;
 /**
  * The main class of a consumer with an inbox. Its broker is in its own memory and starts empty with
  * it: it sends every message twice, under the same id. It prints how many were acknowledged, ends
- * in order after {@link ChildJvm#stopGracefully}, and at once when its standard input ends.
+ * gracefully after {@link ChildJvm#stopGracefully}, and at once when its standard input ends.
  */
 public final class InboxProcess {
   private static final String GROUP = "billing";
@@ -38,7 +38,7 @@ public final class InboxProcess {
 
   /** Runs until it is asked to leave, is killed, or its parent has ended. */
   public static void main(String[] arguments) throws Exception {
-    Parent parent = Parent.attach();
+    Parent parent = Parent.takeOverStandardStreams();
     InboxProcess process = new InboxProcess(InboxSettings.read(parent.input()), parent);
     try (Bowline bowline = Bowline.connect("memory://inbox")) {
       bowline.admin().ensure(TopicSpec.of(process.settings.topic()).lanes(4).groups(GROUP));
@@ -55,7 +55,7 @@ public final class InboxProcess {
   private ReliableConsumer startConsumer(Bowline bowline) throws ReflectiveOperationException {
     InboxKills.Opener opener =
         Parent.newInstance(settings.openerClassName(), InboxKills.Opener.class);
-    Handler inbox = opener.open(settings.address(), GROUP, this::applyEffect);
+    Handler inbox = opener.open(settings.databaseAddress(), GROUP, this::applyEffect);
     return bowline
         .consumer(settings.topic(), GROUP)
         .retry(Retry.forever().backoff(Duration.ofMillis(5), Duration.ofMillis(200)))
@@ -66,7 +66,10 @@ public final class InboxProcess {
             });
   }
 
-  /** Prints one line at a time, so that the last one has the highest count. */
+  /**
+   * Reports the number of distinct handled messages to the parent. It is synchronized so that the
+   * last line printed has the highest count.
+   */
   private synchronized void reportProgress(Received message) {
     if (handledIds.add(message.id())) {
       parent.reportProgress(handledIds.size());
@@ -75,7 +78,7 @@ public final class InboxProcess {
 
   private void sendEachMessageTwice(Bowline bowline) {
     ReliableProducer producer = bowline.producer("trade").open();
-    for (int i = settings.firstNumber(); i < settings.endNumber(); i++) {
+    for (int i = settings.firstMessageNumber(); i < settings.endNumberExclusive(); i++) {
       Message message = Message.to(settings.topic()).key("k" + i % KEYS).id("m" + i).text("m" + i);
       // The copy has another key, so that it may be handled at the same time as the original.
       Message copy = Message.to(settings.topic()).key("copy" + i % KEYS).id("m" + i).text("m" + i);
@@ -85,9 +88,10 @@ public final class InboxProcess {
 
   /** Inserts one row for the message, and updates one that all messages share. */
   private void applyEffect(Received message, Connection connection) throws SQLException {
-    executeUpdate(connection, "insert into " + settings.table() + " values (?, 1)", message.id());
     executeUpdate(
-        connection, "update " + settings.table() + " set n = n + 1 where id = ?", "balance");
+        connection, "insert into " + settings.effectTable() + " values (?, 1)", message.id());
+    executeUpdate(
+        connection, "update " + settings.effectTable() + " set n = n + 1 where id = ?", "balance");
   }
 
   private static void executeUpdate(Connection connection, String sql, String id)

@@ -9,28 +9,28 @@ import java.io.IOException;
  * The settings of an {@link InboxProcess}.
  *
  * @param openerClassName the class that opens its inbox
- * @param address of the database; may contain a password
- * @param table the table of its effects
- * @param firstNumber the number of the first message
- * @param endNumber the number after the last message
+ * @param databaseAddress of the database; may contain a password
+ * @param effectTable the table of its effects
+ * @param firstMessageNumber the number of the first message
+ * @param endNumberExclusive the number after the last message
  */
 public record InboxSettings(
     String openerClassName,
-    String address,
+    String databaseAddress,
     String topic,
-    String table,
-    int firstNumber,
-    int endNumber)
+    String effectTable,
+    int firstMessageNumber,
+    int endNumberExclusive)
     implements ChildJvm.Settings {
 
   @Override
   public void write(DataOutputStream out) throws IOException {
     out.writeUTF(openerClassName);
-    out.writeUTF(address);
+    out.writeUTF(databaseAddress);
     out.writeUTF(topic);
-    out.writeUTF(table);
-    out.writeInt(firstNumber);
-    out.writeInt(endNumber);
+    out.writeUTF(effectTable);
+    out.writeInt(firstMessageNumber);
+    out.writeInt(endNumberExclusive);
   }
 
   static InboxSettings read(DataInputStream in) throws IOException {
@@ -41,6 +41,12 @@ public record InboxSettings(
   /** Describes the settings without the address, which may contain a password. */
   @Override
   public String toString() {
-    return openerClassName + " with messages " + firstNumber + " to " + endNumber + " of " + topic;
+    return openerClassName
+        + " with messages "
+        + firstMessageNumber
+        + " to "
+        + endNumberExclusive
+        + " of "
+        + topic;
   }
 }

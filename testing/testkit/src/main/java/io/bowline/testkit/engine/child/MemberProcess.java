@@ -34,7 +34,7 @@ final class MemberProcess {
 
   /** Runs until it is killed, or standard input ends. */
   public static void main(String[] arguments) throws IOException {
-    Parent parent = Parent.attach();
+    Parent parent = Parent.takeOverStandardStreams();
     MemberSettings settings = MemberSettings.read(parent.input());
     Thread watch =
         new Thread(

@@ -17,7 +17,7 @@ public final class Parent {
   /**
    * Takes over standard output: all else that is printed, as by clients, goes to standard error.
    */
-  public static Parent attach() {
+  public static Parent takeOverStandardStreams() {
     Parent parent = new Parent();
     System.setOut(System.err);
     return parent;
@@ -33,7 +33,7 @@ public final class Parent {
     print(ChildJvm.READY_LINE);
   }
 
-  /** Reports a count, which the parent reads by {@link ChildJvm#progress}. */
+  /** Reports a count, which the parent reads by {@link ChildJvm#lastReportedCount}. */
   void reportProgress(long count) {
     print(ChildJvm.PROGRESS_PREFIX + count);
   }
@@ -53,7 +53,7 @@ public final class Parent {
   }
 
   /** Creates an object of a class that the parent has named. */
-  static <T> T newInstance(String name, Class<T> type) throws ReflectiveOperationException {
-    return Class.forName(name).asSubclass(type).getDeclaredConstructor().newInstance();
+  static <T> T newInstance(String className, Class<T> type) throws ReflectiveOperationException {
+    return Class.forName(className).asSubclass(type).getDeclaredConstructor().newInstance();
   }
 }

@@ -17,16 +17,18 @@ public final class WithoutJars {
   /**
    * Loads a program and all that it uses anew, and returns its answer.
    *
-   * @param jars a regular expression for the beginning of the names of the files that are left out
+   * @param excludedJarsRegex a regular expression for the beginning of the names of the files that
+   *     are left out
    * @throws IllegalArgumentException if no file of the class path has such a name
    */
   public static String run(
-      String jars, Class<? extends UnaryOperator<String>> program, String argument)
+      String excludedJarsRegex, Class<? extends UnaryOperator<String>> program, String argument)
       throws IOException, ReflectiveOperationException {
     // The loader is never closed: threads of clients may still load classes after the program
     // has returned.
     ClassLoader loader =
-        new URLClassLoader(classPathWithout(jars), ClassLoader.getPlatformClassLoader());
+        new URLClassLoader(
+            classPathWithout(excludedJarsRegex), ClassLoader.getPlatformClassLoader());
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
     thread.setContextClassLoader(loader);
@@ -41,17 +43,18 @@ public final class WithoutJars {
     }
   }
 
-  private static URL[] classPathWithout(String jars) throws IOException {
+  private static URL[] classPathWithout(String excludedJarsRegex) throws IOException {
     String[] all = System.getProperty("java.class.path").split(File.pathSeparator, -1);
     List<URL> kept = new ArrayList<>();
     for (String path : all) {
       File file = new File(path);
-      if (!file.getName().matches("(?:" + jars + ").*")) {
+      if (!file.getName().matches("(?:" + excludedJarsRegex + ").*")) {
         kept.add(file.toURI().toURL());
       }
     }
     if (kept.size() == all.length) {
-      throw new IllegalArgumentException("No file of the class path begins with " + jars);
+      throw new IllegalArgumentException(
+          "No file of the class path begins with " + excludedJarsRegex);
     }
     return kept.toArray(URL[]::new);
   }

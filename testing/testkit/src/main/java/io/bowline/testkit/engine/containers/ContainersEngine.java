@@ -22,7 +22,7 @@ import java.util.Optional;
  * there is none.
  */
 public final class ContainersEngine {
-  private static final Path USUAL_SOCKET = Path.of("/var/run/docker.sock");
+  private static final Path DEFAULT_DOCKER_SOCKET = Path.of("/var/run/docker.sock");
 
   /** The time limit for the connection, and that for the answer. */
   private static final Duration PING_TIMEOUT = Duration.ofMillis(400);
@@ -35,7 +35,9 @@ public final class ContainersEngine {
   public static boolean isReachable() {
     String named = System.getenv("DOCKER_HOST");
     URI engine =
-        named == null || named.isBlank() ? URI.create("unix://" + USUAL_SOCKET) : URI.create(named);
+        named == null || named.isBlank()
+            ? URI.create("unix://" + DEFAULT_DOCKER_SOCKET)
+            : URI.create(named);
     return isReachable(engine);
   }
 

@@ -16,7 +16,7 @@ public final class ContainersImages {
   static final int PULL_TIMEOUT_SECONDS = 300;
 
   /** Testcontainers first starts its own helpers, whose images it may have to pull too. */
-  private static final int CLIENT_TIMEOUT_SECONDS = 60;
+  private static final int DOCKER_CLIENT_START_TIMEOUT_SECONDS = 60;
 
   private ContainersImages() {}
 
@@ -68,10 +68,10 @@ public final class ContainersImages {
     finder.setDaemon(true);
     finder.start();
     try {
-      return found.get(CLIENT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      return found.get(DOCKER_CLIENT_START_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       throw new IllegalStateException(
-          "Testcontainers is not ready after " + CLIENT_TIMEOUT_SECONDS + " s", e);
+          "Testcontainers is not ready after " + DOCKER_CLIENT_START_TIMEOUT_SECONDS + " s", e);
     } catch (ExecutionException e) {
       throw new IllegalStateException("Testcontainers says " + e.getCause(), e);
     } catch (InterruptedException e) {

@@ -25,17 +25,19 @@ public final class ContainersPorts {
 
   /** Maps ports of the host to ports of the container; with a local engine only for this host. */
   static void publishPorts(
-      GenericContainer<?> container, String host, Map<Integer, Integer> insideByOutside) {
+      GenericContainer<?> container, String host, Map<Integer, Integer> containerPortsByHostPort) {
     container.withCreateContainerCmdModifier(
         command -> {
           List<PortBinding> bindings =
-              insideByOutside.entrySet().stream().map(each -> toPortBinding(host, each)).toList();
-          hostConfig(command).withPortBindings(bindings);
+              containerPortsByHostPort.entrySet().stream()
+                  .map(each -> toPortBinding(host, each))
+                  .toList();
+          getOrCreateHostConfig(command).withPortBindings(bindings);
           command.withExposedPorts(bindings.stream().map(PortBinding::getExposedPort).toList());
         });
   }
 
-  private static HostConfig hostConfig(CreateContainerCmd command) {
+  private static HostConfig getOrCreateHostConfig(CreateContainerCmd command) {
     HostConfig made = command.getHostConfig();
     if (made != null) {
       return made;
@@ -45,11 +47,12 @@ public final class ContainersPorts {
     return fresh;
   }
 
-  public static PortBinding toPortBinding(String host, Entry<Integer, Integer> insideByOutside) {
-    int outside = insideByOutside.getKey();
+  public static PortBinding toPortBinding(
+      String host, Entry<Integer, Integer> hostAndContainerPort) {
+    int outside = hostAndContainerPort.getKey();
     Binding where =
         isLoopback(host) ? Binding.bindIpAndPort("127.0.0.1", outside) : Binding.bindPort(outside);
-    return new PortBinding(where, ExposedPort.tcp(insideByOutside.getValue()));
+    return new PortBinding(where, ExposedPort.tcp(hostAndContainerPort.getValue()));
   }
 
   private static boolean isLoopback(String host) {

@@ -57,11 +57,11 @@ public final class ContainersRecipes {
       """;
 
   /**
-   * Changes a setting to make the broker register at once: its first registration is lost, and the
-   * next one would follow after 10 s. A running broker overwrites its configuration file, so it
-   * gets a copy.
+   * The script that starts RocketMQ. It changes a setting to make the broker register at once: its
+   * first registration is lost, and the next one would follow after 10 s. A running broker
+   * overwrites its configuration file, so it gets a copy.
    */
-  private static final String ROCKETMQ_SCRIPT =
+  private static final String ROCKETMQ_START_SCRIPT =
       """
       cd "$ROCKETMQ_HOME/bin"
       rm -f /tmp/broker.log
@@ -147,7 +147,8 @@ public final class ContainersRecipes {
             .withCreateContainerCmdModifier(
                 command ->
                     command
-                        .withEntrypoint("sh", "-c", ROCKETMQ_SCRIPT.formatted(namesrv, broker))
+                        .withEntrypoint(
+                            "sh", "-c", ROCKETMQ_START_SCRIPT.formatted(namesrv, broker))
                         .withCmd(List.of()));
     ContainersPorts.publishPorts(
         container,

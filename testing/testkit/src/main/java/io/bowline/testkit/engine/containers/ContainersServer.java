@@ -16,25 +16,26 @@ import org.testcontainers.containers.GenericContainer;
 /** A broker in a container with fixed ports; the engine kills and restarts it. */
 public final class ContainersServer implements BrokerServer {
 
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
-  private static final int TAIL_CHARS = 4000;
+  private static final Duration READINESS_POLL_INTERVAL = Duration.ofMillis(250);
+  private static final int LOG_TAIL_CHARS = 4000;
 
   private final GenericContainer<?> container;
   private final String image;
   private final String address;
-  private final String readyLine;
+  private final String readyLogText;
   private BooleanSupplier readinessCheck = () -> true;
 
   /**
-   * Prepares a server; {@link #create} starts it.
+   * Prepares a server; {@link #createAndStart} starts it.
    *
-   * @param readyLine a part of a line that the broker prints once in each run, when it is ready
+   * @param readyLogText a part of a line that the broker prints once in each run, when it is ready
    */
-  ContainersServer(GenericContainer<?> container, String image, String address, String readyLine) {
+  ContainersServer(
+      GenericContainer<?> container, String image, String address, String readyLogText) {
     this.container = container;
     this.image = image;
     this.address = address;
-    this.readyLine = readyLine;
+    this.readyLogText = readyLogText;
   }
 
   /** An additional condition for being ready. */
@@ -44,7 +45,7 @@ public final class ContainersServer implements BrokerServer {
   }
 
   /** Creates and starts the container; removes it again if that fails. */
-  public void create() {
+  public void createAndStart() {
     try {
       container.start();
       awaitReady(1);
@@ -112,9 +113,9 @@ public final class ContainersServer implements BrokerServer {
     }
   }
 
-  private void awaitReady(int times) {
+  private void awaitReady(int expectedReadyLines) {
     long end = System.nanoTime() + Patience.limit().toNanos();
-    while (countReadyLines() < times || !readinessCheck.getAsBoolean()) {
+    while (countReadyLines() < expectedReadyLines || !readinessCheck.getAsBoolean()) {
       boolean runs = Boolean.TRUE.equals(inspectState().getRunning());
       if (!runs || System.nanoTime() - end > 0) {
         throw new IllegalStateException(
@@ -124,12 +125,12 @@ public final class ContainersServer implements BrokerServer {
                     runs ? "was not ready within " + Patience.limit().toSeconds() + " s" : "ended",
                     logTail()));
       }
-      pauseBeforeNextLook();
+      sleepOnePollInterval();
     }
   }
 
-  private static void pauseBeforeNextLook() {
-    LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+  private static void sleepOnePollInterval() {
+    LockSupport.parkNanos(READINESS_POLL_INTERVAL.toNanos());
     if (Thread.currentThread().isInterrupted()) {
       throw new IllegalStateException("Interrupted while waiting for a container");
     }
@@ -137,12 +138,12 @@ public final class ContainersServer implements BrokerServer {
 
   /** Counts the ready lines, since a container's log continues after a restart. */
   private int countReadyLines() {
-    return (int) container.getLogs().lines().filter(line -> line.contains(readyLine)).count();
+    return (int) container.getLogs().lines().filter(line -> line.contains(readyLogText)).count();
   }
 
   private String logTail() {
     String log = container.getLogs();
-    return log.substring(Math.max(0, log.length() - TAIL_CHARS));
+    return log.substring(Math.max(0, log.length() - LOG_TAIL_CHARS));
   }
 
   private ContainerState inspectState() {

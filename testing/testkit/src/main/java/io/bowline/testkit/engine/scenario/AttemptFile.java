@@ -33,16 +33,16 @@ final class AttemptFile implements AttemptStore, AutoCloseable {
     if (Files.exists(file)) {
       Files.readAllLines(file, UTF_8).stream()
           .filter(line -> !line.isEmpty())
-          .forEach(line -> applyEvent(line.charAt(0), line.substring(1)));
+          .forEach(line -> applyEventToCount(line.charAt(0), line.substring(1)));
     }
     out = new FileOutputStream(file.toFile(), true);
   }
 
-  private int applyEvent(char event, String name) {
-    int before = attemptsByMessage.getOrDefault(name, 0);
+  private int applyEventToCount(char event, String encodedAttemptKey) {
+    int before = attemptsByMessage.getOrDefault(encodedAttemptKey, 0);
     int now =
         event == BEGIN_EVENT ? before + 1 : event == FORGIVE_EVENT ? Math.max(0, before - 1) : 0;
-    attemptsByMessage.put(name, now);
+    attemptsByMessage.put(encodedAttemptKey, now);
     return now;
   }
 
@@ -51,7 +51,7 @@ final class AttemptFile implements AttemptStore, AutoCloseable {
     StringBuilder lines = new StringBuilder();
     for (AttemptKey key : messages) {
       String name = HexFormat.of().formatHex(key.toString().getBytes(UTF_8));
-      now.add(applyEvent(event, name));
+      now.add(applyEventToCount(event, name));
       lines.append('\n').append(event).append(name).append('\n');
     }
     try {

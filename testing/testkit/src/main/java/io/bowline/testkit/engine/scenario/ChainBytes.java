@@ -18,7 +18,7 @@ final class ChainBytes {
   private ChainBytes() {}
 
   private interface Write<T> {
-    void write(DataOutputStream out, T what) throws IOException;
+    void write(DataOutputStream out, T value) throws IOException;
   }
 
   private interface Read<T> {
@@ -33,10 +33,10 @@ final class ChainBytes {
     return readList(in, ChainBytes::readChain);
   }
 
-  private static <T> void writeList(DataOutputStream out, List<T> all, Write<T> write)
+  private static <T> void writeList(DataOutputStream out, List<T> elements, Write<T> write)
       throws IOException {
-    out.writeInt(all.size());
-    for (T each : all) {
+    out.writeInt(elements.size());
+    for (T each : elements) {
       write.write(out, each);
     }
   }
@@ -58,7 +58,7 @@ final class ChainBytes {
     writeList(out, chain.window(), DataOutputStream::writeLong);
     writeList(out, chain.holes(), ChainBytes::writeRange);
     writeList(out, chain.explained(), ChainBytes::writeRange);
-    writeList(out, chain.missing(), ChainBytes::writeAbsent);
+    writeList(out, chain.missing(), ChainBytes::writeMissingRange);
     writeList(out, chain.counts().setAside(), ChainBytes::writeRange);
     out.writeLong(chain.counts().duplicates());
   }
@@ -71,7 +71,7 @@ final class ChainBytes {
         readList(in, DataInputStream::readLong),
         readList(in, ChainBytes::readRange),
         readList(in, ChainBytes::readRange),
-        readList(in, ChainBytes::readAbsent),
+        readList(in, ChainBytes::readMissingRange),
         new Counts(readList(in, ChainBytes::readRange), in.readLong()));
   }
 
@@ -84,7 +84,7 @@ final class ChainBytes {
     return new Range(in.readLong(), in.readLong());
   }
 
-  private static void writeAbsent(DataOutputStream out, Absent range) throws IOException {
+  private static void writeMissingRange(DataOutputStream out, Absent range) throws IOException {
     out.writeLong(range.from());
     out.writeLong(range.to());
     out.writeLong(range.since());
@@ -100,7 +100,7 @@ final class ChainBytes {
         });
   }
 
-  private static Absent readAbsent(DataInputStream in) throws IOException {
+  private static Absent readMissingRange(DataInputStream in) throws IOException {
     return new Absent(
         in.readLong(),
         in.readLong(),

@@ -21,16 +21,19 @@ import java.util.List;
 
 /** A message that crashes each process which handles it, and the processes that follow. */
 public final class CrashScenario {
-  private static final String EARLIER_TEXT = "before";
-  private static final String LATER_TEXT = "behind";
-  private static final Pace PACE = new Pace(1, Duration.ZERO, 1, 1);
+  private static final String TEXT_BEFORE_FATAL_MESSAGE = "before";
+  private static final String TEXT_AFTER_FATAL_MESSAGE = "behind";
+  private static final Pace CONSUMER_SETTINGS = new Pace(1, Duration.ZERO, 1, 1);
 
   private final Environment env;
   private final ServiceSettings settings;
   private final Place place;
   private final Place deadLetterPlace;
 
-  /** The topic contains the message, with others of its key before and after it. */
+  /**
+   * Creates a topic that contains the crashing message, with one message of the same key before it
+   * and one after it.
+   */
   public CrashScenario(Environment env, BrokerFixture fixture, String address) {
     this.env = env;
     this.place = env.createTopic(1);
@@ -43,12 +46,14 @@ public final class CrashScenario {
     Path journal = createJournal();
     env.addCleanup(() -> deleteFiles(journal));
     this.settings =
-        new ServiceSettings(address, fixture.config(), "fatal", journal, List.of(place), PACE, 0);
+        new ServiceSettings(
+            address, fixture.config(), "fatal", journal, List.of(place), CONSUMER_SETTINGS, 0);
     List<Message> messages =
-        List.of(EARLIER_TEXT, CrashingProcess.FATAL_TEXT, LATER_TEXT).stream()
+        List.of(TEXT_BEFORE_FATAL_MESSAGE, CrashingProcess.FATAL_TEXT, TEXT_AFTER_FATAL_MESSAGE)
+            .stream()
             .map(text -> Message.to(place.topic()).key("k").text(text))
             .toList();
-    env.send("shop", messages);
+    env.sendByNewProducer("shop", messages);
   }
 
   private static Path createJournal() {
@@ -86,11 +91,11 @@ public final class CrashScenario {
     try {
       env.await(
           "an end, or what is behind",
-          () -> jvm.awaitExit(10) || wasHandled(LATER_TEXT),
-          jvm::diagnostics);
+          () -> jvm.awaitExit(10) || wasHandled(TEXT_AFTER_FATAL_MESSAGE),
+          jvm::recentOutput);
       boolean ended = jvm.awaitExit(0);
       if (ended) {
-        assertEquals(CrashingProcess.CRASH_EXIT_STATUS, jvm.exitStatus(), jvm::diagnostics);
+        assertEquals(CrashingProcess.CRASH_EXIT_STATUS, jvm.exitStatus(), jvm::recentOutput);
       }
       return ended;
     } finally {
@@ -100,7 +105,8 @@ public final class CrashScenario {
 
   private boolean wasHandled(String text) {
     try {
-      return Files.readString(settings.journal()).contains(" " + text + EffectWriter.LINE_END);
+      return Files.readString(settings.journal())
+          .contains(" " + text + EffectWriter.COMPLETE_LINE_SUFFIX);
     } catch (IOException e) {
       throw new UncheckedIOException("Reading " + settings.journal(), e);
     }
@@ -109,10 +115,10 @@ public final class CrashScenario {
   /** Checks that the message is the only dead letter, and that the others were handled. */
   public void assertDeadLettered() {
     assertTrue(
-        wasHandled(EARLIER_TEXT) && wasHandled(LATER_TEXT),
+        wasHandled(TEXT_BEFORE_FATAL_MESSAGE) && wasHandled(TEXT_AFTER_FATAL_MESSAGE),
         "what is before and behind was handled");
     Member reader = env.startAcceptingMember(deadLetterPlace);
     env.awaitTexts(reader, CrashingProcess.FATAL_TEXT);
-    assertEquals(1, reader.texts().size(), () -> "dead letters: " + reader.texts());
+    assertEquals(1, reader.receivedTexts().size(), () -> "dead letters: " + reader.receivedTexts());
   }
 }

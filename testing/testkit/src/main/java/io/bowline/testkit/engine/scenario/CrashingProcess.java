@@ -16,7 +16,7 @@ import java.util.Objects;
 
 /**
  * The main class of a service that crashes each time it handles one particular message. Its
- * attempts are counted in a file, and limited. It ends in order when its standard input ends.
+ * attempts are counted in a file, and limited. It exits with status 0 when its standard input ends.
  */
 public final class CrashingProcess {
   /** The text of the message that crashes the process. */
@@ -41,9 +41,9 @@ public final class CrashingProcess {
 
   /** Runs until the message arrives, it is killed, or its parent has ended. */
   public static void main(String[] arguments) throws IOException {
-    Parent parent = Parent.attach();
+    Parent parent = Parent.takeOverStandardStreams();
     ServiceSettings settings = ServiceSettings.read(parent.input());
-    Place place = settings.places().get(0);
+    Place place = settings.consumedTopics().get(0);
     try (EffectWriter effects = new EffectWriter(settings.journal(), settings.name());
         AttemptFile attempts = new AttemptFile(attemptsFile(settings.journal()));
         Transport transport = Transports.open(settings.config())) {

@@ -16,7 +16,7 @@ final class EffectJournal implements AutoCloseable {
   private final RandomAccessFile file;
   private final Effects effects;
   private final byte[] buffer = new byte[1 << 16];
-  private final ByteArrayOutputStream line = new ByteArrayOutputStream();
+  private final ByteArrayOutputStream partialLine = new ByteArrayOutputStream();
 
   /** Creates an empty journal. */
   EffectJournal(Effects effects) {
@@ -40,7 +40,7 @@ final class EffectJournal implements AutoCloseable {
     try {
       for (int read = file.read(buffer); read > 0; read = file.read(buffer)) {
         any = true;
-        splitIntoLines(read);
+        parseBufferedLines(read);
       }
     } catch (IOException e) {
       throw new UncheckedIOException("Reading effects from " + path, e);
@@ -48,13 +48,13 @@ final class EffectJournal implements AutoCloseable {
     return any;
   }
 
-  private void splitIntoLines(int length) {
-    for (int i = 0; i < length; i++) {
+  private void parseBufferedLines(int byteCount) {
+    for (int i = 0; i < byteCount; i++) {
       if (buffer[i] == '\n') {
-        effects.addLine(line.toString(UTF_8));
-        line.reset();
+        effects.addLine(partialLine.toString(UTF_8));
+        partialLine.reset();
       } else {
-        line.write(buffer[i]);
+        partialLine.write(buffer[i]);
       }
     }
   }

@@ -25,7 +25,7 @@ final class EffectWriter implements AutoCloseable {
   static final String NO_VALUE = "-";
 
   /** The end of each line, which shows that a line is complete. */
-  static final String LINE_END = " .";
+  static final String COMPLETE_LINE_SUFFIX = " .";
 
   private final FileOutputStream out;
   private final String memberName;
@@ -53,7 +53,7 @@ final class EffectWriter implements AutoCloseable {
             " ", GAP_EVENT, memberName, gap.topic(), NO_VALUE, NO_VALUE, NO_VALUE, gap.toString()));
   }
 
-  private void writeEvent(String what, Received message, String body) {
+  private void writeEvent(String eventType, Received message, String body) {
     String number =
         message
             .stamp()
@@ -61,12 +61,13 @@ final class EffectWriter implements AutoCloseable {
             .map(EffectWriter::formatKeyNumber)
             .orElse(NO_VALUE);
     String key = message.key().orElse(NO_VALUE);
-    writeLine(String.join(" ", what, memberName, message.topic(), message.id(), key, number, body));
+    writeLine(
+        String.join(" ", eventType, memberName, message.topic(), message.id(), key, number, body));
   }
 
   private void writeLine(String line) {
     try {
-      out.write(('\n' + line + LINE_END + '\n').getBytes(UTF_8));
+      out.write(('\n' + line + COMPLETE_LINE_SUFFIX + '\n').getBytes(UTF_8));
     } catch (IOException e) {
       throw new UncheckedIOException("Writing " + line, e);
     }

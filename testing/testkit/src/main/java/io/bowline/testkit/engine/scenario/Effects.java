@@ -15,36 +15,36 @@ import java.util.Set;
 /**
  * Evaluates the lines of an {@link EffectWriter}: which member is handling what, and which effects
  * there are. They are passed to the ledger of their topic. If a member begins a message while it
- * handles another one of the same key, that is a finding, and so is a gap, since nothing is lost
+ * handles another one of the same key, that is a violation, and so is a gap, since nothing is lost
  * here. Not thread-safe.
  */
 final class Effects {
-  private static final int MAX_FINDINGS = 20;
+  private static final int MAX_VIOLATIONS = 20;
   private static final int FIELDS_PER_LINE = 7;
 
-  private final Map<String, SendLedger> ledgers;
+  private final Map<String, SendLedger> ledgersByTopic;
   private final Map<String, Map<String, String>> inProgressByMember = new LinkedHashMap<>();
   private final Map<String, Set<String>> startedIdsByMember = new HashMap<>();
   private final Map<String, Integer> effectCountsByMember = new HashMap<>();
-  private final List<String> findings = new ArrayList<>();
+  private final List<String> violations = new ArrayList<>();
   private int totalEffects;
 
   /** Creates an evaluation that passes effects to these ledgers, by topic. */
-  Effects(Map<String, SendLedger> ledgers) {
-    this.ledgers = Map.copyOf(ledgers);
+  Effects(Map<String, SendLedger> ledgersByTopic) {
+    this.ledgersByTopic = Map.copyOf(ledgersByTopic);
   }
 
   /** Adds a line; ignores empty and incomplete ones. */
   void addLine(String line) {
-    if (!line.endsWith(EffectWriter.LINE_END)) {
+    if (!line.endsWith(EffectWriter.COMPLETE_LINE_SUFFIX)) {
       return;
     }
-    String whole = line.substring(0, line.length() - EffectWriter.LINE_END.length());
+    String whole = line.substring(0, line.length() - EffectWriter.COMPLETE_LINE_SUFFIX.length());
     String[] parts = whole.split(" ", FIELDS_PER_LINE);
     if (parts.length < FIELDS_PER_LINE) {
-      addFinding("a line of an unknown kind: " + line);
+      addViolation("a line of an unknown kind: " + line);
     } else if (parts[0].equals(EffectWriter.GAP_EVENT)) {
-      addFinding(parts[1] + " misses what was not lost: " + parts[6]);
+      addViolation(parts[1] + " misses what was not lost: " + parts[6]);
     } else if (parts[0].equals(EffectWriter.STARTED_EVENT)) {
       onHandlerStarted(
           parts[1], parts[3], parts[2] + " " + parts[4], !parts[4].equals(EffectWriter.NO_VALUE));
@@ -53,40 +53,41 @@ final class Effects {
     }
   }
 
-  private void onHandlerStarted(String member, String id, String key, boolean keyed) {
+  private void onHandlerStarted(String member, String id, String topicAndKey, boolean hasKey) {
     Map<String, String> hand =
         inProgressByMember.computeIfAbsent(member, fresh -> new LinkedHashMap<>());
-    if (keyed && hand.containsValue(key)) {
-      addFinding(member + " began " + id + " while at work on another of " + key + ": " + hand);
+    if (hasKey && hand.containsValue(topicAndKey)) {
+      addViolation(
+          member + " began " + id + " while at work on another of " + topicAndKey + ": " + hand);
     }
-    hand.put(id, key);
+    hand.put(id, topicAndKey);
     startedIdsByMember.computeIfAbsent(member, fresh -> new HashSet<>()).add(id);
   }
 
-  private void onHandlerFinished(String[] parts) {
-    String member = parts[1];
-    String id = parts[3];
+  private void onHandlerFinished(String[] journalFields) {
+    String member = journalFields[1];
+    String id = journalFields[3];
     inProgressByMember.getOrDefault(member, Map.of()).keySet().remove(id);
     effectCountsByMember.merge(member, 1, Integer::sum);
     totalEffects++;
-    SendLedger ledger = ledgers.get(parts[2]);
+    SendLedger ledger = ledgersByTopic.get(journalFields[2]);
     if (ledger == null) {
-      addFinding("an effect of a topic without sends: " + id);
+      addViolation("an effect of a topic without sends: " + id);
       return;
     }
-    boolean keyed = !parts[4].equals(EffectWriter.NO_VALUE);
-    boolean numbered = !parts[5].equals(EffectWriter.NO_VALUE);
+    boolean keyed = !journalFields[4].equals(EffectWriter.NO_VALUE);
+    boolean numbered = !journalFields[5].equals(EffectWriter.NO_VALUE);
     ledger.arrived(
         new Arrived(
             id,
-            keyed ? parts[4] : null,
-            parts[6],
-            numbered ? EffectWriter.parseKeyNumber(parts[5]) : null));
+            keyed ? journalFields[4] : null,
+            journalFields[6],
+            numbered ? EffectWriter.parseKeyNumber(journalFields[5]) : null));
   }
 
-  private void addFinding(String what) {
-    if (findings.size() < MAX_FINDINGS) {
-      findings.add(what);
+  private void addViolation(String description) {
+    if (violations.size() < MAX_VIOLATIONS) {
+      violations.add(description);
     }
   }
 
@@ -110,9 +111,12 @@ final class Effects {
     return totalEffects;
   }
 
-  /** The findings, the first {@value #MAX_FINDINGS} as sentences. */
-  List<String> findings() {
-    return List.copyOf(findings);
+  /**
+   * Describes the first violations found, such as a reported gap or two messages of a key handled
+   * at once, in one sentence each.
+   */
+  List<String> violations() {
+    return List.copyOf(violations);
   }
 
   /** The counts of each member, for failure messages. */

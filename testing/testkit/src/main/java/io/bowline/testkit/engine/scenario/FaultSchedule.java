@@ -40,7 +40,9 @@ public final class FaultSchedule {
     scenario.awaitMoreEffects(EFFECTS_BETWEEN_EVENTS);
     List<Fault> all = new ArrayList<>(faults);
     all.add(new Fault("a service is killed", this::killAndReplace));
-    all.add(new Fault("a service is killed and none replaces it for a while", this::killAndWait));
+    all.add(
+        new Fault(
+            "a service is killed and none replaces it for a while", this::killAndReplaceLater));
     all.add(new Fault("a service is replaced", this::replaceGracefully));
     all.add(new Fault("a third one comes and goes", this::runTemporaryService));
     all.add(new Fault("a service sleeps", this::pauseUntilTakenOver));
@@ -54,7 +56,7 @@ public final class FaultSchedule {
       Fault next = bag.remove(0);
       countsByEvent.merge(next.name, 1, Integer::sum);
       next.action.run();
-      scenario.recordDisturbance();
+      scenario.countFaultOrRebalance();
       scenario.awaitMoreEffects(EFFECTS_BETWEEN_EVENTS);
     }
   }
@@ -69,7 +71,7 @@ public final class FaultSchedule {
     scenario.startService();
   }
 
-  private void killAndWait() {
+  private void killAndReplaceLater() {
     scenario.kill(awaitBusyService());
     scenario.awaitMoreEffects(EFFECTS_BETWEEN_EVENTS);
     scenario.startService();
@@ -103,17 +105,17 @@ public final class FaultSchedule {
   /** Pauses a busy service until other services have begun the messages that it holds. */
   private void pauseUntilTakenOver() {
     ChildService sleeper = awaitBusyService();
-    Set<String> held = scenario.freezeInMidWork(sleeper, 0);
-    scenario.await("others to do " + held, () -> haveOthersStarted(sleeper, held));
+    Set<String> held = scenario.pauseWhileHandling(sleeper, 0);
+    scenario.await("others to do " + held, () -> haveOthersTakenOver(sleeper, held));
     sleeper.jvm().resume();
   }
 
-  private boolean haveOthersStarted(ChildService sleeper, Set<String> held) {
-    return held.stream()
+  private boolean haveOthersTakenOver(ChildService pausedService, Set<String> messageIds) {
+    return messageIds.stream()
         .allMatch(
             id ->
                 scenario.services().stream()
-                    .filter(each -> !each.equals(sleeper))
+                    .filter(each -> !each.equals(pausedService))
                     .anyMatch(each -> scenario.effects().startedIds(each.name()).contains(id)));
   }
 

@@ -55,7 +55,7 @@ public final class GrowingTopic {
   public final MeterRegistry meters = new SimpleMeterRegistry();
   private final Environment env;
   private final CountDownLatch slowMessageGate = new CountDownLatch(1);
-  private final AtomicInteger rounds = new AtomicInteger();
+  private final AtomicInteger sentRoundCount = new AtomicInteger();
   private final List<Object> gapsAndSilences = new CopyOnWriteArrayList<>();
 
   /** The numbers in the order in which they were first finished, by group and key. */
@@ -73,17 +73,17 @@ public final class GrowingTopic {
   private Connected toConnected(Transport transport) {
     return new Connected(
             transport,
-            env.connected().config(),
-            opened -> env.addCleanup(() -> releaseAndClose(opened)))
+            env.defaultConnection().config(),
+            opened -> env.addCleanup(() -> releaseSlowMessageAndClose(opened)))
         .telemetry(Telemetry.NONE.meters(meters));
   }
 
-  private void releaseAndClose(AutoCloseable opened) {
+  private void releaseSlowMessageAndClose(AutoCloseable resource) {
     releaseSlowMessage();
     try {
-      opened.close();
+      resource.close();
     } catch (Exception e) {
-      throw new AssertionError("Closing " + opened, e);
+      throw new AssertionError("Closing " + resource, e);
     }
   }
 
@@ -92,16 +92,17 @@ public final class GrowingTopic {
   }
 
   /** The next message of each key. */
-  public List<Message> nextRound() {
-    int round = rounds.incrementAndGet();
+  public List<Message> nextMessageOfEachKey() {
+    int round = sentRoundCount.incrementAndGet();
     return KEYS.stream()
         .map(key -> Message.to(name()).id(key + "/" + round).key(key).text("" + round))
         .toList();
   }
 
   /** Sends the next message of each key, and returns the lane of {@link #SLOW_KEY}. */
-  public int sendRound(ReliableProducer producer) {
-    List<CompletableFuture<Receipt>> sent = nextRound().stream().map(producer::send).toList();
+  public int sendRoundAndGetSlowKeyLane(ReliableProducer producer) {
+    List<CompletableFuture<Receipt>> sent =
+        nextMessageOfEachKey().stream().map(producer::send).toList();
     sent.forEach(env::awaitReceipt);
     return sent.get(0).join().lane();
   }
@@ -109,19 +110,22 @@ public final class GrowingTopic {
   /** Sends a round by a producer of its own; returns the lane of {@link #SLOW_KEY}. */
   public int sendRoundByNewProducer() {
     try (ReliableProducer producer = producerBuilder(env.transport()).open()) {
-      return sendRound(producer);
+      return sendRoundAndGetSlowKeyLane(producer);
     }
   }
 
   /** Sends until the producer uses this number of lanes. */
-  public void sendUntilMoved(ReliableProducer producer, int lanes) {
+  public void sendUntilLaneCountIsUsed(ReliableProducer producer, int laneCount) {
     env.await(
-        "the producer to use " + lanes + " lanes",
-        () -> sendRound(producer) == Lanes.of(SLOW_KEY, lanes),
+        "the producer to use " + laneCount + " lanes",
+        () -> sendRoundAndGetSlowKeyLane(producer) == Lanes.of(SLOW_KEY, laneCount),
         () -> "fewer");
   }
 
-  /** A member that reports gaps and silence here. */
+  /**
+   * Returns the builder of a consumer whose reports of gaps and of silent producers are collected
+   * by this object.
+   */
   public ConsumerBuilder consumerBuilder(String group) {
     GapListener listener =
         new GapListener() {
@@ -145,7 +149,7 @@ public final class GrowingTopic {
 
   public Handler handler(String group) {
     return message -> {
-      if (isSlow(message)) {
+      if (isBlockedSlowMessage(message)) {
         slowMessageGate.await();
       }
       recordFinished(group, message);
@@ -153,7 +157,7 @@ public final class GrowingTopic {
   }
 
   /** Whether this is the first message of {@link #SLOW_KEY}, before the release. */
-  public boolean isSlow(Received message) {
+  public boolean isBlockedSlowMessage(Received message) {
     return message.id().equals(SLOW_KEY + "/1") && slowMessageGate.getCount() > 0;
   }
 
@@ -188,14 +192,14 @@ public final class GrowingTopic {
    * Waits until the keys that were never in the lane of {@link #SLOW_KEY} are finished, and this
    * many lanes wait. Fails if the slow message was overtaken.
    */
-  public void awaitWaitingLanes(int lanes) {
+  public void awaitWaitingLanes(int waitingLaneCount) {
     List<String> others = KEYS.stream().filter(key -> Lanes.of(key, 2) == 1).toList();
     env.await(
-        lanes + " lanes to wait, and the others to be finished",
+        waitingLaneCount + " lanes to wait, and the others to be finished",
         () ->
             !finishedNumbers(SLOW_KEY).isEmpty()
-                || (isFinished(place.group(), others)
-                    && metricSum("bowline.consumer.lanes.waiting") == lanes),
+                || (hasHandledAllOfKeys(place.group(), others)
+                    && metricSum("bowline.consumer.lanes.waiting") == waitingLaneCount),
         () ->
             metricSum("bowline.consumer.lanes.waiting")
                 + " waiting lanes, and "
@@ -204,21 +208,24 @@ public final class GrowingTopic {
         List.of(), finishedNumbers(SLOW_KEY), "messages that overtook the first one of their key");
   }
 
-  private boolean isFinished(String group, List<String> keys) {
-    return keys.stream().allMatch(key -> finishedNumbersOf(group, key).size() == rounds.get());
+  private boolean hasHandledAllOfKeys(String group, List<String> keys) {
+    return keys.stream()
+        .allMatch(key -> finishedNumbersOf(group, key).size() == sentRoundCount.get());
   }
 
   /** Waits until a group has finished every message. */
-  public void awaitAll(String group) {
+  public void awaitAllHandled(String group) {
     env.await(
-        "every message to be finished", () -> isFinished(group, KEYS), () -> finishedByGroupAndKey);
+        "every message to be finished",
+        () -> hasHandledAllOfKeys(group, KEYS),
+        () -> finishedByGroupAndKey);
   }
 
   /** Releases the slow message, and checks that a group finishes all in order, without an alarm. */
-  public void assertInOrder(String group) {
+  public void releaseAndAssertKeyOrder(String group) {
     releaseSlowMessage();
-    awaitAll(group);
-    List<Integer> all = IntStream.rangeClosed(1, rounds.get()).boxed().toList();
+    awaitAllHandled(group);
+    List<Integer> all = IntStream.rangeClosed(1, sentRoundCount.get()).boxed().toList();
     KEYS.forEach(key -> assertEquals(all, List.copyOf(finishedNumbersOf(group, key)), key));
     assertEquals(List.of(), gapsAndSilences(), "gaps and silences");
   }

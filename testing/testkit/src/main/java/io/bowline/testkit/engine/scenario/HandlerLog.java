@@ -15,7 +15,8 @@ import org.junit.jupiter.api.Assertions;
 /** The calls of a group's handlers, for messages whose texts are their numbers. Thread-safe. */
 public final class HandlerLog {
   /** An offset, which may follow the name of a queue that several lanes share. */
-  private static final Pattern POSITION = Pattern.compile("(?:([^ ]*)@)?([0-9]+)(?: .*)?");
+  private static final Pattern QUEUE_AND_OFFSET_PATTERN =
+      Pattern.compile("(?:([^ ]*)@)?([0-9]+)(?: .*)?");
 
   private record Call(int number, int lane, String position) {}
 
@@ -23,7 +24,7 @@ public final class HandlerLog {
   private final BitSet handledNumbers = new BitSet();
   private final Map<String, Integer> highestNumberByKey = new HashMap<>();
   private final List<Integer> repeatedNumbers = new ArrayList<>();
-  private final List<Integer> outOfOrder = new ArrayList<>();
+  private final List<Integer> outOfOrderNumbers = new ArrayList<>();
 
   synchronized void add(Received message) {
     int number = Integer.parseInt(message.text());
@@ -31,7 +32,7 @@ public final class HandlerLog {
     if (handledNumbers.get(number)) {
       repeatedNumbers.add(number);
     } else if (highestNumberByKey.merge(message.key().orElseThrow(), number, Math::max) > number) {
-      outOfOrder.add(number);
+      outOfOrderNumbers.add(number);
     }
     handledNumbers.set(number);
   }
@@ -41,14 +42,14 @@ public final class HandlerLog {
     return calls.size() - repeatedNumbers.size();
   }
 
-  /** How many of the first messages were not handled. */
-  synchronized int countUnhandled(int sent) {
-    return sent - handledNumbers.get(0, sent).cardinality();
+  /** Counts the messages with a number below the given count that have not been handled. */
+  synchronized int countUnhandled(int sentCount) {
+    return sentCount - handledNumbers.get(0, sentCount).cardinality();
   }
 
   /** The messages that were first handled after a later one of their key. */
-  public synchronized List<Integer> outOfOrder() {
-    return List.copyOf(outOfOrder);
+  public synchronized List<Integer> outOfOrderNumbers() {
+    return List.copyOf(outOfOrderNumbers);
   }
 
   /** The messages that were handled again, once for each repeat. */
@@ -60,13 +61,13 @@ public final class HandlerLog {
    * The messages that were handled again although no older one of their queue was handled after
    * them. The queue's position could have passed them, so a commit was lost.
    */
-  public synchronized List<Integer> repeatedAfterAllOlderOnes() {
+  public synchronized List<Integer> numbersRepeatedByLostCommit() {
     List<Integer> found = new ArrayList<>();
     BitSet comesAgain = new BitSet();
     Map<String, Long> oldestLater = new HashMap<>();
     for (int i = calls.size() - 1; i >= 0; i--) {
       Call call = calls.get(i);
-      Matcher at = POSITION.matcher(call.position);
+      Matcher at = QUEUE_AND_OFFSET_PATTERN.matcher(call.position);
       Assertions.assertTrue(at.matches(), () -> "Not an offset: " + call.position);
       String queue = Objects.requireNonNullElse(at.group(1), "lane " + call.lane);
       long offset = Long.parseLong(at.group(2));
@@ -81,6 +82,6 @@ public final class HandlerLog {
   @Override
   public synchronized String toString() {
     return "%d messages handled, %d repeated, %d out of order"
-        .formatted(handledCount(), repeatedNumbers.size(), outOfOrder.size());
+        .formatted(handledCount(), repeatedNumbers.size(), outOfOrderNumbers.size());
   }
 }

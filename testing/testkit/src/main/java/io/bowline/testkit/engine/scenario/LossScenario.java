@@ -40,13 +40,13 @@ public final class LossScenario {
   private final BrokerFixture fixture;
   private final Place place;
   private final Connected broker;
-  private final UnaryOperator<ConsumerBuilder> customizer;
+  private final UnaryOperator<ConsumerBuilder> consumerCustomizer;
   private final ReliableProducer producer;
-  private final List<String> keys = new ArrayList<>();
-  private final Set<String> keptNames = new TreeSet<>();
-  private final Set<String> lostNames = new TreeSet<>();
-  private final Set<String> handledNames = ConcurrentHashMap.newKeySet();
-  private final List<Gap> gaps = new CopyOnWriteArrayList<>();
+  private final List<String> keysByLane = new ArrayList<>();
+  private final Set<String> survivingMessageTexts = new TreeSet<>();
+  private final Set<String> lostMessageTexts = new TreeSet<>();
+  private final Set<String> handledMessageTexts = ConcurrentHashMap.newKeySet();
+  private final List<Gap> reportedGaps = new CopyOnWriteArrayList<>();
   private final Duration maxLateness;
   private int sentPerLane;
 
@@ -54,15 +54,15 @@ public final class LossScenario {
   public record With(
       UnaryOperator<ProducerBuilder> producer, UnaryOperator<ConsumerBuilder> consumer) {}
 
-  public LossScenario(Environment env, BrokerFixture fixture, int lanes, With with) {
+  public LossScenario(Environment env, BrokerFixture fixture, int lanes, With customizers) {
     this.env = env;
     this.fixture = fixture;
-    this.customizer = with.consumer;
+    this.consumerCustomizer = customizers.consumer;
     this.place = env.createTopic(lanes);
-    this.broker = env.connected();
-    this.producer = with.producer.apply(new ProducerBuilder(broker, "shop")).open();
+    this.broker = env.defaultConnection();
+    this.producer = customizers.producer.apply(new ProducerBuilder(broker, "shop")).open();
     for (int lane = 0; lane < lanes; lane++) {
-      keys.add(Samples.keyInLane("key", lane, lanes));
+      keysByLane.add(Samples.keyInLane("key", lane, lanes));
     }
     env.addCleanup(producer::close);
     try (Subscription asked = env.subscribe(place)) {
@@ -70,18 +70,21 @@ public final class LossScenario {
     }
   }
 
-  /** Sends this many messages to each lane, with the names {@code lane:number}. */
-  public void send(int more) {
-    keptNames.addAll(sendToEachLane(more));
+  /**
+   * Sends this many messages to each lane, with the texts {@code lane:number}, and expects them to
+   * be handled.
+   */
+  public void send(int messagesPerLane) {
+    survivingMessageTexts.addAll(sendToEachLane(messagesPerLane));
   }
 
-  private List<String> sendToEachLane(int more) {
+  private List<String> sendToEachLane(int messagesPerLane) {
     List<String> names = new ArrayList<>();
-    for (int i = 0; i < more; i++) {
+    for (int i = 0; i < messagesPerLane; i++) {
       sentPerLane++;
-      for (int lane = 0; lane < keys.size(); lane++) {
+      for (int lane = 0; lane < keysByLane.size(); lane++) {
         String name = lane + ":" + sentPerLane;
-        producer.send(Message.to(place.topic()).key(keys.get(lane)).text(name)).join();
+        producer.send(Message.to(place.topic()).key(keysByLane.get(lane)).text(name)).join();
         names.add(name);
       }
     }
@@ -89,10 +92,10 @@ public final class LossScenario {
   }
 
   /** Adds finished runs of a producer to each lane in the store, while there is no member. */
-  public void saveRuns(GapStore store, String source, long firstEpoch, int runs) {
+  public void saveFinishedEpochs(GapStore store, String source, long firstEpoch, int epochCount) {
     ChainState.Extent one = new ChainState.Extent(1, 1, true);
     List<ChainState> chains =
-        LongStream.range(firstEpoch, firstEpoch + runs)
+        LongStream.range(firstEpoch, firstEpoch + epochCount)
             .mapToObj(
                 epoch ->
                     new ChainState(
@@ -105,7 +108,7 @@ public final class LossScenario {
                         List.of(),
                         ChainState.Counts.NONE))
             .toList();
-    for (int lane = 0; lane < keys.size(); lane++) {
+    for (int lane = 0; lane < keysByLane.size(); lane++) {
       GapStore.Claim claim =
           store.claim(new GapStore.GroupLane(place.topic(), place.group(), lane));
       assertTrue(store.save(claim, chains));
@@ -114,17 +117,17 @@ public final class LossScenario {
 
   /** Starts one more member of the group. */
   public ReliableConsumer startMember() {
-    return customizer
+    return consumerCustomizer
         .apply(new ConsumerBuilder(broker, place.topic(), place.group()))
-        .onGap(gaps::add)
-        .start(message -> handledNames.add(message.text()));
+        .onGap(reportedGaps::add)
+        .start(message -> handledMessageTexts.add(message.text()));
   }
 
   /** Runs a member until it has processed this many messages of each lane. */
-  @SuppressWarnings("try") // a consumer runs while the block does
-  public void sendAndConsume(int more) {
+  @SuppressWarnings("try") // the consumer only needs to run during the try block
+  public void sendAndConsume(int messagesPerLane) {
     try (ReliableConsumer consumer = startMember()) {
-      send(more);
+      send(messagesPerLane);
       awaitHandled();
     }
   }
@@ -133,48 +136,51 @@ public final class LossScenario {
    * Runs a member until it has processed this many messages of each lane and reported all lost
    * ones.
    */
-  @SuppressWarnings("try") // a consumer runs while the block does
-  public void consumeUntilLossesReported(int more) {
+  @SuppressWarnings("try") // the consumer only needs to run during the try block
+  public void consumeUntilLossesReported(int messagesPerLane) {
     try (ReliableConsumer consumer = startMember()) {
-      send(more);
+      send(messagesPerLane);
       awaitHandled();
       env.await(
           "what was lost to be named",
-          () -> reportedNames().containsAll(lostNames),
+          () -> textsReportedAsLost().containsAll(lostMessageTexts),
           this::toString);
     }
   }
 
   /** Sends this many messages to each lane and deletes them, while there is no member. */
-  public void sendAndLose(int more) {
-    List<String> names = sendToEachLane(more);
+  public void sendAndLose(int messagesPerLane) {
+    List<String> names = sendToEachLane(messagesPerLane);
     boolean can = fixture.lose(place.topic(), place.group());
     Assumptions.assumeTrue(can, "nothing can be lost on this broker");
-    lostNames.addAll(names);
+    lostMessageTexts.addAll(names);
   }
 
   /** Waits until all remaining messages are handled. */
   public void awaitHandled() {
-    env.await("all to be handled", () -> handledNames.containsAll(keptNames), this::toString);
+    env.await(
+        "all to be handled",
+        () -> handledMessageTexts.containsAll(survivingMessageTexts),
+        this::toString);
   }
 
   /**
    * The gaps that were found by their numbers. Others are left out, since a broker may reveal the
    * same loss before a later message shows its numbers.
    */
-  private List<Gap> numberedGaps() {
-    return gaps.stream().filter(gap -> gap.cause() == Gap.Cause.UNKNOWN).toList();
+  private List<Gap> gapsFoundBySequenceNumber() {
+    return reportedGaps.stream().filter(gap -> gap.cause() == Gap.Cause.UNKNOWN).toList();
   }
 
   /** Gives the members time to report gaps, and checks that they report none. */
   public void assertNoGapReported() {
-    boolean named = env.holdsWithin(maxLateness.plusSeconds(1), () -> !gaps.isEmpty());
+    boolean named = env.holdsWithin(maxLateness.plusSeconds(1), () -> !reportedGaps.isEmpty());
     assertFalse(named, this::toString);
   }
 
-  private Set<String> reportedNames() {
+  private Set<String> textsReportedAsLost() {
     Set<String> named = new TreeSet<>();
-    for (Gap gap : numberedGaps()) {
+    for (Gap gap : gapsFoundBySequenceNumber()) {
       LongStream.rangeClosed(gap.from(), gap.to())
           .forEach(number -> named.add(gap.lane() + ":" + number));
     }
@@ -183,14 +189,19 @@ public final class LossScenario {
 
   /** Checks that exactly the lost numbers were reported, each once. */
   public void assertExactlyLossesReported() {
-    assertEquals(lostNames, reportedNames(), this::toString);
-    int numbers = numberedGaps().stream().mapToInt(gap -> (int) (gap.to() - gap.from() + 1)).sum();
-    assertEquals(lostNames.size(), numbers, () -> "some were named twice: " + gaps);
+    assertEquals(lostMessageTexts, textsReportedAsLost(), this::toString);
+    int numbers =
+        gapsFoundBySequenceNumber().stream()
+            .mapToInt(gap -> (int) (gap.to() - gap.from() + 1))
+            .sum();
+    assertEquals(lostMessageTexts.size(), numbers, () -> "some were named twice: " + reportedGaps);
     assertEquals(
-        Set.of(), firstIfOverlapping(handledNames, lostNames), "were handled, and should be lost");
+        Set.of(),
+        intersection(handledMessageTexts, lostMessageTexts),
+        "were handled, and should be lost");
   }
 
-  private static Set<String> firstIfOverlapping(Set<String> one, Set<String> other) {
+  private static Set<String> intersection(Set<String> one, Set<String> other) {
     Set<String> common = new TreeSet<>(one);
     common.retainAll(other);
     return common;
@@ -199,8 +210,8 @@ public final class LossScenario {
   /** Lists the lost, reported and unhandled messages, for failure messages. */
   @Override
   public String toString() {
-    Set<String> left = new TreeSet<>(keptNames);
-    left.removeAll(handledNames);
-    return "lost " + lostNames + ", named " + gaps + ", not handled " + left;
+    Set<String> left = new TreeSet<>(survivingMessageTexts);
+    left.removeAll(handledMessageTexts);
+    return "lost " + lostMessageTexts + ", named " + reportedGaps + ", not handled " + left;
   }
 }

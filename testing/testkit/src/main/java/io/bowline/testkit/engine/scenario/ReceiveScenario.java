@@ -48,30 +48,36 @@ public final class ReceiveScenario {
   /** The confirm timeout of a send. */
   private static final Duration CONFIRM_TIMEOUT = Duration.ofSeconds(5);
 
-  private static final Pace PACE = new Pace(2, Duration.ofMillis(4), 50, 50);
+  private static final Pace CONSUMER_SETTINGS = new Pace(2, Duration.ofMillis(4), 50, 50);
 
   private final Environment env;
   private final BrokerFixture fixture;
-  private final String address;
+  private final String brokerAddress;
   private final List<Place> places = new ArrayList<>();
   private final List<SendScenario> sendScenarios = new ArrayList<>();
   private final Effects effects;
   private final EffectJournal journal;
-  private final Map<String, ChildService> services = new LinkedHashMap<>();
+  private final Map<String, ChildService> runningServicesByName = new LinkedHashMap<>();
   private final Transport producerTransport;
   private final TransportConfig config;
   private int gapStorePort;
   private int startedServiceCount;
-  private int disturbanceCount;
+  private int faultAndRebalanceCount;
 
-  /** Creates this many topics with this many lanes; the seed selects keys. */
+  /**
+   * The number of topics in a scenario, the lanes of each, and the seed that selects message keys.
+   */
   public record Topics(int count, int lanes, long seed) {}
 
-  /** Starts the load, without services yet. They connect to this address. */
-  public ReceiveScenario(Environment env, BrokerFixture fixture, String address, Topics topics) {
+  /**
+   * Starts sending messages, with no consuming service yet. Services that start later connect to
+   * the given broker address.
+   */
+  public ReceiveScenario(
+      Environment env, BrokerFixture fixture, String brokerAddress, Topics topics) {
     this.env = env;
     this.fixture = fixture;
-    this.address = address;
+    this.brokerAddress = brokerAddress;
     this.config = fixture.config().confirmTimeout(CONFIRM_TIMEOUT);
     this.producerTransport = env.connect(config);
     Map<String, SendLedger> ledgers = new LinkedHashMap<>();
@@ -98,7 +104,8 @@ public final class ReceiveScenario {
     }
     Place next = new Place(Environment.uniqueName(), List.of(places.get(0).group()));
     producerTransport.admin().ensure(new TopicSpec(next.topic(), lanes, next.groups()));
-    producerTransport.lanes(next.topic()); // as a producer asks before its first send
+    // A producer also looks up the lanes before its first send.
+    producerTransport.lanes(next.topic());
     return next;
   }
 
@@ -106,9 +113,9 @@ public final class ReceiveScenario {
     return new Keys(KEYS, topics.seed, Order.STRICT);
   }
 
-  private ReliableProducer openProducer(int number) {
+  private ReliableProducer openProducer(int topicIndex) {
     return new ProducerBuilder(
-            new Connected(producerTransport, config, opened -> {}), "receive-faults-" + number)
+            new Connected(producerTransport, config, opened -> {}), "receive-faults-" + topicIndex)
         .deadline(env.awaitTimeout().multipliedBy(2))
         .maxBlock(env.awaitTimeout())
         .watermarks(Duration.ofMillis(500))
@@ -117,7 +124,7 @@ public final class ReceiveScenario {
 
   private void stopLoadAndServices() {
     sendScenarios.forEach(SendScenario::stop);
-    services.values().forEach(service -> service.jvm().kill());
+    runningServicesByName.values().forEach(service -> service.jvm().kill());
     journal.close();
   }
 
@@ -134,30 +141,30 @@ public final class ReceiveScenario {
 
   /** The running services, the oldest first. */
   public List<ChildService> services() {
-    return List.copyOf(services.values());
+    return List.copyOf(runningServicesByName.values());
   }
 
   /** Starts another service, and returns when it is a member. */
   public ChildService startService() {
     startedServiceCount++;
-    disturbanceCount++;
+    faultAndRebalanceCount++;
     ChildService service =
         ChildService.start(
             new ServiceSettings(
-                address,
+                brokerAddress,
                 fixture.config(),
                 "m" + startedServiceCount,
                 journal.path(),
                 places,
-                PACE,
+                CONSUMER_SETTINGS,
                 gapStorePort));
-    services.put(service.name(), service);
+    runningServicesByName.put(service.name(), service);
     return service;
   }
 
   public void kill(ChildService service) {
-    disturbanceCount++;
-    services.remove(service.name());
+    faultAndRebalanceCount++;
+    runningServicesByName.remove(service.name());
     service.jvm().kill();
   }
 
@@ -165,10 +172,10 @@ public final class ReceiveScenario {
    * Pauses a service while it handles messages, after this many more effects; returns the ids of
    * those messages.
    */
-  public Set<String> freezeInMidWork(ChildService service, int more) {
-    disturbanceCount++;
+  public Set<String> pauseWhileHandling(ChildService service, int effectsToAwait) {
+    faultAndRebalanceCount++;
     while (true) {
-      awaitInMidWork(service, more);
+      awaitBusyAfterEffects(service, effectsToAwait);
       service.jvm().pause();
       readNewEffects();
       Set<String> held = effects.idsInProgress(service.name());
@@ -179,16 +186,16 @@ public final class ReceiveScenario {
     }
   }
 
-  /** Closes a service in order. */
+  /** Asks a service to shut down gracefully, and waits until it has. */
   public void stopGracefully(ChildService service) {
-    disturbanceCount++;
-    services.remove(service.name());
+    faultAndRebalanceCount++;
+    runningServicesByName.remove(service.name());
     service.jvm().stopGracefully(env.awaitTimeout());
   }
 
   /** Records another event after which messages may be redelivered. */
-  public void recordDisturbance() {
-    disturbanceCount++;
+  public void countFaultOrRebalance() {
+    faultAndRebalanceCount++;
   }
 
   /** Reads new effects and lets the load continue accordingly; returns whether there were any. */
@@ -200,66 +207,66 @@ public final class ReceiveScenario {
   }
 
   /** Waits until the condition is true, and reads effects meanwhile. */
-  void await(String what, BooleanSupplier holds) {
+  void await(String description, BooleanSupplier condition) {
     env.await(
-        what,
+        description,
         () -> {
           readNewEffects();
-          return holds.getAsBoolean();
+          return condition.getAsBoolean();
         },
         this::toString);
   }
 
   /** Waits until a service has this many more effects and is handling messages. */
-  public void awaitInMidWork(ChildService service, int more) {
+  public void awaitBusyAfterEffects(ChildService service, int effectsToAwait) {
     int before = effects.effectCount(service.name());
     await(
         service.name() + " to be in mid-work",
         () ->
-            effects.effectCount(service.name()) >= before + more
+            effects.effectCount(service.name()) >= before + effectsToAwait
                 && !effects.idsInProgress(service.name()).isEmpty());
   }
 
   /** Waits until a service has this many more effects. */
-  public void awaitMoreEffects(ChildService service, int more) {
+  public void awaitMoreEffects(ChildService service, int effectsToAwait) {
     int before = effects.effectCount(service.name());
     await(
-        more + " more effects of " + service.name(),
-        () -> effects.effectCount(service.name()) >= before + more);
+        effectsToAwait + " more effects of " + service.name(),
+        () -> effects.effectCount(service.name()) >= before + effectsToAwait);
   }
 
   /** Waits until this service has begun all of these messages too. */
-  public void awaitStarted(ChildService service, Set<String> ids) {
+  public void awaitHandlingStarted(ChildService service, Set<String> messageIds) {
     await(
-        service.name() + " to begin " + ids,
-        () -> effects.startedIds(service.name()).containsAll(ids));
+        service.name() + " to begin " + messageIds,
+        () -> effects.startedIds(service.name()).containsAll(messageIds));
   }
 
   /** Waits until all members together have this many more effects. */
-  public void awaitMoreEffects(int more) {
+  public void awaitMoreEffects(int effectsToAwait) {
     int before = effects.effectCount();
-    await(more + " more effects", () -> effects.effectCount() >= before + more);
+    await(effectsToAwait + " more effects", () -> effects.effectCount() >= before + effectsToAwait);
   }
 
   /**
-   * Ends the load, waits until all confirmed messages are processed, closes every service in order,
-   * and checks that nothing is left for the group and that there are no contradictions.
+   * Ends the load, waits until all confirmed messages are processed, closes every service
+   * gracefully, and checks that nothing is left for the group and that there are no contradictions.
    */
   public void finishAndVerify() {
     sendScenarios.forEach(SendScenario::stop);
     Duration longest = env.awaitTimeout().multipliedBy(3);
     sendScenarios.forEach(scenario -> scenario.awaitAllCompleted(longest));
-    awaitAllDone();
+    awaitAllConfirmedProcessed();
     services().forEach(this::stopGracefully);
     readNewEffects();
-    sendScenarios.forEach(scenario -> scenario.closeAndCheck(() -> {}, env.awaitTimeout()));
-    assertEquals(List.of(), effects.findings(), this::toString);
-    places.forEach(this::assertNothingIsLeft);
+    sendScenarios.forEach(scenario -> scenario.closeAndVerifyLedger(() -> {}, env.awaitTimeout()));
+    assertEquals(List.of(), effects.violations(), this::toString);
+    places.forEach(this::assertNothingIsRedelivered);
     System.out.printf("[bowline] %s%n", this);
   }
 
   /** Waits until all confirmed messages are processed, for as long as there are new effects. */
-  private void awaitAllDone() {
+  private void awaitAllConfirmedProcessed() {
     while (!areAllProcessed()) {
       int before = effects.effectCount();
       boolean continues =
@@ -283,14 +290,14 @@ public final class ReceiveScenario {
   }
 
   /** Checks that a new member only receives new messages. */
-  private void assertNothingIsLeft(Place place) {
+  private void assertNothingIsRedelivered(Place place) {
     Set<String> last = new TreeSet<>();
     for (int lane = 0; lane < producerTransport.lanes(place.topic()); lane++) {
       last.add(env.sendUntilConfirmed(producerTransport, place, lane, "the last of lane " + lane));
     }
     Member next = env.startAcceptingMember(place);
     env.awaitTexts(next, last.toArray(String[]::new));
-    Set<String> left = new TreeSet<>(next.texts());
+    Set<String> left = new TreeSet<>(next.receivedTexts());
     left.removeAll(last);
     left.remove(""); // the watermarks of the producers that were closed
     assertEquals(Set.of(), left, () -> "was done, and came again to the next member; " + this);
@@ -298,17 +305,21 @@ public final class ReceiveScenario {
   }
 
   /** The number of repeated effects. */
-  int repetitionCount() {
+  int duplicateEffectCount() {
     return sendScenarios.stream().mapToInt(scenario -> scenario.ledger().duplicates()).sum();
   }
 
   /**
-   * Limits the repetitions: each time a member joins or leaves, a lane may restart at most its span
-   * plus the messages in memory earlier.
+   * Checks that not too many messages were handled twice. For each fault and each member that
+   * joined or left, each lane may repeat at most the consumer's {@code maxSpan} plus {@code
+   * maxInMemory} messages.
    */
-  public void assertRepetitionsBounded(int lanes) {
-    int most = disturbanceCount * lanes * (PACE.maxSpan() + PACE.maxInMemory());
-    assertTrue(repetitionCount() <= most, () -> "more repetitions than " + most + ": " + this);
+  public void assertDuplicateEffectsBounded(int laneCount) {
+    int most =
+        faultAndRebalanceCount
+            * laneCount
+            * (CONSUMER_SETTINGS.maxSpan() + CONSUMER_SETTINGS.maxInMemory());
+    assertTrue(duplicateEffectCount() <= most, () -> "more repetitions than " + most + ": " + this);
   }
 
   /** The counts of messages, disturbances and repetitions, for the test's output. */
@@ -319,6 +330,6 @@ public final class ReceiveScenario {
             .mapToInt(scenario -> scenario.ledger().count(Outcome.CONFIRMED))
             .sum();
     return "%d confirmed, %d times a member came or went or something broke, %d repetitions, %s"
-        .formatted(confirmed, disturbanceCount, repetitionCount(), effects);
+        .formatted(confirmed, faultAndRebalanceCount, duplicateEffectCount(), effects);
   }
 }

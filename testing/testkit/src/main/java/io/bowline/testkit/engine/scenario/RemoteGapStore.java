@@ -43,11 +43,11 @@ final class RemoteGapStore implements GapStore, AutoCloseable {
   }
 
   @Override
-  public synchronized boolean save(Claim claim, List<ChainState> changed) {
+  public synchronized boolean save(Claim claim, List<ChainState> changedChains) {
     try {
       writeRequestHeader(SharedGapStore.SAVE_REQUEST, claim.lane());
       out.writeLong(claim.number());
-      ChainBytes.write(out, changed);
+      ChainBytes.write(out, changedChains);
       out.flush();
       return in.readBoolean();
     } catch (IOException e) {

@@ -33,7 +33,7 @@ public final class RollingDeployment {
   private static final int LANES = 12;
   private static final int KEYS = 240;
   private static final int TARGET_BACKLOG = 600;
-  private static final int BATCH_SIZE = 50;
+  private static final int SEND_BATCH_SIZE = 50;
   private static final int CONCURRENCY = 8;
 
   /** The least time of a handler. Some take longer, so that messages of a lane pass each other. */
@@ -72,13 +72,13 @@ public final class RollingDeployment {
   }
 
   private void sendUntilStopped() {
-    try (ReliableProducer producer = new ProducerBuilder(env.connected(), "shop").open()) {
+    try (ReliableProducer producer = new ProducerBuilder(env.defaultConnection(), "shop").open()) {
       while (sending) {
         if (sentCount - log.handledCount() < TARGET_BACKLOG) {
           int from = sentCount;
           Assertions.assertEquals(
               List.of(), producer.sendAll(batchFrom(from)).join().unconfirmed());
-          sentCount = from + BATCH_SIZE;
+          sentCount = from + SEND_BATCH_SIZE;
         } else {
           LockSupport.parkNanos(MIN_HANDLER_TIME.toNanos());
         }
@@ -90,8 +90,8 @@ public final class RollingDeployment {
     }
   }
 
-  private List<Message> batchFrom(int from) {
-    return IntStream.range(from, from + BATCH_SIZE)
+  private List<Message> batchFrom(int firstNumber) {
+    return IntStream.range(firstNumber, firstNumber + SEND_BATCH_SIZE)
         .mapToObj(i -> Message.to(place.topic()).key("k" + i % KEYS).text(Integer.toString(i)))
         .toList();
   }
@@ -115,10 +115,10 @@ public final class RollingDeployment {
    */
   public void replaceOldestDuringRebalance() {
     Instance oldest = members.remove();
-    double revoked = oldest.revokedLanes();
+    double revoked = oldest.revokedLaneCount();
     Instance next = new Instance();
     members.add(next);
-    await("a rebalance", () -> oldest.revokedLanes() > revoked || next.handledCount.get() > 0);
+    await("a rebalance", () -> oldest.revokedLaneCount() > revoked || next.handledCount.get() > 0);
     int before = oldest.handledCount.get();
     await(
         "the oldest member to go on",
@@ -144,12 +144,12 @@ public final class RollingDeployment {
         () -> log.countUnhandled(all) + " lost; " + log);
   }
 
-  private void await(String what, BooleanSupplier holds) {
-    env.await(what, holds, () -> log);
+  private void await(String description, BooleanSupplier condition) {
+    env.await(description, condition, () -> log);
   }
 
   /** Ends the traffic, fails if a message is lost, and closes the members. */
-  public HandlerLog finish() {
+  public HandlerLog drainAndCloseMembers() {
     stopTraffic();
     awaitSentHandled();
     members.forEach(Instance::close);
@@ -181,7 +181,7 @@ public final class RollingDeployment {
       handledCount.incrementAndGet();
     }
 
-    double revokedLanes() {
+    double revokedLaneCount() {
       return meters.get("bowline.consumer.lanes").tag("change", "revoked").counter().count();
     }
 

@@ -17,7 +17,7 @@ import java.util.TreeSet;
 
 /** Reads a topic from its beginning to a last message in each lane, with a separate connection. */
 public final class SendReading {
-  private static final String END_MARK_PREFIX = "the last of lane ";
+  private static final String SENTINEL_TEXT_PREFIX = "the last of lane ";
   private static final Duration POLL_WAIT = Duration.ofMillis(100);
   private static final int MAX_DELIVERIES_PER_POLL = 500;
 
@@ -33,7 +33,7 @@ public final class SendReading {
     Transport reader = env.connect(fixture.config());
     Set<String> last = new TreeSet<>();
     for (int lane = 0; lane < reader.lanes(place.topic()); lane++) {
-      last.add(env.sendUntilConfirmed(reader, place, lane, END_MARK_PREFIX + lane));
+      last.add(env.sendUntilConfirmed(reader, place, lane, SENTINEL_TEXT_PREFIX + lane));
     }
     try (Subscription subscription =
         reader.subscribe(place.subscriptionSpec(), new IgnoringListener())) {
@@ -50,10 +50,11 @@ public final class SendReading {
     }
   }
 
-  private static void recordDelivery(Delivery delivery, Set<String> last, SendLedger ledger) {
+  private static void recordDelivery(
+      Delivery delivery, Set<String> awaitedSentinels, SendLedger ledger) {
     Received message = delivery.asReceived();
-    if (message.text().startsWith(END_MARK_PREFIX)) {
-      last.remove(message.text());
+    if (message.text().startsWith(SENTINEL_TEXT_PREFIX)) {
+      awaitedSentinels.remove(message.text());
     } else {
       ledger.arrived(SendLedger.Arrived.of(message));
     }

@@ -34,12 +34,12 @@ public final class SendScenario {
   private final Environment env;
   private final Place place;
   private final ReliableProducer producer;
-  private final int keys;
+  private final int keyCount;
   private final Random random;
   private final SendLedger ledger;
   private final List<String> unexpectedResults = new CopyOnWriteArrayList<>();
   private final String idPrefix = Environment.uniqueName() + "-";
-  private volatile int allowedSends;
+  private volatile int totalSendLimit;
   private volatile boolean stopped;
   private volatile @Nullable Throwable senderFailure;
 
@@ -50,7 +50,7 @@ public final class SendScenario {
     this.env = env;
     this.place = place;
     this.producer = producer;
-    this.keys = keys.count();
+    this.keyCount = keys.count();
     this.random = new Random(keys.seed());
     this.ledger = new SendLedger(keys.order());
   }
@@ -69,7 +69,7 @@ public final class SendScenario {
   private synchronized void sendOne() {
     int number = ledger.calls();
     String id = idPrefix + number;
-    String key = random.nextInt(10) == 0 ? null : "k" + random.nextInt(keys);
+    String key = random.nextInt(10) == 0 ? null : "k" + random.nextInt(keyCount);
     String start = "m" + number + " of " + key + " ";
     String text = start + "x".repeat(Math.max(0, BODY_CHARS - start.length()));
     Message message = Message.to(place.topic()).id(id).text(text);
@@ -102,16 +102,16 @@ public final class SendScenario {
     return thread;
   }
 
-  private void sendPaced(int total, long everyNanos) {
+  private void sendPaced(int total, long intervalNanos) {
     try {
       long due = System.nanoTime();
       while (!stopped && ledger.calls() < total) {
         long now = System.nanoTime();
-        if (ledger.calls() >= allowedSends || due - now > 0) {
-          LockSupport.parkNanos(everyNanos);
+        if (ledger.calls() >= totalSendLimit || due - now > 0) {
+          LockSupport.parkNanos(intervalNanos);
         } else {
           sendOne();
-          due = Math.max(due + everyNanos, now - 20 * everyNanos);
+          due = Math.max(due + intervalNanos, now - 20 * intervalNanos);
         }
       }
     } catch (RuntimeException | Error e) {
@@ -120,7 +120,7 @@ public final class SendScenario {
   }
 
   public void allowSendsUpTo(int total) {
-    allowedSends = total;
+    totalSendLimit = total;
   }
 
   /** Ends the thread of {@link #startSending} soon. */
@@ -129,65 +129,69 @@ public final class SendScenario {
   }
 
   /** Waits until this many sends were called. */
-  public void awaitCalls(int calls) {
+  public void awaitSendCalls(int calls) {
     awaitUnlessSenderFails(calls + " calls of send", () -> ledger.calls() >= calls);
   }
 
   /** Waits until this many sends are confirmed. */
-  public void awaitConfirmed(int confirmed) {
+  public void awaitConfirmed(int confirmedCount) {
     awaitUnlessSenderFails(
-        confirmed + " confirmed sends", () -> ledger.count(Outcome.CONFIRMED) >= confirmed);
+        confirmedCount + " confirmed sends",
+        () -> ledger.count(Outcome.CONFIRMED) >= confirmedCount);
   }
 
-  /** Waits until another send is confirmed, if any is open or permitted. */
+  /**
+   * Waits until one more send is confirmed, or until all permitted sends have been made and have
+   * completed.
+   */
   public void awaitAnotherConfirmed() {
     int before = ledger.count(Outcome.CONFIRMED);
     awaitUnlessSenderFails(
         "one confirmed send more than " + before,
         () ->
             ledger.count(Outcome.CONFIRMED) > before
-                || (ledger.calls() >= allowedSends && ledger.unended() == 0));
+                || (ledger.calls() >= totalSendLimit && ledger.unended() == 0));
   }
 
   /** Sends until this many in total are confirmed, whatever the results of the others. */
-  public void sendUntilConfirmed(int confirmed) {
+  public void sendUntilConfirmed(int confirmedCount) {
     awaitUnlessSenderFails(
-        confirmed + " confirmed sends",
+        confirmedCount + " confirmed sends",
         () -> {
           sendOne();
-          return ledger.count(Outcome.CONFIRMED) >= confirmed;
+          return ledger.count(Outcome.CONFIRMED) >= confirmedCount;
         });
   }
 
   /** Waits until every send has ended, at most this long. */
-  public void awaitAllCompleted(Duration within) {
-    if (!env.holdsWithin(within, () -> ledger.unended() == 0)) {
-      throw new AssertionError("Some sends did not end within " + within + ": " + ledger);
+  public void awaitAllCompleted(Duration timeout) {
+    if (!env.holdsWithin(timeout, () -> ledger.unended() == 0)) {
+      throw new AssertionError("Some sends did not end within " + timeout + ": " + ledger);
     }
   }
 
-  private void awaitUnlessSenderFails(String what, BooleanSupplier holds) {
-    env.await(what, () -> senderFailure != null || holds.getAsBoolean(), () -> ledger);
+  private void awaitUnlessSenderFails(String description, BooleanSupplier condition) {
+    env.await(description, () -> senderFailure != null || condition.getAsBoolean(), () -> ledger);
     Throwable failure = senderFailure;
     if (failure != null) {
       throw new AssertionError("Sending broke: " + failure, failure);
     }
   }
 
-  public SendReport close(Duration within) {
-    return producer.close(within);
+  public SendReport close(Duration timeout) {
+    return producer.close(timeout);
   }
 
   /** Closes the producer, reads the topic, and compares it with the ledger. */
-  public void closeAndCheck(SendReading reading, Duration within) {
-    closeAndCheck(() -> reading.readIntoLedger(place, ledger), within);
+  public void closeAndVerifyLedger(SendReading reading, Duration closeTimeout) {
+    closeAndVerifyLedger(() -> reading.readIntoLedger(place, ledger), closeTimeout);
   }
 
   /** Closes the producer, adds what arrived to the ledger, and fails on any finding. */
-  public void closeAndCheck(Runnable reading, Duration within) {
-    SendReport report = producer.close(within);
+  public void closeAndVerifyLedger(Runnable recordArrivals, Duration closeTimeout) {
+    SendReport report = producer.close(closeTimeout);
     awaitAllCompleted(env.awaitTimeout());
-    reading.run();
+    recordArrivals.run();
     List<String> findings = new ArrayList<>(ledger.findings());
     findings.addAll(unexpectedResults);
     assertEquals(List.of(), findings, () -> "findings; " + ledger);

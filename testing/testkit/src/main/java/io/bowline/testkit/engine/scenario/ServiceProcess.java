@@ -20,7 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * The main class of a service in its own process: Bowline's consumer, whose handler writes its
- * effects to a journal. It ends in order after {@link ChildJvm#stopGracefully}, and at once when
+ * effects to a journal. It ends gracefully after {@link ChildJvm#stopGracefully}, and at once when
  * its standard input ends.
  */
 final class ServiceProcess {
@@ -36,7 +36,7 @@ final class ServiceProcess {
 
   /** Runs until it is asked to leave, is killed, or its parent has ended. */
   public static void main(String[] arguments) throws IOException {
-    Parent parent = Parent.attach();
+    Parent parent = Parent.takeOverStandardStreams();
     ServiceSettings settings = ServiceSettings.read(parent.input());
     try (EffectWriter effects = new EffectWriter(settings.journal(), settings.name());
         Transport transport = Transports.open(settings.config())) {
@@ -58,7 +58,7 @@ final class ServiceProcess {
         settings.gapStorePort() == 0
             ? Optional.empty()
             : Optional.of(new RemoteGapStore(settings.gapStorePort()));
-    for (Place place : settings.places()) {
+    for (Place place : settings.consumedTopics()) {
       ConsumerBuilder consumer =
           new ConsumerBuilder(broker, place.topic(), place.group())
               .concurrency(settings.pace().concurrency())

@@ -18,7 +18,7 @@ import java.util.List;
  *
  * @param name the name in its effects
  * @param journal the file to which it adds its effects
- * @param places the topics it consumes, each with its first group
+ * @param consumedTopics the topics it consumes, each with its first group
  * @param gapStorePort the port of the {@link SharedGapStore} with its progress; 0 without
  */
 record ServiceSettings(
@@ -26,7 +26,7 @@ record ServiceSettings(
     TransportConfig config,
     String name,
     Path journal,
-    List<Place> places,
+    List<Place> consumedTopics,
     Pace pace,
     int gapStorePort)
     implements ChildJvm.Settings {
@@ -39,8 +39,8 @@ record ServiceSettings(
     MemberSettings.writeConfig(out, address, config);
     out.writeUTF(name);
     out.writeUTF(journal.toString());
-    out.writeInt(places.size());
-    for (Place place : places) {
+    out.writeInt(consumedTopics.size());
+    for (Place place : consumedTopics) {
       out.writeUTF(place.topic());
       out.writeUTF(place.group());
     }
@@ -67,6 +67,6 @@ record ServiceSettings(
   /** Describes the settings without the raw address, which may contain a password. */
   @Override
   public String toString() {
-    return "service " + name + " of " + places + " at " + config.address();
+    return "service " + name + " of " + consumedTopics + " at " + config.address();
   }
 }

@@ -33,10 +33,11 @@ public final class WithdrawalScenario {
   /**
    * Checks that the withdrawn message is not stored, and that all others are stored once.
    *
-   * @param dropsWhileDown whether the send fails without a connection, and not only when it would
-   *     be written
+   * @param failsWhileDisconnected whether the send fails without a connection, and not only when it
+   *     would be written
    */
-  public static void assertWithdrawnIsNotStored(BrokerFixture fixture, boolean dropsWhileDown) {
+  public static void assertWithdrawnIsNotStored(
+      BrokerFixture fixture, boolean failsWhileDisconnected) {
     var way = fixture.proxied().orElseThrow();
     try (Environment env = new Environment(fixture)) {
       Place place = env.createTopic(1);
@@ -64,7 +65,7 @@ public final class WithdrawalScenario {
               send);
       send.withdrawn = true;
       broker.transport().dropWithdrawnSends();
-      if (dropsWhileDown) {
+      if (failsWhileDisconnected) {
         env.awaitFailure(send.result);
       }
       way.proxy().forward();
@@ -76,13 +77,13 @@ public final class WithdrawalScenario {
       env.awaitTexts(reader, "own 1", "own 2", "relayed 1", "relayed 2");
       assertEquals(
           List.of("own 1", "own 2", "relayed 1", "relayed 2"),
-          reader.texts().stream().filter(text -> !text.isEmpty()).sorted().toList());
+          reader.receivedTexts().stream().filter(text -> !text.isEmpty()).sorted().toList());
     } finally {
       way.proxy().forward();
     }
   }
 
-  /** One attempt of a relay. */
+  /** Simulates one send attempt of an outbox relay, which the test can withdraw. */
   private static final class RelayedSend implements SendCallback {
     final ReceiptFuture result = new ReceiptFuture();
     volatile boolean withdrawn;

@@ -27,13 +27,13 @@ public enum DatabaseProbe {
   private static final int TIMEOUT_MILLIS = 1_000;
 
   private final String request;
-  private final int skippedBytes;
-  private final char expectedByte;
+  private final int readyByteOffset;
+  private final char expectedReadyByte;
 
-  DatabaseProbe(String request, int skippedBytes, char expectedByte) {
+  DatabaseProbe(String request, int readyByteOffset, char expectedReadyByte) {
     this.request = request;
-    this.skippedBytes = skippedBytes;
-    this.expectedByte = expectedByte;
+    this.readyByteOffset = readyByteOffset;
+    this.expectedReadyByte = expectedReadyByte;
   }
 
   /** Whether a server answers within a second that it is ready. */
@@ -42,8 +42,8 @@ public enum DatabaseProbe {
       socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.connect(new InetSocketAddress(host, port), TIMEOUT_MILLIS);
       socket.getOutputStream().write(request.getBytes(ISO_8859_1));
-      byte[] said = socket.getInputStream().readNBytes(skippedBytes + 1);
-      return said.length > skippedBytes && said[skippedBytes] == expectedByte;
+      byte[] said = socket.getInputStream().readNBytes(readyByteOffset + 1);
+      return said.length > readyByteOffset && said[readyByteOffset] == expectedReadyByte;
     } catch (IOException notYet) {
       return false;
     }

@@ -27,7 +27,7 @@ public final class LocalKafkaNode {
    * again when its old session has expired: 1 s instead of 9 s, which would dominate the time of a
    * restart.
    */
-  private static final String SETTINGS =
+  private static final String COMMON_BROKER_SETTINGS =
       """
       process.roles=broker,controller
       controller.listener.names=CONTROLLER
@@ -50,7 +50,7 @@ public final class LocalKafkaNode {
       """;
 
   private final ServerFolder folder;
-  private final Map<String, String> settings = new LinkedHashMap<>();
+  private final Map<String, String> nodeSpecificSettings = new LinkedHashMap<>();
   private final ServerProcess process;
 
   /** A listener: the address to bind, and the address for clients. */
@@ -69,22 +69,24 @@ public final class LocalKafkaNode {
    *
    * @param voters the controllers of all nodes: {@code 1@127.0.0.1:20001,…}
    * @param listeners including {@code PLAINTEXT}, for brokers, and {@code CONTROLLER}
-   * @param more further settings, which take precedence
+   * @param extraSettings further settings, which take precedence
    */
-  public LocalKafkaNode(int id, String voters, List<Listener> listeners, Map<String, String> more) {
-    folder = ServerFolder.create("kafka-" + id);
-    settings.put("node.id", Integer.toString(id));
-    settings.put("controller.quorum.voters", voters);
-    settings.put("log.dirs", folder.path().resolve("data").toString());
-    settings.put("listeners", formatListeners(listeners, false));
-    settings.put("advertised.listeners", formatListeners(listeners, true));
-    settings.put(
+  public LocalKafkaNode(
+      int nodeId, String voters, List<Listener> listeners, Map<String, String> extraSettings) {
+    folder = ServerFolder.create("kafka-" + nodeId);
+    nodeSpecificSettings.put("node.id", Integer.toString(nodeId));
+    nodeSpecificSettings.put("controller.quorum.voters", voters);
+    nodeSpecificSettings.put("log.dirs", folder.path().resolve("data").toString());
+    nodeSpecificSettings.put("listeners", formatListeners(listeners, false));
+    nodeSpecificSettings.put("advertised.listeners", formatListeners(listeners, true));
+    nodeSpecificSettings.put(
         "listener.security.protocol.map",
         listeners.stream()
             .map(each -> each.name + ":" + each.protocol)
             .collect(Collectors.joining(",")));
-    settings.putAll(more);
-    String file = folder.write("server.properties", SETTINGS + formatSettings()).toString();
+    nodeSpecificSettings.putAll(extraSettings);
+    String file =
+        folder.write("server.properties", COMMON_BROKER_SETTINGS + formatSettings()).toString();
     List<String> arguments = List.of(file, plaintextAddress(listeners));
     ServerClasspath classpath = ServerClasspath.of("kafka");
     process =
@@ -94,10 +96,10 @@ public final class LocalKafkaNode {
             Map.of("LC_ALL", "C.UTF-8"));
   }
 
-  private static String formatListeners(List<Listener> listeners, boolean advertised) {
+  private static String formatListeners(List<Listener> listeners, boolean useAdvertisedPorts) {
     return listeners.stream()
-        .filter(each -> !advertised || !each.name.equals("CONTROLLER"))
-        .map(each -> each.addressAt(advertised ? each.advertisedPort : each.port))
+        .filter(each -> !useAdvertisedPorts || !each.name.equals("CONTROLLER"))
+        .map(each -> each.addressAt(useAdvertisedPorts ? each.advertisedPort : each.port))
         .collect(Collectors.joining(","));
   }
 
@@ -110,16 +112,16 @@ public final class LocalKafkaNode {
   }
 
   private String formatSettings() {
-    return settings.entrySet().stream()
+    return nodeSpecificSettings.entrySet().stream()
         .map(each -> each.getKey() + "=" + each.getValue() + "\n")
         .collect(Collectors.joining());
   }
 
   /** The replication settings of Kafka's internal topics for this number of nodes. */
-  public static Map<String, String> replicationSettings(int nodes) {
+  public static Map<String, String> internalTopicSettings(int nodeCount) {
     Map<String, String> settings = new LinkedHashMap<>();
-    String most = Integer.toString(nodes);
-    String enough = Integer.toString(Math.max(1, nodes - 1));
+    String most = Integer.toString(nodeCount);
+    String enough = Integer.toString(Math.max(1, nodeCount - 1));
     settings.put("offsets.topic.replication.factor", most);
     settings.put("offsets.topic.num.partitions", most);
     settings.put("transaction.state.log.replication.factor", most);

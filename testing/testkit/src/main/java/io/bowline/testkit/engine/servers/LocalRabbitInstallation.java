@@ -20,12 +20,12 @@ public record LocalRabbitInstallation(ServerRoot root, String version) {
 
   /** The newest RabbitMQ: installed by {@code scripts/rabbitmq-4}, or by the package manager. */
   public static Optional<LocalRabbitInstallation> newest() {
-    return inFolder(folder()).or(LocalRabbitInstallation::ofMachine);
+    return inFolder(rabbit4InstallFolder()).or(LocalRabbitInstallation::findSystemPackage);
   }
 
   /** The RabbitMQ installed on this machine by its package manager. */
-  public static Optional<LocalRabbitInstallation> ofMachine() {
-    return findUnder(ServerRoot.MACHINE);
+  public static Optional<LocalRabbitInstallation> findSystemPackage() {
+    return findUnder(ServerRoot.HOST_FILE_SYSTEM);
   }
 
   /** The RabbitMQ in a folder created by {@code scripts/rabbitmq-4}, if this user can run it. */
@@ -36,11 +36,12 @@ public record LocalRabbitInstallation(ServerRoot root, String version) {
 
   /** The error for a machine without RabbitMQ. */
   public static RuntimeException notInstalledError() {
-    return MissingServer.of("RabbitMQ", "scripts/rabbitmq-4 or scripts/rabbitmq-3");
+    return MissingServer.failOrSkipException(
+        "RabbitMQ", "scripts/rabbitmq-4 or scripts/rabbitmq-3");
   }
 
   /** The folder that {@code scripts/rabbitmq-4} creates. */
-  public static Path folder() {
+  public static Path rabbit4InstallFolder() {
     String chosen = System.getenv("BOWLINE_RABBITMQ4");
     if (chosen != null && !chosen.isEmpty()) {
       return Path.of(chosen).toAbsolutePath();

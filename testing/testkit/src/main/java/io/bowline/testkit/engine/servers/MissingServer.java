@@ -17,10 +17,10 @@ public final class MissingServer {
   /**
    * Returns the exception that fails or skips a test whose server is not installed.
    *
-   * @param script what installs the server
+   * @param installScript what installs the server
    */
-  public static RuntimeException of(String server, String script) {
-    String reason = "No " + server + " on this machine; run " + script;
+  public static RuntimeException failOrSkipException(String server, String installScript) {
+    String reason = "No " + server + " on this machine; run " + installScript;
     List<String> optional = List.of(System.getProperty(OPTIONAL_SERVERS_PROPERTY, "").split(","));
     if (!optional.contains("all") && !optional.contains(server)) {
       return new IllegalStateException(reason);

@@ -21,9 +21,10 @@ public final class MongoCommands {
 
   private MongoCommands() {}
 
-  private static Optional<Document> tryAdminCommand(String member, Document command) {
+  private static Optional<Document> tryAdminCommand(String hostAndPort, Document command) {
     String address =
-        "mongodb://%s/?directConnection=true&timeoutMS=%d000".formatted(member, TIMEOUT_SECONDS);
+        "mongodb://%s/?directConnection=true&timeoutMS=%d000"
+            .formatted(hostAndPort, TIMEOUT_SECONDS);
     try (MongoClient client = MongoClients.create(address)) {
       return Optional.of(client.getDatabase("admin").runCommand(command));
     } catch (MongoException notNow) {
@@ -32,19 +33,19 @@ public final class MongoCommands {
   }
 
   /** Whether the server at this host and port answers. */
-  public static boolean isReachable(String member) {
-    return tryAdminCommand(member, new Document("hello", 1)).isPresent();
+  public static boolean isReachable(String hostAndPort) {
+    return tryAdminCommand(hostAndPort, new Document("hello", 1)).isPresent();
   }
 
-  public static boolean isPrimary(String member) {
-    return tryAdminCommand(member, new Document("hello", 1))
+  public static boolean isPrimary(String hostAndPort) {
+    return tryAdminCommand(hostAndPort, new Document("hello", 1))
         .filter(hello -> hello.getBoolean("isWritablePrimary", false))
         .isPresent();
   }
 
   /** Whether the server is a primary or a secondary of a replica set. */
-  public static boolean isMember(String member) {
-    return tryAdminCommand(member, new Document("hello", 1))
+  public static boolean isPrimaryOrSecondary(String hostAndPort) {
+    return tryAdminCommand(hostAndPort, new Document("hello", 1))
         .filter(
             hello ->
                 hello.getBoolean("isWritablePrimary", false)
@@ -53,7 +54,8 @@ public final class MongoCommands {
   }
 
   /** Asks a server to form a replica set; the caller waits for a primary, and may ask again. */
-  public static void initiateReplicaSet(String server, String set, List<String> members) {
+  public static void initiateReplicaSet(
+      String server, String replicaSetName, List<String> members) {
     List<Document> numbered =
         IntStream.range(0, members.size())
             .mapToObj(i -> new Document("_id", i).append("host", members.get(i)))
@@ -66,6 +68,8 @@ public final class MongoCommands {
             server,
             new Document(
                 "replSetInitiate",
-                new Document("_id", set).append("members", numbered).append("settings", settings)));
+                new Document("_id", replicaSetName)
+                    .append("members", numbered)
+                    .append("settings", settings)));
   }
 }

@@ -19,7 +19,10 @@ import java.util.regex.Pattern;
  */
 public final class RabbitHealth {
 
-  /** The time limit, since a booting or paused node accepts connections without answering. */
+  /**
+   * The timeout of a health request, needed because a booting or paused node accepts connections
+   * without answering.
+   */
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
 
   private static final Pattern RUNNING_NODE = Pattern.compile("\"running\":true");
@@ -42,16 +45,16 @@ public final class RabbitHealth {
    * Prepares the request; {@link #isServing} sends it.
    *
    * @param management such as {@code http://127.0.0.1:15672}
-   * @param listener the AMQP port as the node itself knows it
+   * @param amqpPort the AMQP port as the node itself knows it
    */
-  public RabbitHealth(URI management, int listener) {
+  public RabbitHealth(URI management, int amqpPort) {
     listenerCheckRequest =
-        newGetRequest(management.resolve("/api/health/checks/port-listener/" + listener));
+        newGetRequest(management.resolve("/api/health/checks/port-listener/" + amqpPort));
     nodesRequest = newGetRequest(management.resolve("/api/nodes?columns=running"));
   }
 
-  private static HttpRequest newGetRequest(URI question) {
-    return HttpRequest.newBuilder(question)
+  private static HttpRequest newGetRequest(URI uri) {
+    return HttpRequest.newBuilder(uri)
         .header("Authorization", GUEST_AUTHORIZATION)
         .timeout(REQUEST_TIMEOUT)
         .build();
@@ -69,14 +72,14 @@ public final class RabbitHealth {
         .count();
   }
 
-  private Optional<HttpResponse<String>> trySend(HttpRequest question) {
+  private Optional<HttpResponse<String>> trySend(HttpRequest request) {
     try {
-      return Optional.of(client.send(question, BodyHandlers.ofString()));
+      return Optional.of(client.send(request, BodyHandlers.ofString()));
     } catch (IOException notYet) {
       return Optional.empty();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("Interrupted while waiting for " + question.uri(), e);
+      throw new IllegalStateException("Interrupted while waiting for " + request.uri(), e);
     }
   }
 }

@@ -21,13 +21,13 @@ import java.util.jar.JarFile;
  * user's cache.
  */
 final class ServerArtifact {
-  private static final String FOLDER_FORMAT = "bowline-server/%s/";
+  private static final String RESOURCE_FOLDER_FORMAT = "bowline-server/%s/";
 
   private ServerArtifact() {}
 
   /** The artifact itself and the jars in it; empty if it is not on the class path. */
-  static Optional<List<Path>> findJars(String module) {
-    String folder = FOLDER_FORMAT.formatted(module);
+  static Optional<List<Path>> findAndUnpackJars(String module) {
+    String folder = RESOURCE_FOLDER_FORMAT.formatted(module);
     URL found = ServerArtifact.class.getClassLoader().getResource(folder);
     if (found == null || !found.getProtocol().equals("jar")) {
       return Optional.empty();
@@ -59,13 +59,13 @@ final class ServerArtifact {
     return userCache().resolve("servers").resolve(module + "-" + build);
   }
 
-  private static List<Path> unpackOnceAndListJars(Path artifact, String folder, Path target)
-      throws IOException {
+  private static List<Path> unpackOnceAndListJars(
+      Path artifact, String folderInArtifact, Path target) throws IOException {
     List<Path> jars = new ArrayList<>(List.of(artifact));
     try (JarFile content = new JarFile(artifact.toFile())) {
       List<JarEntry> inside =
           content.stream()
-              .filter(entry -> entry.getName().startsWith(folder))
+              .filter(entry -> entry.getName().startsWith(folderInArtifact))
               .filter(entry -> entry.getName().endsWith(".jar"))
               .toList();
       if (!Files.isDirectory(target)) {
@@ -77,12 +77,12 @@ final class ServerArtifact {
   }
 
   /** Unpacks atomically, also if several processes do so at the same time. */
-  private static void unpackAtomically(JarFile content, List<JarEntry> inside, Path target)
+  private static void unpackAtomically(JarFile artifactJar, List<JarEntry> nestedJars, Path target)
       throws IOException {
     Files.createDirectories(target.getParent());
     Path fresh = Files.createTempDirectory(target.getParent(), "new-");
-    for (JarEntry entry : inside) {
-      try (var bytes = content.getInputStream(entry)) {
+    for (JarEntry entry : nestedJars) {
+      try (var bytes = artifactJar.getInputStream(entry)) {
         Files.copy(bytes, fresh.resolve(fileNameOf(entry)));
       }
     }

@@ -35,7 +35,7 @@ public record ServerClasspath(String module, String jars) {
     Optional<Path> built =
         given != null
             ? Optional.of(Path.of(given).toAbsolutePath())
-            : candidateRoots().stream()
+            : candidateCheckoutRoots().stream()
                 .map(root -> root.resolve(CLASSPATH_FILE_FORMAT.formatted(module)))
                 .filter(Files::isRegularFile)
                 .findFirst();
@@ -43,7 +43,7 @@ public record ServerClasspath(String module, String jars) {
         .map(file -> new ServerClasspath(module, readClasspathFile(file)))
         .or(
             () ->
-                ServerArtifact.findJars(module)
+                ServerArtifact.findAndUnpackJars(module)
                     .map(all -> new ServerClasspath(module, toClasspath(all))))
         .orElseThrow(
             () ->
@@ -55,7 +55,7 @@ public record ServerClasspath(String module, String jars) {
                         .formatted(module, module, module, module)));
   }
 
-  private static List<Path> candidateRoots() {
+  private static List<Path> candidateCheckoutRoots() {
     List<Path> roots = new ArrayList<>();
     Optional.ofNullable(System.getProperty("bowline.root")).map(Path::of).ifPresent(roots::add);
     for (Path up = Path.of("").toAbsolutePath(); up != null; up = up.getParent()) {
@@ -90,8 +90,8 @@ public record ServerClasspath(String module, String jars) {
 
   /** Gives the command for each start of a main class with these jars. */
   public Supplier<List<String>> javaCommand(
-      ServerFolder folder, List<String> options, String main, List<String> arguments) {
-    JavaCommand java = JavaCommand.of(jars, main, arguments).options(options);
+      ServerFolder folder, List<String> options, String mainClass, List<String> arguments) {
+    JavaCommand java = JavaCommand.of(jars, mainClass, arguments).options(options);
     return () -> java.toList(folder.path().resolve(module + ".args"));
   }
 }

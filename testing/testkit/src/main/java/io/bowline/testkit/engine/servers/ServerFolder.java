@@ -41,21 +41,21 @@ public final class ServerFolder implements AutoCloseable {
   }
 
   /** A new empty folder under the system's temporary folder. */
-  public static ServerFolder create(String server) {
-    return createIn(Path.of(System.getProperty("java.io.tmpdir")), server);
+  public static ServerFolder create(String serverName) {
+    return createIn(Path.of(System.getProperty("java.io.tmpdir")), serverName);
   }
 
   /**
    * A new empty folder below the given one, for a server that only sees a part of the file system.
    */
-  static ServerFolder createIn(Path parent, String server) {
+  static ServerFolder createIn(Path parent, String serverName) {
     try {
       ServerFolder folder =
-          new ServerFolder(Files.createTempDirectory(parent, "bowline-" + server + "-"));
+          new ServerFolder(Files.createTempDirectory(parent, "bowline-" + serverName + "-"));
       OPEN_FOLDERS.add(folder);
       return folder;
     } catch (IOException e) {
-      throw new UncheckedIOException("Cannot make a folder for the data of " + server, e);
+      throw new UncheckedIOException("Cannot make a folder for the data of " + serverName, e);
     }
   }
 
@@ -93,14 +93,14 @@ public final class ServerFolder implements AutoCloseable {
    *
    * @throws IllegalStateException if it fails or does not end in time, with its output
    */
-  public String run(String name, List<String> command, Duration timeout) {
+  public String runAndGetOutput(String name, List<String> command, Duration timeout) {
     ServerProcess process = newProcess(name, command, MINIMAL_ENVIRONMENT);
     process.start();
-    return process.awaitEnd(timeout);
+    return process.awaitSuccessAndGetOutput(timeout);
   }
 
   /** Gives other users access to their own files in this folder. */
-  public void allowTraversalByOthers() throws IOException {
+  public void allowTraversalByOtherUsers() throws IOException {
     Files.setPosixFilePermissions(path, PosixFilePermissions.fromString("rwx--x--x"));
   }
 

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * it: it reads from a pipe that only this JVM has open, and kills the child when the pipe ends.
  * Signals of the terminal reach neither.
  *
- * <p>Both run {@linkplain #inOwnSession in a session of their own}. Otherwise clients that retry
- * can slow the restart of their server from seconds to minutes.
+ * <p>Both run {@linkplain #prefixWithSetsid in a session of their own}. Otherwise clients that
+ * retry can slow the restart of their server from seconds to minutes.
  *
  * <p>Commands that replace themselves by {@code exec} keep their pid and are covered; commands that
  * fork are not. Thread-safe.
@@ -32,17 +32,17 @@ import org.jspecify.annotations.Nullable;
 public final class ServerProcess implements AutoCloseable {
 
   /** The interval of the checks in {@link #awaitReady}. */
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(25);
+  private static final Duration READINESS_POLL_INTERVAL = Duration.ofMillis(25);
 
-  private static final int TAIL_LINES = 60;
+  private static final int LOG_TAIL_LINES = 60;
 
-  private static final String SETSID = "/usr/bin/setsid";
+  private static final String SETSID_EXECUTABLE = "/usr/bin/setsid";
 
   /**
-   * The script of the watcher, which reads until the JVM has ended. It only kills a child that is
-   * still its own, so its pid is never outdated.
+   * The script of the watchdog shell, which starts the server and kills it once this JVM has ended.
+   * The shell only kills its own child, so it never hits a reused pid.
    */
-  private static final String WATCHER_SCRIPT =
+  private static final String KILL_ON_JVM_EXIT_SCRIPT =
       """
       trap '' INT TERM HUP
       log=$1
@@ -64,7 +64,7 @@ public final class ServerProcess implements AutoCloseable {
   private final Path folder;
   private final Supplier<List<String>> command;
   private final Map<String, String> environment;
-  private @Nullable Process watcher;
+  private @Nullable Process watchdogShell;
   private @Nullable ProcessHandle server;
   private boolean closed;
 
@@ -88,10 +88,10 @@ public final class ServerProcess implements AutoCloseable {
    * autogroups, Linux divides processor time among sessions before threads, so a process with few
    * threads is not starved by tests with many.
    */
-  public static List<String> inOwnSession(List<String> command) {
+  public static List<String> prefixWithSetsid(List<String> command) {
     List<String> words = new ArrayList<>(command);
-    if (Files.isExecutable(Path.of(SETSID))) {
-      words.add(0, SETSID);
+    if (Files.isExecutable(Path.of(SETSID_EXECUTABLE))) {
+      words.add(0, SETSID_EXECUTABLE);
     }
     return words;
   }
@@ -102,16 +102,18 @@ public final class ServerProcess implements AutoCloseable {
       throw new IllegalStateException(name + (closed ? " is closed" : " runs already"));
     }
     List<String> guarded =
-        new ArrayList<>(List.of("/bin/sh", "-c", WATCHER_SCRIPT, name, logFile().toString()));
+        new ArrayList<>(
+            List.of("/bin/sh", "-c", KILL_ON_JVM_EXIT_SCRIPT, name, logFile().toString()));
     guarded.addAll(command.get());
-    ProcessBuilder builder = new ProcessBuilder(inOwnSession(guarded)).directory(folder.toFile());
+    ProcessBuilder builder =
+        new ProcessBuilder(prefixWithSetsid(guarded)).directory(folder.toFile());
     builder.environment().clear();
     builder.environment().putAll(environment);
     builder.redirectError(ProcessBuilder.Redirect.DISCARD);
     try {
       Files.write(logFile(), new byte[0]);
       Process started = builder.start();
-      watcher = started;
+      watchdogShell = started;
       server = readServerHandle(started.inputReader(StandardCharsets.US_ASCII));
     } catch (IOException e) {
       throw new UncheckedIOException("Cannot start " + name + " by " + command, e);
@@ -119,12 +121,12 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Reads the server's pid from the watcher. Returns null if the server has ended already; {@link
-   * #awaitReady} then reports the reason.
+   * Reads the server's pid from the watchdog shell. Returns null if the server has ended already;
+   * {@link #awaitReady} then reports the reason.
    */
-  private static @Nullable ProcessHandle readServerHandle(BufferedReader guardOutput)
+  private static @Nullable ProcessHandle readServerHandle(BufferedReader watchdogOutput)
       throws IOException {
-    String pid = guardOutput.readLine();
+    String pid = watchdogOutput.readLine();
     return pid == null ? null : ProcessHandle.of(Long.parseLong(pid)).orElse(null);
   }
 
@@ -137,7 +139,7 @@ public final class ServerProcess implements AutoCloseable {
   public void awaitReady(BooleanSupplier ready, Duration timeout) {
     long end = System.nanoTime() + timeout.toNanos();
     while (!ready.getAsBoolean()) {
-      if (awaitExit(POLL_INTERVAL)) {
+      if (awaitExit(READINESS_POLL_INTERVAL)) {
         throw new IllegalStateException(name + " ended before it was ready.\n" + logTail());
       }
       if (System.nanoTime() - end > 0) {
@@ -153,23 +155,23 @@ public final class ServerProcess implements AutoCloseable {
    *
    * @throws IllegalStateException if it fails, or does not end in time: it is killed then
    */
-  public String awaitEnd(Duration timeout) {
+  public String awaitSuccessAndGetOutput(Duration timeout) {
     if (!awaitExit(timeout)) {
       kill();
       throw new IllegalStateException(
           name + " did not end within " + timeout.toSeconds() + " s.\n" + logTail());
     }
-    Process ended = currentWatcher();
+    Process ended = currentWatchdogShell();
     if (ended == null || ended.exitValue() != 0) {
       throw new IllegalStateException(name + " failed.\n" + logTail());
     }
     return logText();
   }
 
-  private boolean awaitExit(Duration time) {
-    Process current = currentWatcher();
+  private boolean awaitExit(Duration timeout) {
+    Process current = currentWatchdogShell();
     try {
-      return current == null || current.waitFor(time.toMillis(), TimeUnit.MILLISECONDS);
+      return current == null || current.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       kill();
@@ -177,8 +179,8 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  private synchronized @Nullable Process currentWatcher() {
-    return watcher;
+  private synchronized @Nullable Process currentWatchdogShell() {
+    return watchdogShell;
   }
 
   /**
@@ -186,7 +188,7 @@ public final class ServerProcess implements AutoCloseable {
    * not running.
    */
   public synchronized void kill() {
-    Process current = watcher;
+    Process current = watchdogShell;
     if (current == null) {
       return;
     }
@@ -200,7 +202,7 @@ public final class ServerProcess implements AutoCloseable {
           "%s (pid %d) is still there %d s after SIGKILL"
               .formatted(name, pid(), Patience.limit().toSeconds()));
     }
-    watcher = null;
+    watchdogShell = null;
     server = null;
   }
 
@@ -257,17 +259,17 @@ public final class ServerProcess implements AutoCloseable {
     return pid();
   }
 
-  private void requireSignalSent(boolean done, String what) {
-    if (!done) {
-      throw new IllegalStateException(name + " could not be " + what + ": it has ended");
+  private void requireSignalSent(boolean wasSent, String intendedState) {
+    if (!wasSent) {
+      throw new IllegalStateException(name + " could not be " + intendedState + ": it has ended");
     }
   }
 
   public synchronized boolean isAlive() {
-    return watcher != null && watcher.isAlive();
+    return watchdogShell != null && watchdogShell.isAlive();
   }
 
-  /** The pid of the server, not of its watcher. */
+  /** Returns the pid of the server itself, not that of the watchdog shell that started it. */
   public synchronized long pid() {
     if (server == null) {
       throw new IllegalStateException(name + " does not run");
@@ -275,19 +277,19 @@ public final class ServerProcess implements AutoCloseable {
     return server.pid();
   }
 
-  /** Standard output and error of the current run. */
+  /** Returns the file with the standard output and error of the process since its last start. */
   Path logFile() {
     return folder.resolve(name + ".log");
   }
 
-  /** Whether the current run has printed this text. */
+  /** Whether the process has printed this text since its last start. */
   public boolean hasLogged(String text) {
     return logText().contains(text);
   }
 
   private String logTail() {
     List<String> lines = logText().lines().toList();
-    List<String> tail = lines.subList(Math.max(0, lines.size() - TAIL_LINES), lines.size());
+    List<String> tail = lines.subList(Math.max(0, lines.size() - LOG_TAIL_LINES), lines.size());
     return "The end of its log:\n" + String.join("\n", tail);
   }
 

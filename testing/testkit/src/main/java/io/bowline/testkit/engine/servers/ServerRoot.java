@@ -16,17 +16,17 @@ import java.util.stream.Stream;
  * @param path the folder that the server sees as {@code /}
  */
 public record ServerRoot(Path path) {
-  public static final ServerRoot MACHINE = new ServerRoot(Path.of("/"));
+  public static final ServerRoot HOST_FILE_SYSTEM = new ServerRoot(Path.of("/"));
 
   /**
    * A Debian folder, if this user can run its programs.
    *
-   * @param marker the file that the script writes last
+   * @param completionFileName the file that the script writes last
    */
-  public static Optional<ServerRoot> inFolder(Path folder, String marker) {
+  public static Optional<ServerRoot> inFolder(Path folder, String completionFileName) {
     boolean usable =
         "root".equals(System.getProperty("user.name"))
-            && Files.isRegularFile(folder.resolve(marker))
+            && Files.isRegularFile(folder.resolve(completionFileName))
             && ensureProcMounted(folder);
     return usable ? Optional.of(new ServerRoot(folder)) : Optional.empty();
   }
@@ -53,26 +53,26 @@ public record ServerRoot(Path path) {
   }
 
   /** The command that runs the given program in the same process, by exec. */
-  public List<String> commandInRoot(List<String> program) {
-    return isMachine()
+  public List<String> withChrootIfNeeded(List<String> program) {
+    return isHostFileSystem()
         ? program
         : Stream.concat(Stream.of("chroot", path.toString()), program.stream()).toList();
   }
 
   /** A path as the server sees it. */
-  public Path toServerPath(Path outside) {
-    return isMachine() ? outside : MACHINE.path.resolve(path.relativize(outside));
+  public Path toPathInsideChroot(Path hostPath) {
+    return isHostFileSystem() ? hostPath : HOST_FILE_SYSTEM.path.resolve(path.relativize(hostPath));
   }
 
   /** A new folder that the server can see, for its configuration and data. */
   public ServerFolder newFolder(String server) {
-    return isMachine()
+    return isHostFileSystem()
         ? ServerFolder.create(server)
         : ServerFolder.createIn(path.resolve("srv"), server);
   }
 
-  private boolean isMachine() {
-    return equals(MACHINE);
+  private boolean isHostFileSystem() {
+    return equals(HOST_FILE_SYSTEM);
   }
 
   /**

@@ -16,7 +16,10 @@ public final class SharedServer {
   private final Supplier<BrokerServer> localStarter;
   private @Nullable BrokerServer server;
 
-  /** A server whose addresses begin with its name. */
+  /**
+   * Prepares a shared server whose name is also the scheme of its addresses, as in {@code
+   * kafka://}.
+   */
   public SharedServer(
       String name,
       Supplier<Optional<BrokerServer>> containerStarter,
@@ -40,7 +43,7 @@ public final class SharedServer {
     this.localStarter = localStarter;
   }
 
-  public synchronized BrokerServer get() {
+  public synchronized BrokerServer getOrStart() {
     if (server == null) {
       server = findConfiguredServer().or(containerStarter).orElseGet(localStarter);
       System.out.printf("[bowline] %s: %s, at %s%n", name, server.origin(), server.address());
@@ -54,10 +57,10 @@ public final class SharedServer {
     return Optional.ofNullable(System.getProperty(property))
         .or(() -> Optional.ofNullable(System.getenv(variable)))
         .filter(address -> !address.isBlank())
-        .map(address -> toGivenServer(address, property));
+        .map(address -> toExternalServer(address, property));
   }
 
-  private BrokerServer toGivenServer(String address, String property) {
+  private BrokerServer toExternalServer(String address, String property) {
     if (!address.startsWith(addressPrefix)) {
       throw new IllegalArgumentException(
           "%s (or its environment variable) is '%s', but must start with %s"

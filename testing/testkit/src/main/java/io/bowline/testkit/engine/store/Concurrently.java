@@ -17,14 +17,14 @@ import java.util.stream.IntStream;
 public final class Concurrently {
   private Concurrently() {}
 
-  /** The task with a number, from 0. */
+  /** A task that runs on one of several threads, and receives the index of its thread, from 0. */
   public interface Task<T> {
-    T run(int number) throws Exception;
+    T run(int threadIndex) throws Exception;
   }
 
   /** A task without a result. */
   public interface Step {
-    void run(int number) throws Exception;
+    void run(int threadIndex) throws Exception;
   }
 
   /**
@@ -33,18 +33,21 @@ public final class Concurrently {
    * @throws ExecutionException with the failure of a task; the others are interrupted
    * @throws TimeoutException if a task hangs
    */
-  public static <T> List<T> callAll(int tasks, Task<T> task)
+  public static <T> List<T> callAll(int threadCount, Task<T> task)
       throws ExecutionException, InterruptedException, TimeoutException {
-    return callAll(tasks, Patience.limit(), task);
+    return callAll(threadCount, Patience.limit(), task);
   }
 
-  /** Waits for each result for twice the patience, so that a wait within a task ends first. */
-  public static <T> List<T> callAll(int tasks, Duration patience, Task<T> task)
+  /**
+   * Runs the task on several threads and returns the results. Each result is awaited for twice the
+   * given time, so that a wait inside a task times out first.
+   */
+  public static <T> List<T> callAll(int threadCount, Duration patience, Task<T> task)
       throws ExecutionException, InterruptedException, TimeoutException {
-    ExecutorService threads = Executors.newFixedThreadPool(tasks);
+    ExecutorService threads = Executors.newFixedThreadPool(threadCount);
     try {
       List<Future<T>> running =
-          IntStream.range(0, tasks).mapToObj(i -> threads.submit(() -> task.run(i))).toList();
+          IntStream.range(0, threadCount).mapToObj(i -> threads.submit(() -> task.run(i))).toList();
       List<T> results = new ArrayList<>();
       for (Future<T> one : running) {
         results.add(one.get(2 * patience.toMillis(), TimeUnit.MILLISECONDS));
@@ -56,14 +59,15 @@ public final class Concurrently {
   }
 
   /** Runs each task on its own thread, and returns the elements of all results in one list. */
-  public static <T> List<T> collect(int tasks, Task<List<T>> task) throws Exception {
-    return callAll(tasks, task).stream().flatMap(List::stream).toList();
+  public static <T> List<T> callAllAndFlatten(int threadCount, Task<List<T>> task)
+      throws Exception {
+    return callAll(threadCount, task).stream().flatMap(List::stream).toList();
   }
 
   /** Runs each step on its own thread, and returns when all have ended. */
-  public static void run(int steps, Step step) throws Exception {
+  public static void run(int threadCount, Step step) throws Exception {
     callAll(
-        steps,
+        threadCount,
         number -> {
           step.run(number);
           return true;

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * committing. For one thread at a time.
  */
 public final class FragileDatabase {
-  private static final int NEVER = Integer.MAX_VALUE;
+  private static final int NO_FAILING_CALL = Integer.MAX_VALUE;
 
   private final DataSource delegate;
-  private final AtomicInteger stepCount = new AtomicInteger();
-  private volatile int failingStep = NEVER;
+  private final AtomicInteger jdbcCallCount = new AtomicInteger();
+  private volatile int failingCallNumber = NO_FAILING_CALL;
   private volatile Fault fault = Fault.REFUSES;
 
   /** The kind of failure. */
@@ -42,17 +42,20 @@ public final class FragileDatabase {
     this.delegate = delegate;
   }
 
-  /** From now on the step with this number, from 1, fails once. */
-  public void breakAt(int step, Fault how) {
-    stepCount.set(0);
-    fault = how;
-    failingStep = step;
+  /**
+   * Makes the JDBC call with this number fail once. Calls that take a connection, execute a
+   * statement or commit are counted from now on, starting at 1.
+   */
+  public void failAtJdbcCall(int callNumber, Fault faultKind) {
+    jdbcCallCount.set(0);
+    fault = faultKind;
+    failingCallNumber = callNumber;
   }
 
-  /** Ends the failure; returns whether it occurred. */
-  public boolean endFault() {
-    boolean broke = stepCount.get() >= failingStep;
-    failingStep = NEVER;
+  /** Cancels the planned fault, and returns whether it has occurred. */
+  public boolean disarmAndCheckIfFired() {
+    boolean broke = jdbcCallCount.get() >= failingCallNumber;
+    failingCallNumber = NO_FAILING_CALL;
     return broke;
   }
 
@@ -63,7 +66,7 @@ public final class FragileDatabase {
         delegate,
         (method, call) ->
             method.getName().equals("getConnection")
-                ? wrapConnection((Connection) runOrFailStep(null, call))
+                ? wrapConnection((Connection) proceedOrInjectFault(null, call))
                 : call.proceed());
   }
 
@@ -73,7 +76,7 @@ public final class FragileDatabase {
         raw,
         (method, call) -> {
           Object result =
-              method.getName().equals("commit") ? runOrFailStep(raw, call) : call.proceed();
+              method.getName().equals("commit") ? proceedOrInjectFault(raw, call) : call.proceed();
           if (result instanceof PreparedStatement statement) {
             return newProxy(PreparedStatement.class, statement, statementInterceptor(raw));
           }
@@ -85,12 +88,15 @@ public final class FragileDatabase {
 
   private Way statementInterceptor(Connection raw) {
     return (method, call) ->
-        method.getName().startsWith("execute") ? runOrFailStep(raw, call) : call.proceed();
+        method.getName().startsWith("execute") ? proceedOrInjectFault(raw, call) : call.proceed();
   }
 
-  /** Performs one step on this connection, or without one if it is about to be opened. */
-  private Object runOrFailStep(@Nullable Connection raw, Call call) throws Throwable {
-    if (stepCount.incrementAndGet() != failingStep) {
+  /**
+   * Makes a JDBC call, or injects the fault if this is the chosen call. The connection is null for
+   * the call that opens it.
+   */
+  private Object proceedOrInjectFault(@Nullable Connection raw, Call call) throws Throwable {
+    if (jdbcCallCount.incrementAndGet() != failingCallNumber) {
       return call.proceed();
     }
     if (fault == Fault.CUTS_AFTER && raw != null) {
@@ -133,9 +139,10 @@ public final class FragileDatabase {
     Object intercept(Method method, Call call) throws Throwable;
   }
 
-  private static <T> T newProxy(Class<T> type, Object target, Way way) {
+  private static <T> T newProxy(Class<T> type, Object target, Way interceptor) {
     InvocationHandler handler =
-        (proxy, method, args) -> way.intercept(method, () -> invokeUnwrapped(target, method, args));
+        (proxy, method, args) ->
+            interceptor.intercept(method, () -> invokeUnwrapped(target, method, args));
     ClassLoader loader = FragileDatabase.class.getClassLoader();
     return type.cast(Proxy.newProxyInstance(loader, new Class<?>[] {type}, handler));
   }

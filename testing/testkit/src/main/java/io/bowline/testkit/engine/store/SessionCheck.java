@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class SessionCheck {
   private final BooleanSupplier isClosedByStore;
   private final AtomicInteger openConnections = new AtomicInteger();
-  private volatile @Nullable List<String> initialState;
-  private volatile @Nullable List<String> changedState;
+  private volatile @Nullable List<String> initialSessionSettings;
+  private volatile @Nullable List<String> changedSessionSettings;
 
   /** Creates a check of the connections that are closed while the given condition is true. */
   public SessionCheck(BooleanSupplier isClosedByStore) {
@@ -44,8 +44,8 @@ public final class SessionCheck {
   }
 
   private Connection trackConnection(Connection connection) throws SQLException {
-    if (initialState == null) {
-      initialState = readSessionState(connection);
+    if (initialSessionSettings == null) {
+      initialSessionSettings = readSessionState(connection);
     }
     openConnections.incrementAndGet();
     AtomicBoolean open = new AtomicBoolean(true);
@@ -55,7 +55,7 @@ public final class SessionCheck {
             openConnections.decrementAndGet();
             if (method.equals("close") && isClosedByStore.getAsBoolean()) {
               try (connection) {
-                assertState(connection);
+                assertSessionUnchanged(connection);
               }
             }
           }
@@ -64,13 +64,16 @@ public final class SessionCheck {
     return check.wrap(Connection.class, connection);
   }
 
-  /** Throws an SQLException if the connection is broken, which stores expect of {@code close}. */
-  private void assertState(Connection connection) throws SQLException {
+  /**
+   * Checks that a connection still has its initial session settings. Throws an SQLException if the
+   * connection is broken, which stores expect of {@code close}.
+   */
+  private void assertSessionUnchanged(Connection connection) throws SQLException {
     List<String> returned = readSessionState(connection);
-    if (!returned.equals(initialState)) {
-      changedState = returned;
+    if (!returned.equals(initialSessionSettings)) {
+      changedSessionSettings = returned;
     }
-    assertEquals(initialState, returned, "the state of a returned connection");
+    assertEquals(initialSessionSettings, returned, "the state of a returned connection");
   }
 
   /**
@@ -78,10 +81,11 @@ public final class SessionCheck {
    * a {@code close} was suppressed.
    */
   public void assertAllReturnedUnchanged() {
-    assertTrue(initialState != null, "The store did not use the data source that it was given");
+    assertTrue(
+        initialSessionSettings != null, "The store did not use the data source that it was given");
     assertEquals(
-        initialState,
-        changedState == null ? initialState : changedState,
+        initialSessionSettings,
+        changedSessionSettings == null ? initialSessionSettings : changedSessionSettings,
         "the state of a returned connection");
     assertEquals(0, openConnections.get(), "connections that were not closed");
   }

@@ -11,10 +11,16 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import javax.sql.DataSource;
 
-/** The steps of a test in which a node falls silent inside a transaction, with its socket open. */
+/**
+ * Supports tests in which a service stops responding inside a database transaction, while its
+ * socket stays open.
+ */
 public final class VanishingNode {
-  /** The longest idle limit, which is the default timeout of a handler. */
-  private static final long MAX_IDLE_LIMIT_SECONDS = 30;
+  /**
+   * The longest acceptable timeout for an idle transaction, which equals the default timeout of a
+   * handler.
+   */
+  private static final long MAX_IDLE_TRANSACTION_SECONDS = 30;
 
   private VanishingNode() {}
 
@@ -23,7 +29,10 @@ public final class VanishingNode {
     void runOn(Connection connection) throws Exception;
   }
 
-  /** Takes a step after each prepared statement that this thread executes in a transaction. */
+  /**
+   * Wraps a data source so that the step runs after each prepared statement that this thread
+   * executes in a transaction.
+   */
   public static DataSource afterEachStatement(DataSource database, Step step) {
     Thread caller = Thread.currentThread();
     Interceptor statements =
@@ -51,7 +60,7 @@ public final class VanishingNode {
   }
 
   /** Whether the database would end this session within 30 s if its node vanished now. */
-  public static boolean hasIdleLimit(Connection connection) throws SQLException {
+  public static boolean hasIdleTransactionTimeout(Connection connection) throws SQLException {
     long seconds =
         queryLong(
             connection,
@@ -60,7 +69,7 @@ public final class VanishingNode {
                     + " cast(current_setting('idle_in_transaction_session_timeout') as"
                     + " interval)))"
                 : "select @@wait_timeout");
-    return seconds > 0 && seconds <= MAX_IDLE_LIMIT_SECONDS;
+    return seconds > 0 && seconds <= MAX_IDLE_TRANSACTION_SECONDS;
   }
 
   private static boolean isPostgres(Connection connection) throws SQLException {

@@ -86,7 +86,7 @@ class EffectsTest {
   }
 
   private void assertFinding(String start) {
-    List<String> all = new ArrayList<>(effects.findings());
+    List<String> all = new ArrayList<>(effects.violations());
     all.addAll(ledger.findings());
     assertEquals(1, all.size(), all::toString);
     assertTrue(all.get(0).startsWith(start), all::toString);
@@ -104,7 +104,7 @@ class EffectsTest {
       two.recordFinished(messages.get(1));
     }
     assertTrue(journal.readNewLines());
-    assertEquals(List.of(), effects.findings());
+    assertEquals(List.of(), effects.violations());
     assertEquals(List.of(), ledger.findings());
     assertEquals(1, ledger.duplicates());
     assertEquals(
@@ -168,7 +168,7 @@ class EffectsTest {
       one.recordFinished(messages.get(1));
     }
     assertTrue(journal.readNewLines());
-    assertEquals(List.of(), effects.findings());
+    assertEquals(List.of(), effects.violations());
     assertEquals(2, effects.effectCount());
   }
 

@@ -42,6 +42,6 @@ class MissingServerTest {
   }
 
   private static RuntimeException redis() {
-    return MissingServer.of("Redis", "scripts/databases");
+    return MissingServer.failOrSkipException("Redis", "scripts/databases");
   }
 }

@@ -28,7 +28,7 @@ class SharedServerTest {
   @Test
   void aGivenAddressWins() {
     System.setProperty(PROPERTY, "test://far:1");
-    BrokerServer server = shared(Optional.of(new GivenServer("test://container:1"))).get();
+    BrokerServer server = shared(Optional.of(new GivenServer("test://container:1"))).getOrStart();
     assertEquals("test://far:1", server.address());
     assertFalse(server.breakable());
     assertThrows(UnsupportedOperationException.class, server::kill);
@@ -36,7 +36,7 @@ class SharedServerTest {
 
   @Test
   void aContainerWinsOverAProcess() {
-    BrokerServer server = shared(Optional.of(new GivenServer("test://container:1"))).get();
+    BrokerServer server = shared(Optional.of(new GivenServer("test://container:1"))).getOrStart();
     assertEquals("test://container:1", server.address());
     assertEquals(0, started.get());
   }
@@ -44,7 +44,7 @@ class SharedServerTest {
   @Test
   void aProcessIsStartedOnce() {
     SharedServer shared = shared(Optional.empty());
-    assertSame(shared.get(), shared.get());
+    assertSame(shared.getOrStart(), shared.getOrStart());
     assertEquals(1, started.get());
   }
 
@@ -52,7 +52,7 @@ class SharedServerTest {
   void anAddressOfAnotherKindIsRefused() {
     System.setProperty(PROPERTY, "kafka://far:1");
     SharedServer shared = shared(Optional.empty());
-    assertThrows(IllegalArgumentException.class, shared::get);
+    assertThrows(IllegalArgumentException.class, shared::getOrStart);
   }
 
   private SharedServer shared(Optional<BrokerServer> container) {
