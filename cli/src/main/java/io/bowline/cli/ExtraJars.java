@@ -45,7 +45,10 @@ final class ExtraJars {
     }
   }
 
-  /** The loader stays open, since clients still load classes while the process ends. */
+  /**
+   * Creates a class loader for the extra jars. It is never closed, since clients still load classes
+   * while the process ends.
+   */
   private static ClassLoader createClassLoader(String classPath, CommandLine program) {
     List<URL> urls = new ArrayList<>();
     for (String entry : classPath.split(File.pathSeparator, -1)) {

@@ -3,7 +3,7 @@ package io.bowline.audit;
 
 import java.util.stream.Collectors;
 
-/** Critical findings of an audit with {@link AuditMode#ENFORCE}. */
+/** Thrown when an audit with {@link AuditMode#ENFORCE} has critical findings. */
 public final class AuditRefused extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 

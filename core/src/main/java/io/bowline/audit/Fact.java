@@ -25,7 +25,10 @@ public record Fact<T>(Optional<T> value, String why, String remedy) {
     return new Fact<>(Optional.empty(), why, remedy);
   }
 
-  /** Converts a known value. */
+  /**
+   * Applies the function to the value if it is known. An unknown fact stays unknown, with the same
+   * reason and remedy.
+   */
   public <R> Fact<R> then(Function<T, Fact<R>> next) {
     return value.map(next).orElseGet(() -> unknown(why, remedy));
   }

@@ -5,8 +5,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Clients load their own classes by the thread's context class loader. That may not know the
- * application, as in the common pool of a Spring Boot jar or in a plug-in.
+ * Runs work with a context class loader that knows the application. Brokers' clients load their
+ * classes by the thread's context class loader, which may not know them, as in the common pool of a
+ * Spring Boot jar or in a plug-in.
  */
 public final class ContextLoader {
   private ContextLoader() {}

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 public final class EpochNumbers {
   private static final Pattern NUMBER = Pattern.compile("[+-]?\\d+(?:\\.\\d*)?(?:[eE][+-]?\\d+)?");
 
-  /** The year 5138 in seconds, or 1973 in milliseconds. */
+  /**
+   * A number that is too large to be seconds since 1970: it is the year 5138 in seconds, or 1973 in
+   * milliseconds.
+   */
   private static final double IMPLAUSIBLE_EPOCH_SECONDS = 1e11;
 
   /** A number of days since 1970 that lies after the year 9999. */

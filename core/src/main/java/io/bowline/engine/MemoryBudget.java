@@ -88,12 +88,14 @@ public final class MemoryBudget {
       return Math.max(guaranteedBytes, Math.min(maxBytes, free / 2));
     }
 
-    /** The limit of this share when the other members have used up the budget. */
+    /**
+     * The memory limit of this consumer, producer or relay when the others have used up the budget.
+     */
     public long guaranteedBytes() {
       return guaranteedBytes;
     }
 
-    /** The limit of this share while the other members are idle. */
+    /** The memory limit of this consumer, producer or relay while the others are idle. */
     public long maxBytes() {
       return maxBytes;
     }

@@ -17,7 +17,10 @@ public final class ServedGroups {
   private final String configuredGroup;
   private final List<Served> runningConsumers = new ArrayList<>();
 
-  /** Compared by identity, so that a consumer removes only itself. */
+  /**
+   * The topic and group of one running consumer. Entries are compared by identity, so that a
+   * consumer removes only its own.
+   */
   private static final class Served {
     final String topic;
     final String group;

@@ -18,7 +18,10 @@ import java.util.function.LongSupplier;
  * interval.
  */
 public final class SharedConcurrency {
-  /** How long a permit is kept for the consumer whose turn it is. */
+  /**
+   * How long a free permit to call a handler stays reserved for the waiting consumer that was woken
+   * to take it.
+   */
   public static final Duration PERMIT_OFFER_TIMEOUT = Duration.ofMillis(100);
 
   private final LongSupplier nanoClock;

@@ -12,12 +12,15 @@ import java.util.Map;
  * @param releasableCount how many messages of other topics may be released
  */
 public record TopicBacklogs(List<String> excludedTopics, int releasableCount) {
-  /** The maximum number of topics that are excluded from a release, since the query names each. */
+  /**
+   * The maximum number of backlogged topics whose due scheduled messages are held back. It is
+   * limited because the query names each topic.
+   */
   private static final int MAX_EXCLUDED_TOPICS = 500;
 
   /**
-   * Scheduled messages of topics without a backlog are released until the outbox has three quarters
-   * of its limit.
+   * The number of waiting messages up to which due scheduled messages of topics without a backlog
+   * still enter the outbox: three quarters of the outbox's limit.
    */
   public static long pendingLimitForReleases(long maxPending) {
     return maxPending * 3 / 4;

@@ -56,7 +56,10 @@ public final class TypedText {
     return text.substring(start, end);
   }
 
-  /** Text that was copied from a web page has no-break and zero-width spaces. */
+  /**
+   * Whether a character is blank or invisible, including the no-break and zero-width spaces of text
+   * that was copied from a web page.
+   */
   private static boolean isInvisible(char character) {
     return Character.isWhitespace(character)
         || Character.isSpaceChar(character)

@@ -124,7 +124,8 @@ public final class LeasedLocks implements KeyLock {
   }
 
   /**
-   * A thread that is interrupted during the call may have got the lock, so it is released at once.
+   * Asks the store once for the lock. If the call fails and the thread was interrupted, the store
+   * may have granted the lock all the same, so it is released at once.
    */
   private Optional<LockLease> requestLease(String name, String owner) throws InterruptedException {
     if (Thread.interrupted()) {
@@ -197,7 +198,10 @@ public final class LeasedLocks implements KeyLock {
     }
   }
 
-  /** Called by the store, which may know of the end before the lease expires. */
+  /**
+   * Treats a lock as lost because the store reports that its lease has ended, which may be before
+   * it would expire.
+   */
   private void onLeaseEndedByStore(LockLease granted) {
     for (Lease lease : heldLeases) {
       if (lease.storeLease().equals(granted)) {
@@ -207,7 +211,8 @@ public final class LeasedLocks implements KeyLock {
   }
 
   /**
-   * The store may still have the lease if only this process was paused, so release it for others.
+   * Marks a lock as lost, and releases it for others. The store may still have the lease if only
+   * this process was paused.
    */
   private void markLostAndRelease(Lease lease, String why) {
     lease.markLost(why);

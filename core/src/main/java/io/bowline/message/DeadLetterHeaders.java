@@ -33,22 +33,33 @@ public final class DeadLetterHeaders {
   /** When the message was dead-lettered, in ISO 8601 and UTC. */
   public static final String AT = PREFIX + "at";
 
-  /** The topic of the first original, to which a replay sends it. */
+  /**
+   * The header with the topic in which the message was before it was first dead-lettered. A replay
+   * sends it there.
+   */
   public static final String TOPIC = PREFIX + "topic";
 
-  /** The lane of the first original. */
+  /** The header with the lane in which the message was before it was first dead-lettered. */
   public static final String LANE = PREFIX + "lane";
 
-  /** The position of the first original. */
+  /** The header with the position that the message had before it was first dead-lettered. */
   public static final String POSITION = PREFIX + "position";
 
-  /** The source in the first original's stamp. */
+  /**
+   * The header with the source in the stamp that the message had before it was first dead-lettered.
+   */
   public static final String SOURCE = PREFIX + "source";
 
-  /** The epoch in the first original's stamp, hexadecimal. */
+  /**
+   * The header with the epoch, in hexadecimal, in the stamp that the message had before it was
+   * first dead-lettered.
+   */
   public static final String EPOCH = PREFIX + "epoch";
 
-  /** The number of its key in the first original's stamp. */
+  /**
+   * The header with the key number in the stamp that the message had before it was first
+   * dead-lettered.
+   */
   public static final String NUMBER = PREFIX + "number";
 
   /** How often a message was replayed; it stays on its later dead letters. */

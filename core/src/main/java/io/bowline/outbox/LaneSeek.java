@@ -21,17 +21,26 @@ import java.util.stream.Collectors;
  *     were committed late or removed
  */
 public record LaneSeek(LaneRead read, long from, Set<SequenceKey> except, Sum sum) {
-  /** When a sum of ids is wanted. */
+  /**
+   * When the store should add up the ids of the rows before the read position. By that sum a relay
+   * detects rows that were committed late or removed.
+   */
   public enum Sum {
-    /** No sum is wanted. */
+    /** The store need not add up the lane's row ids. */
     NEVER,
-    /** A sum is wanted if at least one row of the lane is returned. */
+    /**
+     * The store adds up the row ids before the read position if at least one row of the lane is
+     * returned.
+     */
     WITH_ROWS,
-    /** A sum is wanted even if no row is returned. */
+    /** The store adds up the row ids before the read position even if no row is returned. */
     ALWAYS
   }
 
-  /** A request that begins at the start of the lane, and needs no sum. */
+  /**
+   * A request that reads from the start of the outbox lane, and needs no checksum of earlier row
+   * ids.
+   */
   public static LaneSeek fromStart(LaneRead read) {
     return new LaneSeek(read, 0, Set.of(), Sum.NEVER);
   }
@@ -61,7 +70,10 @@ public record LaneSeek(LaneRead read, long from, Set<SequenceKey> except, Sum su
     return new LaneRead(read.lease(), known, read.knownBytes(), read.most());
   }
 
-  /** Whether the result needs a sum for this lane, given the rows that were read for all lanes. */
+  /**
+   * Whether the result needs the checksum of this lane's earlier row ids, given the rows that were
+   * read for all lanes.
+   */
   public boolean needsSum(Map<LaneLease, List<OutboxRow>> rows) {
     return sum == Sum.ALWAYS
         || (sum == Sum.WITH_ROWS && !rows.getOrDefault(lease(), List.of()).isEmpty());

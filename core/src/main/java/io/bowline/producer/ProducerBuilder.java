@@ -310,7 +310,8 @@ public final class ProducerBuilder {
    */
   public ReliableProducer open() {
     Duration confirmTimeout = broker.config().confirmTimeout();
-    // Two attempts that time out, and the wait between them.
+    // The default deadline must allow for two attempts that time out, and the wait between
+    // them.
     Duration withRetry = confirmTimeout.multipliedBy(3);
     Duration effective =
         deadlineSetByUser || deadline.compareTo(withRetry) >= 0 ? deadline : withRetry;

@@ -64,7 +64,8 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
   }
 
   /**
-   * The numbers of a chain's last mark before the report's period, and of its last mark within it.
+   * How far a producer had numbered a chain, by the sent log's last entry before the report's
+   * period and by its last entry within it.
    */
   private static final class Stretch {
     long numberBeforePeriod;

@@ -16,7 +16,10 @@ import java.util.TreeMap;
  * Thread-safe.
  */
 public final class InMemorySentLog implements SentLog {
-  /** How many marks of a chain are kept. The earliest ones are dropped. */
+  /**
+   * How many marks, the records of how much was sent by a certain time, are kept for each chain.
+   * The earliest ones are dropped.
+   */
   public static final int MAX_MARKS_OF_CHAIN = 10_000;
 
   /** How many chains are kept; the oldest one is dropped first. */

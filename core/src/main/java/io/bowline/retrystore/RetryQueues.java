@@ -31,8 +31,8 @@ public interface RetryQueues {
   record LaneKeys(long claim, long version, Set<String> keys) {}
 
   /**
-   * Raises the claim of a lane, and returns all its keys. An {@link #append} under an earlier claim
-   * is either included or refused.
+   * Makes the caller the owner of a lane by raising the lane's claim number, and returns all its
+   * stored keys. An {@link #append} under an earlier claim number is either included or refused.
    */
   LaneKeys claim(int lane);
 

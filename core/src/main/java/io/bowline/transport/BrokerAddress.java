@@ -228,7 +228,10 @@ public final class BrokerAddress {
     }
   }
 
-  /** The error does not show the address, since that may hold a password. */
+  /**
+   * Creates the error for a malformed address. It does not show the address, since that may hold a
+   * password.
+   */
   private static IllegalArgumentException malformedAddressError(String why) {
     return new IllegalArgumentException(
         "Not a broker address, "

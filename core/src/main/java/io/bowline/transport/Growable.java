@@ -25,15 +25,18 @@ public interface Growable {
   /** The number of lanes that a topic has now; never cached. */
   int lanes(String topic);
 
-  /** The last growth of a topic; never cached. The first send to a topic waits for it. */
+  /**
+   * The stored record of the last increase of a topic's lanes; never cached. The first send to a
+   * topic waits for this call.
+   */
   Optional<Growth> growth(String topic);
 
-  /** Refuses a growth that would fail at any step. Changes nothing. */
+  /** Refuses a planned increase of a topic's lanes that would fail at any step. Changes nothing. */
   void check(String topic, Growth planned);
 
   /**
-   * Stores a growth. If it is PLANNED, then creates the missing lanes and waits until they can be
-   * used. It may be repeated.
+   * Stores the state of an increase of a topic's lanes. If the state is PLANNED, then creates the
+   * missing lanes and waits until they can be used. The call may be repeated.
    */
   void advance(String topic, Growth next);
 

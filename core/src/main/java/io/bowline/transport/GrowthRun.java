@@ -21,7 +21,10 @@ final class GrowthRun {
   private static final Logger log = LoggerFactory.getLogger(BrokerAdmin.class);
   private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(1);
 
-  /** The longest wait for the final seals and fences. */
+  /**
+   * The longest wait for the broker to confirm the final seals and fences, the records that make
+   * consumers of new lanes wait for the older messages of their keys.
+   */
   private static final Duration SEAL_TIMEOUT = Duration.ofMinutes(1);
 
   private final Growable broker;
@@ -109,8 +112,8 @@ final class GrowthRun {
   }
 
   /**
-   * Stores the next state, but never an earlier one than another run has stored, as a run that was
-   * suspended for long would.
+   * Stores the next state of the topic's growth, unless another process has stored a later one, as
+   * may happen while this one is suspended for long.
    */
   private Growth storeNextState(Growth next) {
     Growth stored = broker.growth(topic).filter(last -> last.to() > next.from()).orElse(next);

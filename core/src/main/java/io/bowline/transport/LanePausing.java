@@ -28,8 +28,8 @@ public interface LanePausing {
   }
 
   /**
-   * The lanes of this member that wait at a {@link Fence}, each with its parent. It is asked often,
-   * and must not wait. Empty by default.
+   * Maps each new lane of a grown topic at whose {@link Fence} this member waits to its parent, the
+   * lane that had its keys before. It is asked often, and must not wait. Empty by default.
    */
   default Map<Integer, Integer> fencedLanes() {
     return Map.of();

@@ -145,7 +145,7 @@ public interface Subscription extends AutoCloseable {
   }
 
   /**
-   * The lanes that wait at a fence.
+   * The lanes that wait for older messages of their keys after the topic got more lanes.
    *
    * @deprecated use {@link LanePausing#fencedLanes}
    */

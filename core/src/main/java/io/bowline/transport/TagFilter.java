@@ -133,7 +133,10 @@ public final class TagFilter {
     return false;
   }
 
-  /** Only the last {@code #} is retried with more words, so the time is at most quadratic. */
+  /**
+   * Whether the words of a tag match those of a pattern. Only the last {@code #} is retried with
+   * more words, so the time is at most quadratic.
+   */
   private static boolean matches(String[] pattern, String[] tag) {
     int at = 0;
     int afterAny = -1;

@@ -107,9 +107,10 @@ public interface Transport extends AutoCloseable {
   }
 
   /**
-   * Opens what the {@linkplain SendCallback#isInRun runs} of a lane need, so that the first one
-   * does not wait in {@link #handOver}. May wait for the broker, and never throws. Runs must also
-   * work without this call. The default does nothing.
+   * Opens what a lane needs for {@linkplain SendCallback#isInRun runs}, in which several messages
+   * of one key are in flight together, so that the first run does not wait in {@link #handOver}.
+   * May wait for the broker, and never throws. Runs must also work without this call. The default
+   * does nothing.
    */
   default void prepareRuns(String topic, int lane) {}
 

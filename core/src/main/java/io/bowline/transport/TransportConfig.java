@@ -138,9 +138,9 @@ public record TransportConfig(
   }
 
   /**
-   * {@link java.util.Properties#load} leaves the byte order mark of a file in its first name, as
-   * one character or as three. That setting would be unknown, even if it is the one that asks for
-   * TLS.
+   * Removes the byte order mark that {@link java.util.Properties#load} leaves in the first name of
+   * a file, as one character or as three. That setting would otherwise be unknown, even if it is
+   * the one that asks for TLS.
    */
   private static Map<String, String> withoutByteOrderMark(Map<String, String> settings) {
     Map<String, String> clean = new HashMap<>(settings);

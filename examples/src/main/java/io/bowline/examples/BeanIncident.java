@@ -95,7 +95,10 @@ public final class BeanIncident {
     return console;
   }
 
-  /** The relay and the consumers are closed with the connection. */
+  /**
+   * Starts the services and causes the problems that the console shows. The relay and the consumers
+   * are closed with the connection.
+   */
   private void causeIncident() throws Exception {
     TopicSpec spec =
         TopicSpec.of(TOPIC).lanes(LANES).groups(BeanService.GROUP).deadLetters(DEAD_LETTER_TOPIC);

@@ -16,7 +16,10 @@ import java.time.Duration;
  * reports the deduction on standard output. It ends when its standard input is closed.
  */
 public final class BeanService {
-  /** A service outlasts a broker that is slow to start, or a machine that is busy. */
+  /**
+   * The timeout for connecting is long, so that the service outlasts a broker that is slow to
+   * start, or a machine that is busy.
+   */
   static final Duration CONNECT_TIMEOUT = Duration.ofMinutes(1);
 
   static final String GROUP = "bean-service";

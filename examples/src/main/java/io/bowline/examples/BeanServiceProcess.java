@@ -36,7 +36,10 @@ final class BeanServiceProcess {
     }
   }
 
-  /** An incomplete line, cut off by a kill, does not count. */
+  /**
+   * Records in the ledger the deductions that the service prints. An incomplete line, cut off by a
+   * kill, does not count.
+   */
   private static void readOutput(Process process, Ledger ledger) {
     try (BufferedReader lines =
         new BufferedReader(new InputStreamReader(process.getInputStream(), UTF_8))) {

@@ -274,7 +274,10 @@ public final class BrokerMove {
     }
   }
 
-  /** A dead letter lets later orders pass, so its replay is not counted as out of order. */
+  /**
+   * Prints the result of the example, and returns whether it is correct. A dead letter lets later
+   * orders pass, so its replay is not counted as out of order.
+   */
   private boolean checkAndPrintResult() {
     long once = queryNumber("select count(*) from (select distinct service, n from applied)");
     long lost = 2L * orderCount.get() - once;

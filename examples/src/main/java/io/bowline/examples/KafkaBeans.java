@@ -14,7 +14,10 @@ public final class KafkaBeans {
     System.exit(BeanDemo.run("kafka", KafkaBeans::startBroker, args));
   }
 
-  /** A short session, so that the lanes of the killed bean service are reassigned soon. */
+  /**
+   * Starts Kafka, and returns its address with a short session timeout, so that the lanes of the
+   * killed bean service are reassigned soon.
+   */
   private static String startBroker() {
     return Servers.kafka().address() + "?session.timeout.ms=6000&heartbeat.interval.ms=1500";
   }

@@ -53,7 +53,8 @@ public final class LockHolder {
   }
 
   /**
-   * Here a process may be paused for any time, for example by the garbage collector or by swapping.
+   * Waits for a line of input before the write. The wait stands for a pause of any length, as by
+   * the garbage collector or by swapping.
    */
   private static void awaitPermissionToWrite(BufferedReader in) throws IOException {
     if (in.readLine() == null) {

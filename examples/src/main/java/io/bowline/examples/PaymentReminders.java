@@ -85,7 +85,10 @@ public final class PaymentReminders {
     }
   }
 
-  /** A service makes each of these calls in the transaction that changes its trade. */
+  /**
+   * Schedules three reminders, cancels one and postpones another. A real service makes each of
+   * these calls in the transaction that changes its trade.
+   */
   private void scheduleReminders(Instant due) throws Exception {
     outbox.inTransaction(
         connection -> {

@@ -15,7 +15,10 @@ public final class RocketBeans {
     System.exit(BeanDemo.run("rocketmq", RocketBeans::startBroker, args));
   }
 
-  /** A short lease, so that the messages of the killed bean service are redelivered soon. */
+  /**
+   * Starts RocketMQ, and returns its address with a short lease on messages, so that those of the
+   * killed bean service are redelivered soon.
+   */
   private static String startBroker() {
     return Servers.rocketmq().address() + "&invisible=10s";
   }

@@ -84,7 +84,10 @@ final class TradeService implements Runnable {
     }
   }
 
-  /** Messages that are left are sent by the next relay of this outbox. */
+  /**
+   * Waits for the relay to empty the outbox. Messages that are left are sent by the next relay of
+   * this outbox.
+   */
   private void awaitEmptyOutbox(OutboxStore outbox) {
     long end = System.nanoTime() + DRAIN_TIMEOUT_NANOS;
     while (!stopped && outbox.pending().rows() > 0 && System.nanoTime() - end < 0) {

@@ -187,7 +187,10 @@ public final class BowlineAutoConfiguration {
                       null, "", () -> {}, () -> {}, new ShutdownTime(context.getEnvironment())));
     }
 
-    /** The bean is lazy, since a service that does not inject it needs no broker address. */
+    /**
+     * Offers the connection to the broker as a bean. It is lazy, since a service that does not
+     * inject it needs no broker address.
+     */
     @Bean(destroyMethod = "")
     @Lazy
     Bowline bowline(BrokerConnection connection) {

@@ -202,8 +202,8 @@ public final class BowlineListenerAutoConfiguration {
   }
 
   /**
-   * A child context gets no such bean if its parent has one, since the parent's receives the
-   * child's events too.
+   * Creates the listener that appends published events to the outbox. A child context gets none if
+   * its parent has one, since the parent's receives the child's events too.
    */
   @Bean
   @ConditionalOnMissingBean

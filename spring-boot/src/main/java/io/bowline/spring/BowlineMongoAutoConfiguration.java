@@ -91,8 +91,8 @@ final class BowlineMongoAutoConfiguration {
   @Import(RelayConfiguration.class)
   static class OutboxConfiguration {
     /**
-     * Key sequences are off by default, since Spring does not repeat a transaction after a
-     * conflict.
+     * Creates the outbox in MongoDB. Key sequences are off by default, since Spring does not repeat
+     * a transaction after a conflict.
      */
     @Bean
     @ConditionalOnMissingBean

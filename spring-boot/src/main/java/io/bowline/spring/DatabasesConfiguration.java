@@ -47,7 +47,8 @@ final class DatabasesConfiguration {
   }
 
   /**
-   * Each database counts the messages of a key by itself, and therefore has a source of its own.
+   * Creates the factory for the outbox of each database. Each database numbers the messages of a
+   * key by itself, and therefore sends under a source of its own.
    */
   @Bean
   @ConditionalOnProperty("bowline.outbox.name")

@@ -63,7 +63,8 @@ record RelayFactory(
   }
 
   /**
-   * The label replaces a tag's value, since Prometheus needs the same tags on all meters of a name.
+   * Returns a registry whose meters have this label as their outbox tag. No tag is added, since
+   * Prometheus needs the same tags on all meters of a name.
    */
   private static MeterRegistry withOutboxTag(MeterRegistry registry, String label) {
     CompositeMeterRegistry labelled = new CompositeMeterRegistry(registry.config().clock());

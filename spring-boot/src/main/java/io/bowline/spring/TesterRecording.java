@@ -45,7 +45,10 @@ final class TesterRecording implements ObservationHandler<Observation.Context> {
     }
   }
 
-  /** Keeps what text cannot represent: binary headers, and that there is no body. */
+  /**
+   * A recorded message, with what text cannot represent: its binary headers, and whether it has a
+   * body.
+   */
   private record Sent(Origin origin, Message message) implements Received.Source {
     @Override
     public RawMessage raw() {

@@ -165,7 +165,10 @@ final class TesterWaits {
         - storedKeysOf(consumer).map(keys -> keys.summary().messages()).orElse(0L);
   }
 
-  /** Parked keys do not count as pending work, just as dead letters do not. */
+  /**
+   * Adds the keys that wait in a consumer's retry store to the list of pending work. Parked keys do
+   * not count, just as dead letters do not.
+   */
   private static void describeWaitingKeysInto(ReliableConsumer consumer, List<String> pendingWork) {
     for (StoredKey key : storedKeysOf(consumer).map(keys -> keys.waiting(3)).orElse(List.of())) {
       pendingWork.add(
@@ -184,8 +187,8 @@ final class TesterWaits {
   }
 
   /**
-   * Catches every runtime exception, since each kind of store has its own, whose class may not be
-   * on the class path.
+   * Adds an outbox's unsent messages to the list of pending work. Catches every runtime exception,
+   * since each kind of store has its own, whose class may not be on the class path.
    */
   private static void describeOutboxInto(OutboxStore outbox, List<String> pendingWork) {
     try {

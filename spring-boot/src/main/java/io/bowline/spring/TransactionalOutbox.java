@@ -170,7 +170,10 @@ public class TransactionalOutbox {
     }
   }
 
-  /** A change must not be committed without its message because an exception was caught. */
+  /**
+   * Makes the commit of the active transaction fail, so that a change is not committed without its
+   * message if the caller catches the exception.
+   */
   private void preventCommitIfActive(RuntimeException cause) {
     if (TransactionSynchronizationManager.isActualTransactionActive()
         && !TransactionEnds.hasCurrentTransactionEnded()) {
@@ -273,7 +276,8 @@ public class TransactionalOutbox {
   }
 
   /**
-   * After the end of a transaction, Spring does not pass a refusal on to the caller of its commit.
+   * Logs an error for an event that is published after its transaction has ended, since Spring then
+   * does not pass the refusal on to the caller of the commit.
    */
   private static void logIfTransactionHasEnded(Object event) {
     if (TransactionEnds.hasCurrentTransactionEnded()) {

@@ -140,8 +140,9 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
         new KafkaSenders(
             events -> createSenderPair(producers, limits, events),
             events -> createSenderPair(ofRelays, limits, events),
-            // Senders of runs report no events: their failures must not stop the connection's
-            // other producers.
+            // The senders of runs (an outbox relay's messages of one key that are sent back to
+            // back) report no events: their failures must not stop the connection's other
+            // producers.
             new RunSenders(
                 (number, large) ->
                     createSender(
@@ -300,7 +301,10 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     return found;
   }
 
-  /** An error about the topic is an answer too, and must not look like a refused login. */
+  /**
+   * Checks that the cluster answers, by looking up a topic. An error about the topic counts as an
+   * answer, so that it does not look like a refused login.
+   */
   @Override
   public void ping(String topic) {
     try {
@@ -423,7 +427,10 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     }
   }
 
-  /** Running consumers get a second admin client, so that no caller queues behind their checks. */
+  /**
+   * Returns the admin requests that all subscriptions share. The first call opens a second admin
+   * client for the checks of running consumers, so that no caller queues behind those checks.
+   */
   private synchronized ReadingRequests.Shared sharedReadingRequests() {
     requireOpen("Subscribing");
     if (readingRequests == null) {

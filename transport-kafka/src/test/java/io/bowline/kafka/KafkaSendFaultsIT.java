@@ -16,6 +16,6 @@ final class KafkaSendFaultsIT extends SendFaults {
 
   @Test
   void aWithdrawnMessageIsNotStoredAfterAReconnectButOthersAre() {
-    WithdrawalScenario.assertWithdrawnIsNotStored(broker(), /* dropsWhileDown= */ true);
+    WithdrawalScenario.assertWithdrawnIsNotStored(broker(), /* failsWhileDisconnected= */ true);
   }
 }

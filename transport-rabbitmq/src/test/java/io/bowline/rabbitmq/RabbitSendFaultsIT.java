@@ -18,6 +18,6 @@ final class RabbitSendFaultsIT extends SendFaults {
 
   @Test
   void aWithdrawnMessageIsNotStoredAfterAReconnectButOthersAre() {
-    WithdrawalScenario.assertWithdrawnIsNotStored(broker(), /* dropsWhileDown= */ false);
+    WithdrawalScenario.assertWithdrawnIsNotStored(broker(), /* failsWhileDisconnected= */ false);
   }
 }

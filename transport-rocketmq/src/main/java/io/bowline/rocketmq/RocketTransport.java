@@ -240,8 +240,8 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     }
 
     /**
-     * Queues a preparation unless one is queued. One that has already begun may have missed a new
-     * master.
+     * Schedules the group's setup at all masters, unless a setup is already waiting to start. A
+     * running setup is not reused, since it may have missed a new master.
      */
     @Override
     public synchronized CompletableFuture<Predicate<String>> get() {

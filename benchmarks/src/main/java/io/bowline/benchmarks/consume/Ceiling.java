@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The upper limit for this number of handlers on this machine: messages come from memory. */
+/**
+ * A reader that takes its messages from memory, and so shows the highest rate that this number of
+ * handlers can reach on this machine.
+ */
 final class Ceiling implements Reader {
   private final List<CompletableFuture<Void>> handlers = new ArrayList<>();
 

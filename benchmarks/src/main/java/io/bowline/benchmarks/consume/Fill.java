@@ -9,8 +9,8 @@ import java.time.Duration;
 import java.util.Random;
 
 /**
- * The messages of a turn. Bowline sends them, so that all readers get the same bytes, including its
- * stamps.
+ * The messages with which a topic is filled for one measurement. Bowline sends them, so that all
+ * readers get the same bytes, including its stamps.
  *
  * @param messageCount the number of messages
  * @param bodyBytes bytes of a body
@@ -19,7 +19,7 @@ import java.util.Random;
 record Fill(long messageCount, int bodyBytes, int keyCount) {
   private static final long MAX_TOTAL_BYTES = 1L << 30;
 
-  /** The messages for one turn, limited by their bytes. */
+  /** Chooses the messages for one measurement, with a limit on their total bytes. */
   static Fill of(Discipline discipline, int bodyBytes, Duration turnDuration) {
     long wanted =
         Math.max(100, discipline.messagesPerTurnSecond() * turnDuration.toMillis() / 1000);

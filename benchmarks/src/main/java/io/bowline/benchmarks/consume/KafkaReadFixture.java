@@ -17,7 +17,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One Kafka broker. Each turn reads the same log with a new group. */
+/**
+ * The Kafka broker for consumer benchmarks. Each measurement reads the same log with a new group.
+ */
 final class KafkaReadFixture implements ReadFixture {
   private static final String SPRING_LABEL = "Spring";
   private static final String AUTO_COMMIT_LABEL = "bare, automatic commits";

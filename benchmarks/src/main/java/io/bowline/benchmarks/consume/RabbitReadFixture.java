@@ -9,7 +9,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One RabbitMQ node: quorum queues, filled before each turn. */
+/**
+ * The RabbitMQ node for consumer benchmarks. Its quorum queues are filled before each measurement.
+ */
 final class RabbitReadFixture implements ReadFixture {
   private static final int LANES = 4;
   private static final String TOPIC = "to-read";

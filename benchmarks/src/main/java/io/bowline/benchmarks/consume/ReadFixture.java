@@ -15,7 +15,7 @@ interface ReadFixture extends AutoCloseable {
   /** The comparisons to run on this broker, each with settings that all its readers share. */
   List<Discipline> disciplines() throws IOException;
 
-  /** Provides the messages for the next turn of this reader. */
+  /** Provides the messages for the next measurement of this reader. */
   Task.Source prepareMessages(Discipline discipline, Entry<Reader.Opener> reader, Fill fill)
       throws Exception;
 
@@ -26,7 +26,7 @@ interface ReadFixture extends AutoCloseable {
    * One comparison.
    *
    * @param name the title of the table
-   * @param messagesPerTurnSecond the number of messages for each second of a turn
+   * @param messagesPerTurnSecond the number of messages for each second of a measurement
    * @param keyCount the number of keys
    * @param handlerDuration how long a handler waits
    */

@@ -12,7 +12,10 @@ import java.util.concurrent.Semaphore;
 import org.apache.rocketmq.client.apis.ClientServiceProvider;
 import org.apache.rocketmq.client.apis.producer.Producer;
 
-/** One RocketMQ broker with its proxy: topics with and without order, filled before each turn. */
+/**
+ * One RocketMQ broker with its proxy: topics with and without order, filled before each
+ * measurement.
+ */
 final class RocketReadFixture implements ReadFixture {
   private static final String GROUP = "readers";
   private static final String UNORDERED_TOPIC = "to-read-normal";

@@ -133,7 +133,7 @@ final class KafkaInboxScenario implements Scenario {
     return new Entry<>(name, BASELINE_LABEL, measurementOf(reader));
   }
 
-  /** Measures from the first commit, for the time of a turn or to the end of the log. */
+  /** Measures from the first commit, for the given time or to the end of the log. */
   private Scenario.Turner measurementOf(Reader reader) {
     return time -> {
       database.execute("truncate seen, bowline_inbox, deduction");

@@ -40,7 +40,10 @@ final class PurgeScenario implements Scenario {
     this.oldRows = oldRows;
   }
 
-  /** Writes the old rows before the first turn, so that a run without this scenario need not. */
+  /**
+   * Wraps a measurement so that the old inbox rows are written before its first use. A benchmark
+   * that leaves out this scenario then need not write them.
+   */
   private Scenario.Turner withOldRows(Scenario.Turner turner) {
     return time -> {
       if (!oldRowsInserted) {
@@ -100,8 +103,8 @@ final class PurgeScenario implements Scenario {
   }
 
   /**
-   * Reports the number of purged rows. Fails if all are gone, because some turns then had nothing
-   * to purge.
+   * Reports the number of purged rows. Fails if all are gone, because some measurements then had
+   * nothing to purge.
    */
   @Override
   public String tableFootnote() throws SQLException {

@@ -15,7 +15,7 @@ public interface Operation extends AutoCloseable {
   @Override
   default void close() {}
 
-  /** Opens an operation for a turn. */
+  /** Opens an operation for one measurement. */
   @FunctionalInterface
   interface Opener {
 

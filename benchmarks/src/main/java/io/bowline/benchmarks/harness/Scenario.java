@@ -15,7 +15,7 @@ public interface Scenario extends AutoCloseable {
   /** The implementations to compare, with the baselines first. */
   List<Entry<Scenario.Turner>> contestants();
 
-  /** A note below the table, created after all turns. */
+  /** A note below the table, created after all measurements. */
   default String tableFootnote() throws Exception {
     return "";
   }
@@ -23,10 +23,13 @@ public interface Scenario extends AutoCloseable {
   @Override
   void close();
 
-  /** Runs the turns of a contestant. */
+  /** Runs the turns, that is the timed measurements, of one of the compared implementations. */
   @FunctionalInterface
   interface Turner {
-    /** Runs a turn of about this length; throws if anything failed, so that there is no result. */
+    /**
+     * Runs one measurement of about this length; throws if anything failed, so that there is no
+     * result.
+     */
     Turn measureTurn(Duration time) throws Exception;
   }
 }

@@ -25,8 +25,8 @@ public final class Workers implements AutoCloseable {
   }
 
   /**
-   * Returns a measurement that opens the operation and repeats it on all threads for the length of
-   * a turn.
+   * Returns a measurement that opens the operation and repeats it on all threads for the given
+   * time.
    */
   public Scenario.Turner measurementOf(Operation.Opener opener) {
     return time -> {

@@ -34,7 +34,10 @@ record Figure(Row row, double ratio, List<String> peerRatioLabels) {
     return Optional.of(new Figure(row, own.getAsDouble() / baseline.getAsDouble(), peers));
   }
 
-  /** The peers in parentheses, after a space; empty without peers. */
+  /**
+   * Formats the names and ratios of the other compared libraries in parentheses, after a space;
+   * empty if there are none.
+   */
   String formatPeerRatios() {
     return peerRatioLabels.isEmpty() ? "" : " (" + String.join(", ", peerRatioLabels) + ")";
   }

@@ -39,14 +39,20 @@ public final class Headline {
     this.runner = runner;
   }
 
-  /** A headline whose benchmarks are runs of this program. */
+  /**
+   * Creates the tool that measures the headline figures by running this main class for each
+   * benchmark.
+   */
   public static Headline of(Class<?> program) {
     return new Headline(
         Path.of(System.getProperty("bowline.root", ".")),
         arguments -> runInNewJvm(program, arguments));
   }
 
-  /** Each run has its own JVM, so that what an earlier one had compiled does not slow it down. */
+  /**
+   * Runs a benchmark in a new JVM and returns its output. Code that was compiled for an earlier
+   * benchmark then cannot slow it down.
+   */
   private static String runInNewJvm(Class<?> program, List<String> arguments)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
@@ -129,7 +135,9 @@ public final class Headline {
         results.substring(0, part.start(1)) + command + tables + results.substring(part.end(1)));
   }
 
-  /** The README's table and the chart only repeat the results. */
+  /**
+   * Writes the README's table and the chart from the stored results, without measuring anything.
+   */
   private void writeSummaries() throws IOException {
     String results = Files.readString(repositoryRoot.resolve(RESULTS_PATH));
     List<Figure> all = new ArrayList<>();

@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToDoubleFunction;
 
-/** Medians of several turns. */
+/** Computes medians over repeated measurements. */
 public final class Medians {
   private Medians() {}
 
-  /** The median of one metric over all turns. */
+  /** The median of one metric over all measurements. */
   public static <T> double of(List<T> turns, ToDoubleFunction<T> metric) {
     return median(turns.stream().mapToDouble(metric).sorted().toArray());
   }

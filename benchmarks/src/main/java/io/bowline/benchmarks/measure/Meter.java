@@ -8,7 +8,7 @@ import java.util.Map;
 
 /**
  * Measures the resources of this process: processor time of all its threads, including garbage
- * collection but not the JIT compilers or the proxy that adds a distance, and bytes allocated by
+ * collection but not the JIT compilers or the proxy that adds network delay, and bytes allocated by
  * its live threads. Brokers run in other processes.
  */
 public final class Meter {

@@ -17,7 +17,7 @@ import java.util.regex.Pattern;
  *
  * @param brokers the brokers, of {@code kafka}, {@code rabbitmq}, {@code rocketmq}, {@code none}
  * @param bodySizes bytes of a body
- * @param turnDuration the length of a turn
+ * @param turnDuration the length of a turn, which is one timed measurement of one contestant
  * @param rounds the number of measured turns for each contestant
  * @param warmUps the number of turns before them
  * @param contestantPattern selects contestants whose {@code discipline: name} matches this pattern
@@ -123,12 +123,12 @@ public record Options(
     return rest.pop();
   }
 
-  /** The contestants that take part in a discipline. */
+  /** Returns the implementations that the command line selects for the named comparison. */
   public <T> List<Entry<T>> selectContestants(String discipline, List<Entry<T>> entries) {
     return entries.stream().filter(entry -> isSelected(discipline, entry.name())).toList();
   }
 
-  /** Whether a contestant takes part in a discipline. */
+  /** Whether the command line selects this implementation for the named comparison. */
   public boolean isSelected(String discipline, String name) {
     return contestantPattern.isEmpty()
         || contestantPattern.get().matcher(discipline + ": " + name).find();

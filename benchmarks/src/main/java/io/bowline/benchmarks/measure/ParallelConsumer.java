@@ -15,8 +15,8 @@ public final class ParallelConsumer implements Closeable {
   private static final String ENTRY_CLASS_NAME = "io.bowline.benchmarks.parallel.ParallelReading";
 
   /**
-   * The module stays loaded for all turns, so that warm-ups compile its code as they do that of the
-   * others.
+   * The module stays loaded for all measurements, so that warm-ups compile its code as they do that
+   * of the others.
    */
   private static @Nullable ModuleApart sharedModule;
 

@@ -8,11 +8,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Lets contestants take turns, in an order that is reversed each round. */
+/**
+ * Measures the compared implementations one after another, in an order that is reversed each round.
+ */
 public final class Rounds {
   private Rounds() {}
 
-  /** Runs one turn of a contestant; warm-up rounds have negative numbers. */
+  /** Measures one of the compared implementations once; warm-up rounds have negative numbers. */
   @FunctionalInterface
   public interface Play<C, T> {
     T measureTurn(C contestant, int round) throws Exception;

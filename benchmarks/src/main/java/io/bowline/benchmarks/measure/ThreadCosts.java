@@ -37,7 +37,10 @@ public final class ThreadCosts {
     }
   }
 
-  /** The time of the compilers and of the proxy that adds a distance, since this was created. */
+  /**
+   * The processor time that the JIT compilers and the proxy that adds network delay have used since
+   * this object was created.
+   */
   long compilerAndProxyNanos() {
     return costsSinceStart().stream()
         .filter(Costs::isCompilerOrProxy)

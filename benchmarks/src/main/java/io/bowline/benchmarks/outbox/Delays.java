@@ -26,7 +26,7 @@ final class Delays {
   enum Delay {
     /** The delay is measured from when the commit returned. */
     COMMIT("its commit"),
-    /** The scheduled start of the transaction. */
+    /** The delay is measured from the scheduled start of the transaction. */
     DUE("when it was due");
 
     private final String label;

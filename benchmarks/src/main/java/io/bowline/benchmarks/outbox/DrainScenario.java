@@ -14,7 +14,9 @@ import java.util.List;
 final class DrainScenario implements Scenario {
   private static final String NAIVE_POLLER_LABEL = "naive poller, no order";
 
-  /** The number of waiting messages for each second of a turn; it does not affect the result. */
+  /**
+   * The number of waiting messages for each second of a measurement; it does not affect the result.
+   */
   static final int FAST_BACKLOG_PER_SECOND = 25_000;
 
   private static final int SLOW_BACKLOG_PER_SECOND = 2_500;

@@ -21,7 +21,7 @@ final class FarDrainScenario implements Scenario {
 
   /**
    * @param roundTripMillis the added round trip
-   * @param backlogPerTurnSecond the number of waiting messages for each second of a turn
+   * @param backlogPerTurnSecond the number of waiting messages for each second of a measurement
    */
   FarDrainScenario(int roundTripMillis, int backlogPerTurnSecond) throws IOException {
     this.roundTripMillis = roundTripMillis;
@@ -89,8 +89,8 @@ final class FarDrainScenario implements Scenario {
   }
 
   /**
-   * Each turn has a new topic, and so needs a new connection: one gives large batches only to its
-   * first 32 partitions.
+   * Opens a relay with a new connection to the broker. Each measurement has a new topic, and a
+   * connection gives large batches only to its first 32 partitions.
    */
   private BowlineDrain openRelayDrain(JdbcOutbox outbox, int keys, boolean tracing)
       throws Exception {

@@ -13,13 +13,14 @@ interface OrderPath extends AutoCloseable {
   void close();
 
   /**
-   * The servers as each part sees them.
+   * The topic, and the separate routes by which the relay and the consumer reach the database and
+   * the broker.
    *
    * @param billing is called in the transaction of the inbox
    */
   record Setup(String topic, Route relay, Route consumer, Billing billing) {}
 
-  /** The effect of a message. */
+  /** Writes the invoice for an order's message. */
   interface Billing {
     void bill(Connection connection, String customer) throws SQLException;
   }

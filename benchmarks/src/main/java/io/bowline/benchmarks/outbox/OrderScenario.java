@@ -32,10 +32,13 @@ final class OrderScenario implements Scenario {
   private static final int CALLER_THREADS = 8;
   private static final int CUSTOMERS = 1_000;
 
-  /** The number of orders for each second of a turn. */
+  /** The number of orders for each second of a measurement. */
   private static final int ORDERS_PER_TURN_SECOND = 1_000;
 
-  /** These orders come before the measurement, so that all parts have connected. */
+  /**
+   * How many orders are placed before the measurement, so that the relay and the consumer have
+   * connected.
+   */
   private static final int WARM_UP_ORDERS = 64;
 
   private final OutboxFixture fixture = new OutboxFixture();
@@ -44,7 +47,7 @@ final class OrderScenario implements Scenario {
   private final Route consumerRoute = new Route(fixture, ADDED_ROUND_TRIP);
   private final ExecutorService threads = Executors.newFixedThreadPool(CALLER_THREADS);
 
-  /** The round trips of the relay for each order, in the last turn of each contestant. */
+  /** The round trips of the relay for each order, in the last measurement of each contestant. */
   private final Map<String, Double> relayRoundTripsPerOrder = new LinkedHashMap<>();
 
   OrderScenario() throws IOException, SQLException {

@@ -9,7 +9,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.common.TopicPartition;
 
-/** A PostgreSQL and a Kafka broker. Each turn has its own topic. */
+/** A PostgreSQL and a Kafka broker. Each measurement has its own topic. */
 final class OutboxFixture implements AutoCloseable {
   static final int LANES = 8;
 

@@ -13,7 +13,7 @@ import java.util.List;
 final class ScheduledDrainScenario implements Scenario {
   private static final String NO_SCHEDULING_LABEL = "without scheduling";
 
-  /** The number of scheduled messages for each second of a turn. */
+  /** The number of scheduled messages for each second of a measurement. */
   private static final int SCHEDULED_PER_TURN_SECOND = 250_000;
 
   /**

@@ -15,7 +15,10 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
 
-/** One Kafka broker. Each turn has its own topic, which is deleted afterwards to free the disk. */
+/**
+ * One Kafka broker. Each measurement has its own topic, which is deleted afterwards to free the
+ * disk.
+ */
 final class KafkaSendFixture implements SendFixture {
   private static final int WINDOW = 10_000;
   private static final String SPRING_LABEL = "Spring";

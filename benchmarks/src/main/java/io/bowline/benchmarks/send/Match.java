@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One discipline with one body size: several rounds of all contestants, after warm-up rounds. The
- * order is reversed in each round.
+ * One comparison of producers with one body size: several rounds of all contestants, after warm-up
+ * rounds. The order is reversed in each round.
  */
 record Match(SendFixture fixture, Discipline discipline, Options options) {
   /** The most bytes in flight: Bowline's default, and the same for all. */
@@ -26,7 +26,10 @@ record Match(SendFixture fixture, Discipline discipline, Options options) {
         (entry, round) -> measureTurn(entry, bodyBytes, round));
   }
 
-  /** Each turn has a new client, which knows nothing of the topics of earlier turns. */
+  /**
+   * Measures one producer once, with a new client that knows nothing of the topics of earlier
+   * measurements.
+   */
   private Result measureTurn(Entry<Contestant.Opener> entry, int bodyBytes, int roundNumber)
       throws Exception {
     String topic = fixture.freshTopic(discipline);

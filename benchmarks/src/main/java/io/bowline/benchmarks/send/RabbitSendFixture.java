@@ -6,7 +6,7 @@ import io.bowline.benchmarks.servers.Rabbit;
 import io.bowline.producer.Order;
 import java.util.List;
 
-/** One RabbitMQ node: a topic of several quorum queues, emptied before each turn. */
+/** One RabbitMQ node: a topic of several quorum queues, emptied before each measurement. */
 final class RabbitSendFixture implements SendFixture {
   private static final int LANES = 4;
   private static final String TOPIC = "benchmark";

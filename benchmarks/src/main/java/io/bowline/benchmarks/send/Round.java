@@ -74,7 +74,7 @@ final class Round {
   }
 
   /**
-   * The result of a turn.
+   * The result of one timed measurement.
    *
    * @param sortedLatenciesNanos nanoseconds for each message in ascending order, if the sender
    *     waited for each

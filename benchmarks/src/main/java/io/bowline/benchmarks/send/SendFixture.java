@@ -4,7 +4,7 @@ package io.bowline.benchmarks.send;
 import io.bowline.benchmarks.measure.Entry;
 import java.util.List;
 
-/** A broker and its contestants. */
+/** A broker, and the producers that are compared on it. */
 interface SendFixture extends AutoCloseable {
 
   /** The name and version of the broker. */
@@ -13,7 +13,7 @@ interface SendFixture extends AutoCloseable {
   /** The comparisons to run on this broker, each with settings that all its contestants share. */
   List<Discipline> disciplines();
 
-  /** Creates an empty topic for the next turn. */
+  /** Creates an empty topic for the next measurement. */
   String freshTopic(Discipline discipline) throws Exception;
 
   @Override

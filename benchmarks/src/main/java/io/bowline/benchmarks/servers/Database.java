@@ -64,7 +64,7 @@ public final class Database implements AutoCloseable {
     }
   }
 
-  /** Cleans up PostgreSQL after earlier turns, so that they do not affect later ones. */
+  /** Cleans up PostgreSQL after earlier measurements, so that they do not affect later ones. */
   public void vacuumAndCheckpoint() throws SQLException {
     execute("vacuum analyze");
     execute("checkpoint");

@@ -33,7 +33,7 @@ public final class ShopScenario implements Scenario {
   private static final String STARTER_KIND = "starter";
   private static final int CALLER_THREADS = 5;
 
-  /** The size of a backlog, for each second of a turn. */
+  /** The size of a backlog, for each second of a measurement. */
   private static final int BACKLOG_PER_SECOND = 1_000;
 
   private static final Service HAND_WRITTEN =
@@ -64,14 +64,14 @@ public final class ShopScenario implements Scenario {
   private final Kafka kafka = new Kafka();
   private final Map<Service, RunningShop> runningShops = new LinkedHashMap<>();
 
-  /** The round trips to the database for each order, in the last turn of each service. */
+  /** The round trips to the database for each order, in the last measurement of each service. */
   private final Map<Service, Double> databaseRoundTripsPerOrder = new LinkedHashMap<>();
 
   private final Map<Service, Double> produceRequestsPerOrder = new LinkedHashMap<>();
 
   private record Service(String name, String kind, List<String> properties) {}
 
-  /** Gives a service the orders of one turn, and returns how many. */
+  /** Gives a service the orders of one measurement, and returns how many. */
   private interface Work {
     long submitOrders(RunningShop shop, Duration time) throws Exception;
   }

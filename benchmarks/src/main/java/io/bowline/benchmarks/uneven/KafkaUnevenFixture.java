@@ -16,7 +16,9 @@ import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.TopicPartition;
 
-/** One Kafka broker. Turns with the same backlog read the same log, each with a new group. */
+/**
+ * One Kafka broker. Measurements with the same backlog read the same log, each with a new group.
+ */
 final class KafkaUnevenFixture implements UnevenFixture {
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 

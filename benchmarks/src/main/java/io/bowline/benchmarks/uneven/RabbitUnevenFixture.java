@@ -10,7 +10,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
-/** One RabbitMQ node: quorum queues, created and filled before each turn. */
+/** One RabbitMQ node: quorum queues, created and filled before each measurement. */
 final class RabbitUnevenFixture implements UnevenFixture {
   /** The prefetch is the same as Spring's default. */
   private static final int PREFETCH = 250;

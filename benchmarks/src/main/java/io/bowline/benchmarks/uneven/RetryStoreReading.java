@@ -29,14 +29,20 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 
-/** Consumers with a retry store on PostgreSQL: what healthy traffic pays, and a key that waits. */
+/**
+ * Measures consumers with a retry store on PostgreSQL: the store's cost while no message fails, and
+ * what happens while a failing key waits.
+ */
 final class RetryStoreReading {
   private static final String HEALTHY_SCENARIO = "healthy traffic";
   private static final String WAITING_KEY_SCENARIO = "a waiting key";
   private static final String WITHOUT_STORE_LABEL = "without the store";
   private static final String WITH_STORE_LABEL = "with the store";
 
-  /** With turns of 4 s, 200,000 messages of the failing key wait. */
+  /**
+   * How many messages of the failing key wait, for each second of a measurement: 200,000 with
+   * measurements of 4 s.
+   */
   private static final int WAITING_MESSAGES_PER_SECOND = 50_000;
 
   private static final Duration RETRY_BACKOFF = Duration.ofHours(1);

@@ -30,7 +30,10 @@ final class SlowSending {
   private static final int LINK_BYTES_PER_SECOND = 256 << 10;
   private static final int BODY_BYTES = 8 << 10;
 
-  /** With turns of 4 s the burst has 16 MiB, and takes twice the confirm timeout. */
+  /**
+   * The messages of the burst, for each second of the configured measuring time. With 4 s the burst
+   * has 16 MiB, and takes twice the confirm timeout.
+   */
   private static final int MESSAGES_PER_SECOND = 500;
 
   private static final String GROUP = "readers";

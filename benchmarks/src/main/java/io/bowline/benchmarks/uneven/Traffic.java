@@ -12,8 +12,8 @@ import java.util.Random;
 import java.util.stream.IntStream;
 
 /**
- * The keys of a turn, in the order in which they are sent. A body says what a handler must know:
- * which kind of key it has, and its number.
+ * The message keys of one measurement, in the order in which they are sent. A body says what a
+ * handler must know: which kind of key it has, and its number.
  *
  * @param name equal for equal keys
  * @param bodyBytes bytes of a body

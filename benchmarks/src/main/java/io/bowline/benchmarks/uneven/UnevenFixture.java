@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 
 /** A broker with topics of 16 lanes, and the consumers under test. */
 interface UnevenFixture extends AutoCloseable {
-  /** The handlers of Bowline and of the Parallel Consumer. */
+  /** The number of concurrent handlers of Bowline and of the Parallel Consumer. */
   int HANDLERS = 64;
 
   /** The name of the consumer to which the others are compared. */
@@ -29,7 +29,7 @@ interface UnevenFixture extends AutoCloseable {
   /**
    * A topic whose group has these messages to read, and no others.
    *
-   * @param willSendMore whether the turn will send more to it
+   * @param willSendMore whether the measurement will send more to it
    */
   Source prepareBacklog(Traffic backlog, boolean willSendMore) throws Exception;
 

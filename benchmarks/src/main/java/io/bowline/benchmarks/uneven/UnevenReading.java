@@ -16,14 +16,14 @@ import java.util.function.Predicate;
 /** Measures consumers under uneven traffic on one broker, and prints a table for each scenario. */
 record UnevenReading(Options options, PrintStream out, UnevenFixture fixture, int bodyBytes) {
   /**
-   * The backlog for each second of a turn. It is more than 64 handlers can finish, even with the
-   * time for the start.
+   * The backlog for each second of a measurement. It is more than 64 handlers can finish, even with
+   * the time for the start.
    */
   private static final int BACKLOG_PER_SECOND = 20_000;
 
   /**
-   * The Zipf-distributed messages for each second of a turn. The hottest key needs half a second
-   * for its part of them.
+   * The Zipf-distributed messages for each second of a measurement. The hottest key needs half a
+   * second for its part of them.
    */
   private static final int ZIPF_PER_SECOND = 2_000;
 

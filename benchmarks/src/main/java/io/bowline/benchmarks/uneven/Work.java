@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** The handler of a turn: it waits 5 ms, or throws for the failing key. Thread-safe. */
+/** The handler of one measurement: it waits 5 ms, or throws for the failing key. Thread-safe. */
 final class Work implements Consumer<byte[]> {
   private static final long WORK_NANOS = Duration.ofMillis(5).toNanos();
   private static final Duration CHECK_INTERVAL = Duration.ofMillis(1);
@@ -55,7 +55,10 @@ final class Work implements Consumer<byte[]> {
     return new Turn(Math.max(1, messages - before), meter.read());
   }
 
-  /** Measures for this time, after a quarter of it for the start. A stalled consumer has 0. */
+  /**
+   * Measures the throughput for the given time, after a quarter of that time for warming up. A
+   * stalled consumer counts 0 messages.
+   */
   Turn measureFor(Duration time) {
     awaitCount(1, time.multipliedBy(4));
     Waits.sleepUntil(System.nanoTime() + time.toNanos() / 4);

@@ -104,7 +104,7 @@ final class Backend implements AutoCloseable {
     return answer.answeredAt.plus(cacheTime).plus(took.multipliedBy(2));
   }
 
-  /** Drops all answers, after a change. */
+  /** Drops all cached answers, so that the pages show the effect of an operator's change. */
   synchronized void clearCache() {
     cachedQueriesByKey.clear();
   }

@@ -35,7 +35,10 @@ final class Broker implements AutoCloseable {
     return getOrConnect().admin();
   }
 
-  /** Whether the broker has answered, and so a failure concerns only one question. */
+  /**
+   * Whether a failure is the refusal of a single query, and so does not mean that the broker is
+   * unreachable.
+   */
   static boolean isRefusal(Throwable failure) {
     return failure instanceof IllegalArgumentException
         || (failure instanceof TransportException broker && broker.verdict() == Verdict.REFUSED);

@@ -39,7 +39,7 @@ final class GroupSearch {
   /** Topics that begin with another message than a dead letter. */
   private final Map<String, Boolean> nonDeadLetterTopics = new BoundedMap<>(Topology.MAX_ENTRIES);
 
-  /** The extent that each topic had when it was last searched to its end. */
+  /** The size and the oldest messages that each topic had when it was last searched to its end. */
   private final Map<String, Extent> searchedExtentsByTopic = new BoundedMap<>(Topology.MAX_ENTRIES);
 
   private final Set<Group> foundGroups = new TreeSet<>(Group.BY_NAMES);
@@ -51,8 +51,8 @@ final class GroupSearch {
   /** The size of a topic, and the oldest message of each lane. */
   private record Extent(long size, Map<Integer, Received.Origin> oldestByLane) {
     /**
-     * Whether the topic still has this extent. An equal size shows that no message was added only
-     * if none was removed.
+     * Whether the topic still has the recorded size and oldest messages. An equal size shows that
+     * no message was added only if none was removed.
      */
     boolean isUnchanged(BacklogCursor cursor) {
       try {
@@ -128,7 +128,9 @@ final class GroupSearch {
       Received message = record.asReceived();
       extent.oldestByLane.putIfAbsent(record.lane(), message.origin());
       if (Watermark.is(message)) {
-        return true; // also skips the mark of a settled letter, whose group does not exist
+        // This also skips the record that marks a dead letter as settled, whose group does not
+        // exist.
+        return true;
       }
       String group = record.headers().get(DeadLetterHeaders.GROUP);
       if (group != null) {

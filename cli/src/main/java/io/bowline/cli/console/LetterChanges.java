@@ -46,13 +46,16 @@ final class LetterChanges {
 
   private record Outcome(long letterCount, String pastTenseVerb, List<String> warnings) {}
 
-  /** The letters that a dry run took. */
+  /** The dead letters that a dry run has selected, to which the confirmed change is limited. */
   private static final class Selected {
     private final Set<Failure> selectedFailures = new HashSet<>();
     private int lastFingerprint;
     @Nullable String firstReason;
 
-    /** A message keeps its id when it fails again, but not its time and its number of replays. */
+    /**
+     * Identifies one dead letter by its message id and a hash of its failure time and replay count,
+     * since a message that fails again keeps its id.
+     */
     private record Failure(String id, int fingerprint) {}
 
     private static int fingerprintOf(Received letter) {
@@ -97,7 +100,10 @@ final class LetterChanges {
                 choice, who, "Replay", describeReplayEffect(choice), LetterChanges::replayLetters));
   }
 
-  /** A person has looked at this letter, so the limit of replays does not apply. */
+  /**
+   * Builds the request to replay one dead letter with an edited body. A person has looked at this
+   * letter, so the limit of replays does not apply.
+   */
   Plan.Request correctRequest(Parameters parameters) {
     parameters.requiredAllowingBlank("id");
     Choice choice = Choice.of(parameters);
@@ -162,7 +168,10 @@ final class LetterChanges {
         .withWarnings(warnings);
   }
 
-  /** The id of a cause means nothing to a reader, so the reason of its first letter is shown. */
+  /**
+   * Describes for the operator which dead letters are selected. The id of a cause means nothing to
+   * a reader, so the failure reason of its first letter is shown.
+   */
   private static String describeSelection(Choice choice, @Nullable String reason) {
     String key = choice.key() == null ? "" : " with key " + choice.key();
     if (choice.id() != null) {

@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class Monitor implements AutoCloseable {
-  /** Topics and groups are listed, and ages read, once in so many counts, since that costs more. */
+  /**
+   * The number of backlog counts after which the topics and groups are listed again and the ages of
+   * the backlogs are read. Both cost more than a count.
+   */
   private static final int POLLS_PER_TOPOLOGY_REFRESH = 6;
 
   private final Broker broker;

@@ -328,7 +328,10 @@ final class OutboxPages {
         });
   }
 
-  /** False if the key was parked again since the dry run, even for the same message. */
+  /**
+   * Whether a key is still parked exactly as the dry run saw it. False if the key was parked again
+   * since then, even for the same message.
+   */
   private static boolean isUnchangedSinceDryRun(OutboxRepair repair, Parked key) {
     return repair.parked(key.token()).equals(key);
   }

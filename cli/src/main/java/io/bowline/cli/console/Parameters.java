@@ -93,7 +93,8 @@ final class Parameters {
   }
 
   /**
-   * The edited body. Browsers send each line end as CR LF, and only bodies without CR are offered.
+   * Returns the message body that the operator has edited, with CR LF turned into LF. Browsers send
+   * each line end as CR LF, and only bodies without CR can be edited.
    */
   byte[] editedBody() {
     return required("body").replace("\r\n", "\n").getBytes(UTF_8);

@@ -72,7 +72,8 @@ final class ProxyGuard extends Guard {
               + consoleUrl()
               + ", the --public-url.");
     }
-    // A login page redirects to the console, and colleagues share links to it.
+    // Other sites may open a page of the console, since a login page redirects to it and
+    // colleagues share links to it.
     boolean opensPage =
         isGetRequest(exchange) && singleHeaderValue(exchange, "Sec-Fetch-Dest").equals("document");
     if (isFromOtherOrigin(exchange) && !opensPage) {

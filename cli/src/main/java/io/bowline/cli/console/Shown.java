@@ -96,7 +96,8 @@ final class Shown {
   Map<String, Object> messageModel(Map<String, String> headers, byte[] fullBody) {
     BodyText body = BodyText.of(fullBody, MAX_BODY_BYTES);
     String text = secretMasker.apply(body.shown());
-    // A form would store the mask, the cut or other line ends as the new body.
+    // A body is editable only if it is shown unchanged. Otherwise the form would save masked
+    // secrets, a shortened text or changed line ends as the new body.
     boolean editable =
         body.isText() && !body.isCut() && text.equals(body.shown()) && !text.contains("\r");
     return View.model(

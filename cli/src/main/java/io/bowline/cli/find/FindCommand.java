@@ -227,7 +227,10 @@ public final class FindCommand extends Subcommand.OnBroker {
     return List.of();
   }
 
-  /** Inboxes and dedupe stores are read by group and id. */
+  /**
+   * Asks the inboxes and dedupe stores which groups have processed the messages. These stores can
+   * be read only by group and message id.
+   */
   private void searchInboxesAndDedupeStores(
       Whereabouts findings,
       List<StoreSearch> searches,

@@ -28,7 +28,10 @@ final class LetterSearch {
   private final TopicScan scan;
   private final String deadLetterTopic;
 
-  /** The letters that match, each as if its group still had it. */
+  /**
+   * The dead letters that match the search, each recorded as if its group had not yet replayed or
+   * discarded it.
+   */
   private final Map<Failure, Place> matchingLetters = new LinkedHashMap<>();
 
   /** The matching letters that their groups have neither replayed nor discarded. */
@@ -130,7 +133,7 @@ final class LetterSearch {
     return true;
   }
 
-  /** Keeps a letter if it matches and there is room. */
+  /** Records a dead letter if it matches the search and the limit of matches is not reached. */
   private Optional<Failure> recordIfMatching(Received letter, String defaultGroup) {
     Map<String, String> headers = letter.headers();
     String group = headers.getOrDefault(DeadLetterHeaders.GROUP, defaultGroup);

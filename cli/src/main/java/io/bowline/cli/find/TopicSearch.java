@@ -32,7 +32,10 @@ final class TopicSearch {
   private final Set<String> groups = new TreeSet<>();
   private final Map<String, Predicate<Origin>> unacknowledgedByGroup = new TreeMap<>();
 
-  /** The newest messages that match. When a topic grows, keys move to higher lanes. */
+  /**
+   * The newest messages that match the search. They are sorted by lane first, since keys move to
+   * higher lanes when a topic grows.
+   */
   private final NavigableSet<Copy> newestMatches =
       new TreeSet<>(
           Comparator.<Copy>comparingInt(copy -> copy.origin.lane())
@@ -108,7 +111,10 @@ final class TopicSearch {
     return true;
   }
 
-  /** Without a cursor, only an empty backlog shows that a message does not wait for a group. */
+  /**
+   * Fails unless the group's backlog is empty. On a broker that cannot be browsed, nothing else
+   * shows that the wanted message does not wait for the group.
+   */
   static void requireEmptyBacklog(BrokerAdmin admin, String topic, String group, String advice) {
     long messages = admin.backlog(topic, group).messages();
     if (messages > 0 || admin.holdsUncounted(topic, group)) {

@@ -146,7 +146,10 @@ final class Whereabouts {
     headerIdsByMessageId.computeIfAbsent(messageId, first -> new HashSet<>()).addAll(ids);
   }
 
-  /** Whether a message is searched for whose headers were not read. */
+  /**
+   * Whether the headers of any wanted message were not read, so that the id under which a store
+   * recorded it may be unknown.
+   */
   boolean hasMessageWithUnreadHeaders() {
     return !headerIdsByMessageId.keySet().containsAll(messageIds());
   }

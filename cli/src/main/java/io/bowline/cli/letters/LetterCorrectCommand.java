@@ -46,7 +46,10 @@ public final class LetterCorrectCommand extends LetterResendCommand {
     this.terminal = terminal;
   }
 
-  /** A person has looked at this letter, so the limit of replays does not apply. */
+  /**
+   * Replays the dead letter with its new body. A person has looked at this letter, so the limit of
+   * replays does not apply.
+   */
   @Override
   public Integer call() {
     byte[] body = readNewBody();
@@ -58,7 +61,10 @@ public final class LetterCorrectCommand extends LetterResendCommand {
         });
   }
 
-  /** An empty body is refused, since a failed step of a pipe would replace the only copy by it. */
+  /**
+   * Reads the new body from a file or standard input. An empty body is refused, since a failed step
+   * of a pipe would otherwise erase the only copy of the body.
+   */
   private byte[] readNewBody() {
     try (InputStream in =
         bodyFile.equals("-") ? terminal.in() : Files.newInputStream(Path.of(bodyFile))) {

@@ -124,7 +124,7 @@ final class Letters {
   }
 
   /**
-   * Checks that the group that reads exists.
+   * Checks that the replay group, which reads the dead letters, exists.
    *
    * @throws TransportException REFUSED if it does not, so that the result would mean nothing
    */
@@ -189,7 +189,10 @@ final class Letters {
     return checkDoneOrWarn(read.end(), read.complete(), read.trouble()) && intact;
   }
 
-  /** Whether a run reached its limit or the certain end; otherwise the reason is printed. */
+  /**
+   * Returns whether the command reached its limit of dead letters or has certainly read the last
+   * one. If not, the reason is printed.
+   */
   boolean checkDoneOrWarn(End end, boolean complete, @Nullable String trouble) {
     if (end == End.TIMEOUT) {
       output.printToStderr(

@@ -112,7 +112,7 @@ final class Drain {
 
   /**
    * Returns what the move still waits for. It holds the relays again each time, since a service may
-   * have written its first placement meanwhile.
+   * have only just recorded in its store which broker it uses.
    */
   private List<Obstacle> holdRelaysAndFindObstacles() {
     services.holdRelays();

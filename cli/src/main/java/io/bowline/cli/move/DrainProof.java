@@ -30,7 +30,10 @@ final class DrainProof {
   private final TopicSpec spec;
   private final String topic;
 
-  /** A group without members, whose backlog shows arrivals that the others finish at once. */
+  /**
+   * The name of an extra group without members. Its backlog reveals new messages even if the
+   * services' groups handle them at once.
+   */
   private final String arrivalCountingGroup = Broker.MOVE_PRODUCER_SOURCE + "." + UUID.randomUUID();
 
   private long arrivalsAtLastCheck;
@@ -147,7 +150,8 @@ final class DrainProof {
           return true;
         }
       }
-      // The rest is in the broker's retry topics, unless the group has finished it since the count.
+      // Counted messages that the cursor does not show are in the broker's retry topics, unless
+      // the group has finished them since the count.
       return cursor.size() < counted.messages() && !isEmptyNow(group);
     }
   }
@@ -157,7 +161,10 @@ final class DrainProof {
     return left.messages() == 0 && left.quality() != Backlog.Quality.ESTIMATE;
   }
 
-  /** Joins the group and removes watermarks. Other messages return to their queues. */
+  /**
+   * Joins the group, removes the watermarks from its queues, and returns whether the group may
+   * still have messages. Messages that are no watermarks return to their queues.
+   */
   private boolean drainWatermarksAndFindMessage(String group) {
     if (groupsWithUnreadMessages.contains(group)) {
       return true;
@@ -184,7 +191,10 @@ final class DrainProof {
     return broker.admin().backlog(topic, group).messages() > 0;
   }
 
-  /** Whether a message has arrived since the last call. */
+  /**
+   * Returns a reason for the move to wait if a message has arrived in the topic since the last
+   * call.
+   */
   Optional<Obstacle> findNewArrivals() {
     boolean arrived = emptiedQueueRefilled;
     emptiedQueueRefilled = false;

@@ -124,7 +124,9 @@ final class LetterTransfer {
     return broker.bowline().replay(deadLetterTopic, group).join();
   }
 
-  /** Copies what can be read without changing the old broker. */
+  /**
+   * Copies to the new broker those dead letters that can be read without changing the old broker.
+   */
   void copyLetters(ReliableProducer producer) {
     newBroker
         .transport()
@@ -167,7 +169,9 @@ final class LetterTransfer {
   long copyRestAndDiscardOriginals(ReliableProducer producer, String operatorName) {
     DeadLetterSummary left = readFromOldBroker(letter -> {});
     if (left.complete() && left.letters() == 0) {
-      return 0; // a discard would write the letters that stay back, for nothing
+      // No dead letter is left to move, and a discard would needlessly rewrite those that stay
+      // on the old broker.
+      return 0;
     }
     DiscardReport report =
         replayBuilderOn(oldBroker)

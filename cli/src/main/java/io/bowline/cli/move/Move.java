@@ -203,7 +203,10 @@ final class Move {
             .formatted(message, limit, newBroker, alternativeAdvice));
   }
 
-  /** Makes the checks of a dry run that the real run makes by acting. Changes nothing. */
+  /**
+   * Looks for leftover messages and other problems that a real move would notice while it runs. It
+   * serves the dry run, and changes nothing.
+   */
   void runDryRunChecks() {
     findings.addAll(incompleteReadFindings);
     findings.addAll(
@@ -231,8 +234,9 @@ final class Move {
     plan.createTopicsAndGroups(newBroker);
     try (ReliableProducer producer =
         newBroker.bowline().producer(Broker.MOVE_PRODUCER_SOURCE).open()) {
-      // The dead letters are copied first, so that a refusal comes before any service is held.
-      // That is put off while a store may still be a copy.
+      // The dead letters are copied first, so that the new broker refuses one before any
+      // service is held. Copying is put off while a given store may still be a mere copy of the
+      // one that the services use.
       progress.accept(
           "The new broker has the topics"
               + (leaving.isEmpty() ? ". Copying the dead letters" : ""));
@@ -248,7 +252,8 @@ final class Move {
       progress.accept("The old broker has nothing left for the groups " + plan.groups());
       deadLetterTransfers.forEach(transfer -> transfer.copyLetters(producer));
       MovePlan.requireAllOutboxTopicsMove(
-          request, oldBroker, services); // rows have been added meanwhile
+          // The check is repeated, since outbox rows may have been added meanwhile.
+          request, oldBroker, services);
       requireOutboxMessagesWithinSizeLimit();
       services.movePlacementsOfDeletedTopics(request.outboxes());
       services.changePlacements(

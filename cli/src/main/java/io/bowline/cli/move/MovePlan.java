@@ -308,7 +308,10 @@ record MovePlan(
     return specs;
   }
 
-  /** A group gets its position now, or fromNewest() would skip what is sent before it starts. */
+  /**
+   * Creates the planned topics and groups on a broker. Each group gets its position now, or {@code
+   * fromNewest()} would skip what is sent before the group starts.
+   */
   void createTopicsAndGroups(Broker broker) {
     requiredTopicSpecs().forEach(broker.admin()::ensure);
     for (TopicSpec topic : broker.hasSharedLog() ? topics : List.<TopicSpec>of()) {

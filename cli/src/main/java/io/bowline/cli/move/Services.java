@@ -41,7 +41,10 @@ final class Services {
     this.newBroker = newBroker;
   }
 
-  /** Returns the placements of the moving topics, on either broker. */
+  /**
+   * Returns the placements (records of which broker a group or outbox uses) of the moving topics,
+   * on either broker.
+   */
   List<Placement> placementsOfMovingTopics() {
     return readAllPlacements()
         .filter(
@@ -49,12 +52,18 @@ final class Services {
         .toList();
   }
 
-  /** Returns the placements of any topic that are on the old broker. */
+  /**
+   * Returns the placements (records of which broker a group or outbox uses) that name the old
+   * broker, for any topic.
+   */
   List<Placement> placementsOnOldBroker() {
     return readAllPlacements().filter(this::isOnOldBroker).toList();
   }
 
-  /** Returns the placements of the moving topics that are still on the old broker. */
+  /**
+   * Returns the placements (records of which broker a group or outbox uses) of the moving topics
+   * that still name the old broker.
+   */
   List<Placement> placementsToMove() {
     return readAllPlacements().filter(this::isToMove).toList();
   }
@@ -101,7 +110,10 @@ final class Services {
     return anyHasMoved() && placementsOfMovingTopics().stream().noneMatch(this::isOnOldBroker);
   }
 
-  /** Two moves of one topic would release each other's relays. */
+  /**
+   * Fails if one of the topics is already being moved to a third broker, since each move would
+   * resume the relays that the other has paused.
+   */
   void requireNoOtherMove() {
     for (Placement one : placementsOfMovingTopics()) {
       BrokerIdentity target = one.otherBrokerOfMove();
@@ -168,8 +180,8 @@ final class Services {
   }
 
   /**
-   * Gives the affected outboxes a placement for each moving topic, through which their relays can
-   * be held.
+   * Gives the affected outboxes a placement (a record of the broker in use) for each moving topic,
+   * through which their relays can be held.
    */
   void addOutboxPlacements(Set<String> namedOutboxes, ToIntFunction<String> lanes) {
     for (PlacementStore store : stores) {
@@ -194,8 +206,9 @@ final class Services {
   }
 
   /**
-   * Moves the placements that the affected outboxes have of other topics, which the caller has
-   * found deleted. A placement that stayed would give lanes to relays on the old broker.
+   * Points the affected outboxes' placements (records of the broker in use) to the new broker also
+   * for other topics, which the caller has found deleted. Otherwise relays on the old broker would
+   * still get outbox lanes.
    */
   void movePlacementsOfDeletedTopics(Set<String> namedOutboxes) {
     for (PlacementStore store : stores) {
@@ -209,7 +222,8 @@ final class Services {
   }
 
   /**
-   * Lets the services use the topics on any broker, and returns the placements that this changes.
+   * Lets the services use the topics on any broker, and returns the placements (records of the
+   * broker in use) that this changes.
    *
    * @param groups further groups to allow, which need not have a placement yet
    */
@@ -272,7 +286,10 @@ final class Services {
         .findFirst();
   }
 
-  /** Returns the placements that {@link #changePlacements} would change. */
+  /**
+   * Returns the placements (records of the broker in use) that {@link #changePlacements} would
+   * change.
+   */
   List<Placement> placementsChangedBy(UnaryOperator<Placement> update) {
     return readAllPlacements()
         .filter(one -> isToMove(one) && !update.apply(one).equals(one))
@@ -280,8 +297,8 @@ final class Services {
   }
 
   /**
-   * Changes the placements of the moving topics on the old broker, and returns their earlier
-   * values.
+   * Changes the placements (records of the broker in use) of the moving topics on the old broker,
+   * and returns their earlier values.
    */
   List<Placement> changePlacements(UnaryOperator<Placement> update) {
     List<Placement> changed = new ArrayList<>();

@@ -19,16 +19,16 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Finds out whether the stores are those of the consumers on the old broker. A copy of a store has
- * the same records, and a move by them would take the dead letters of services that it does not
- * hold.
+ * Checks that the stores given to a move are those that the consumers on the old broker really use.
+ * A copy of a store has the same records, but a move through that copy would take away the dead
+ * letters of services without pausing them.
  */
 final class StoreProof {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
   /**
-   * How long consumers have to answer a roll call: twice the interval at which they read their
-   * placements.
+   * How long consumers have to answer a roll call, which is a request written into their store:
+   * twice the interval at which they look there.
    */
   private static final Duration ROLL_CALL_TIMEOUT = Duration.ofSeconds(10);
 
@@ -67,8 +67,8 @@ final class StoreProof {
   }
 
   /**
-   * The groups whose members cannot answer a roll call. They show their store by leaving the group
-   * once they are held and idle.
+   * Returns the groups whose members cannot answer a request written into the store. They prove
+   * that they use the store by leaving the group once the move has paused them and they are idle.
    */
   Set<Owner> groupsThatMustLeave() {
     return groupsMatching(
@@ -76,7 +76,10 @@ final class StoreProof {
             one.rollCall() == RollCall.UNSUPPORTED && hadMembersAtStart(one).value().orElse(false));
   }
 
-  /** Reports each group's store as unconfirmed, since a dry run starts no roll call. */
+  /**
+   * Reports each group's store as unconfirmed, since a dry run does not ask the consumers to answer
+   * through the store.
+   */
   List<Finding> dryRunFindings() {
     return groupsMatching(one -> true).stream()
         .map(group -> unconfirmedFinding(group, "only the real run asks the consumers", ""))
@@ -84,7 +87,7 @@ final class StoreProof {
   }
 
   /**
-   * Confirms that the consumers use these stores, by a roll call through their placements.
+   * Confirms that the consumers use these stores, by writing a request there that they must answer.
    *
    * @param groupsWithDeadLetters the groups that have dead letters to move
    * @return what could not be confirmed, but does not forbid the move

@@ -30,7 +30,10 @@ abstract class OutboxCommand extends Subcommand.OnStore {
     return WrongUsage.wrapIllegalArgument(() -> store.outboxes().open(outboxName, null));
   }
 
-  /** Refuses what cannot be a token, before the database is used. */
+  /**
+   * Returns the token of a parked key in lower case. Text that is not hexadecimal is refused before
+   * the database is used.
+   */
   static String parseParkedKeyToken(String text) {
     if (!text.matches("(\\p{XDigit}{2})+")) {
       throw new WrongUsage("'" + text + "' is not a token: copy it from list");

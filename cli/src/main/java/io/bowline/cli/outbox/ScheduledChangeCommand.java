@@ -135,7 +135,10 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
       return rescheduleOrCancel(parseDueTime());
     }
 
-    /** A duration needs its unit, since a bare number may be meant as a time. */
+    /**
+     * Parses the new due time: {@code now}, a duration from now, or a time with its offset. A
+     * duration needs its unit, since a bare number may be meant as a time.
+     */
     private Instant parseDueTime() {
       Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
       try {

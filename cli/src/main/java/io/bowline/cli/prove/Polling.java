@@ -15,7 +15,7 @@ final class Polling {
 
   private Polling() {}
 
-  /** Tests the condition after each tick; returns false if the time is up before it holds. */
+  /** Tests the condition every 200 ms until it holds. Returns false if the time is up first. */
   static <E extends Exception> boolean awaitCondition(
       Condition<E> condition, BooleanSupplier timeIsUp) throws E {
     do {

@@ -97,8 +97,9 @@ final class Processes {
   }
 
   /**
-   * Ctrl-C reaches all processes of a terminal, but the members must still finish the backlog. A
-   * session of its own also gives a starting process its share of a busy processor.
+   * Returns the command prefix that shields a child process from Ctrl-C. That signal reaches all
+   * processes of a terminal, but the members must still finish the backlog. A session of its own
+   * also gives a starting process its share of a busy processor.
    */
   private static List<String> commandPrefixToIgnoreCtrlC() {
     return Stream.of(

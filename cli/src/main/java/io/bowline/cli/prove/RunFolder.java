@@ -18,7 +18,9 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The files of a run. */
+/**
+ * The folder with the files of one run of {@code bowline prove}, such as its logs and its report.
+ */
 record RunFolder(Path path) {
   private static final Logger log = LoggerFactory.getLogger(RunFolder.class);
 
@@ -83,7 +85,10 @@ record RunFolder(Path path) {
     return last.get() + " (" + logFile(process) + ")";
   }
 
-  /** Completes the report. It names only the first contradictions, so all go into a file. */
+  /**
+   * Adds the checker's results to the report, and writes every violation of a promise to a file,
+   * since the report names only the first ones.
+   */
   void judgeAndSaveContradictions(Checker checker, Report report) throws IOException {
     try (PrintWriter all = new PrintWriter(contradictionsFile().toFile(), UTF_8)) {
       report.recordCheckerResults(checker, all::println);
@@ -93,7 +98,7 @@ record RunFolder(Path path) {
     }
   }
 
-  /** Returns false, after a remark, if the report cannot be written. */
+  /** Writes the report as JSON and HTML. If that fails, it prints a warning and returns false. */
   boolean tryWriteReport(Report report, Output output) {
     try {
       Files.deleteIfExists(diskReservationFile());

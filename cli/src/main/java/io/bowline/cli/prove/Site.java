@@ -29,8 +29,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a run has in the user's broker and database: creates it, reads it, and removes it. Failures
- * go into the report.
+ * Creates, reads and removes the topics and stores that one run of {@code bowline prove} has in the
+ * user's broker and database. Failures go into the report.
  */
 final class Site implements AutoCloseable {
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);

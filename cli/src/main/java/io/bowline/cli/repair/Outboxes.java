@@ -30,7 +30,10 @@ public interface Outboxes {
   /** Parks a key by hand; false if it is parked already. */
   boolean park(String outboxName, String topic, String key, String reason);
 
-  /** Whether the messages of a parked key have no numbers, or the source has a counter for it. */
+  /**
+   * Whether the key numbers of a parked key can continue under this source: either its messages
+   * have no key numbers, or the source has a counter for the key.
+   */
   boolean canContinueKeyNumbers(String outboxName, String keyToken, @Nullable String source);
 
   /** The sent messages that an outbox keeps; an IllegalArgumentException if it cannot keep any. */

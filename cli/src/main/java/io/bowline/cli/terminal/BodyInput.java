@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads a body from a file or from standard input, byte for byte and up to a limit. */
 public final class BodyInput {
-  /** The default limit: 16 MiB, of which a heap of 128 MiB holds the copies. */
+  /**
+   * The default limit on the size of a body: 16 MiB, so that all copies of the body fit into a heap
+   * of 128 MiB.
+   */
   public static final int DEFAULT_MAX_BODY_MIB = 16;
 
   /**

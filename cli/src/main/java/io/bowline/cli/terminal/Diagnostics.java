@@ -12,7 +12,10 @@ import java.io.PrintWriter;
  * lines are passed on, since a secret may arrive in several writes. Thread-safe.
  */
 final class Diagnostics extends OutputStream {
-  /** The rest of a longer line is dropped: 1 MiB. */
+  /**
+   * The longest line that is written to standard error: 1 MiB. The rest of a longer line is
+   * dropped.
+   */
   private static final int MAX_LINE_BYTES = 1 << 20;
 
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();

@@ -59,7 +59,10 @@ public final class Exit {
         || failure instanceof MongoNodeIsRecoveringException;
   }
 
-  /** Classes of SQL states: 08 is a connection failure, 28 a refused login. */
+  /**
+   * Whether a failure counts as an unreachable database: its SQL state is missing, or begins with
+   * 08 (connection failure) or 28 (refused login).
+   */
   private static boolean isSqlConnectionFailure(@Nullable Throwable failure) {
     String state = failure instanceof SQLException sql ? sql.getSQLState() : null;
     return state == null || state.startsWith("08") || state.startsWith("28");

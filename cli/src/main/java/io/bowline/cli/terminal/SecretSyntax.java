@@ -22,7 +22,10 @@ final class SecretSyntax {
   private static final String SECRET_NAME_SUFFIX =
       "(?:" + PASSWORD_WORD + "|token|\\Bkey|\\.key|credentials?|user\\.info)";
 
-  /** A value ends at its closing quote, before the next setting, or with the text. */
+  /**
+   * Matches a setting whose value is a secret. The value ends at its closing quote, before the next
+   * setting, or with the text.
+   */
   private static final Pattern SECRET_SETTING =
       Pattern.compile(
           "(?is)"
@@ -135,11 +138,13 @@ final class SecretSyntax {
     } else if (at >= 0 && text.toLowerCase(Locale.ROOT).startsWith("redis")) {
       addSecretAndParts(rest.substring(0, at)); // Redis takes a password without a colon
     } else if (at < 0 && colon >= 0 && text.contains("//") && !isWithoutLogin(rest)) {
-      addSecretAndParts(rest.substring(colon + 1)); // no port, so the @ may be missing
+      // What follows the colon is no port, so it may be a password whose @ was forgotten.
+      addSecretAndParts(rest.substring(colon + 1));
     }
     Matcher query = QUERY.matcher(rest);
     if (hasScheme && query.find(at + 1)) {
-      foundSecrets.add(query.group(1)); // the name of a secret may be mistyped
+      // The whole query counts as a secret, since the name of a secret setting may be mistyped.
+      foundSecrets.add(query.group(1));
       for (String setting : query.group(1).split("&", -1)) {
         if (setting.contains("@")) {
           scanAddress(setting.substring(setting.indexOf('=') + 1));

@@ -96,7 +96,10 @@ public final class Secrets {
         || text.startsWith("@", found.end());
   }
 
-  /** Secrets may overlap, so all are found before any is replaced. */
+  /**
+   * Replaces the secrets in a text by asterisks. Secrets may overlap, so all are found before any
+   * is replaced.
+   */
   private String maskMatches(String text, BiPredicate<String, MatchResult> applies) {
     BitSet secret = new BitSet();
     for (Pattern pattern : patternsBySecret.values()) {

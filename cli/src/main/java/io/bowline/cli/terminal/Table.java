@@ -9,7 +9,10 @@ import java.util.stream.Collectors;
 
 /** Formats rows with aligned columns. In the column KEY, quotes show spaces at the ends. */
 public final class Table {
-  /** A longer cell shifts the rest of its own row, and does not widen its column. */
+  /**
+   * The greatest width of a column, in characters. A longer cell shifts the rest of its own row,
+   * and does not widen its column.
+   */
   private static final int MAX_COLUMN_WIDTH = 100;
 
   /**

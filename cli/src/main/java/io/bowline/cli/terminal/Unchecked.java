@@ -2,8 +2,8 @@
 package io.bowline.cli.terminal;
 
 /**
- * Something that a command could not check. A good answer does not cover it, so it is printed with
- * that answer.
+ * Something that a command could not check, with the reason. It is printed with the result, since a
+ * result without problems says nothing about it.
  */
 public record Unchecked(String what, String why) {
   @Override

@@ -29,7 +29,10 @@ public record BodyText(String shown, boolean isText, int shownBytes, int size) {
     return new BodyText(shown, text.isPresent(), body.length, fullBody.length);
   }
 
-  /** A shortened body may end within a character. */
+  /**
+   * Decodes a body as UTF-8; empty if it is not readable text. Up to three last bytes of a
+   * shortened body are ignored, since it may end within a character.
+   */
   private static Optional<String> decodeIfReadable(byte[] bytes, boolean truncated) {
     for (int less = 0; less <= (truncated ? 3 : 0) && less <= bytes.length; less++) {
       try {

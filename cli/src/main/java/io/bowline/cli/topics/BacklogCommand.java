@@ -130,7 +130,10 @@ public final class BacklogCommand extends Subcommand.OnBroker {
     return within && maxAllowedBacklog != null && !allCounted ? Exit.UNREACHABLE : Exit.of(within);
   }
 
-  /** A lower bound or an estimate cannot show that a backlog is empty, or within a limit. */
+  /**
+   * Returns a caveat for each backlog whose count is too uncertain. A lower bound or an estimate
+   * cannot show that a backlog is empty, or within a limit.
+   */
   private List<Unchecked> findUncertainCounts(List<Backlog> all) {
     long bound = maxAllowedBacklog == null ? 0 : maxAllowedBacklog;
     List<Unchecked> open = new ArrayList<>();

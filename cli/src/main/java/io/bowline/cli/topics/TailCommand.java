@@ -48,7 +48,10 @@ import picocli.CommandLine.Parameters;
       "  bowline tail kafka://localhost:9092 beans.deduct --key user-7 --json"
     })
 public final class TailCommand extends Subcommand.OnBroker {
-  /** RabbitMQ deletes the queue after 5 min, since unread messages would accumulate. */
+  /**
+   * How long RabbitMQ keeps this command's queue once it is unused: 5 min. Without an expiry,
+   * unread messages would accumulate.
+   */
   private static final String QUEUE_EXPIRY_MILLIS = "300000";
 
   /**

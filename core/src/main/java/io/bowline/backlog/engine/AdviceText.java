@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The text of an advice. Pure. */
+/** Puts into words the advice on how to drain a backlog. Pure. */
 final class AdviceText {
   private final Team groupCapacity;
   private final Duration drainWithin;

@@ -137,8 +137,9 @@ public final class BacklogAdvisor {
   }
 
   /**
-   * Many messages could be handled concurrently, but few are: they wait for something, unless
-   * handlers are too fast to be seen.
+   * Finds what limits the throughput when many messages could be handled concurrently, but few are.
+   * Either something holds the messages back, or handlers are too fast to be seen and the lanes are
+   * the limit.
    */
   private Limit findBottleneckOfWaitingMessages() {
     return rates.atWork() < groupCapacity.concurrency() / 4.0

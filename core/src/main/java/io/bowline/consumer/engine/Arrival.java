@@ -87,7 +87,10 @@ final class Arrival {
     }
   }
 
-  /** The deliveries of a poll that are perhaps not all among the held messages. */
+  /**
+   * The deliveries of a poll whose dispatch has not completed, so that some may not yet be counted
+   * among the messages in memory.
+   */
   List<Delivery> undispatchedDeliveries() {
     return undispatchedDeliveries;
   }
@@ -123,7 +126,10 @@ final class Arrival {
     queueRunner.addArrivedMessages(messages, heldMessages.messageCount());
   }
 
-  /** Handles a watermark, a seal or a fence. */
+  /**
+   * Handles a record that is meant for the consumer and not for its handler: a watermark, or a seal
+   * or fence, which keep keys in order while a topic gets more lanes.
+   */
   private void handleControlRecord(Delivery delivery, Received message, List<Delivery> batch) {
     String value = message.headers().getOrDefault(Watermark.HEADER, "");
     Watermark mark = Watermark.read(value).orElse(null);

@@ -62,9 +62,9 @@ record CallHooks(
   @Nullable Throwable recordProcessed(Call call, @Nullable Throwable failure) {
     Throwable left =
         dedupeClaims == null ? failure : dedupeClaims.completeClaim(call.firstMessage, failure);
-    // The broker may redeliver the messages of a closed lane at once, so they are remembered as
-    // handled. Messages of another source are not: if the broker delivers a1 and a2 again, a1
-    // runs again, and so a2 must too.
+    // The broker may redeliver the messages of a revoked or lost lane at once, so they are
+    // remembered as handled. Messages from the retry store are not: if the broker delivers two
+    // messages of a key again and the first runs again, the second must run again too.
     if (left == null
         && !call.firstMessage.lane.isOpen()
         && call.firstMessage.deliverySource.isBroker()) {

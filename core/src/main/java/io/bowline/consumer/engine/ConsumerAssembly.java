@@ -478,7 +478,10 @@ public final class ConsumerAssembly {
     return new HandlerThreads(broker.machine(), settings.group(), most, threads);
   }
 
-  /** Dead letters are numbered by a source of their own, named after the group. */
+  /**
+   * Creates the sender of dead letters, or returns null without a dead-letter topic. Its producer
+   * has a source of its own, named after the group.
+   */
   private @Nullable DeadLetterSender createDeadLetterSender(HandlerThreads threads) {
     String topic = settings.deadLetterTopic();
     if (topic == null) {

@@ -99,7 +99,8 @@ final class Departure implements LaneAssignments.Leaving {
         lane ->
             subscribed.laneRooms().applyAsInt(lane) == 0
                 || subscribed.lanePausing().laneLimit(lane).isPresent();
-    // A prefetch does not grow for finished messages, so a few of them stop their lane.
+    // The broker sends no further messages ahead to replace finished but unacknowledged ones,
+    // so a few that await the gap store stop their lane.
     boolean unsaved =
         heldMessages.lanesAwaitingGapStore().stream()
             .anyMatch(lane -> subscribed.isPrefetching() || full.test(lane));
@@ -108,8 +109,9 @@ final class Departure implements LaneAssignments.Leaving {
   }
 
   /**
-   * Where a broker may limit deliveries, an outage returns a message only once. Otherwise it would
-   * pass from member to member if all are cut off.
+   * Whether this member may return its messages to the broker because a store is unreachable. Where
+   * the broker may limit deliveries, all must be in their first delivery. Otherwise they would pass
+   * from member to member if all members are cut off.
    */
   private boolean mayReturnMessages() {
     return (subscribed.holdsLanesAlone() && !subscribed.isPrefetching())
@@ -262,8 +264,9 @@ final class Departure implements LaneAssignments.Leaving {
   }
 
   /**
-   * Stays in the group until the claim succeeds, or the store counts as lost. Joining anew before
-   * that would only cost a rebalance and a delivery of each message.
+   * Stays in the group until this member can register in the gap store as the owner of its lane, or
+   * the store counts as unreachable. Joining anew before that would only cost a rebalance and a
+   * delivery of each message.
    */
   private void awaitGapStoreClaim(
       NeededStore store, boolean mayReturn, BooleanSupplier pauseUnlessClosing) {

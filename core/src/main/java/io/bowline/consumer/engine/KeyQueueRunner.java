@@ -142,7 +142,10 @@ final class KeyQueueRunner {
     }
   }
 
-  /** Processes only the front, since the next message of the key may need another resource. */
+  /**
+   * Processes the first message of a key queue within the limit on calls for the resource that it
+   * needs. It stops after that message, since the next one may need another resource.
+   */
   private CallResult processFrontWithinBulkhead(KeyQueue queue, Bulkheads limits) {
     InFlightMessage front = scheduler.front(queue);
     Bulkheads.Resource resource = front == null ? null : limits.acquirePermit(queue, front);
@@ -219,7 +222,10 @@ final class KeyQueueRunner {
     }
   }
 
-  /** Cleans up after a failure of the engine; the caller restores the queue that leads the call. */
+  /**
+   * Releases the other messages, key queues and permits of a handler call after an internal
+   * failure. The caller restores the key queue of the call's first message.
+   */
   private void abandonCall(Call call) {
     for (int i = 1; i < call.size(); i++) {
       call.messages().get(i).resetAfterEngineFailure();

@@ -16,13 +16,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reports messages that a producer sent to their key's old lane after a growth had ended. Best
- * effort: a member knows only the final seals that it has received. Confined to the polling thread.
+ * Reports messages that a producer sent to their key's old lane after the topic had finished
+ * growing to more lanes. Best effort: a member learns of that end only if it receives the lane's
+ * final seal, a control record. Confined to the polling thread.
  */
 final class MisplacedMessages {
   private static final Logger log = LoggerFactory.getLogger(MisplacedMessages.class);
 
-  /** The number of lanes after the growth, by sealed lane. */
+  /**
+   * The topic's new number of lanes, for each lane in which a final seal record has announced that
+   * the topic has finished growing.
+   */
   private final Map<Integer, Integer> laneCountBySealedLane = new HashMap<>();
 
   private final ConsumerMeters meters;
@@ -36,7 +40,10 @@ final class MisplacedMessages {
     laneCountBySealedLane.put(lane, grownLaneCount);
   }
 
-  /** Forgets the seals of these lanes, since their next assignment may begin before the seal. */
+  /**
+   * Forgets that these lanes have announced the end of the topic's growth by a seal record, since
+   * their next assignment may begin before that record.
+   */
   void forgetSeals(Set<Integer> lanes) {
     laneCountBySealedLane.keySet().removeAll(lanes);
   }

@@ -202,8 +202,8 @@ final class PollLoop {
   }
 
   /**
-   * Whether the lane was neither paused, limited nor fenced, so that all that the broker had of it
-   * could arrive.
+   * Whether all that the broker had of the lane could arrive: the lane was not paused since the
+   * last call, has reached no limit, and is not a new lane that waits for an old one.
    */
   private boolean getAndResetLaneWasReadable(int lane) {
     return laneRooms.getAndResetStayedUnpaused(lane)

@@ -10,9 +10,9 @@ final class ReplayRestriction {
   private ReplayRestriction() {}
 
   /**
-   * Whether a replay sent this very message for another group. Older versions and other programs
-   * copy the header to dead letters and further topics. Such a copy has the run of another replay,
-   * another source or a mismatched stamp, and is handled.
+   * Whether this group must skip the message, because a replay sent it only for other groups. Older
+   * versions and other programs copy the replay's header to dead letters and further topics. Such a
+   * copy has the id of another replay, another source or a mismatched stamp, and is handled.
    */
   static boolean excludesGroup(String group, Received message) {
     String restriction = message.headers().get(DeadLetterHeaders.REPLAY_FOR);

@@ -83,7 +83,10 @@ final class Settlement {
     finishedMessages.add(message);
   }
 
-  /** Settles the finished messages, unless they can wait for a common save. */
+  /**
+   * Acknowledges the finished messages, unless they can wait to be saved in the gap store together
+   * with later ones.
+   */
   void settleBeforePoll() {
     settleFinishedMessages(finishedMessages.takeAll(), chooseSaveMode());
   }
@@ -125,7 +128,10 @@ final class Settlement {
         : Saving.NOW;
   }
 
-  /** Finished messages wait for a common save only while they keep no other from arriving. */
+  /**
+   * Whether finished messages may wait to be saved in the gap store together with later ones. They
+   * wait only while they keep no other message from arriving.
+   */
   private boolean canDelaySave() {
     return gapTracker.isCollectingForNextSave()
         && !subscribed.isPrefetching()
@@ -179,15 +185,19 @@ final class Settlement {
   }
 
   /**
-   * An abandoned subscription still takes acknowledgements while it closes. But its claims in the
-   * gap store are gone by then, and a number that is acknowledged unsaved becomes a false gap.
+   * Acknowledges a message, and returns whether the subscription accepted that. With a gap store,
+   * an abandoned subscription acknowledges nothing: it can no longer save sequence numbers, and one
+   * that is acknowledged unsaved becomes a false gap.
    */
   private boolean tryAcknowledge(InFlightMessage inFlight) {
     return !(isSubscriptionAbandoned && gapTracker.savesBeforeAcknowledging())
         && subscribed.subscription().accept(inFlight.delivery);
   }
 
-  /** The subscription is given up, together with its claims in the gap store. */
+  /**
+   * Records that the subscription is given up, so that it can no longer save the progress of its
+   * lanes in the gap store.
+   */
   void markAbandoned() {
     isSubscriptionAbandoned = true;
   }

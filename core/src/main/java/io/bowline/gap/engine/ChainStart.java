@@ -4,15 +4,19 @@ package io.bowline.gap.engine;
 import io.bowline.message.LaneNumber;
 
 /**
- * Decides from which number on a chain is checked if its beginning is unknown. Only messages that
- * were sent after the outcomes of two received messages can be missed: the broker stores them
- * behind one of those two, unless it stored both late, after their outcomes. Pure.
+ * Decides from which sequence number on a chain is checked for gaps, if the consumer has not seen
+ * its beginning. Checking starts with a message that was sent after the producer knew the results
+ * of two messages that arrived here. The broker stores it behind one of those two, unless it stored
+ * both only after those results. Pure.
  */
 final class ChainStart {
   private long firstArrivedNumber;
   private long secondArrivedNumber;
 
-  /** Arrivals from the first one on; a duplicate among them hides an absent number. */
+  /**
+   * How many messages have arrived with the first received sequence number or a higher one.
+   * Duplicates count too, so each can hide an absent number.
+   */
   private long arrivalCount;
 
   private boolean anyRedelivered;
@@ -29,7 +33,10 @@ final class ChainStart {
     return anyRedelivered ? 0 : end - firstArrivedNumber - arrivalCount;
   }
 
-  /** Whether this message was sent after the outcomes of two received messages were known. */
+  /**
+   * Whether gap checking can start with this message: it is no redelivery, and was sent after the
+   * producer knew the results of the first two messages that arrived here.
+   */
   boolean isReliableBaseline(LaneNumber number, boolean redelivered) {
     return !redelivered
         && secondArrivedNumber > 0
@@ -37,7 +44,8 @@ final class ChainStart {
   }
 
   /**
-   * Handles an arrival; returns whether messages sent after it can be missed.
+   * Records an arriving message, and returns whether the later sequence numbers can be checked for
+   * gaps.
    *
    * @param redelivered whether it was delivered before: messages between two such ones may have
    *     been acknowledged at that time

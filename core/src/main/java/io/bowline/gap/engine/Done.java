@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * explained number that arrives is not a duplicate. Pure.
  */
 final class Done {
-  /** The maximum number of ranges of explained numbers, of holes, and of numbers set aside. */
+  /**
+   * The most ranges that are kept of each kind of sequence numbers: voided or dismissed ones,
+   * unfinished ones, and dead-lettered or shed ones.
+   */
   static final int MAX_RANGES = 1_024;
 
   private static final NumberSet NO_NUMBERS = new NumberSet(); // never written to
@@ -32,12 +35,15 @@ final class Done {
     saved.explained().forEach(this::markNotExpected);
   }
 
-  /** Numbers below this one are unknown; 0 before the first contact. */
+  /**
+   * The lowest sequence number of which anything is known; 0 until the chain's first message or
+   * watermark arrives.
+   */
   long firstTrackedNumber() {
     return firstTrackedNumber;
   }
 
-  /** Starts again with this number. */
+  /** Restarts the tracking at this sequence number, and forgets which numbers were completed. */
   void restartAt(long number) {
     firstTrackedNumber = number;
     completedNumbers = completedNumbers == null ? null : new Completed(number - 1);
@@ -114,7 +120,7 @@ final class Done {
    */
   boolean acceptIfVoidedOrDismissed(long number) {
     boolean known = voidedOrDismissedNumbers != null && voidedOrDismissedNumbers.contains(number);
-    if (known && completedNumbers == null) { // else it stays explained until it is completed
+    if (known && completedNumbers == null) { // else markCompleted removes it
       voidedOrDismissedOrEmpty().remove(number, number);
     }
     return known;

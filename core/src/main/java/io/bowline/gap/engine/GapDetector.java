@@ -57,8 +57,9 @@ public final class GapDetector {
   private final Set<Integer> lanesSavedBeforeEachAck = new HashSet<>();
 
   /**
-   * For lanes with chains that are not in memory, the highest epoch of those. New runs usually have
-   * a higher one, so they need not be looked up.
+   * For each lane, the highest producer epoch among the chains that are not in memory. A newly
+   * started producer usually has a higher epoch, so its chain need not be looked up in the gap
+   * store.
    */
   private final Map<Integer, Long> highestUnloadedEpochByLane = new HashMap<>();
 
@@ -69,7 +70,11 @@ public final class GapDetector {
     this(topic, group, grace, null);
   }
 
-  /** A detector whose methods may load a chain, and then throw what the store throws. */
+  /**
+   * Creates a detector of lost messages for one group and topic. If a store is given, the detector
+   * loads from it the saved sequence numbers that are not in memory, so its methods may throw the
+   * store's exceptions.
+   */
   public GapDetector(String topic, String group, Duration grace, @Nullable SavedChains store) {
     this.store = store;
     this.topic = topic;

@@ -24,7 +24,10 @@ final class LaneTrack {
   final String source;
   final long epoch;
 
-  /** Identifies this object, also among earlier ones for the same numbers. */
+  /**
+   * The salt for the hashes of this chain's keys. Each object has its own, so it never finds
+   * entries that an earlier object of the same chain has left.
+   */
   final long keyHashSalt;
 
   /** The time of the last arrival. */
@@ -118,8 +121,9 @@ final class LaneTrack {
   }
 
   /**
-   * Handles the first contact. If all earlier messages were saved, a chain with a known beginning
-   * is expected from there.
+   * Handles the first message that arrives of this chain. If the gap store covers all that the
+   * group has read, and the message names the chain's first number, all numbers from that one on
+   * are expected.
    */
   private ArrivalKind onFirstArrival(LaneNumber number, long nowMillis) {
     long first = firstExpectedNumber(number);
@@ -175,8 +179,7 @@ final class LaneTrack {
       if (baselineSearch.isReliableBaseline(watermark, redelivered)) {
         beginChecking(baselineSearch);
       }
-    } else if (watermark.sequence()
-        > nextExpectedNumber) { // what it voids is reported once, confirmed or not
+    } else if (watermark.sequence() > nextExpectedNumber) { // also if they are not confirmed
       addSuspectedRange(nextExpectedNumber, watermark.sequence() - 1, nowMillis);
       nextExpectedNumber = watermark.sequence();
     }
@@ -239,7 +242,8 @@ final class LaneTrack {
         before,
         key,
         range -> {
-          // The message may stay unfinished, and cannot name the key again after a restart.
+          // The key is saved with the gap now. The message that revealed it may stay
+          // unfinished, and cannot reveal it again after a restart.
           hasUnsavedChanges = true;
           observer.onKeyAdded(this, range);
         });

@@ -86,7 +86,10 @@ final class OpenGaps implements LaneTrack.Observer {
     changeCount += chainsWithMissingNumbers.remove(chain) ? 1 : 0;
   }
 
-  /** A chain without a known past continues with this number. */
+  /**
+   * Reports that a chain continues with this sequence number although its earlier state is unknown,
+   * so that a loss directly before the number cannot be detected.
+   */
   void reportForgottenChain(LaneTrack chain, long number) {
     pendingEvents.add(new GapNews.Forgotten(toChainId(chain), number));
   }

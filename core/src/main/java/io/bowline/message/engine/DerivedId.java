@@ -45,8 +45,8 @@ public record DerivedId(String baseId, long brokerTimestampMillis) {
   }
 
   /**
-   * Whether the message was written more than a second after this time, in milliseconds since 1970:
-   * what was recorded then under the base was another message.
+   * Whether the message was written more than a second after this time, in milliseconds since 1970.
+   * If so, what a store recorded at that time under the base part of this id was another message.
    */
   public boolean isNewerThan(long recordedAtMillis) {
     return brokerTimestampMillis - MAX_CLOCK_SKEW_MILLIS > recordedAtMillis;

@@ -87,7 +87,10 @@ public record EventFields(
     return Optional.empty();
   }
 
-  /** A field such as {@code isPaid} is written as {@code paid}. */
+  /**
+   * Whether the mapper writes this field. A field such as {@code isPaid} may be written as {@code
+   * paid}.
+   */
   private boolean isWritten(Field field) {
     return writtenProperties.stream()
         .anyMatch(
@@ -123,7 +126,10 @@ public record EventFields(
         && EventKey.findMethod(Object.class, field.getName()).isEmpty();
   }
 
-  /** False for a class that was compiled without the names of its parameters. */
+  /**
+   * Whether a constructor has a parameter for this field; false for a class that was compiled
+   * without the names of its parameters.
+   */
   private static boolean isConstructorArgument(Field field) {
     return Stream.of(field.getDeclaringClass().getDeclaredConstructors())
         .flatMap(one -> Stream.of(one.getParameters()))

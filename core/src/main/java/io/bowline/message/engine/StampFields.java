@@ -64,7 +64,10 @@ public final class StampFields {
     return fields;
   }
 
-  /** A field without a value counts as one with an empty value; all known names have one letter. */
+  /**
+   * Records where the value of one field lies in the stamp's text. A field without a value counts
+   * as empty; all known field names have one letter.
+   */
   private void recordFieldSpan(int from, int to) {
     int equals = from + 1;
     if (equals > to || (equals < to && text.charAt(equals) != '=')) {

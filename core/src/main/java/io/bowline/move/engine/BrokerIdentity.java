@@ -99,7 +99,10 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
             || earlier.hosts.stream().allMatch(BrokerIdentity::isFreeLocalPort));
   }
 
-  /** Binds instead of connecting, which would disturb whatever has the port by now. */
+  /**
+   * Whether nothing listens on this local port. The check binds the port instead of connecting,
+   * which would disturb whatever has the port by now.
+   */
   private static boolean isFreeLocalPort(String hostAndPort) {
     Matcher local = LOOPBACK.matcher(hostAndPort);
     if (!local.matches() || local.group(2).equals("0")) {

@@ -25,8 +25,8 @@ public final class ConsumerHold {
   private static final Logger log = LoggerFactory.getLogger(ConsumerHold.class);
 
   /**
-   * A drained consumer rejoins its group after this many checks in a row found a backlog. The move
-   * removes watermarks sooner than that.
+   * A consumer that has left its group for a move to another broker rejoins after this many checks
+   * in a row found a backlog. A backlog of mere watermarks is removed by the move sooner than that.
    */
   private static final int BACKLOG_CHECKS_TO_REJOIN = 3;
 
@@ -161,8 +161,8 @@ public final class ConsumerHold {
   }
 
   /**
-   * Warns only until the store has answered once. After that, other users of the store or the
-   * broker report their failures.
+   * Handles a failed check of which broker has the topic. It warns only until the store has
+   * answered once; after that, other users of the store or the broker report their failures.
    */
   private void onCheckFailed(PlacementCheck check, RuntimeException failure) {
     boolean unknown = !check.hasStoreAnswered();

@@ -25,7 +25,8 @@ public record Placement(
     RollCall rollCall) {
 
   /**
-   * Creates a placement whose owner cannot be asked by a move to confirm that it reads this record.
+   * Creates a record of which broker has a topic, for a group or outbox that {@code bowline move}
+   * cannot ask to confirm that it reads this record.
    */
   public Placement(
       Owner owner,
@@ -68,7 +69,10 @@ public record Placement(
 
   public enum State {
     SETTLED,
-    /** Relays send nothing, and consumers finish what the broker has. */
+    /**
+     * The topic is being moved to another broker: relays send nothing, and consumers finish what
+     * the old broker has.
+     */
     MOVING,
     /** The topic is used on several brokers on purpose. */
     ANYWHERE
@@ -79,7 +83,10 @@ public record Placement(
    * request, which the consumers on the recorded broker answer.
    */
   public enum RollCall {
-    /** The placement belongs to an outbox, or was written by version 1.0. */
+    /**
+     * A move cannot ask consumers to confirm that they read this record, since it belongs to an
+     * outbox or was written by version 1.0.
+     */
     UNSUPPORTED,
     READY,
     ASKED,

@@ -17,16 +17,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the broker of one consumer or relay with the placements of its owner, and records those
- * that are missing. Its calls wait for the store and the broker. Thread-safe.
+ * Compares the broker of one consumer or relay with the placements of its group or outbox, which
+ * are the stored records of which broker has each topic, and writes missing ones. Its calls wait
+ * for the store and the broker. Thread-safe.
  */
 final class PlacementCheck {
   private static final Logger log = LoggerFactory.getLogger(PlacementCheck.class);
 
-  /** How often placements are read. */
+  /** How often the stored records of which broker has each topic are read. */
   private static final Duration READ_INTERVAL = Duration.ofSeconds(5);
 
-  /** How often placements are read while an instance waits, or after a failure. */
+  /**
+   * How often the records of which broker has each topic are read while an instance waits, or after
+   * a failure.
+   */
   private static final Duration SHORT_READ_INTERVAL = Duration.ofSeconds(1);
 
   private static final String ACCEPT_CHANGE_ADVICE =
@@ -77,7 +81,10 @@ final class PlacementCheck {
     return (isWorkingNormally ? READ_INTERVAL : SHORT_READ_INTERVAL).toNanos();
   }
 
-  /** The owner's placements, after taking over those that may follow it to this broker. */
+  /**
+   * Reads which broker is recorded for each topic of the group or outbox, and changes the records
+   * to the connected broker where that is allowed.
+   */
   List<Placement> readAndTakeOverPlacements() {
     try {
       List<Placement> found = disabled ? List.of() : store.read(owner);
@@ -96,8 +103,8 @@ final class PlacementCheck {
   }
 
   /**
-   * Moves a placement to this broker at most once for each instance, or instances on two brokers
-   * would move it back and forth.
+   * Changes a topic's recorded broker to the connected one, if allowed. Each instance does so at
+   * most once, or instances on two brokers would change the record back and forth.
    */
   private Placement takeOverIfAllowed(Placement stored, BrokerIdentity thisBroker) {
     if (!canTakeOver(stored, thisBroker)
@@ -134,7 +141,10 @@ final class PlacementCheck {
     return acceptsBrokerChange && canTakeOver(placement, thisBroker) && !placement.isOn(thisBroker);
   }
 
-  /** A placement is not taken over during a move, nor by the broker that a move has left. */
+  /**
+   * Whether a topic's recorded broker may be changed to the connected one. That is never allowed
+   * during a move, nor for the broker that a move has left.
+   */
   private static boolean canTakeOver(Placement placement, BrokerIdentity thisBroker) {
     BrokerIdentity left = placement.otherBrokerOfMove();
     return placement.state() == State.SETTLED && (left == null || !thisBroker.match(left).isSame());
@@ -171,7 +181,10 @@ final class PlacementCheck {
     return by != null && !disabled && by.hasChanged();
   }
 
-  /** Whether this check is of the same record as another, and on the broker that it names. */
+  /**
+   * Whether this check reads the same stored record of a topic's broker as the other check, and is
+   * connected to the broker that the record names.
+   */
   boolean servesSamePlacement(PlacementCheck other, Placement placement) {
     return owner.equals(other.owner)
         && store.equals(other.store)
@@ -204,7 +217,7 @@ final class PlacementCheck {
           && found.state() == State.ANYWHERE
           && !found.deadLetterAndShedTopics().containsAll(deadLetterAndShedTopics)
           && recordedTopics.add(topic)) {
-        // A later move needs these topics.
+        // A later move to another broker needs to know the dead-letter and shed topics.
         store.compareAndSet(found, found.withDeadLetterAndShedTopics(deadLetterAndShedTopics));
       }
       if (disabled || (found != null && !needsUpdate(found, here))) {
@@ -255,8 +268,8 @@ final class PlacementCheck {
   }
 
   /**
-   * A placement is updated only once by each instance, since instances may know one cluster by
-   * different names.
+   * Whether the stored record of a topic's broker should be written again. Each instance updates it
+   * only once, since instances may know one cluster by different names.
    */
   private boolean needsUpdate(Placement stored, BrokerIdentity thisBroker) {
     if (stored.state() != State.SETTLED || recordedTopics.contains(stored.topic())) {
@@ -290,8 +303,9 @@ final class PlacementCheck {
   }
 
   /**
-   * What is the matter with a placement that is moving or elsewhere, and what to do. Most often the
-   * earlier broker is gone, so that remedy comes first. It cannot harm another environment.
+   * Explains that a topic is being moved or is recorded on another broker, and what to do. Most
+   * often the earlier broker is gone, so the remedy for that comes first; it cannot harm another
+   * environment.
    */
   String describeProblem(Placement placement) {
     String topic = placement.topic();

@@ -15,7 +15,10 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeSet;
 
-/** The stored form of a placement: see {@code docs/internals/wire-format.md}. */
+/**
+ * Writes and reads the stored form of a placement, the record of which broker has a topic: see
+ * {@code docs/internals/wire-format.md}.
+ */
 public final class PlacementCodec {
   private static final String VERSION = "1";
   private static final String OTHER_BROKER_PREFIX = "other.";

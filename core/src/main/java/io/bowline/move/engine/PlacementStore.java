@@ -8,24 +8,33 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The placements in one database or Redis. Each method throws if the store fails; an {@link
- * io.bowline.engine.UnreadableTable} means that a retry is useless. Thread-safe.
+ * Keeps placements, the records of which broker has each topic, in one database or Redis. Each
+ * method throws if the store fails; an {@link io.bowline.engine.UnreadableTable} means that a retry
+ * is useless. Thread-safe.
  */
 public interface PlacementStore {
-  /** A store or a handler that keeps placements beside its own state. */
+  /** A store or a handler that also keeps the records of which broker has each topic. */
   interface Source {
-    /** Returns the store of placements, without a request to its server. */
+    /**
+     * Returns the store that records which broker has each topic, without a request to its server.
+     */
     Optional<PlacementStore> placements();
   }
 
-  /** The placements that a store or a handler keeps, if it does. */
+  /**
+   * Returns where a store or a handler records which broker has each topic; empty if it keeps no
+   * such records.
+   */
   static Optional<PlacementStore> of(@Nullable Object storeOrHandler) {
     return storeOrHandler instanceof Source source ? source.placements() : Optional.empty();
   }
 
   List<Placement> read(Placement.Owner owner);
 
-  /** Reads the placements of all owners. Meant for tools, since it may scan a table. */
+  /**
+   * Reads which broker is recorded for each topic of all groups and outboxes. Meant for tools,
+   * since it may scan a table.
+   */
   List<Placement> readAll();
 
   /**

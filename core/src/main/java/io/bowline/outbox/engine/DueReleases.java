@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Releases the scheduled messages of an outbox when they are due, and counts the others. One thread
- * at a time calls {@link #releaseDueScheduledBatch}; the rest is thread-safe.
+ * Releases scheduled messages into their outbox for sending when they are due, and counts those
+ * that are still scheduled. One thread at a time calls {@link #releaseDueScheduledBatch}; the rest
+ * is thread-safe.
  */
 final class DueReleases {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
@@ -42,7 +43,10 @@ final class DueReleases {
     this.nextCountNanos = nanoClock.getAsLong();
   }
 
-  /** Releases a batch of due messages, and returns whether there were any. Never throws. */
+  /**
+   * Moves a batch of due scheduled messages into the outbox, and returns whether there were any.
+   * Never throws.
+   */
   boolean releaseDueScheduledBatch() {
     boolean released = false;
     try {

@@ -84,7 +84,10 @@ final class RelayDrain {
     this.lanes = lanes;
   }
 
-  /** Returns when the lanes should be released, given the time for the whole closing. */
+  /**
+   * Waits while a closing relay sends its remaining messages, until it should give up its lanes.
+   * The timeout is for the whole closing.
+   */
   void awaitDrained(Duration timeout) {
     if (timeout.compareTo(Duration.ZERO) > 0) {
       long end = clock.nanos() + timeout.toNanos();
@@ -106,7 +109,7 @@ final class RelayDrain {
     if (store.countPending(1).rows() == 0) {
       return true;
     }
-    // Only a new renewal shows whether a peer has just left.
+    // Only a new renewal of the leases shows whether another relay has just left.
     if (awaitCondition(leases.triggerAndWatchRenewal()) && leases.isLastRelay()) {
       awaitEmptyLanes(deadlineNanos);
     }

@@ -153,7 +153,8 @@ public final class RelayEngine implements AutoCloseable {
         new BatchedDeletes(numbers, lanePool, clock::nanos, readPace::recordDeletion);
     SharedThread shared = new SharedThread(lanePool, this::schedule, clock::nanos);
     LaneThreads separate = new LaneThreads(lanePool, senderPool);
-    // A destination may block the shared thread, so that must not be the only one of the lanes.
+    // A send may block the thread that lanes share, so no thread is shared if the lanes have
+    // only one.
     LaneThreads steady =
         settings.laneThreadCount() == 1
             ? separate
@@ -318,7 +319,10 @@ public final class RelayEngine implements AutoCloseable {
     }
   }
 
-  /** Whether this relay probes missing routes, which only the owner of lane 0 does. */
+  /**
+   * Whether this relay retries keys that were parked because the broker had no route for them. Only
+   * the owner of lane 0 does.
+   */
   private boolean canProbeRoutes() {
     return !closing && lanes.get(0).isLeasedAndNotReleasing();
   }

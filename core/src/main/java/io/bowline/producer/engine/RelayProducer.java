@@ -24,7 +24,8 @@ public interface RelayProducer {
    *
    * @param number 0 if it has no key, or if its outbox does not number keys
    * @param isResend whether it was sent under that number before
-   * @param placeInRun null unless it is part of a run
+   * @param placeInRun its place among several messages of its key that are in flight together; null
+   *     if it is sent alone
    */
   record Numbered(Message message, long number, boolean isResend, @Nullable RunPlace placeInRun) {}
 
@@ -36,7 +37,10 @@ public interface RelayProducer {
    */
   record Started(SendFuture result, boolean numberChecked) {}
 
-  /** Whether the messages of a {@linkplain RunPlace run} can be in flight together. */
+  /**
+   * Whether several messages of one key can be in flight together, because the transport stores
+   * none of them after an earlier one was refused.
+   */
   boolean canPipelineKeyRuns();
 
   /** The sequence in which this producer numbers the messages of a lane. */

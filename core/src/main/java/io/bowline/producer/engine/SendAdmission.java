@@ -81,7 +81,8 @@ final class SendAdmission {
   /** Takes places for the first messages, as far as that needs no wait; returns how many. */
   int tryEnterWindow(List<LaneSend> sends) {
     int entered = broker.blocked() ? 0 : window.enterAsManyAsFit(sends);
-    while (entered < sends.size() && tryEnterWindow(sends.get(entered))) { // the reserve
+    // May use the window's reserve.
+    while (entered < sends.size() && tryEnterWindow(sends.get(entered))) {
       entered++;
     }
     return entered;

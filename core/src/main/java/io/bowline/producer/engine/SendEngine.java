@@ -84,8 +84,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private final MessageInterceptors interceptors;
 
   /**
-   * The flag that all sends of a relay since its last withdrawal share, including those that wait
-   * for room.
+   * The flag that the relay sets to cancel its unfinished sends, including those that wait for
+   * room. All sends since the last such cancellation share it.
    */
   private volatile AtomicBoolean withdrawalFlag = new AtomicBoolean();
 
@@ -271,8 +271,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   @Override
   public void withdrawSends() {
     List<LaneSend> open = outcomes.unresolvedSends();
-    open.forEach(
-        LaneSend::cancelLaterSendsOfRun); // first, or a run could be stored without its beginning
+    open.forEach(LaneSend::cancelLaterSendsOfRun); // first, so that none overtakes a withdrawn one
     synchronized (this) {
       withdrawalFlag.set(true);
       withdrawalFlag = new AtomicBoolean();

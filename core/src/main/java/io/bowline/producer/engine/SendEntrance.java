@@ -213,7 +213,8 @@ final class SendEntrance {
       if (!rejectsRemaining && rejectedSendByFullLane.isEmpty()) {
         return sends;
       }
-      // After a move, the key of a rejected message may have another lane.
+      // If the topic's number of lanes has changed, later messages of a rejected key may have
+      // another lane, so the rest of the batch is rejected.
       rejectsRemaining |=
           rejectedSendByFullLane.values().stream().anyMatch(LaneSend::isRoutedByOldLanes);
       List<LaneSend> others = new ArrayList<>();
@@ -329,7 +330,8 @@ final class SendEntrance {
   }
 
   /**
-   * Ends the send before it asks for the state, so that its lane cannot hand it over in between.
+   * Fails a send because the producer closes. The send is ended before its lane is asked whether it
+   * may be stored, so that the lane cannot pass it to the transport in between.
    */
   private void abandonSend(LaneSend send) {
     outcomes.endAsFailed(

@@ -76,8 +76,9 @@ final class SendFactory {
   }
 
   /**
-   * Sends that can be dropped unsent, since creating them has no effect: none if sends have real
-   * observations, and none from the first message on that lacks its id.
+   * Creates the sends for a relay's numbered messages without side effects, so that the caller may
+   * drop those that do not fit. It stops at the first message without an id, and creates none if
+   * sends are reported to an observation registry.
    */
   List<LaneSend> createNumbered(
       List<Numbered> messages, AtomicBoolean withdrawalFlag, long startNanos) {

@@ -22,7 +22,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** One request on the dead letters of a group: chooses its passes. Confined to one thread. */
+/**
+ * Carries out one request to read, summarise, replay or discard the dead letters of a group, in one
+ * or more passes over their topic. Confined to one thread.
+ */
 public final class GroupLetters {
   private static final int MAX_LOGGED_IDS = 100;
 

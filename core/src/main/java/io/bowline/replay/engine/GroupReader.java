@@ -18,14 +18,17 @@ final class GroupReader {
   private final Subscription subscription;
   private final ReplayLimits limits;
   private final RunTime timeBudget;
-  private final Countdown countdown;
+  private final RemainingRecords countdown;
   private long lastProgressNanos;
   private boolean hasProgressed;
   private boolean hasPolled;
   private int largestLetterBytes;
 
   GroupReader(
-      Subscription subscription, ReplayLimits limits, RunTime timeBudget, Countdown countdown) {
+      Subscription subscription,
+      ReplayLimits limits,
+      RunTime timeBudget,
+      RemainingRecords countdown) {
     this.subscription = subscription;
     this.limits = limits;
     this.timeBudget = timeBudget;

@@ -19,7 +19,8 @@ final class Letter {
   boolean laneLost;
 
   /**
-   * Whether the letter goes back to the dead letters without a result, because the run has ended.
+   * Whether the letter is written back to the dead-letter topic without being counted in the
+   * report, because the replay has ended early.
    */
   boolean keptForLaterRun;
 

@@ -43,7 +43,10 @@ record LetterCause(String exception, String reason) {
     return shown.toString();
   }
 
-  /** Scripts without spaces, such as Chinese, must not make a sentence one word. */
+  /**
+   * Whether a character belongs to a word of the failure's reason. Only ASCII counts, so that a
+   * sentence in a script without spaces, such as Chinese, is not masked as one word.
+   */
   private static boolean isWordCharacter(char c) {
     return c == '-' || c == '_' || (c < 128 && Character.isLetterOrDigit(c));
   }

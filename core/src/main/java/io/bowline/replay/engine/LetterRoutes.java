@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Asks the transport what the letters of one run need to reach their group. Confined to one thread.
+ * Prepares the broker's routes by which replayed dead letters reach their group, and finds out
+ * which letters other groups still need. Confined to one thread.
  */
 final class LetterRoutes {
   private static final int MAX_CACHED_TOPICS = 1_000;
@@ -54,7 +55,8 @@ final class LetterRoutes {
   Optional<TransportException> prepareRoute(Received letter) {
     Map<String, String> headers = letter.headers();
     String origin = headers.get(DeadLetterHeaders.TOPIC);
-    // A group that failed on a dead letter need not read the topic of the first original.
+    // A message that was dead-lettered twice still names its first topic, which the group that
+    // failed last may not read. No route is prepared for it.
     boolean readsOrigin =
         headers.containsKey(DeadLetterHeaders.GROUP)
             && headers.getOrDefault(DeadLetterHeaders.DEATHS, "1").equals("1");

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Passes over the dead letters of a group that acknowledge nothing. Confined to one thread. */
+/** Reads through the dead letters of a group without acknowledging any. Confined to one thread. */
 final class LetterScan {
   private static final Logger log = LoggerFactory.getLogger(LetterScan.class);
   private static final int MAX_GROUPS_IN_ERROR = 10;
@@ -115,7 +115,7 @@ final class LetterScan {
   }
 
   private Ending readAsMember(Marks marks, Predicate<Received> visitor) {
-    Countdown countdown = awaitRecordCount();
+    RemainingRecords countdown = awaitRecordCount();
     groupIsKnown = true; // the group was counted, or is about to be created
     MemberCursor member = new MemberCursor(transport, selection, limits, timeBudget, countdown);
     Ending read = readAndCloseCursor(member, Step.READING, toLetterVisitor(marks, visitor));
@@ -141,7 +141,10 @@ final class LetterScan {
     return readAndCloseCursor(cursor, step, toLetterVisitor(marks, visitor));
   }
 
-  /** For a caller that only looks: if the replays' position is denied, all letters are read. */
+  /**
+   * Allows all retained dead letters to be read if the broker refuses to say how far replays have
+   * come. Only for callers that change nothing.
+   */
   void allowUnknownPosition() {
     requiresReplayGroupPosition = false;
   }
@@ -218,11 +221,11 @@ final class LetterScan {
    * @throws TransportException REFUSED if one still does after a wait, or if a count is needed and
    *     refused
    */
-  Countdown awaitRecordCount() {
+  RemainingRecords awaitRecordCount() {
     long since = timeBudget.nowNanos();
     while (true) {
       if (!isHeldByOtherMember()) {
-        Countdown counted = countdownFromBacklog();
+        RemainingRecords counted = countdownFromBacklog();
         if (!isHeldByOtherMember()) {
           return counted;
         }
@@ -242,9 +245,9 @@ final class LetterScan {
     return admin.holdsUncounted(selection.topic(), selection.readingGroup());
   }
 
-  private Countdown countdownFromBacklog() {
+  private RemainingRecords countdownFromBacklog() {
     try {
-      return Countdown.of(admin.backlog(selection.topic(), selection.readingGroup()));
+      return RemainingRecords.of(admin.backlog(selection.topic(), selection.readingGroup()));
     } catch (TransportException uncounted) {
       if (limits.requiresBrokerCount()
           || (limits.dryRun() && limits.requiresKnownGroup() && isReadingGroupMissing())) {
@@ -254,7 +257,7 @@ final class LetterScan {
                 .formatted(selection.group(), selection.readingGroup(), uncounted.getMessage()),
             uncounted);
       }
-      return Countdown.unknown(String.valueOf(uncounted.getMessage()));
+      return RemainingRecords.unknown(String.valueOf(uncounted.getMessage()));
     }
   }
 

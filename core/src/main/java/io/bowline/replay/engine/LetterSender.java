@@ -19,8 +19,8 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the letters of one run, and keeps the later letters of a key behind one that was refused.
- * The run sends one letter of a key at a time. Confined to its thread.
+ * Sends the dead letters of one replay, and keeps the later letters of a key behind one that was
+ * refused. The replay sends one letter of a key at a time. Confined to the replaying thread.
  */
 final class LetterSender implements AutoCloseable {
   /** The most letters being sent, which is also how many may be replayed twice after a crash. */
@@ -64,8 +64,9 @@ final class LetterSender implements AutoCloseable {
   }
 
   /**
-   * Where a filter of the broker could drop the letter, the group gets a copy that passes every
-   * filter. Plain clients cannot select that copy by its tag, so other groups get the usual one.
+   * Sends a dead letter back to its original topic. Where the broker's tag filter could drop it,
+   * the group gets a copy that passes every filter. Plain clients cannot select that copy by its
+   * tag, so other groups get the usual one.
    */
   CompletableFuture<Receipt> sendToOriginalTopic(Received letter) {
     Message message = selection.copyForOriginalTopic(letter);

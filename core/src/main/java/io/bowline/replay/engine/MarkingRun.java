@@ -19,9 +19,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays or discards a few of many dead letters, and leaves the others where they are. A letter
- * gets one of the {@link Marks} after its replay was confirmed, so a crash can only repeat it.
- * Confined to one thread.
+ * Replays or discards a few of many dead letters, and leaves the others where they are. For each, a
+ * small record that declares it settled is appended to the topic: see {@link Marks}. That follows
+ * the confirm of its replay, so a crash can only repeat the replay. Confined to one thread.
  */
 final class MarkingRun {
   private static final long MAX_BATCH_BYTES = 8L << 20;

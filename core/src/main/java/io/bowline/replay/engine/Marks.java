@@ -56,12 +56,15 @@ final class Marks {
   private final Set<String> settledLetters = new HashSet<>();
 
   /**
-   * The broker's support for positions that expire; null if it keeps them permanently, so that
-   * there are no position marks.
+   * The broker's support for group positions that expire; null if it keeps them permanently, so
+   * that they need not be saved in the dead-letter topic.
    */
   private final @Nullable ExpiringPositions expiringPositions;
 
-  /** By lane: the highest position mark, and the position of the first record that was noted. */
+  /**
+   * For each lane, the highest position before which a record in the topic declares all dead
+   * letters replayed or discarded.
+   */
   private final Map<Integer, Long> settledBeforePositionByLane = new HashMap<>();
 
   private final Map<Integer, Long> firstPositionByLane = new HashMap<>();
@@ -118,12 +121,17 @@ final class Marks {
     return settledLetters.size();
   }
 
-  /** Whether no tombstone of this group was noted. */
+  /**
+   * Whether no record has been read that declares dead letters of this group replayed or discarded.
+   */
   boolean isEmpty() {
     return settledLetters.isEmpty() && settledBeforePositionByLane.isEmpty();
   }
 
-  /** Whether any of the noted records may be a settled letter. */
+  /**
+   * Whether any record that was read so far may be a dead letter that is already replayed or
+   * discarded.
+   */
   boolean mayHaveSeenSettledLetters() {
     return !settledLetters.isEmpty()
         || (!settledBeforePositionByLane.isEmpty() && !positionsForgottenByBroker().isEmpty());

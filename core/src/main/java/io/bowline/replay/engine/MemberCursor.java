@@ -31,7 +31,7 @@ final class MemberCursor implements BacklogCursor, LaneListener {
 
   private final ReplayLimits limits;
   private final GroupReader reader;
-  private final Countdown countdown;
+  private final RemainingRecords countdown;
   private final Subscription subscription;
   private final List<Loss> losses = new ArrayList<>();
   private final Set<Integer> lanes = new HashSet<>();
@@ -48,7 +48,7 @@ final class MemberCursor implements BacklogCursor, LaneListener {
       Selection selection,
       ReplayLimits limits,
       RunTime time,
-      Countdown countdown) {
+      RemainingRecords countdown) {
     this.limits = limits;
     this.countdown = countdown;
     this.subscription =
@@ -72,7 +72,8 @@ final class MemberCursor implements BacklogCursor, LaneListener {
 
   @Override
   public List<Delivery> next(Duration wait) {
-    // A prefetch is a limit of its own. Other members may keep each unsettled letter in memory.
+    // A subscription that prefetches limits the unacknowledged letters itself. Other
+    // subscriptions may keep all of them in memory, so their number is limited here.
     Optional<Prefetching> prefetching = subscription.capability(Prefetching.class);
     int room =
         prefetching.isPresent()

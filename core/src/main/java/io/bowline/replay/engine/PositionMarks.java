@@ -22,10 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the position of a group's replays where the broker would forget it: they are rare, so their
- * group is idle. After each run, the position is copied into the topic as one of the {@link Marks}.
- * That follows the letters that it settles, so retention never removes it first. Confined to one
- * thread.
+ * Saves how far a group's dead letters have been replayed, on brokers that forget the position of
+ * an idle group. After each replay or discard, the position is appended to the dead-letter topic as
+ * a small record: see {@link Marks}. That record follows the letters that it settles, so retention
+ * never removes it first. Confined to one thread.
  */
 final class PositionMarks {
   private static final Logger log = LoggerFactory.getLogger(PositionMarks.class);
@@ -48,9 +48,9 @@ final class PositionMarks {
   private final Map<Integer, Long> positionToSaveByLane = new HashMap<>();
 
   /**
-   * Creates the position marks of one run.
+   * Prepares to save and restore the reading group's position for one replay or discard.
    *
-   * @param tombstones has noted the records after the position that the run began with
+   * @param tombstones has noted the records after the position at which that began
    */
   PositionMarks(
       Connected broker, ExpiringPositions positions, Selection selection, Marks tombstones) {
@@ -66,8 +66,8 @@ final class PositionMarks {
   }
 
   /**
-   * Moves the group to these positions, and returns whether it did. The marks hide their letters
-   * wherever the group stands, so a failure does no harm.
+   * Moves the reading group to these positions, and returns whether it did. A failure does no harm,
+   * since records in the dead-letter topic also say which letters are settled.
    */
   private boolean tryAdvanceGroup(Map<Integer, Long> positionByLane) {
     if (positionByLane.isEmpty()) {

@@ -4,7 +4,7 @@ package io.bowline.replay.engine;
 import java.time.Duration;
 
 /**
- * The limits of a run.
+ * The limits of one request to read, replay or discard dead letters.
  *
  * @param maxLetters how many letters it reads, replays or discards at most
  * @param dryRun whether it changes nothing

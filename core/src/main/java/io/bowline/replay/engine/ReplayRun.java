@@ -69,7 +69,7 @@ final class ReplayRun implements LaneListener {
   private final Consumer<ReplayProgress> progressListener;
   private final BrokerAdmin admin;
   private final Start startState;
-  private final Countdown countdown;
+  private final RemainingRecords countdown;
   private final Rotation writeBackProgress = new Rotation();
   private final int readAheadLetters;
   private final Subscription subscription;
@@ -94,7 +94,8 @@ final class ReplayRun implements LaneListener {
    * @param brokerLostLetters whether the broker has removed letters. The run then stays for the
    *     quiet time, so that its position passes the loss, which is not reported again
    */
-  record Start(int lanes, Countdown countdown, Marks tombstones, boolean brokerLostLetters) {}
+  record Start(
+      int lanes, RemainingRecords countdown, Marks tombstones, boolean brokerLostLetters) {}
 
   ReplayRun(
       Connected broker,
@@ -118,7 +119,8 @@ final class ReplayRun implements LaneListener {
     this.unreadLetters = new UnreadLetters(selection);
     this.readAheadLetters =
         countdown.total() > limits.maxUnacknowledged() ? 0 : (int) countdown.total();
-    // The copies that arrive at the end of a lane stay unsettled, and must leave room for others.
+    // Letters that this replay has written back arrive again at the end of each lane and stay
+    // unacknowledged, so the limit must leave room for the letters of other lanes.
     int unsettled = Math.max(readAheadLetters, WINDOW_LETTERS * (1 + startState.lanes));
     this.subscription =
         broker
@@ -231,7 +233,11 @@ final class ReplayRun implements LaneListener {
     return reader.hasReadAllCounted(writeBackProgress::isAtEnd);
   }
 
-  /** Counts again, since lanes may have been lost, or letters removed. */
+  /**
+   * Whether the broker has no dead letters left, except those that this replay has written back.
+   * The broker is asked again, at most once a second, since lanes may have been lost or letters
+   * removed.
+   */
   private boolean isEmptyAtBroker() {
     if (clock.nanos() - backlogCountedAtNanos < BACKLOG_RECOUNT_INTERVAL.toNanos()) {
       return false;
@@ -242,7 +248,7 @@ final class ReplayRun implements LaneListener {
       return subscription.readFailure().isEmpty()
           && (left.lanes().isEmpty()
               ? left.messages() <= writtenBackCount
-              : Countdown.of(left).hasReachedZero(writeBackProgress::isAtEnd));
+              : RemainingRecords.of(left).hasReachedZero(writeBackProgress::isAtEnd));
     } catch (TransportException uncounted) {
       log.debug("The dead letters of {} cannot be counted now", selection.topic(), uncounted);
       return false;
@@ -448,7 +454,11 @@ final class ReplayRun implements LaneListener {
     }
   }
 
-  /** Writes back the rest of each lane that was begun, however long that takes with progress. */
+  /**
+   * After an early end, moves the remaining letters of each partly rewritten lane to the end of the
+   * dead-letter topic, so that keys keep their order. It ignores the timeout as long as it makes
+   * progress.
+   */
   private void writeBackRestOfLanes() {
     if (endReason == End.DONE || writeBackProgress.incompleteLanes(heldLetters.lanes()).isEmpty()) {
       if (awaitsWrittenBackLetter()) {
@@ -470,7 +480,10 @@ final class ReplayRun implements LaneListener {
     }
   }
 
-  /** A send to the original topic may never end, so it is no longer waited for. */
+  /**
+   * Writes the letters in memory back to the dead-letter topic. Their sends to the original topic
+   * may never end, and are no longer waited for.
+   */
   private void writeBackHeldLetters() {
     writeBackProgress.requireFullPass(heldLetters.lanes());
     List<Letter> idle =

@@ -28,7 +28,10 @@ final class Rotation {
     }
   }
 
-  /** A letter of this run arrived, so all that existed when it began were read. */
+  /**
+   * Records the end of a lane: a letter that this replay sent itself has arrived, so all that
+   * existed when the replay began have been read.
+   */
   void markLaneAtEnd(int lane) {
     finishedLanes.add(lane);
   }
@@ -51,8 +54,8 @@ final class Rotation {
   }
 
   /**
-   * The lanes that are begun and have not reached their end, or of which the run still holds
-   * letters.
+   * The lanes that the replay must finish to keep keys in order, and that it has not read to their
+   * end or still holds letters of.
    */
   Set<Integer> incompleteLanes(Set<Integer> lanesWithHeldLetters) {
     Set<Integer> lanes = new TreeSet<>(lanesNeedingFullPass);
@@ -61,9 +64,10 @@ final class Rotation {
   }
 
   /**
-   * Whether a copy of this run must still arrive, so that silence is not the end.
+   * Whether a letter that this replay wrote back to the dead-letter topic must still arrive, so
+   * that a pause in deliveries is not the end.
    *
-   * @param sharedQueues whether the copy that ended one lane may hold back those of others
+   * @param sharedQueues whether such a letter of one lane may hold back those of other lanes
    */
   boolean awaitsWrittenBackLetter(boolean sharedQueues) {
     return !finishedLanes.containsAll(lanesWithWrittenBackLetter)

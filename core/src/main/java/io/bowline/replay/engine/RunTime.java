@@ -9,9 +9,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
 
-/** The time that a run has for all its passes. Confined to its thread. */
+/**
+ * The time that one read, replay or discard has for all its passes over the dead letters. Confined
+ * to its thread.
+ */
 final class RunTime {
-  /** How long sends in flight are waited for after the end. */
+  /** How long sends in flight are still waited for after a replay has ended or timed out. */
   static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
 
   static final Duration IDLE_WAIT = Duration.ofMillis(100);
@@ -56,7 +59,10 @@ final class RunTime {
     }
   }
 
-  /** Waits for a send until shortly after the end, which an interrupt brings forward to now. */
+  /**
+   * Waits for a send until shortly after the replay's deadline. An interrupt moves that deadline to
+   * now.
+   */
   void awaitSend(CompletableFuture<?> send) throws ExecutionException, TimeoutException {
     boolean interrupted = false;
     try {

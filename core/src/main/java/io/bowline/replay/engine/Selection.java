@@ -48,7 +48,10 @@ public record Selection(
     return runId.equals(letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
   }
 
-  /** The earlier run of this group that wrote the letter back; empty if a consumer wrote it. */
+  /**
+   * The id of this group's earlier replay that wrote the letter back to the dead-letter topic;
+   * empty if a consumer wrote it.
+   */
   Optional<String> idOfReplayThatWroteBack(Received letter) {
     return letter
         .stamp()
@@ -64,7 +67,10 @@ public record Selection(
     return !letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group).equals(group);
   }
 
-  /** The decision for a letter that this run did not send. */
+  /**
+   * Decides whether a dead letter is replayed or discarded, or why it stays. It must not be one
+   * that this replay sent itself.
+   */
   Fate decideFate(Received letter) {
     Map<String, String> headers = letter.headers();
     if (isOfOtherGroup(letter)) {
@@ -133,7 +139,7 @@ public record Selection(
                 : " with a corrected body of " + change.correctedBody.length + " bytes");
   }
 
-  /** The dead letter for the end of the dead-letter topic. */
+  /** Copies a dead letter that stays, so that it can be appended to the dead-letter topic again. */
   Message copyForWriteBack(Received letter) {
     return Message.copyOf(letter, topic).header(DeadLetterHeaders.REPLAY_RUN, runId);
   }

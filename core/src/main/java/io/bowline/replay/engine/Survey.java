@@ -43,14 +43,15 @@ final class Survey {
     }
   }
 
-  Countdown countdown() {
-    return Countdown.of(recordCountByLane);
+  RemainingRecords countdown() {
+    return RemainingRecords.of(recordCountByLane);
   }
 
   /**
-   * Whether tombstones cost less than writing back the letters that stay. Letters that are out of
-   * order are left to the run that sorts them. A tombstone follows its letter, so settled ones were
-   * counted.
+   * Whether it costs less to append a tombstone, a record that declares a letter settled, for each
+   * selected letter than to write all others back to the topic. Letters that are out of order need
+   * the write-back, which sorts them. Letters that are already settled were counted before their
+   * tombstones were read, so they are subtracted.
    */
   boolean prefersTombstonesToWriteBack() {
     long staying = nonMatchingCount - tombstones.letterTombstoneCount();

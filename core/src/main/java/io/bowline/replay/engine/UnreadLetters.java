@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * before it, and so on, then the letters that were never written back. No clock is needed for it.
  */
 final class UnreadLetters {
-  /** The most keys whose order is checked, and the most earlier runs that are distinguished. */
+  /** The most keys whose order is checked, and the most earlier replays that are distinguished. */
   static final int MAX_TRACKED_KEYS_OR_REPLAYS = 100_000;
 
   /**
@@ -48,7 +48,7 @@ final class UnreadLetters {
     }
   }
 
-  /** Identifies a key or a run within one lane. */
+  /** Identifies a message key, or an earlier replay, within one lane. */
   private record InLane(int lane, @Nullable String name) {}
 
   private final Selection selection;
@@ -114,7 +114,10 @@ final class UnreadLetters {
     bytes -= letters.removeFirst().sizeBytes();
   }
 
-  /** Notes that it is this letter's turn; returns whether a newer one of its key came before. */
+  /**
+   * Records that this dead letter is processed now, and returns whether a newer one of its key was
+   * processed before it.
+   */
   boolean recordAndCheckOvertaken(Unread letter) {
     if (letter.delivery.key() == null) {
       return false;

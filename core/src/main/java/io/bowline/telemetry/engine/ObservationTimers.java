@@ -91,8 +91,8 @@ public final class ObservationTimers {
   }
 
   /**
-   * Returns an {@code Iterable}, since calls with {@code Tags} would bind to overloads that
-   * Micrometer 1.15 lacks.
+   * Converts the attributes of an observation to the tags of a meter. Returns an {@code Iterable},
+   * since calls with {@code Tags} would bind to overloads that Micrometer 1.15 lacks.
    */
   private static Iterable<Tag> toTags(KeyValues attributes) {
     return Tags.of(attributes.stream().map(one -> Tag.of(one.getKey(), one.getValue())).toList());

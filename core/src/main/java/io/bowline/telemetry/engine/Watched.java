@@ -32,7 +32,10 @@ public final class Watched {
     this.agentSpan = TracingAgent.isActive() ? AgentSpan.start(observation.getContext()) : null;
   }
 
-  /** A registry without a handler would create no observations. */
+  /**
+   * Creates the observation registry for a user who has none. It gets a handler, since a registry
+   * without one would create no observations.
+   */
   private static ObservationRegistry newFallbackRegistry() {
     ObservationRegistry registry = ObservationRegistry.create();
     registry.observationConfig().observationHandler(context -> true);

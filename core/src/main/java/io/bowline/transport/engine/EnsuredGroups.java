@@ -9,7 +9,9 @@ import java.util.Map;
 
 /** The groups that a program has named in {@code ensure} on one connection. Thread-safe. */
 public final class EnsuredGroups {
-  /** The remembered groups serve only a warning, so the oldest may be forgotten. */
+  /**
+   * The most groups that are remembered. They serve only a warning, so the oldest may be forgotten.
+   */
   private static final int MAX_GROUPS = 10_000;
 
   private final Map<List<String>, Boolean> topicGroupPairs = new BoundedMap<>(MAX_GROUPS);

@@ -169,7 +169,10 @@ public final class LazyTransport implements Transport, AtRisk {
     return awaitTransport().subscribe(spec, laneListener);
   }
 
-  /** Producers ask for {@link Growable} on threads that must not wait for the connection. */
+  /**
+   * Waits for the connection, and returns its capability. Only {@link Growable} is reported as
+   * absent until then, since producers ask for it on threads that must not wait.
+   */
   @Override
   public <C> Optional<C> capability(Class<C> type) {
     return delegate == null && type == Growable.class

@@ -32,14 +32,21 @@ public final class ReleasingSubscription implements Subscription {
   private final List<Waiting> awaitingRedelivery = new ArrayList<>();
 
   /**
-   * For each released delivery, its latest redelivery, which is the only one that can settle it.
+   * For each delivery that was given back to be delivered again, its latest redelivery. Only that
+   * redelivery can settle the message.
    */
   private final IdentityHashMap<Delivery, Redelivery> latestRedeliveries = new IdentityHashMap<>();
 
-  /** The last attempt of released messages, which the broker does not count. */
+  /**
+   * The last attempt number of each message that was given back for redelivery from memory, since
+   * the broker does not count those attempts.
+   */
   private final Map<String, Integer> lastAttemptByMessage;
 
-  /** The lane whose released messages go first. */
+  /**
+   * The lane whose messages are redelivered first in the next poll, so that lanes are served
+   * round-robin.
+   */
   private int nextRoundRobinLane;
 
   private record Waiting(Redelivery delivery, long dueNanos) {}
@@ -81,7 +88,8 @@ public final class ReleasingSubscription implements Subscription {
       return delegate.poll(max, timeout);
     }
     List<Delivery> polled = poll(max, lane -> max, timeout);
-    // Only this kind of poll promises that the settlements have reached the broker.
+    // Only the poll without limits for each lane promises that the acknowledgements have
+    // reached the broker.
     return polled.isEmpty() ? delegate.poll(0, Duration.ZERO) : polled;
   }
 
@@ -178,7 +186,11 @@ public final class ReleasingSubscription implements Subscription {
     return forgetUnlessSuperseded(delivery) && delegate.accept(originalOf(delivery));
   }
 
-  /** Drops what is kept of a delivery that is being settled; false if its release settled it. */
+  /**
+   * Forgets the attempt number and the redelivery of a message that is being settled. Returns
+   * false, and forgets nothing, if this delivery was already given back and a redelivery has
+   * replaced it.
+   */
   private boolean forgetUnlessSuperseded(Delivery delivery) {
     if (hasNoReleasedMessages()) {
       return true;

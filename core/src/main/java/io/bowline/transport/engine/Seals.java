@@ -29,9 +29,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the seals and fences of a growth: a seal at the end of each parent lane, and then, in each
- * new lane, a fence that names the seal of its parent. Leftovers of a failed attempt are harmless.
- * Thread-safe.
+ * Writes the records that keep keys in order when a topic gets more lanes. A seal marks the end of
+ * each old lane; then a fence in each new lane makes consumers wait for the seal of the lane that
+ * had its keys. Leftovers of a failed attempt are harmless. Thread-safe.
  */
 public final class Seals {
   private static final String SEAL_PREFIX = "2;seal=";
@@ -41,7 +41,10 @@ public final class Seals {
   private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
   private static final byte[] NO_BODY = {};
 
-  /** Deserializers of plain clients pass over a null value, but fail on an empty one. */
+  /**
+   * Gives the marker records of a growing topic a null body, since deserializers of plain clients
+   * pass over a null value, but fail on an empty one.
+   */
   private static final Optional<RawMessage> NULL_BODY =
       Optional.of(new RawMessage(Optional.empty(), List.of(), false, Map.of()));
 
@@ -55,12 +58,18 @@ public final class Seals {
     this.clock = machine.clock();
   }
 
-  /** Whether the value of a watermark header is that of a seal or a fence. */
+  /**
+   * Whether the value of a watermark header is that of a seal or a fence, the records that keep
+   * keys in order when a topic gets more lanes.
+   */
   public static boolean isSealOrFence(String watermarkHeader) {
     return watermarkHeader.startsWith(SEAL_PREFIX) || watermarkHeader.startsWith(FENCE_PREFIX);
   }
 
-  /** The number of lanes after a growth, if the value is that of its final seal. */
+  /**
+   * The topic's new number of lanes, if the header is that of a final seal, the record that marks
+   * in an old lane the end of the topic's growth; otherwise empty.
+   */
   public static OptionalInt parseFinalLaneCount(String watermarkHeader) {
     Matcher fields = FINAL_SEAL_PATTERN.matcher(watermarkHeader);
     return fields.matches()
@@ -79,7 +88,10 @@ public final class Seals {
     writeSealsAndFences(topic, earlierLaneCounts, lanes, "", timeout);
   }
 
-  /** Writes the seals after which no producer should use the old lanes of a key. */
+  /**
+   * Writes the last marker records of a topic's growth into its old and new lanes. After them no
+   * producer should use the old lane of a key.
+   */
   public void writeFinalSealsAndFences(String topic, Growth growth, Duration timeout) {
     writeSealsAndFences(
         topic, Set.of(growth.from()), growth.to(), ";final=" + growth.to(), timeout);

@@ -20,7 +20,10 @@ record Fault(String name, Runnable begin, Runnable end) {
         kill(name, server::kill, server::start), freeze(name, server::pause, server::resume));
   }
 
-  /** Lost answers are the harder case: the server has done what its client cannot know. */
+  /**
+   * The faults of the network link to a server. Lost answers are the harder case, since the client
+   * cannot know what the server has done.
+   */
   static List<Fault> networkFaults(String target, FaultProxy link) {
     return List.of(
         new Fault(

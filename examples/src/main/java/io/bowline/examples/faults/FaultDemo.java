@@ -29,7 +29,10 @@ public final class FaultDemo {
           "rocketmq",
           Installation::startRocketmq);
 
-  /** Longer than sessions and leases last, so that others take over from a frozen process. */
+  /**
+   * The duration of a long fault. It exceeds sessions and leases, so that other processes take over
+   * from a frozen one.
+   */
   private static final Duration LONG_FAULT_DURATION = Duration.ofSeconds(15);
 
   private static final Duration RUN_TIME_AFTER_FAULTS = Duration.ofSeconds(2);

@@ -154,7 +154,10 @@ final class Proof {
     return process.onExit().join().exitValue();
   }
 
-  /** After Ctrl-C the servers are gone, so nothing is left to check. */
+  /**
+   * Kills {@code bowline prove} and its child processes. After Ctrl-C the servers are gone, so
+   * nothing is left to check.
+   */
   private void killWithChildren() {
     List<ProcessHandle> children = process.children().toList();
     process.destroyForcibly();

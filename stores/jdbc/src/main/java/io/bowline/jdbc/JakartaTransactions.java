@@ -42,7 +42,8 @@ public final class JakartaTransactions implements ManagedTransactions {
   }
 
   /**
-   * The transactions of this manager. The database is not used before the first one.
+   * Adapts a Jakarta transaction manager for an inbox or outbox. The database is not used before
+   * the first transaction.
    *
    * @param manager the container's transaction manager
    * @param database the data source of the inbox and the outbox. If its connections do not take

@@ -54,7 +54,10 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   /** The most messages that are deleted in one transaction: 100. */
   public static final int DROPPED_AT_ONCE = 100;
 
-  /** Marks the claim tokens of those versions of Bowline that support derived ids. */
+  /**
+   * The prefix of a claim's token which shows that the message was reserved by a version of Bowline
+   * that supports derived message ids.
+   */
   private static final String CLAIM_TOKEN_VERSION_PREFIX = "v2-";
 
   private final Transactions transactions;
@@ -167,8 +170,8 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   }
 
   /**
-   * Answers a claim that failed. If the row is gone, the message was released during this call, and
-   * the next call may claim it.
+   * Returns Done or Busy for a message that could not be reserved for its handler. If the message's
+   * row is gone, its holder gave it up during this call, and the next call may reserve it.
    */
   private static Answer toDoneOrBusyAnswer(Optional<Found> existingRow) {
     return existingRow.isPresent() && existingRow.get().done()

@@ -50,10 +50,10 @@ public final class JdbcFence {
   }
 
   /**
-   * A fence for one set of names.
+   * Creates a fence, which checks the fencing tokens of one set of lock names.
    *
-   * @param realm separates them from others, such as {@code beans}; all who write the same data use
-   *     the same realm
+   * @param realm separates these names from others, such as {@code beans}; all who write the same
+   *     data use the same realm
    * @throws IllegalArgumentException if it is blank
    */
   public static JdbcFence of(String realm) {
@@ -61,8 +61,9 @@ public final class JdbcFence {
   }
 
   /**
-   * A copy with this limit on the wait for open transactions that passed under the same name. The
-   * default is 20 s. A shorter lock timeout of PostgreSQL, MariaDB or MySQL applies too.
+   * A copy with this limit on the wait for open transactions that have checked a token of the same
+   * lock name. The default is 20 s. A shorter lock timeout of PostgreSQL, MariaDB or MySQL applies
+   * too.
    *
    * @param maxWait rounded up to whole seconds
    * @throws IllegalArgumentException unless it is above 0 and at most a day
@@ -104,7 +105,8 @@ public final class JdbcFence {
                   lock.token(),
                   readTokenText(new Transaction(businessConnection, known), SELECT_TOKEN, key)));
     }
-    // After the lock wait, since an earlier read could pin an older snapshot.
+    // The database's settings are checked after the lock wait, since an earlier read could pin
+    // an older snapshot.
     if (!databaseSettingsChecked) {
       UnsafeDatabase.checkSettings(businessConnection, known, List.of("bowline_fence"));
       databaseSettingsChecked = true;

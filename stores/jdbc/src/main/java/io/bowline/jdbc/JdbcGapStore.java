@@ -40,17 +40,22 @@ import javax.sql.DataSource;
  * itself limits how long getting a connection takes; set it to a few seconds, since the consumer
  * waits for it.
  */
-@SuppressWarnings("exports") // placements are for Bowline's own modules
+// The placement store, which records the broker in use, is for Bowline's own modules.
+@SuppressWarnings("exports")
 public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Source {
-  /** How many chains of a lane a claim or a trim keeps, besides those with missing numbers. */
+  /**
+   * How many chains of a lane are kept when old ones are deleted, besides those with missing
+   * numbers.
+   */
   public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CHAINS_WITHOUT_GAPS;
 
   private static final String LANE_TABLE = "bowline_gap_lane";
   private static final String CHAIN_TABLE = "bowline_gap_chain";
 
   /**
-   * Precedes the name of the group in a lane that serves as an index: it has a row for each chain
-   * that was saved with missing numbers. The row may be outdated until the next claim.
+   * The prefix of the group name under which an index of a lane's gaps is stored, as if it were
+   * another lane. The index has a row for each chain that was saved with missing numbers. That row
+   * may be outdated until a member next takes over the lane.
    */
   private static final String GAP_INDEX_GROUP_PREFIX = "bowline-open:";
 
@@ -228,7 +233,8 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   }
 
   /**
-   * Removes closed chains from the index, and adds the open ones that an earlier version has saved.
+   * Updates the index of chains with missing numbers: removes chains that miss none, and adds the
+   * chains with gaps that an earlier version has saved.
    *
    * @param chains includes all indexed ones that exist
    */
@@ -251,7 +257,10 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     upsertChains(transaction, prepareGapIndexRows(transaction, lane, unlisted));
   }
 
-  /** Returns an index row for each given chain that is open. Creates the index's lane if needed. */
+  /**
+   * Returns an index row for each given chain that has missing numbers. Creates the index's lane if
+   * needed.
+   */
   private static List<List<?>> prepareGapIndexRows(
       Transaction transaction, GroupLane lane, List<ChainState> chains) throws SQLException {
     List<List<?>> rows = new ArrayList<>();
@@ -294,7 +303,10 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     return refused;
   }
 
-  /** Saves the changes whose claims are current, and returns the lanes that have another claim. */
+  /**
+   * Saves the changes of the lanes that the caller still owns, and returns the lanes that were
+   * taken over by another claim.
+   */
   private static Set<GroupLane> saveAndReturnRefusedLanes(
       Transaction transaction, List<Change> changes) throws SQLException {
     List<byte[]> keys = changes.stream().map(change -> laneKey(change.claim().lane())).toList();

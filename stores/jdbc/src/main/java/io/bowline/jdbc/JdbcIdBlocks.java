@@ -44,7 +44,10 @@ public final class JdbcIdBlocks implements IdBlocks {
       "insert into bowline_id_high (made_at) values (current_timestamp)";
   private static final String DELETE_OLD_ROWS = "delete from bowline_id_high where high < ?";
 
-  /** After this many rows, older ones are deleted. */
+  /**
+   * Each time this many rows have been added to the auto-increment table, its older rows are
+   * deleted.
+   */
   private static final int ROWS_BETWEEN_CLEANUPS = 100;
 
   private final Transactions transactions;
@@ -60,7 +63,7 @@ public final class JdbcIdBlocks implements IdBlocks {
   }
 
   /**
-   * Numbers of a counter.
+   * Creates a store that reserves blocks of numbers from a named counter.
    *
    * @param name up to 64 printable ASCII characters; processes with the same name share its numbers
    * @throws IllegalArgumentException if the name is invalid
@@ -73,7 +76,8 @@ public final class JdbcIdBlocks implements IdBlocks {
   }
 
   /**
-   * Numbers from rows that the database numbers; all processes that use the database share them.
+   * Creates a store that reserves each block of numbers by inserting an auto-increment row. All
+   * processes that use the database share these numbers.
    */
   public static JdbcIdBlocks autoIncrement(DataSource database) {
     return new JdbcIdBlocks(

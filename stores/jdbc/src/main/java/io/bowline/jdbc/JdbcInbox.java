@@ -50,7 +50,10 @@ import javax.sql.DataSource;
 public final class JdbcInbox implements AutoCloseable {
   private static final String DESCRIPTION_IN_ERRORS = "The inbox in table " + InboxRows.TABLE_NAME;
 
-  /** How much later than the time in its row an effect may be committed: 1 hour. */
+  /**
+   * The margin that the purge allows for slow handlers, whose commit may be this much later than
+   * the time in the message's inbox row: 1 hour.
+   */
   private static final Duration PURGE_MARGIN_FOR_SLOW_HANDLERS = Duration.ofHours(1);
 
   private final InboxRows rows;

@@ -397,7 +397,8 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /**
-   * Has each later append of this object record its table, so that one without a relay is found.
+   * Makes each later append record which outbox table it writes to, so that a table which no relay
+   * serves can be reported.
    *
    * @hidden for the Spring starter, whose connections come from the application's routing
    */
@@ -486,7 +487,8 @@ public final class JdbcOutbox extends RelayOperations {
 
   /**
    * Changes the due time of a message in the open transaction of this connection. Time and errors
-   * are as for {@link #schedule}. The message is not released before the transaction ends.
+   * are as for {@link #schedule}. The message is not released (moved into the outbox for sending)
+   * before the transaction ends.
    *
    * @return false, and nothing is changed, if the message is released, cancelled or unknown
    */
@@ -518,7 +520,7 @@ public final class JdbcOutbox extends RelayOperations {
   /**
    * The due time of a message, as the transaction of this connection sees it. Locks nothing.
    *
-   * @return empty if the message is released, cancelled or unknown
+   * @return empty if the message is already released for sending, cancelled or unknown
    * @throws IllegalStateException if {@link #scheduling} or its table is missing
    */
   public Optional<Instant> dueAt(Connection connection, String id) throws SQLException {
@@ -683,7 +685,7 @@ public final class JdbcOutbox extends RelayOperations {
 
   /**
    * Replaces a refused message, or deletes it if the replacement is null. The same transaction
-   * releases the first rows of its key.
+   * unparks the first rows of its key.
    */
   private boolean replaceOrDropAndUnpark(
       byte[] keyDigest, String id, @Nullable Message replacement, String operatorName) {

@@ -53,7 +53,10 @@ public final class JdbcSchema {
     this.database = database;
   }
 
-  /** The tables in this database, which is not used yet. */
+  /**
+   * Returns the schema of Bowline's tables for this database, without connecting to the database
+   * yet.
+   */
   public static JdbcSchema of(DataSource database) {
     return new JdbcSchema(CallersTransaction.unwrapSpringProxy(database), List.of());
   }

@@ -30,22 +30,28 @@ import javax.sql.DataSource;
 /**
  * Records how much each source had sent at which time, in the tables {@code bowline_sent_chain} and
  * {@code bowline_sent_mark} ({@link JdbcSchema}), so that a report covers many processes and
- * restarts. Times have microseconds. Marks older than {@link #KEPT} are deleted in the background,
- * {@value #DROPPED_AT_ONCE} at a time; the last of them stays if its chain continues, since reports
- * begin with it. Thread-safe.
+ * restarts. Times have microseconds. Each such record is called a mark. Marks older than {@link
+ * #KEPT} are deleted in the background, {@value #DROPPED_AT_ONCE} at a time; the last of them stays
+ * if its chain continues, since reports begin with it. Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if a table is missing,
  * an IllegalStateException names the statements to run. A statement may take 5 s.
  */
 @SuppressWarnings("exports") // the lag is for Bowline's own modules
 public final class JdbcSentLog implements SentLog, Purging {
-  /** How long marks are kept: 30 days. A chain that was silent for longer begins anew. */
+  /**
+   * How long marks, the records of how much a chain had sent at a time, are kept: 30 days. A chain
+   * that was silent for longer begins anew.
+   */
   public static final Duration KEPT = Duration.ofDays(30);
 
-  /** The most marks that are deleted in one transaction: 500. */
+  /**
+   * The most marks (records of how much was sent at a time) that are deleted in one transaction:
+   * 500.
+   */
   public static final int DROPPED_AT_ONCE = 500;
 
-  /** The most marks that are read at once: 1,000,000. */
+  /** The most marks (records of how much was sent at a time) that are read at once: 1,000,000. */
   public static final int MOST_READ = 1_000_000;
 
   private static final String CHAIN_TABLE = "bowline_sent_chain";
@@ -99,7 +105,8 @@ public final class JdbcSentLog implements SentLog, Purging {
   }
 
   /**
-   * Writes chains first, always in the same order: that locks them, so that no other transaction
+   * Writes marks, the records of how much a chain had sent at a time. The rows of the chains are
+   * written first, always in the same order: that locks the chains, so that no other transaction
    * changes their marks.
    */
   private void writeMarks(Transaction transaction, Map<SentChain, List<SentMark>> byChain)
@@ -166,9 +173,9 @@ public final class JdbcSentLog implements SentLog, Purging {
   }
 
   /**
-   * Deletes all marks that are older than this by the database's clock, {@value #DROPPED_AT_ONCE}
-   * in a transaction, and returns their number. Not necessary, since the log deletes them in the
-   * background too; use it to do so at a quiet time.
+   * Deletes all marks (records of how much was sent at a time) that are older than this by the
+   * database's clock, {@value #DROPPED_AT_ONCE} in a transaction, and returns their number. Not
+   * necessary, since the log deletes them in the background too; use it to do so at a quiet time.
    */
   public int drop(Duration minAge) {
     return (int) expiredMarkSweep.deleteOlderThan(minAge);

@@ -200,7 +200,10 @@ public final class JdbcVersionGuard {
     reportVerdictOrThrow(claim, UserText.escape(RowKey.truncateName(message.id())));
   }
 
-  /** A message must not become a dead letter before later messages know that they must wait. */
+  /**
+   * Records that a message has failed, and postpones the message if that cannot be recorded. It
+   * must not become a dead letter before later messages of its key know that they must wait.
+   */
   private void storeFailureOrPostpone(VersionClaim claim, Throwable failure) {
     boolean interrupted = Thread.interrupted(); // a pool gives an interrupted thread no connection
     try {

@@ -211,7 +211,10 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
         "Leaving outbox " + name, t -> new OutboxLanes(t, name).deregisterRelay(relay));
   }
 
-  /** Ends all leases: their owners cannot be running any more. */
+  /**
+   * Ends the leases of all outbox lanes. Call it only when the relays that held them cannot be
+   * running any more.
+   */
   void releaseAllLaneLeases() {
     transactions.run("Freeing outbox " + name, t -> new OutboxLanes(t, name).deregisterAllRelays());
   }
@@ -399,7 +402,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   @SuppressWarnings("exports")
   public Optional<PlacementStore> placements() {
-    // A durable producer's file is locked, so no command could release its relay.
+    // A durable producer does not record its broker: its file is locked, so no command could
+    // end the hold of its relay after a broker change.
     return database instanceof H2File ? Optional.empty() : Optional.of(new PlacementRows(database));
   }
 

@@ -166,7 +166,10 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
                 : List.of());
   }
 
-  /** Writes the lanes of the valid claims, so that a newer claim conflicts; returns the others. */
+  /**
+   * Writes the document of each lane that the caller still owns, so that a concurrent takeover
+   * conflicts with this transaction. Returns the lanes that the caller no longer owns.
+   */
   private Set<GroupLane> lockLanesAndReturnRefused(ClientSession session, List<Claim> claims) {
     Bson valid =
         or(

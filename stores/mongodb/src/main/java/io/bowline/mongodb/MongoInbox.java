@@ -56,7 +56,10 @@ public final class MongoInbox {
   /** The longest configurable time: 10 years. Longer ones count as 10 years. */
   private static final Duration MAX_DURATION = Duration.ofDays(3_650);
 
-  /** How much later than its record an effect may be committed: 1 hour. */
+  /**
+   * The longest time that is allowed between recording a message in the inbox and committing its
+   * effect: 1 hour.
+   */
   private static final Duration MAX_HANDLER_TIME = Duration.ofHours(1);
 
   private final Mongo mongo;

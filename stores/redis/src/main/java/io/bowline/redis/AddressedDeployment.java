@@ -15,8 +15,8 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deployment at an address, with clients of its own. One host may be a single server or a node
- * of a cluster, so each new connection asks the host which it is. Thread-safe.
+ * The Redis server or cluster at an address, with clients of its own. One host may be a single
+ * server or a node of a cluster, so each new connection asks the host which it is. Thread-safe.
  */
 final class AddressedDeployment implements Deployment {
   private final List<RedisURI> nodes;
@@ -26,7 +26,10 @@ final class AddressedDeployment implements Deployment {
   private @Nullable RedisClusterClient clusterClient;
   private boolean closed;
 
-  /** Ends the calls that wait for a connection to a single server, before they send anything. */
+  /**
+   * Thrown when the host turns out to be a node of a cluster. It ends the calls that wait for a
+   * connection to a single server, before they send anything.
+   */
   private static final class ClusterFound extends RuntimeException {
     private static final long serialVersionUID = 1;
   }

@@ -76,7 +76,10 @@ final class RedisAddress {
     return uri;
   }
 
-  /** The address and the cause are left out, since they may contain a password. */
+  /**
+   * Creates the error for a malformed address. The address and the cause are left out, since they
+   * may contain a password.
+   */
   private static IllegalArgumentException malformedAddressError() {
     return new IllegalArgumentException(
         "The address of Redis cannot be read: it should be like redis://host:6379 or"

@@ -44,8 +44,8 @@ public final class RedisDedupeStore implements DedupeStore {
           """;
 
   /**
-   * Claims a message. ARGV: token, lease, how long a key is kept. Returns 0, the remaining time of
-   * another lease, or -1 if the message was processed.
+   * Reserves a message for its handler. ARGV: token, lease, how long a key is kept. Returns 0, the
+   * remaining time of another lease, or -1 if the message was processed.
    */
   private static final Script CLAIM_MESSAGE =
       Script.of(
@@ -108,7 +108,10 @@ public final class RedisDedupeStore implements DedupeStore {
 
   private static final long RESULT_ALREADY_PROCESSED = -1;
 
-  /** Marks the claim tokens of those versions of Bowline that support derived ids. */
+  /**
+   * The prefix of a claim's token which shows that the message was reserved by a version of Bowline
+   * that supports derived message ids.
+   */
   private static final String CLAIM_TOKEN_VERSION_PREFIX = "v2-";
 
   private final RedisAccess redis;

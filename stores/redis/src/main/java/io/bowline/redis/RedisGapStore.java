@@ -31,13 +31,17 @@ import java.util.stream.Stream;
  * docs/operation/redis-and-zookeeper.md}. Each method throws a {@link RedisStoreException} if Redis
  * fails or does not answer within 5 s.
  */
-@SuppressWarnings("exports") // placements are for Bowline's own modules
+// The placement store, which records the broker in use, is for Bowline's own modules.
+@SuppressWarnings("exports")
 public final class RedisGapStore implements GapStore, PlacementStore.Source {
-  /** How many chains of a lane a claim or a trim keeps, besides those with missing numbers. */
+  /**
+   * How many chains of a lane are kept when old ones are deleted, besides those with missing
+   * numbers.
+   */
   public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CHAINS_WITHOUT_GAPS;
 
   /**
-   * The score of a chain with missing numbers, which is above every age. Open chains are found by
+   * The score of a chain with missing numbers, which is above every age. Such chains are found by
    * this score, and earlier versions, which remove the lowest scores, keep them too.
    */
   private static final long SORT_SCORE_OF_CHAIN_WITH_GAPS = 1L << 52;
@@ -52,8 +56,9 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   private static final Script READ_LANES = Script.of("return redis.call('SMEMBERS', KEYS[1])");
 
   /**
-   * Claims a lane. KEYS: lane, chains by age, chains. ARGV: owner, lowest score, further chains.
-   * Returns the claim's number and the states, the oldest first.
+   * Claims a lane, so that only the caller may save its state from now on. KEYS: lane, chains by
+   * age, chains. ARGV: owner, lowest score, further chains. Returns the claim's number and the
+   * states, the oldest first.
    */
   private static final Script CLAIM_LANE =
       Script.of(
@@ -87,9 +92,10 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
       Script.of("return {redis.call('HGET', KEYS[3], ARGV[1]) or nil}");
 
   /**
-   * Deletes old chains, and sets the score of open ones. KEYS: lane, chains by age, chains. ARGV:
-   * number and owner of the claim, score of an open chain, number of chains to remove, those
-   * chains, then the open chains. An earlier version may have saved these with a lower score.
+   * Deletes old chains, and sets the score of open ones, which have missing numbers. KEYS: lane,
+   * chains by age, chains. ARGV: number and owner of the claim, score of an open chain, number of
+   * chains to remove, those chains, then the open chains. An earlier version may have saved these
+   * with a lower score.
    */
   private static final Script TRIM_CHAINS =
       Script.of(
@@ -109,9 +115,10 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   private static final Script READ_CHAINS = Script.of("return redis.call('HVALS', KEYS[3])");
 
   /**
-   * Saves chains if the claim is current. KEYS: lane, chains by age, chains. ARGV: number and owner
-   * of the claim, number of the save, then each chain with its state and its score, which is 0 for
-   * its age. A save with a lower number than the last one was delayed, and does nothing.
+   * Saves chains if the caller still owns the lane by its claim. KEYS: lane, chains by age, chains.
+   * ARGV: number and owner of the claim, number of the save, then each chain with its state and its
+   * score, which is 0 for its age. A save with a lower number than the last one was delayed, and
+   * does nothing.
    */
   private static final Script SAVE_CHAINS =
       Script.of(
@@ -131,7 +138,8 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   private final RedisAccess redis;
 
   /**
-   * Distinguishes this store from others, whose claims may get the same numbers after a failover.
+   * Distinguishes this store from others, whose claims (takeovers of a lane) may get the same
+   * numbers after a failover.
    */
   private final String ownerId = UUID.randomUUID().toString();
 

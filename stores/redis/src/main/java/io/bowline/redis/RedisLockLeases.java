@@ -99,7 +99,10 @@ public final class RedisLockLeases implements LockLeases {
     return new RedisLockLeases(redis, Names.requireNonBlank("realm of locks", realm));
   }
 
-  /** Each name has its own slot, so that locks spread over a cluster. */
+  /**
+   * Returns the Redis key of a lock. Each name has its own slot, so that locks spread over a
+   * cluster.
+   */
   private List<String> redisKeysOfLock(String name) {
     return List.of(Keys.of("lock", realm, name));
   }

@@ -8,19 +8,25 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The placements of groups, as the fields of one hash. Thread-safe. */
+/**
+ * Stores placements, the records of which broker a group uses for a topic, as the fields of one
+ * hash. Thread-safe.
+ */
 final class RedisPlacements implements PlacementStore {
   private static final List<String> HASH_KEY = List.of(Keys.of("gap-placements", "all"));
 
   private static final Script READ_ALL = Script.of("return redis.call('HVALS', KEYS[1])");
 
-  /** Returns the placement in one field of the hash, if there is one. ARGV: field. */
+  /**
+   * Returns the placement (the record of a group's broker) in one field of the hash, if there is
+   * one. ARGV: field.
+   */
   private static final Script READ_ONE =
       Script.of("return {redis.call('HGET', KEYS[1], ARGV[1]) or nil}");
 
   /**
-   * Replaces a placement if it has the expected value. ARGV: field, expected value or nothing, next
-   * value.
+   * Replaces a placement (the record of a group's broker) if it has the expected value. ARGV:
+   * field, expected value or nothing, next value.
    */
   private static final Script COMPARE_AND_SET =
       Script.of(
@@ -52,7 +58,10 @@ final class RedisPlacements implements PlacementStore {
         redis.runScript("Reading the brokers of all topics", READ_ALL, HASH_KEY));
   }
 
-  /** Compares the stored bytes, which may have fields of a later version. */
+  /**
+   * Replaces the record of a group's broker if it has the expected value. Compares the stored
+   * bytes, which may have fields of a later version.
+   */
   @Override
   public boolean compareAndSet(@Nullable Placement expected, Placement next) {
     List<Object> found = readEncoded(next.owner());

@@ -106,7 +106,10 @@ final class LockNodes {
     return stat;
   }
 
-  /** The lease in milliseconds, a space, and the beginning of the name. */
+  /**
+   * Encodes the data of a lock's node: the lease in milliseconds, a space, and the beginning of the
+   * lock's name.
+   */
   private static byte[] encodeNodeData(String lockName, Duration lease) {
     return (lease.toMillis()
             + " "

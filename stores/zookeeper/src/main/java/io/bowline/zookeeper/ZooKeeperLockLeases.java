@@ -203,7 +203,10 @@ public final class ZooKeeperLockLeases implements LockLeases {
     nodes.deleteAndAwait("Releasing the lock of " + lease.name(), held.path);
   }
 
-  /** Curator reports LOST for a session that ended, and for one that it gave up itself. */
+  /**
+   * Has holders notified when their locks are lost with the session. Curator reports LOST for a
+   * session that ended, and for one that it gave up itself.
+   */
   @Override
   public Runnable tellWhatIsOver(Consumer<LockLease> onLeaseLost) {
     ConnectionStateListener listener =

@@ -75,7 +75,10 @@ public abstract class DeadLetterConformance extends Conformance {
   private static final int MIDWAY_LETTER_NUMBER = LANES * LETTERS_PER_SHORT_LANE;
   private static final int LETTERS_IN_UNEVEN_LANES = MIDWAY_LETTER_NUMBER + 200;
 
-  /** More dead letters than a replay writes back if it can leave them where they are. */
+  /**
+   * A number of dead letters above the limit up to which a replay writes unselected letters back to
+   * their topic, instead of leaving them in place.
+   */
   private static final int LETTERS_ABOVE_REWRITE_LIMIT = 1_100;
 
   private static final String TAG = "order.paid";
@@ -133,9 +136,9 @@ public abstract class DeadLetterConformance extends Conformance {
   }
 
   /**
-   * Closes a consumer when it has stored this many dead letters and the condition is true. Earlier,
-   * it would release failed messages, and settled ones behind them in the lane might be
-   * redelivered.
+   * Closes a consumer once it has stored this many dead letters and the condition is true. An
+   * earlier close would return failed messages to the broker, which might then also redeliver
+   * settled ones that follow in the lane.
    */
   private void closeAfterDeadLetters(
       Setup setup, ReliableConsumer consumer, int deadLetterCount, BooleanSupplier extraCondition) {
@@ -337,7 +340,8 @@ public abstract class DeadLetterConformance extends Conformance {
   }
 
   /**
-   * A replay wrote back the first two letters of a key, and its process ended before the others.
+   * Checks that a replay restores the order of a key after an earlier replay crashed, having
+   * written only the key's first two dead letters back to the dead-letter topic.
    */
   @Test
   final void aReplayRestoresTheOrderThatACrashedOneLeft() {
@@ -501,8 +505,8 @@ public abstract class DeadLetterConformance extends Conformance {
   }
 
   /**
-   * The member that holds the letter stands for a killed reader, whose session the broker has not
-   * ended yet.
+   * Checks that dead letters are not reported as absent while another member has received and not
+   * acknowledged them. That member simulates a killed reader whose session has not expired.
    */
   @Test
   final void lettersThatAnotherMemberHoldsAreNotTakenForNone() {

@@ -83,7 +83,10 @@ public abstract class DedupeStoreConformance {
     }
   }
 
-  /** Retries until the claim succeeds. */
+  /**
+   * Asks the store repeatedly until it grants a claim, which is the exclusive right to process this
+   * message.
+   */
   private Claim retryUntilClaimed(DedupeStore store, String messageId) {
     List<Answer> answers = new ArrayList<>();
     Patience.until(
@@ -97,7 +100,10 @@ public abstract class DedupeStoreConformance {
     return ((Answer.Mine) answers.get(0)).claim();
   }
 
-  /** Returns when earlier claims with a short lease have expired. */
+  /**
+   * Waits until all short leases on messages that were taken before this call have expired by the
+   * store's clock.
+   */
   private void awaitShortLeaseExpiry() {
     String marker = "marker-" + UUID.randomUUID();
     var mine = claimOrFail(open(SHORT_LEASE), marker);

@@ -303,7 +303,8 @@ public abstract class EffectsOnceConformance<T> {
     }
     Random seeds = new Random(seed);
     Collections.shuffle(copies, seeds);
-    // Neighbouring seeds begin with similar numbers, and then nothing fails at all.
+    // Each copy of a message gets a random seed. Consecutive seeds give similar first numbers,
+    // so that no handler call might fail at all.
     long[] ofCopies = LongStream.generate(seeds::nextLong).limit(copies.size()).toArray();
     Concurrently.run(
         THREADS,

@@ -31,7 +31,7 @@ abstract class FaultConformance extends Conformance {
     return seed;
   }
 
-  /** Prints how to repeat the same run. */
+  /** Prints the random seed, as the option that repeats this test run. */
   final void printSeed() {
     System.out.printf("[bowline] %s: -Dbowline.seed=%d%n", getClass().getSimpleName(), seed);
   }

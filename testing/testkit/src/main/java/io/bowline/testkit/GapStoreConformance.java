@@ -111,7 +111,10 @@ public abstract class GapStoreConformance {
         new Counts(List.of(new Range(17, 18)), 9));
   }
 
-  /** Claims the lane and returns its chains as a set, since their order is not specified. */
+  /**
+   * Takes ownership of a lane in the store, and returns the saved state of each producer epoch
+   * there. The result is a set, since the order is not specified.
+   */
   private static Set<ChainState> claimAndReadChains(GapStore store, GroupLane lane) {
     return new HashSet<>(store.claim(lane).chains());
   }
@@ -189,7 +192,10 @@ public abstract class GapStoreConformance {
     return new Gap.Chain(topic, "billing", state.source(), state.epoch(), 0);
   }
 
-  /** Saves runs of a short-lived producer, and trims the lane as a consumer does. */
+  /**
+   * Saves the states of many epochs of a short-lived producer, and lets the store remove old ones
+   * from the lane, as a consumer does.
+   */
   private static void saveEpochsAndTrim(GapStore store, Claim claim, int fromEpoch, int toEpoch) {
     for (int first = fromEpoch; first < toEpoch; first += EPOCHS_PER_TRIM) {
       IntStream epochs = IntStream.range(first, Math.min(toEpoch, first + EPOCHS_PER_TRIM));
@@ -388,8 +394,8 @@ public abstract class GapStoreConformance {
   }
 
   /**
-   * One member always saves two chains together, until another one takes over: the next claim must
-   * see both in the same state.
+   * Checks that a save is atomic. One member keeps saving two chains together until another member
+   * takes over the lane, which must then see both chains in the same state.
    */
   @Test
   final void aClaimSeesAWholeSaveAndNothingIsSavedBehindIt() throws Exception {
@@ -476,8 +482,8 @@ public abstract class GapStoreConformance {
   }
 
   /**
-   * While the database is down each call fails; afterwards the same store continues to save under
-   * the same claim.
+   * Checks that each call fails while the database is down, and that the same store saves again
+   * afterwards without taking ownership of the lane anew.
    */
   @Test
   final void aKilledDatabaseIsFoundAgainByTheSameStore() {

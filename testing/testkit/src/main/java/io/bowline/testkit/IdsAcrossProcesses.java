@@ -129,8 +129,8 @@ public abstract class IdsAcrossProcesses {
   private void pausePastLease(List<Drawing> running, Drawing victim) {
     victim.jvm.pause();
     long end = System.nanoTime() + standstill().toNanos();
-    // A newly started process may get what the paused one held, while time passes without the
-    // paused one noticing.
+    // Another process is replaced, so that the new one may take over the paused process's
+    // lease, which expires unnoticed during the pause.
     running.get((running.indexOf(victim) + 1) % PROCESSES).jvm.kill();
     running.set((running.indexOf(victim) + 1) % PROCESSES, startProcess());
     Patience.until("it stood still for long", () -> System.nanoTime() > end);

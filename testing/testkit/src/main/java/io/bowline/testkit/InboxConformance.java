@@ -122,8 +122,9 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   }
 
   /**
-   * After an SQL error that the handler catches, PostgreSQL aborts the transaction, yet its driver
-   * reports the commit as a success.
+   * Checks that a message either fails or takes effect if its handler catches an SQL error. After
+   * such an error PostgreSQL aborts the transaction, yet its driver reports the commit as a
+   * success.
    */
   @Test
   final void aHandlerThatCatchesAnSqlErrorFailsOrTakesEffect() throws Exception {
@@ -145,7 +146,10 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
     }
   }
 
-  /** The statements after a deadlock run in a new transaction. */
+  /**
+   * Checks that no partial effect is committed if a handler catches a deadlock, after which its
+   * further statements would run in a new transaction.
+   */
   @Test
   final void aHandlerThatCatchesADeadlockCommitsNoPart() throws Exception {
     FragileDatabase fragile = new FragileDatabase(database());

@@ -184,8 +184,9 @@ public abstract class IsolationConformance extends SendIsolationConformance {
     }
     Set<String> running = ConcurrentHashMap.newKeySet();
     CountDownLatch gate = new CountDownLatch(1);
-    // No call returns meanwhile, so that a lane cannot finish before the next one begins. There is
-    // a handler for each key that fits into the memory.
+    // All handler calls block until the test lets them go, so that no lane can finish before
+    // the next one begins. The concurrency allows one call for each key that fits into the
+    // consumer's memory.
     startConsumer(
         consumerBuilder(traffic)
             .concurrency(256)

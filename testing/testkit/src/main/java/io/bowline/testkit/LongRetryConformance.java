@@ -120,7 +120,7 @@ public abstract class LongRetryConformance extends Conformance {
     return store.keys(place.topic(), place.group());
   }
 
-  /** Waits until each message is handled or stored. */
+  /** Waits until each sent message has been handled or is in the retry store. */
   private void awaitHandledOrStored(Traffic traffic) {
     StoredKeys stored = storedKeysOf(traffic.place());
     Predicate<Map.Entry<String, Integer>> isStored =
@@ -443,7 +443,8 @@ public abstract class LongRetryConformance extends Conformance {
         count.applyAsInt("claim") > 0 && count.applyAsInt("claim") <= assigned.count(),
         calls::toString);
     int polls = alone ? 0 : count.applyAsInt("poll");
-    // With each claim, a lane loads its keys that were stored under another number of lanes.
+    // Each time a member takes over a lane, one more call loads the keys that were stored when
+    // the topic had another number of lanes.
     int inherited = count.applyAsInt("claim");
     assertTrue(count.applyAsInt("entered") <= polls + inherited, calls::toString);
     // Due keys are searched and counted each second, with or without messages.

@@ -138,8 +138,9 @@ public abstract class ManagedTransactionsConformance {
   }
 
   /**
-   * Many transaction managers mark the transaction for rollback after a caught exception, and some
-   * do not report that.
+   * Checks that work which catches an exception is either committed or reported as failed. Many
+   * transaction managers mark the transaction for rollback after a caught exception, and some do
+   * not report that.
    */
   @Test
   final void aCaughtExceptionIsCommittedOrReported() throws SQLException {

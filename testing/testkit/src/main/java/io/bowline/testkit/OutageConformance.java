@@ -192,8 +192,8 @@ public abstract class OutageConformance extends FaultConformance {
   }
 
   /**
-   * The message that is sent before an outage: a client that first sees a topic in one may be slow
-   * to see its end.
+   * Returns the message that is sent before an outage. A client that first uses a topic during an
+   * outage may be slow to notice that the outage has ended.
    */
   private static Message warmUpMessage(Place place) {
     return Message.to(place.topic()).id("first").text("first");

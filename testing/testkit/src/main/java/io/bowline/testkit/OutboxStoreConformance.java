@@ -558,7 +558,8 @@ public abstract class OutboxStoreConformance {
     assertFalse(deleteRowsIfLeased(store, lane, rows));
     assertEquals(1, store.pending().rows());
 
-    // The new lease differs from the old one only in its epoch.
+    // The new lease has the same lane and relay as the old one. Only its epoch, a number that
+    // rises with each lease, differs.
     List<LaneLease> again = leaseAllFreeLanes(store, lane.relay(), LONG_LEASE);
     assertEquals(Set.of(lane), store.finishMessages(Map.of(lane, Map.of(rows.get(0).id(), "1"))));
     assertFalse(store.park(lane, rows.get(0), "a test"));
@@ -883,7 +884,10 @@ public abstract class OutboxStoreConformance {
     assertEquals(1, openStore().pending().rows());
   }
 
-  /** Releases due messages as a relay does, until none is left. */
+  /**
+   * Moves scheduled messages that are due into the outbox for sending, as a relay does, until none
+   * is left.
+   */
   private void releaseAllDueMessages(OutboxStore store) {
     Patience.until(
         awaitTimeout(),

@@ -96,8 +96,8 @@ public abstract class ReceiveFaults extends FaultConformance {
   }
 
   /**
-   * Pauses members for so long that others take over their lanes, and kills those others when they
-   * resume.
+   * Pauses members for so long that others take over their lanes, and kills those others when the
+   * paused members resume.
    */
   @Test
   final void aMemberThatSleepsAndWakesHarmsNothing() {

@@ -117,7 +117,7 @@ public abstract class RetryStoreConformance {
     queues.claim(0);
   }
 
-  // Tests of claims and appends
+  // These tests cover taking ownership of a lane (a claim) and appending messages to its keys.
 
   @Test
   final void aClaimRisesAndReturnsTheKeysOfItsLane() {

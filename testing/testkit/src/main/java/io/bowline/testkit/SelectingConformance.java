@@ -279,9 +279,9 @@ abstract class SelectingConformance extends CopyingConformance {
   }
 
   /**
-   * Assumes that the clocks of broker and test differ by less than a quarter of a second. Delays
-   * only widen that margin: the time is chosen after the old messages are confirmed, and has passed
-   * before the new one is sent.
+   * Checks that a new group can start reading at a given time. The test assumes that the clocks of
+   * broker and test differ by less than a quarter of a second. Delays only widen that margin: the
+   * time is chosen after the old messages are confirmed, and has passed before the new one is sent.
    */
   @Test
   @Tag("long")

@@ -95,8 +95,8 @@ public abstract class SendFaults extends FaultConformance {
   }
 
   /**
-   * In pipelined order the confirm timeout must be longer than a fault: a message that times out
-   * may be overtaken by later ones, whose time is over later.
+   * Returns the confirm timeout for a send order. In pipelined order it must outlast a fault, since
+   * a message that times out may be overtaken by later ones that have not timed out yet.
    */
   private Duration confirmTimeout(Order order) {
     return order == Order.STRICT
@@ -228,8 +228,9 @@ public abstract class SendFaults extends FaultConformance {
   }
 
   /**
-   * This test sends through the transport directly, since a producer's retry would hide a wrong
-   * verdict.
+   * Checks that a stored message is not reported as unstored when its connection is cut before the
+   * confirm. The test uses the transport directly, since a producer's retry would hide a wrong
+   * result.
    */
   @Test
   final void aSendThatIsCutAfterItsWriteIsNotReportedAsUnstored() {
@@ -240,7 +241,8 @@ public abstract class SendFaults extends FaultConformance {
     env().awaitTexts(reader, env().sendUntilConfirmed(transport, place, 0, "warm"));
     fault.strike();
     var cut = transport.send(Samples.message(place.topic(), 0, "cut"));
-    // A client that needs another answer first does not write the message.
+    // The message may never arrive, since a client that first needs another answer from the
+    // broker does not write it.
     env().holdsWithin(confirmTimeout(), () -> reader.countArrivals("cut") > 0);
     fault.heal();
     if (!env().awaitWhetherConfirmed(cut) && env().awaitFailure(cut).verdict() != Verdict.UNKNOWN) {

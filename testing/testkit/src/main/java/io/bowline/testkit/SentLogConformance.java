@@ -197,7 +197,10 @@ public abstract class SentLogConformance {
     assertEquals(500, readSequenceNumbers(log, 0, 9).size());
   }
 
-  /** Several consumers that read watermarks record marks of the same chains. */
+  /**
+   * Checks that no log entry is lost when several threads and processes write entries for the same
+   * chains at once, as consumers that read watermarks do.
+   */
   @Test
   final void threadsAndProcessesAtOnceLoseNoMark() throws Exception {
     List<SentLog> logs = List.of(open(), open());

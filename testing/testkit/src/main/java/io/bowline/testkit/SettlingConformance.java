@@ -33,7 +33,10 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests accepting and releasing deliveries, and leaving them unsettled. */
+/**
+ * Tests acknowledging deliveries, returning them to the broker for redelivery, and leaving them
+ * unsettled.
+ */
 abstract class SettlingConformance extends SendingConformance {
   /**
    * How long a lane may take to move to a new member, on brokers that assign each lane to one
@@ -71,7 +74,10 @@ abstract class SettlingConformance extends SendingConformance {
     env().awaitTexts(env().startAcceptingMember(place), "a", "c");
   }
 
-  /** Another program has copied the headers of a message to two messages of its own. */
+  /**
+   * Checks that two messages keep their own ids when redelivered, although another program has
+   * copied the same stamp into both.
+   */
   @Test
   final void messagesWithACopiedStampKeepTheirOwnIdsWhenRedelivered() {
     Place place = env().createTopic(1);
@@ -169,7 +175,8 @@ abstract class SettlingConformance extends SendingConformance {
     Member first = env().startNonAckingMember(place);
     env().awaitTexts(first, "lane 0", "lane 1", "lane 2", "lane 3");
     env().startAcceptingMember(place);
-    // A broker that never takes a lane from a living member has none to lose here.
+    // The wait may end without a revoked lane, since some brokers never take a lane from a
+    // running member.
     boolean moved =
         env().holdsWithin(REBALANCE_TIMEOUT, () -> !first.revokedOrLostLanes().isEmpty());
     for (int lane : moved ? first.revokedOrLostLanes() : Set.<Integer>of()) {

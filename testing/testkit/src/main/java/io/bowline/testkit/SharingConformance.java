@@ -156,7 +156,8 @@ abstract class SharingConformance extends SettlingConformance {
       env().awaitDelivery(subscription);
       env().awaitDelivery(subscription);
       second = env().startNonAckingMember(place);
-      // A broker that takes no lane from a living member hands over only when it leaves.
+      // The wait may time out, since some brokers hand a lane over only when its member leaves
+      // the group.
       env()
           .holdsWithin(
               REBALANCE_TIMEOUT,

@@ -65,8 +65,9 @@ public abstract class SqlSessionConformance {
   }
 
   /**
-   * Without an idle limit, the locks of a node that loses its network stay until TCP's keepalive
-   * ends them.
+   * Checks that a timeout for idle transactions is set after each statement of a transaction.
+   * Without it, the locks of a node that loses its network stay until TCP's keepalive ends the
+   * session.
    */
   @Test
   final void anIdleLimitIsInForceAfterEachStatementOfATransaction() throws Exception {

@@ -125,7 +125,10 @@ public final class TlsFiles {
     }
   }
 
-  /** The plug-in that each client creates by reflection. */
+  /**
+   * The SSL engine factory that each Kafka client creates by reflection. It builds every engine
+   * from the current key store and trust store.
+   */
   public static final class Engines implements SslEngineFactory {
     private @Nullable TlsFiles files;
 
@@ -171,7 +174,7 @@ public final class TlsFiles {
 
     @Override
     public void close() {
-      // Other clients still use the files.
+      // Nothing is closed, since other Kafka clients still share the loaded TLS files.
     }
   }
 }

@@ -18,8 +18,10 @@ import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 
 /**
- * Judges a run. It follows the ledger during the run, then gets what the broker and the database
- * hold, and then {@linkplain #findContradictionsAndCount judges} once. Confined to one thread.
+ * Decides whether a run of {@code bowline prove} has kept Bowline's promises. It follows the
+ * ledger, in which all processes log their events, during the run, then gets what the broker and
+ * the database hold, and then {@linkplain #findContradictionsAndCount judges} once. Confined to one
+ * thread.
  */
 public final class Checker {
   /** The heap that the checker needs for each message. */
@@ -185,17 +187,26 @@ public final class Checker {
     brokerRemovalReason = reason;
   }
 
-  /** Notes that a process is started again; it works once it writes that it is ready. */
+  /**
+   * Records that a child process was restarted. The process counts as working again once it has
+   * logged that it is ready.
+   */
   public void onRestarted(String process) {
     recovery.onRestarted(process);
   }
 
-  /** After judging: what did not work at the end of the run. */
+  /**
+   * Describes what still did not work at the end of the proof. It is known only after {@code
+   * findContradictionsAndCount}.
+   */
   public List<String> recoveryProblems() {
     return recoveryProblems;
   }
 
-  /** After judging: how many gaps include a message that a member had received. */
+  /**
+   * Returns how many reported gaps include a message that a member had received. It is known only
+   * after {@code findContradictionsAndCount}.
+   */
   public long gapsWithReceivedMessages() {
     return uncheckedReasons.containsKey(Promise.GAPS_REAL) ? 0 : gaps.countWithReceivedMessages();
   }
@@ -234,10 +245,14 @@ public final class Checker {
     return timeline;
   }
 
-  /** Passes on every contradiction, and counts the messages. */
+  /**
+   * Passes each violation of a promise to the callback, and returns the numbers of messages by
+   * their outcome.
+   */
   public Counts findContradictionsAndCount(Consumer<Contradiction> onContradiction)
       throws IOException {
-    // A missing line could be the one that explains what looks wrong.
+    // No violation is reported if lines of the ledger file are damaged, since a missing line
+    // could explain what looks wrong.
     Consumer<Contradiction> proven = reader.damagedLines() == 0 ? onContradiction : ignored -> {};
     if (reader.damagedLines() > 0) {
       recordMissingEvidence(
@@ -323,8 +338,8 @@ public final class Checker {
   }
 
   /**
-   * Whether a confirmed message is absent, although the late group has read everything and no limit
-   * of the broker explains that.
+   * Whether a confirmed message is absent, although the group that reads only at the end has read
+   * the whole topic and no limit of the broker explains that.
    */
   private boolean isDroppedByBroker(long message) {
     return isConfirmedButNotStored(message)

@@ -20,7 +20,10 @@ final class MessageTable {
   private final List<long[]> pages = new ArrayList<>();
   private long nextMessageNumber;
 
-  /** Whether these values fit, and the number is not far beyond those that senders have reached. */
+  /**
+   * Whether a message's key number and send time fit into the table's bits, and its number is not
+   * far beyond the highest so far.
+   */
   boolean canAdd(long message, long key, long sentAtMillis) {
     return message >= 0
         && message <= nextMessageNumber + MAX_MESSAGE_NUMBER_JUMP

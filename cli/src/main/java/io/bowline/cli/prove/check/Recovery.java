@@ -9,8 +9,8 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Decides whether the service worked again at the end of a run. One that has stopped breaks no
- * promise, but shows nothing of what happens when it continues.
+ * Decides whether the senders and members worked again at the end of a proof. A service that has
+ * stopped breaks no promise, but does not show what would happen when it continues.
  */
 final class Recovery {
   /** The last sends of one sender; times are milliseconds since the start. */

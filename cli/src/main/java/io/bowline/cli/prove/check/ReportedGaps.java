@@ -13,11 +13,14 @@ import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /**
- * The gaps that members reported. That a member received one of its numbers does not make a gap
- * false, since the broker can lose a message after its delivery.
+ * The gaps that members reported. That a member received a message of a gap does not make that gap
+ * a false alarm, since the broker can lose a message after its delivery.
  */
 final class ReportedGaps {
-  /** Bounds the memory for one gap: later numbers count as one, which refutes no true gap. */
+  /**
+   * The highest offset within a gap whose arrival is tracked separately, which bounds the memory.
+   * Later sequence numbers count as one, which cannot make a real gap look false.
+   */
   private static final int MAX_TRACKED_OFFSET_IN_GAP = 1 << 24;
 
   private record Range(long lane, long from, long to) {}

@@ -33,8 +33,8 @@ public final class Timeline {
   private long lastHandledMillis;
 
   /**
-   * The values of one step. Latencies are rounded up by at most a tenth, and null if nothing was
-   * handled.
+   * The throughput, latency and backlog of one time step. Latencies are rounded up by at most a
+   * tenth, and null if nothing was handled.
    */
   public record Sample(
       long second,

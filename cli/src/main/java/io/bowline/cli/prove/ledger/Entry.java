@@ -24,7 +24,10 @@ public record Entry(long epochMillis, String process, Kind kind, long... values)
     ROLLED_BACK(1),
     /** The send or the commit ended without a certain result. */
     UNKNOWN(1),
-    /** A member got the message. Then follow its chain and its number in that chain. */
+    /**
+     * A member received the message. The second value identifies its chain (one producer epoch in
+     * one lane), and the third is its sequence number there.
+     */
     RECEIVED(3),
     /** The message's key or body differs from what was sent. */
     DAMAGED(1),

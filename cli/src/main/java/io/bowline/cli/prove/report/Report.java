@@ -119,7 +119,7 @@ public final class Report {
         .replaceFirst("^0:0?", "");
   }
 
-  /** Notes why the run cannot be clean. */
+  /** Records a reason why the proof is incomplete, which rules out the verdict CLEAN. */
   public void markIncomplete(String reason) {
     incompleteReasons.add(secrets.hideIn(reason));
   }
@@ -163,7 +163,10 @@ public final class Report {
                         secrets.hideIn(one.remedy()))));
   }
 
-  /** Takes the checker's judgement, and passes on every contradiction as a sentence. */
+  /**
+   * Stores the checker's results in the report, and passes each violation of a promise to the
+   * callback as a sentence.
+   */
   public void recordCheckerResults(Checker checker, Consumer<String> onContradiction)
       throws IOException {
     Map<Promise, Long> broken = new EnumMap<>(Promise.class);

@@ -120,7 +120,10 @@ public final class Member {
         Kind.GAP, chainId(gap.source(), gap.epoch(), gap.lane()), gap.lane(), gap.from(), gap.to());
   }
 
-  /** A short name for the numbers of one producer instance in one lane. */
+  /**
+   * Returns a short hash that identifies a chain: the sequence numbers of one producer epoch in one
+   * lane.
+   */
   private static long chainId(String source, long epoch, int lane) {
     return UUID.nameUUIDFromBytes((source + " " + epoch + " " + lane).getBytes(UTF_8))
             .getMostSignificantBits()

@@ -103,7 +103,10 @@ public final class RunCollections extends RunStores {
         inbox.batchHandler(work));
   }
 
-  /** The server replaces an empty timestamp with the next time of the cluster. */
+  /**
+   * Inserts one effect document for each message. Its empty timestamp, which the server replaces
+   * with the next time of the cluster, records the order.
+   */
   private void addEffects(ClientSession transaction, List<Received> messages) {
     // The insert does not use the timeout of the other operations, since the transaction has
     // its own.

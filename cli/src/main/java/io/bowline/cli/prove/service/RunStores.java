@@ -58,12 +58,12 @@ public abstract class RunStores {
   public abstract void readEffects(AtomicLong lastReadPosition, LongConsumer messages)
       throws SQLException;
 
-  /** Passes on the messages in the outbox. */
+  /** Passes the number of each message that is still in the outbox to the callback. */
   public abstract void readOutbox(LongConsumer messages) throws SQLException;
 
-  /** Passes on the messages in the retry store. */
+  /** Passes the number of each message that is still in the retry store to the callback. */
   public abstract void readRetries(LongConsumer messages) throws SQLException;
 
-  /** Removes what exists of this run. */
+  /** Drops the tables or collections that this run of {@code bowline prove} has created. */
   public abstract void drop() throws SQLException;
 }

@@ -109,13 +109,17 @@ public record Workload(
     return body;
   }
 
-  /** About one message in 1,000 can never be handled. The divisors are odd, to hit both senders. */
+  /**
+   * Whether the handler always fails for this message, as for about one in 1,000. The divisor is
+   * odd, so that both senders have such messages.
+   */
   static boolean isPoison(long message) {
     return message % 997 == 50;
   }
 
   /**
-   * About one message in 100 fails once, and one in 1,000 often enough to enter the retry store.
+   * Returns how often the handler fails on purpose for a message. About one message in 100 fails
+   * once, and one in 1,000 often enough to enter the retry store.
    */
   static int plannedFailureCount(long message) {
     if (message % 991 == 70) {

@@ -41,7 +41,10 @@ final class EventCheck {
     this.mapper = mapper;
   }
 
-  /** Checks what a codec for this class writes. A class that is only read needs no getters. */
+  /**
+   * Creates a Jackson module that refuses to write an event whose data would be lost. Only writing
+   * is checked, since a class that is only read needs no getters.
+   */
   static SimpleModule newDataLossCheckModule(Class<?> codecValueClass) {
     SimpleModule module = new SimpleModule("bowline-events");
     module.setSerializerModifier(

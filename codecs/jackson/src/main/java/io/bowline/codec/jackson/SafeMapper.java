@@ -40,7 +40,10 @@ final class SafeMapper {
         .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT);
   }
 
-  /** By default Jackson reads a missing number as 0: an amount that was never sent. */
+  /**
+   * Makes primitive constructor parameters required. By default Jackson reads a missing number as
+   * 0, which could be an amount that was never sent.
+   */
   private static final class NumbersRequired extends JacksonAnnotationIntrospector {
     private static final long serialVersionUID = 1;
 

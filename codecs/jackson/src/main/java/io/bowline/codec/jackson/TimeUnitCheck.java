@@ -48,8 +48,8 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
   }
 
   /**
-   * A contextual key deserializer is not wrapped: it is the application's own, and would lose its
-   * context.
+   * Adds the check of the time unit to map keys that are times. A contextual key deserializer is
+   * not wrapped: it is the application's own, and would lose its context.
    */
   @Override
   public KeyDeserializer modifyKeyDeserializer(

@@ -33,7 +33,8 @@ final class KnownFailures {
       "io.apicurio.registry.rest.client.exception.";
 
   /**
-   * Apicurio 2 drops the cause of a failed request. It has subclasses for the registry's refusals.
+   * The names of the exception classes that show an outage of the schema registry. Apicurio 2 drops
+   * the cause of a failed request, and has subclasses for the registry's refusals.
    */
   private static final Set<String> OUTAGE_EXCEPTIONS =
       Set.of(
@@ -98,8 +99,8 @@ final class KnownFailures {
   }
 
   /**
-   * Parsers throw {@code IOException} too, so only one that an HTTP client threw counts as a broken
-   * request.
+   * Whether an HTTP request broke without a status. Parsers throw {@code IOException} too, so only
+   * one that an HTTP client threw counts.
    */
   private static boolean isHttpFailureWithoutStatus(Throwable cause) {
     return isThrownByHttpClient(cause)
@@ -159,8 +160,8 @@ final class KnownFailures {
   }
 
   /**
-   * Checks where the exception was thrown, since an {@code EOFException} could also come from a
-   * broken connection.
+   * Whether a parser of the body threw the exception. The place matters, since an {@code
+   * EOFException} could also come from a broken connection.
    */
   private static boolean isThrownByParser(Throwable cause) {
     String place = throwingClassOf(cause);

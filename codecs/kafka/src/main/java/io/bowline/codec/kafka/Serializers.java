@@ -26,7 +26,10 @@ final class Serializers<T> {
   private final @Nullable Deserializer<T> deserializer;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /** Kafka's consumer has one thread, so a deserializer need not be thread-safe. */
+  /**
+   * Lets one thread at a time call the deserializer, which need not be thread-safe because Kafka's
+   * consumer has one thread.
+   */
   private final ReentrantLock deserializerLock = new ReentrantLock();
 
   Serializers(

@@ -46,7 +46,10 @@ public final class Circuit {
 
   private static final Duration DEFAULT_OUTAGE_LIMIT = Duration.ofMinutes(30);
 
-  /** A message with more attempts left than this takes turns with others to probe. */
+  /**
+   * A message is used for consecutive probes of the open circuit only if it has at most this many
+   * attempts left. Otherwise it alternates with other messages.
+   */
   private static final int MAX_PROBES_BY_SAME_MESSAGE = 30;
 
   private static final Duration ONE_SECOND = Duration.ofSeconds(1);
@@ -93,10 +96,16 @@ public final class Circuit {
   /** When the circuit opened or its last probe failed. */
   private long lastFailureNanos;
 
-  /** Whether the default limit has passed without a success since. */
+  /**
+   * Whether the circuit has stayed open beyond the default outage limit of 30 minutes, and no call
+   * has succeeded since.
+   */
   private boolean pastOutageLimit;
 
-  /** After giving up, failures are ignored until they pause, or one limit after a success. */
+  /**
+   * Until when failures are ignored after the circuit breaker has given up. Each further failure
+   * extends this time, but they count again at the latest one outage limit after a success.
+   */
   private long ignoreFailuresUntilNanos = NEVER;
 
   private long ignoreFailuresDeadlineNanos;
@@ -236,12 +245,15 @@ public final class Circuit {
     return breakerSettings.first().compareTo(ONE_SECOND) < 0 ? breakerSettings.first() : ONE_SECOND;
   }
 
-  /** Bad messages often arrive together, so probes take the oldest and the newest in turn. */
+  /**
+   * Whether the next probe takes the newest waiting message. Bad messages often arrive together, so
+   * probes alternate between the oldest and the newest.
+   */
   boolean isNextProbeNewest() {
     return nextProbeUsesNewestMessage;
   }
 
-  /** Whether the running probe was chosen as the newest. */
+  /** Whether the running probe uses the newest of the waiting messages, instead of the oldest. */
   boolean isRunningProbeNewest() {
     return probeUsesUntriedMessage && !nextProbeUsesNewestMessage;
   }

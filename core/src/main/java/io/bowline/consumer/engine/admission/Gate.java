@@ -29,7 +29,10 @@ import org.slf4j.LoggerFactory;
 public final class Gate {
   private static final Logger log = LoggerFactory.getLogger(Gate.class);
 
-  /** What an operator can do about an overdue circuit, for the log and for health. */
+  /**
+   * What an operator can do about a circuit breaker that has stayed open beyond its outage limit,
+   * for the log and for health.
+   */
   public static final String LONG_OPEN_CIRCUIT_ADVICE =
       "Trial calls of messages that have failed before now use up their attempts. If a dependency"
           + " is down, pause the consumer to prevent that. If the messages are bad, throw"
@@ -219,7 +222,10 @@ public final class Gate {
         circuit == null ? 0 : circuit.nanosUntilNextCall(nowNanos, waiting.isUntried()));
   }
 
-  /** Wakes as many queues as could start now. A timer follows, since they may never ask again. */
+  /**
+   * Wakes as many waiting key queues as could start a handler call now. A timer is set for the
+   * rest, since the woken queues may never ask to start.
+   */
   private void wakeWaiting() {
     wakeWaiting(false);
   }
@@ -265,7 +271,10 @@ public final class Gate {
     woken.forEach(one -> one.wakeAction().accept(one.call().queue));
   }
 
-  /** A pause and a probe need no timer: their ends wake the wait queue. */
+  /**
+   * Sets a timer that wakes the waiting key queues after the delay. A pause and a probe of the
+   * circuit breaker need no timer, since their ends wake the queues.
+   */
   private void scheduleWakeUp(long delayNanos) {
     if (delayNanos == Circuit.UNKNOWN_WAIT) {
       return;

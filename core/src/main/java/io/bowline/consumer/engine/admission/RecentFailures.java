@@ -84,7 +84,8 @@ final class RecentFailures {
     if (first == null) {
       return !hasAnySucceeded || failedMessagesById.size() == MAX_REMEMBERED_MESSAGES;
     }
-    // Ever smaller calls that begin with the same bad message count once.
+    // When a failed batch is split and retried, the smaller batches that begin with the same
+    // bad message count as one failure.
     boolean repeated = first.wasFirstInCall && call.isSplitOfFailedBatch();
     first.wasFirstInCall = true;
     first.failedAlone |= call.size() == 1;

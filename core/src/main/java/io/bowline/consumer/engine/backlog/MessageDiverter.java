@@ -11,8 +11,9 @@ import io.bowline.consumer.engine.held.KeyQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Diverts the front of a queue, which waits until the copy is confirmed; no thread waits with it.
- * If the copy is not confirmed, the handler processes the original. Thread-safe.
+ * Sheds the first message of a key queue by copying it to the parking topic. The queue waits
+ * without a thread until the copy is confirmed. If it is not confirmed, the handler processes the
+ * original. Thread-safe.
  */
 public final class MessageDiverter implements Diversion {
   private final LoadShedder loadShedder;

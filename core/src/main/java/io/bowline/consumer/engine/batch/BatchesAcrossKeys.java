@@ -120,7 +120,8 @@ public final class BatchesAcrossKeys implements Batching {
       if (front == null) {
         return true;
       }
-      // A queue that does not fit, or fills a batch by itself, leads the next one of the lane.
+      // A key queue that does not fit into this batch, or fills a batch by itself, is put back
+      // to begin the next batch of its lane.
       if (!fromGate && (!fitsInCall(call, front) || next.lengthAtLastTake >= maxBatchSize)) {
         steps.readyKeys().putBack(next, call.firstMessage.lane);
         return false;
@@ -145,7 +146,10 @@ public final class BatchesAcrossKeys implements Batching {
         && batchLimitOf(message) > 1;
   }
 
-  /** The front of a queue, and the messages behind it that fit too. */
+  /**
+   * Returns the first message of a key queue, and the messages behind it that may join the same
+   * batch.
+   */
   private List<InFlightMessage> messagesThatFit(Call call, KeyQueue queue, int maxMessages) {
     List<InFlightMessage> first =
         steps.scheduler().peekFirstMessages(queue, maxMessages, Long.MAX_VALUE);

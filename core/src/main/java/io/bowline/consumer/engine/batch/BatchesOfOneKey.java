@@ -20,8 +20,8 @@ import org.slf4j.event.Level;
 
 /**
  * Batches of one queue: the messages of a key, or those of a lane without a key. A failed batch is
- * retried as it is. If it would leave the memory instead, its messages continue one by one, each
- * with all its attempts. Thread-safe.
+ * retried as it is. If it has no attempt left or would go to the retry store, its messages continue
+ * one by one, each with all its attempts. Thread-safe.
  */
 public final class BatchesOfOneKey implements Batching {
   private static final Logger log = LoggerFactory.getLogger(BatchesOfOneKey.class);

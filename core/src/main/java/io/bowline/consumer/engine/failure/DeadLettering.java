@@ -200,7 +200,8 @@ public final class DeadLettering {
     private @Nullable String deadLetteredPredecessorId(InFlightMessage inFlight) {
       String key = inFlight.delivery.key();
       String first = key == null ? null : parkedKeys.causingMessageId(key);
-      return inFlight.message.id().equals(first) ? null : first; // it cannot follow itself
+      // Not parked behind itself.
+      return inFlight.message.id().equals(first) ? null : first;
     }
 
     @Override
@@ -208,7 +209,7 @@ public final class DeadLettering {
       String first = deadLetteredPredecessorId(front);
       if (first == null) { // the key was unparked meanwhile
         steps.schedule(queue);
-      } else if (gate.isPaused() && front.lane.isOpen()) { // a revoked front would not pause
+      } else if (gate.isPaused() && front.lane.isOpen()) { // a revoked lane cannot pause
         steps.pause(queue, front, PAUSE_CHECK_INTERVAL);
       } else {
         onDiverted.run();

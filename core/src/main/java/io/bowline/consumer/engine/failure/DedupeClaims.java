@@ -39,8 +39,9 @@ public final class DedupeClaims {
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
-   * The claims of this consumer: its handler is running, or the store has not confirmed that it is
-   * done. No more than there are messages in memory.
+   * The claims by which this consumer has reserved messages in the dedupe store. Each stays here
+   * while its handler runs, and until the store has recorded the message as processed. There are no
+   * more than messages in memory.
    */
   private final Map<InFlightMessage, Claim> claimsByMessage = new ConcurrentHashMap<>();
 

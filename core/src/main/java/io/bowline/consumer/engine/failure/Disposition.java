@@ -16,7 +16,7 @@ sealed interface Disposition {
    */
   record Defer(Duration delay) implements Disposition {}
 
-  /** The message is out of turn, so later messages of its key go first. */
+  /** The handler has refused the message as too early, so later messages of its key go first. */
   record LetPass() implements Disposition {}
 
   /**

@@ -57,7 +57,8 @@ public final class EarlyMessages {
   }
 
   /**
-   * Takes over a queue whose messages are all out of turn, if new lanes wait for them.
+   * Sends the messages of a key queue to their topic again, if the handler has refused all of them
+   * as too early and newly added lanes wait for them. Returns whether it has taken over the queue.
    *
    * @param pauseOnFailure how long the queue pauses if they cannot be sent
    */

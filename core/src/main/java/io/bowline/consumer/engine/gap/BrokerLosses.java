@@ -85,14 +85,17 @@ final class BrokerLosses {
     return gap;
   }
 
-  /** Reports a loss that was added. */
+  /** Publishes a recorded loss to the list of open gaps, the metrics and the gap listener. */
   void reportLoss(Gap gap) {
     chainsOfUnreportedLosses.remove(gap.chain());
     syncStoreAndView();
     reporter.countAndNotifyListener(gap);
   }
 
-  /** Closes a loss that was added, since its messages are reported by their numbers. */
+  /**
+   * Dismisses a recorded loss without reporting it, since the same messages are already reported as
+   * a gap in the sequence numbers.
+   */
   void withdrawLoss(Gap gap) {
     chainsOfUnreportedLosses.remove(gap.chain());
     unsavedLosses.put(gap.chain(), asDismissed(gap));

@@ -70,8 +70,8 @@ public final class GapStoreClaims implements SavedChains {
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
-   * Waits for a save that runs on another thread. Until it has, the claims and the unsaved states
-   * stay as they are.
+   * Waits for the save that runs on another thread, and gives its result; null if there is no such
+   * save. The lanes' claims and unsaved states must not change until that result is taken.
    */
   private @Nullable Supplier<Saved> backgroundSaveResult;
 
@@ -107,7 +107,9 @@ public final class GapStoreClaims implements SavedChains {
   private record Saved(
       List<GapStore.Change> changes, Set<GroupLane> refusedLanes, long startNanos, long endNanos) {}
 
-  /** The claim of a lane; null if there is none. */
+  /**
+   * The claim that lets this member save the lane's progress in the gap store; null if it has none.
+   */
   @Nullable Claim claimOf(int lane) {
     return claimsByLane.get(lane);
   }
@@ -151,7 +153,8 @@ public final class GapStoreClaims implements SavedChains {
   private Claim rememberClaim(int lane, Claim claim) {
     laneOfFailedRequest = null;
     claimsByLane.put(
-        lane, new Claim(claim.lane(), claim.number(), List.of())); // the history is large
+        // Without the many chains.
+        lane, new Claim(claim.lane(), claim.number(), List.of()));
     unsavedChainsByLane.remove(lane);
     lanesClaimedByOthers.remove(lane);
     return claim;

@@ -87,7 +87,10 @@ public final class GapTracker {
   private long ownersCheckedAtMillis;
   private long nextDismissalCheckNanos;
 
-  /** A dismissal that is answered once it is saved under this claim of its lane. */
+  /**
+   * A request to dismiss a gap, which is answered once the change is saved in the gap store. The
+   * claim shows whether this member has owned the lane there without interruption.
+   */
   private record UnsavedDismissal(Asked request, GapStore.@Nullable Claim claim) {}
 
   public GapTracker(
@@ -245,7 +248,8 @@ public final class GapTracker {
   /** The consumer has received everything that the broker had of these lanes. */
   public void onCaughtUp(IntPredicate isLaneCaughtUp) {
     long asked = clock.nanos();
-    // If members take turns, messages that do not arrive here may go to another one.
+    // If the broker passes lanes from member to member, a producer that seems silent here may
+    // be reaching another member.
     if (!detectsGaps
         || rotatingLanes != null
         || asked - silentProducersCheckedAtNanos < SILENT_PRODUCER_CHECK_NANOS) {

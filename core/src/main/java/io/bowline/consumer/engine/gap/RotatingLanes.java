@@ -151,7 +151,10 @@ public final class RotatingLanes {
     }
   }
 
-  /** A dismissal needs the saved state of a lane, also if another member owns it. */
+  /**
+   * Claims the lane in the gap store for a moment, unless this member still owns it. Dismissing a
+   * gap needs the lane's saved state, also if another member reads the lane.
+   */
   void claimForDismissal(int lane, List<InFlightMessage> processedUnsaved, long nowMillis) {
     if (claims.claimOf(lane) == null || !claims.isClaimCurrent(lane)) {
       claimTemporarily(lane, processedUnsaved, nowMillis);
@@ -177,8 +180,9 @@ public final class RotatingLanes {
   }
 
   /**
-   * Ends this member's turn with a lane. What it has processed is still saved: that holds for every
-   * owner, and the subscription knows whether a message can still be acknowledged.
+   * Stops tracking a lane that another member has taken over. Messages that this member has
+   * processed are still saved in the gap store, since they count for every owner. The subscription
+   * decides whether they can still be acknowledged.
    */
   private void giveUpLane(int lane, List<InFlightMessage> processedUnsaved, long nowMillis) {
     if (processedUnsaved.stream().anyMatch(inFlight -> inFlight.lane.lane == lane)) {

@@ -68,7 +68,7 @@ public final class HandlerThreads {
 
   private void runAsHandlerThread(Runnable task) {
     CURRENT_THREAD_OWNER.set(this);
-    TracingAgent.suppressed(task).run(); // each call's observation ends the suppression
+    TracingAgent.suppressed(task).run(); // the agent traces only observed calls
   }
 
   /** Runs a task soon, even if no thread or no memory is available at this moment. */

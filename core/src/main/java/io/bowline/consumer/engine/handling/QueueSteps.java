@@ -75,7 +75,10 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThr
                 threads.execute(() -> runStep(queue, () -> step.accept(failure))));
   }
 
-  /** Passes on the queues that joined a call. It allocates nothing, so that none is left behind. */
+  /**
+   * Returns the other key queues of a batch to those that wait for a handler, if they have messages
+   * left. It allocates nothing, so that a lack of memory leaves no queue behind.
+   */
   public void releaseJoinedQueues(Call call) {
     List<KeyQueue> joined = call.joinedQueues();
     if (joined.isEmpty()) {
@@ -106,7 +109,10 @@ public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThr
     schedule(queue);
   }
 
-  /** Runs one step; if it throws, the queue continues at its front. */
+  /**
+   * Runs an action for a key queue. If the action throws, the queue is scheduled again from its
+   * first message.
+   */
   public void runStep(KeyQueue queue, Runnable step) {
     try {
       step.run();

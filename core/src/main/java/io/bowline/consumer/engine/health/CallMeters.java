@@ -46,7 +46,10 @@ public final class CallMeters {
     }
   }
 
-  /** In a shared transaction the user's code is called for each message. */
+  /**
+   * How often the user's code runs in this call: once for each message if they share a transaction,
+   * and otherwise once.
+   */
   private static int countUserCodeCalls(Call call) {
     return call.sharesTransaction ? call.size() : 1;
   }

@@ -143,7 +143,10 @@ public final class ConsumerMeters implements AutoCloseable {
     }
   }
 
-  /** Registers a gauge for the lanes that wait at a fence. */
+  /**
+   * Registers a gauge for the newly added lanes that wait until the older messages of their keys
+   * are finished in the old lanes.
+   */
   public void registerFencedLanesGauge(DoubleSupplier lanes) {
     String what = "New lanes that wait for the lanes that had their keys";
     meters.addSumGauge(gaugeId("bowline.consumer.lanes.waiting", "lanes", what), lanes);
@@ -179,7 +182,10 @@ public final class ConsumerMeters implements AutoCloseable {
     meters.addMaxGauge(gaugeId(name, unit, description), value);
   }
 
-  /** Registers a counter for an ending that only one feature has, before the consumer starts. */
+  /**
+   * Registers a counter for messages that end in a way that only one feature has, such as being
+   * moved to the retry store. Called before the consumer starts.
+   */
   public void registerEndingCounter(Ending ending, String name, String description) {
     countersByEnding.put(ending, meters.counter(name, description, tags));
   }
@@ -193,7 +199,9 @@ public final class ConsumerMeters implements AutoCloseable {
     }
   }
 
-  /** A message was settled with its source, perhaps after its dead letter. */
+  /**
+   * Counts a message by how it has ended, once it is acknowledged or removed from the retry store.
+   */
   public void countSettledMessage(InFlightMessage inFlight) {
     switch (Objects.requireNonNull(inFlight.ending())) {
       case HANDLED -> acknowledgedMessages.increment();

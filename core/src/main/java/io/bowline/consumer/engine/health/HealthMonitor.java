@@ -155,7 +155,8 @@ public final class HealthMonitor {
   public void onCallEnded(Call call, @Nullable Throwable failure) {
     call.toggleRunning();
     if (failure == null) {
-      // A skipped message shows nothing, unless it is one of those that have failed.
+      // A call that skipped the handler does not show that the failures are over, unless its
+      // message had failed before.
       if (call.handlerSkipped && call.firstMessage.attempts.hasNoFailureOrDeferral()) {
         return;
       }
@@ -257,7 +258,10 @@ public final class HealthMonitor {
     return fenced;
   }
 
-  /** How many lanes waited at a fence at the last check. */
+  /**
+   * How many newly added lanes were waiting, at the last check, for the older messages of their
+   * keys in the old lanes.
+   */
   public int fencedLaneCount() {
     return deliveryObstacles.fencedLanes().size();
   }
@@ -393,7 +397,11 @@ public final class HealthMonitor {
     return rules.evaluate(snapshot, now);
   }
 
-  /** A circuit stays open without messages to probe with, but then it holds nothing back. */
+  /**
+   * Whether a pause or the circuit breaker stops handler calls, as health reports it. An open
+   * circuit is left out while the consumer is idle: it stays open without messages to probe with,
+   * but holds nothing back.
+   */
   private Gate.State gateState() {
     Gate.State state = gate.state();
     boolean idle =

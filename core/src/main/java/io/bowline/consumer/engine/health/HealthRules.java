@@ -27,7 +27,10 @@ final class HealthRules {
    */
   static final int LANE_LOSS_THRESHOLD = 3;
 
-  /** The most lanes waiting at a fence that a reason names. */
+  /**
+   * A health reason names at most this many newly added lanes that wait for their old lanes to be
+   * finished.
+   */
   private static final int MAX_LISTED_FENCED_LANES = 8;
 
   private static final long NANOS_PER_SECOND = 1_000_000_000;
@@ -195,7 +198,8 @@ final class HealthRules {
       List<String> degradedReasons) {
     long silent = nowNanos - loop.lastPollNanos();
     if (loop.phase() == Phase.JOINING) {
-      // While the broker answers each attempt, a new process would get the same answer.
+      // The consumer is STUCK only if an attempt to join hangs. If the attempts fail, those of
+      // a restarted process would fail too.
       (nowNanos - loop.lastJoinAttemptNanos() >= Math.max(stuckAfterNanos, MAX_JOIN_NANOS)
               ? stuckReasons
               : degradedReasons)
@@ -282,7 +286,10 @@ final class HealthRules {
     }
   }
 
-  /** A few failures of a store degrade nothing, but may explain the other reasons. */
+  /**
+   * Adds the health reasons for postponed messages, and for repeated failures of the handler or a
+   * store. A few failures of a store are mentioned only to explain other reasons.
+   */
   private static void addCallFailureReasons(
       HealthSnapshot.Calls calls, long nowNanos, List<String> degradedReasons) {
     Obstacle postponed = calls.postponement();

@@ -15,8 +15,8 @@ public interface ArrivalListener {
       List<InFlightMessage> messages, boolean lanesAreShared, int topicLaneCount);
 
   /**
-   * A lane added by a topic's growth has passed its fence, so its later messages may have keys that
-   * belonged to its parent lane before.
+   * A newly added lane has passed its fence, the record at which it waited for an old lane to be
+   * finished. Its later messages may have keys that belonged to that old lane.
    */
   void onFencePassed(LaneMessages lane, int topicLaneCount);
 }

@@ -13,10 +13,10 @@ import java.util.List;
  * call.
  */
 public final class Call {
-  /** The queue that leads this call. */
+  /** The key queue from which this handler call takes its first message. */
   public final KeyQueue queue;
 
-  /** The first message of the queue that leads this call. */
+  /** The first message of this handler call, which is also the first of its key queue. */
   public final InFlightMessage firstMessage;
 
   private List<InFlightMessage> messages;

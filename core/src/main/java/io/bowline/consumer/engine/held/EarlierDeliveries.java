@@ -20,7 +20,7 @@ public final class EarlierDeliveries {
   private final Set<String> handledIdentities = Collections.newSetFromMap(new Recent<>());
   private final Map<String, Integer> deliveriesWithoutCallByNativeId = new Recent<>();
 
-  /** Avoids all lookups until a lane is lost. */
+  /** Whether no delivery has been remembered yet, which avoids all lookups until a lane is lost. */
   private volatile boolean empty = true;
 
   private static final class Recent<V> extends LinkedHashMap<String, V> {
@@ -57,8 +57,9 @@ public final class EarlierDeliveries {
   }
 
   /**
-   * The broker's id alone may belong to another message too: in a recreated topic, or if a sender
-   * uses it again.
+   * Builds the text by which a redelivery is recognised, from the message's ids, body, key and
+   * headers. The broker's id alone may belong to another message too: in a recreated topic, or if a
+   * sender uses it again.
    */
   private static String identityOf(Delivery delivery) {
     long body = new Digest(delivery.topic()).of(delivery.body());

@@ -13,10 +13,16 @@ public enum Ending {
   SHED,
   /** The message was moved into the retry store. */
   STORED,
-  /** The message was out of turn while its topic grew, and its copy in that topic is confirmed. */
+  /**
+   * The handler refused the message as too early while newly added lanes waited for it. It was sent
+   * to its topic again, and that copy is confirmed.
+   */
   RESENT,
   /** The message's tag does not pass the consumer's filter. */
   FILTERED,
-  /** The record is a watermark, a seal or a fence. */
+  /**
+   * The record is not meant for a handler. It is a watermark, or a seal or fence, which keep keys
+   * in order while a topic gets more lanes.
+   */
   CONTROL_RECORD
 }

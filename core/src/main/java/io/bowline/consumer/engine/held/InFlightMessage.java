@@ -192,7 +192,10 @@ public final class InFlightMessage {
     return ending == Ending.DEAD_LETTERED || ending == Ending.KEY_PARKED || ending == Ending.SHED;
   }
 
-  /** Whether this is a watermark, a seal or a fence, which no handler sees. */
+  /**
+   * Whether this is a record that no handler sees: a watermark, or a seal or fence, which keep keys
+   * in order while a topic gets more lanes.
+   */
   public boolean isControlRecord() {
     return ending == Ending.CONTROL_RECORD;
   }

@@ -27,8 +27,8 @@ public final class KeyQueue {
   private int pauseCount;
 
   /**
-   * The number of the first pause since all messages were deferred, whose timer retries them; 0 if
-   * there was none.
+   * Identifies the pause whose timer retries the messages that the handler refused as too early. It
+   * is the first pause since all messages of this queue were refused; 0 if there was none.
    */
   private int deferredRetryPauseNumber;
 
@@ -41,12 +41,15 @@ public final class KeyQueue {
   /** Whether the last call for this key failed; written by its owner, as is the next field. */
   private boolean lastCallFailed;
 
-  /** Whether the queue's present run counts against the share of handlers for failing keys. */
+  /**
+   * Whether the handler that now works on this queue counts against the limited share of handlers
+   * that failing keys may use.
+   */
   public boolean usesFailingKeySlot;
 
   /**
-   * The queue's place in the wait queue of the gate, which it keeps until it is admitted; 0 if it
-   * has none.
+   * This queue's place among those that wait for permission to call the handler, as during a pause
+   * or under a rate limit. It is kept until the call may start; 0 if the queue does not wait.
    */
   public long gateWaitPosition;
 

@@ -95,9 +95,9 @@ public final class KeyScheduler {
   }
 
   /**
-   * A queue of these messages that no later one joins.
+   * Creates a queue of only these messages, which later messages of their key do not join.
    *
-   * @param schedulingLane the lane in whose turns it runs
+   * @param schedulingLane the lane among whose queues it waits for a handler
    */
   public KeyQueue createDetachedQueue(List<InFlightMessage> messages, LaneMessages schedulingLane) {
     KeyQueue queue = new KeyQueue(null, schedulingLane);

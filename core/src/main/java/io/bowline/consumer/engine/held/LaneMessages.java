@@ -65,7 +65,10 @@ public final class LaneMessages {
    */
   int consecutivePrioritizedRuns;
 
-  /** How many queues wait at the gate, without those of failing keys. */
+  /**
+   * How many key queues wait for permission to call the handler, as during a pause or under a rate
+   * limit. Those of failing keys are not counted.
+   */
   public final AtomicInteger keyCountAtGate = new AtomicInteger();
 
   /** The size of the lane's largest recent message; 0 before the first one. */
@@ -84,7 +87,10 @@ public final class LaneMessages {
   /** Whether the lane had no room at some time since this flag was last reset. */
   boolean wasPaused;
 
-  /** How many messages had arrived before the last seal of a growth; 0 without one. */
+  /**
+   * How many messages had arrived before the last seal, the record that marks where keys move from
+   * this lane to newly added ones; 0 without a seal.
+   */
   private volatile long arrivalsBeforeSeal;
 
   private volatile boolean open = true;
@@ -96,7 +102,7 @@ public final class LaneMessages {
    */
   private final @Nullable LaneMessages wholeLane;
 
-  /** A lane that no log line names, and that is ordered by key. */
+  /** Creates a lane that is ordered by key, and has no group name for the log. */
   public LaneMessages(int lane) {
     this(lane, "", false);
   }
@@ -204,12 +210,18 @@ public final class LaneMessages {
     addToRunningCount(-1);
   }
 
-  /** A seal has arrived: new lanes wait until all messages before it are acknowledged. */
+  /**
+   * Records the arrival of a seal, which marks where keys move from this lane to newly added ones.
+   * Those lanes wait until all messages before the seal are acknowledged.
+   */
   public void onSealArrived() {
     arrivalsBeforeSeal = arrivalCount;
   }
 
-  /** Whether this message came before a seal. */
+  /**
+   * Whether newly added lanes wait for this message, because it arrived before the seal record that
+   * marks where keys move to them.
+   */
   public boolean holdsUpNewLanes(InFlightMessage inFlight) {
     return arrivalsBeforeSeal > 0 && inFlight.arrivalNumber <= arrivalsBeforeSeal;
   }

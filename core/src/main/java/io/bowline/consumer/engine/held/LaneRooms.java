@@ -224,7 +224,9 @@ public final class LaneRooms implements IntUnaryOperator {
   }
 
   /**
-   * Where a share is too small for the handlers, a lane may exceed it by messages that run at once.
+   * Whether a lane may take one message beyond its share of the memory. It may if none of its
+   * messages waits behind another and it has fewer than there are handlers, so that a small share
+   * leaves no handler idle.
    */
   private boolean mayExceedShareByOne(LaneMessages lane, int activeKeyCount) {
     return lane.messageCount == 0

@@ -41,7 +41,10 @@ final class LaneTurns {
     lane.readyQueueCount.setRelease(lane.readyQueues.size());
   }
 
-  /** Removes the first queue of this lane, out of the lane's turn; null if it has none. */
+  /**
+   * Removes the first waiting key queue of this lane, even if another lane is next to get a
+   * handler; null if the lane has none.
+   */
   @Nullable KeyQueue poll(LaneMessages lane) {
     Deque<KeyQueue> queues = waitingQueuesOfLane.apply(lane);
     KeyQueue queue = queues.poll();
@@ -52,7 +55,10 @@ final class LaneTurns {
     return queue;
   }
 
-  /** Makes the queue the next one of its lane; the lane keeps its turn. */
+  /**
+   * Puts the key queue first among those of its lane that wait for a handler. The order in which
+   * the lanes are served does not change.
+   */
   void addFirst(KeyQueue queue, LaneMessages lane) {
     Deque<KeyQueue> queues = waitingQueuesOfLane.apply(lane);
     if (queues.isEmpty()) {

@@ -75,11 +75,10 @@ public final class ReadyKeys {
   }
 
   /**
-   * With equal turns a key with more messages than the others falls ever further behind, and a
-   * broker with one position for each lane redelivers all that was handled ahead of it. So
-   * overtaken keys go first in their lane. As they may be slow, they get at most half of its
-   * running calls, and only while its other keys get turns too, which they do not if those calls
-   * hang.
+   * Whether one more key that has fallen behind may run before the other keys of its lane. Without
+   * that, a busy key falls ever further behind, and a broker with one position for each lane
+   * redelivers all that was handled ahead of it. Such keys may be slow, so they get at most half of
+   * the lane's running calls, and only while its other keys run too.
    */
   private static boolean canPrioritizeAnotherKey(LaneMessages lane) {
     int otherCalls = lane.runningCount();
@@ -120,9 +119,11 @@ public final class ReadyKeys {
   }
 
   /**
-   * The next queue of this lane, to share a turn that the caller has taken; null if there is none.
+   * Takes the next waiting key queue of this lane, to add its messages to the caller's batch; null
+   * if there is none.
    *
-   * @param usesFailingKeySlot the {@link KeyQueue#usesFailingKeySlot} of that turn
+   * @param usesFailingKeySlot the {@link KeyQueue#usesFailingKeySlot} of the queue that began the
+   *     batch
    */
   public @Nullable KeyQueue takeForSameCall(LaneMessages lane, boolean usesFailingKeySlot) {
     lock.lock();
@@ -149,7 +150,7 @@ public final class ReadyKeys {
   }
 
   /**
-   * The turn of a queue has ended; the caller then calls {@link #take} or {@link
+   * Frees the handler slot that a key queue has used. The caller then calls {@link #take} or {@link
    * #handOverToOtherThread}.
    *
    * @param usedFailingKeySlot its {@link KeyQueue#usesFailingKeySlot} when it was taken

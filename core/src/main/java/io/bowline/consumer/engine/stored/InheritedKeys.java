@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The keys of a lane that were stored under other lanes, when their topic had more or fewer. Their
- * later messages follow them into those queues. They are loaded when the lane is claimed, and after
- * each fence: its parent had stored them before the fence opened. Changed by the store's thread,
- * except where noted; any thread may read it.
+ * later messages follow them into those queues. They are loaded when the lane is claimed, and
+ * whenever it has finished waiting for the old lane of its keys, which has stored them by then.
+ * Changed by the store's thread, except where noted; any thread may read it.
  */
 final class InheritedKeys {
   private final int lane;
@@ -39,8 +39,8 @@ final class InheritedKeys {
   }
 
   /**
-   * Records that the lane has passed a fence, so its keys must be loaded again. For the polling
-   * thread.
+   * Records that this newly added lane has finished waiting for the old lane of its keys, so their
+   * entries in the retry store must be loaded again. For the polling thread.
    */
   void recordFence(int newLaneCount) {
     topicLaneCount = newLaneCount;
@@ -53,8 +53,8 @@ final class InheritedKeys {
 
   /** Loads the keys of several lanes with one request. */
   static void load(List<InheritedKeys> keysOfLanes, StrayKeys strays) {
-    // The counts are read first, because a fence that is passed during the request needs
-    // another request.
+    // A lane may finish waiting for an old lane during the request, and then needs another
+    // request. So the counts of those events are read first.
     int[] asked = keysOfLanes.stream().mapToInt(one -> one.passedFenceCount.get()).toArray();
     Map<Integer, Set<String>> stored = Map.of();
     int loadedFor = -1;
@@ -74,7 +74,8 @@ final class InheritedKeys {
     Map<Integer, Set<String>> loaded = new TreeMap<>(Comparator.reverseOrder());
     strayKeysByLane.forEach(
         (other, stored) -> {
-          // Another client's partitioner may have moved any key of a parent here.
+          // Another client's partitioner may have moved any key here from an old lane that this
+          // lane was split from.
           boolean any = laneCount == 0 || descendsFrom(other, laneCount);
           Set<String> moved = ConcurrentHashMap.newKeySet();
           stored.stream()

@@ -32,11 +32,15 @@ final class KnownKeys {
 
   boolean isLaneClaimed;
 
-  /** The lane is not claimed before this time, after a failure or a refusal. */
+  /**
+   * The earliest time at which this member tries again to become the lane's owner in the retry
+   * store, after a failure or a refusal.
+   */
   long nextClaimNanos;
 
   /**
-   * The lane is claimed before {@link #nextClaimNanos} once more messages than these have arrived.
+   * Once more messages than this have arrived, the member tries to become the lane's owner in the
+   * retry store without waiting for {@link #nextClaimNanos}.
    */
   long reclaimAfterArrivalNumber = Long.MAX_VALUE;
 
@@ -79,7 +83,10 @@ final class KnownKeys {
     }
   }
 
-  /** Whether a claim has failed or was refused, and none has succeeded since. */
+  /**
+   * Whether this member has failed to become the lane's owner in the retry store, or was replaced
+   * there, and has not succeeded since.
+   */
   boolean hasClaimFailed() {
     return !isLaneClaimed && nextClaimNanos > 0;
   }
@@ -89,7 +96,7 @@ final class KnownKeys {
   }
 
   /**
-   * Takes the result of a claim.
+   * Records that this member now owns the lane in the retry store, and which keys are stored there.
    *
    * @param arrivalNumberAtRequest the value of {@link #newestArrivalNumber} before the store was
    *     asked
@@ -116,8 +123,8 @@ final class KnownKeys {
   }
 
   /**
-   * The claim that the store checks at an append. Empty for a shared lane, which has no owner, and
-   * for a parent lane.
+   * The number by which the retry store checks, at an append, that this member still owns the lane.
+   * It is empty if members share the lane, or if the key is stored under its former lane.
    */
   OptionalLong fencingClaimFor(int storedLane) {
     return isSharedLane || storedLane != lane.lane

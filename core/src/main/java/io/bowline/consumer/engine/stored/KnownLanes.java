@@ -22,7 +22,11 @@ final class KnownLanes {
   /** How often keys that have left the store are forgotten. */
   private static final long PRUNE_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /** Time for a member that is cut off from the broker to notice that it has lost a lane. */
+  /**
+   * How long a member waits before it takes back a lane that another member has taken over in the
+   * retry store. If it is cut off from the broker, that gives it time to notice that it has lost
+   * the lane.
+   */
   private static final long REFUSED_CLAIM_DELAY_NANOS = Duration.ofMinutes(1).toNanos();
 
   /** How soon a claim or a load that has failed is repeated. */
@@ -66,8 +70,9 @@ final class KnownLanes {
   }
 
   /**
-   * Another member has claimed the lane. That one may be the stale one, so the lane is claimed
-   * again if the broker still delivers it, or if it stays assigned.
+   * Records that another member has become the lane's owner in the retry store. That member may be
+   * the outdated one, so this member takes the lane back if the broker still delivers it here, or
+   * if it stays assigned.
    */
   void recordClaimLost(KnownKeys laneKeys) {
     laneKeys.isLaneClaimed = false;

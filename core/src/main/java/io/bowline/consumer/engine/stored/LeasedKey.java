@@ -166,13 +166,19 @@ final class LeasedKey implements InFlightMessage.Source {
     endLease(nextWait);
   }
 
-  /** Ends the lease, since all its messages wait for a later one. */
+  /**
+   * Ends the lease, because the handler has refused all leased messages as too early: they wait for
+   * a later message of their key.
+   */
   synchronized void endOutOfTurn(Wait nextWait) {
     outOfTurn = lastFailureReason.isEmpty();
-    endLease(outOfTurn ? nextWait : NO_WAIT); // with a reason, only the first message was leased
+    endLease(outOfTurn ? nextWait : NO_WAIT); // a failed key leases only one message
   }
 
-  /** The key, if all leased messages were out of turn; only the first call returns it. */
+  /**
+   * Returns the key if the handler has refused all leased messages as too early. Only the first
+   * call returns it.
+   */
   synchronized Optional<String> takeKeyOutOfTurn() {
     boolean was = outOfTurn;
     outOfTurn = false;
@@ -225,7 +231,10 @@ final class LeasedKey implements InFlightMessage.Source {
         waitAfterRelease == null ? atOnce : waitAfterRelease);
   }
 
-  /** The row that becomes the first of the queue with this progress. */
+  /**
+   * The stored row of a failed message that had passed earlier ones, and must move to the front of
+   * its key's queue. It is empty unless saving this progress ends the lease.
+   */
   synchronized OptionalLong rowToMoveFirst(Progress progress) {
     return progress.release() == null ? OptionalLong.empty() : rowToMoveFirst;
   }

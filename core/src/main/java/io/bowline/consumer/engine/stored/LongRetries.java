@@ -128,8 +128,9 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
     if (front.deliverySource instanceof LeasedKey) {
       return true;
     }
-    // In memory it is retried as soon as the awaited message arrives. But after a growth that one
-    // may be in a new lane, which starts only when this message has left the broker.
+    // A message that came too early normally waits in memory, and is retried as soon as the
+    // awaited message arrives. But the awaited message may be in a newly added lane, which
+    // starts only when the early one has been stored and acknowledged.
     return failure instanceof OutOfTurn
         ? front.lane.holdsUpNewLanes(front) && parts.settings().acceptsNewKeys()
         : parts.settings().isLongEnoughToStore(delay);
@@ -143,8 +144,9 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
   }
 
   /**
-   * Messages that are out of turn are stored without a reason, since a key with a reason is leased
-   * with its first message only, and a later one is awaited.
+   * Lets a key wait in the retry store until the delay is over. A message that came too early is
+   * stored without a failure reason: of a key with a reason only the first message is leased, but
+   * this key awaits a later one.
    */
   @Override
   public void retryAfter(KeyQueue queue, InFlightMessage front, Duration delay, Throwable failure) {

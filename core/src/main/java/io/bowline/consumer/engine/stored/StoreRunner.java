@@ -80,7 +80,10 @@ final class StoreRunner {
   private boolean lastSaveFailed;
   private boolean isLeaseReleaseInDoubt;
 
-  /** How many messages of a key are leased; more than usual while a search needs that. */
+  /**
+   * How many messages of a key are leased at once. The number grows when all leased messages of a
+   * key wait for a later one that is also stored.
+   */
   private int leasedMessagesPerKey;
 
   StoreRunner(StoreParts parts, QueueSteps steps, Runnable wakeStoreThread) {
@@ -182,8 +185,7 @@ final class StoreRunner {
     due.forEach(this::leaseMoreIfOutOfTurn);
     isLeaseReleaseInDoubt = !lastSaveFailed && !due.isEmpty();
     lastSaveFailed = !due.isEmpty() && !saveProgress(due, asked);
-    isLeaseReleaseInDoubt &=
-        lastSaveFailed; // for one interval only: a locked key must not stop all others
+    isLeaseReleaseInDoubt &= lastSaveFailed; // one interval, or all keys would stop
     if (lastSaveFailed && due.size() > 1) {
       due.forEach(
           lease -> saveProgress(List.of(lease), asked)); // so that one locked key stops no other
@@ -256,8 +258,9 @@ final class StoreRunner {
   }
 
   /**
-   * How much more may be leased; null if nothing. That is so while a release is in doubt, whose key
-   * could be leased again before it has ended here.
+   * How many more keys and bytes may be leased from the retry store; null if none. Nothing is
+   * leased directly after a failed save, which may have freed a key that this member still counts
+   * as leased.
    */
   private @Nullable Limits remainingLeaseCapacity() {
     if (isHalted() || isLeaseReleaseInDoubt || nowNanos() < leasingPausedUntilNanos) {

@@ -56,13 +56,18 @@ final class StoreWriter {
     final InFlightMessage front;
     final KnownKeys knownKeys;
 
-    /** The wait of a key that enters the store; null if the front only follows stored ones. */
+    /**
+     * How long and why a key that is new to the retry store waits there; null if its messages are
+     * only appended behind stored ones.
+     */
     final @Nullable Wait waitOfNewKey;
 
-    /** When the handler is called again if the key cannot enter. */
+    /** When the message is retried from memory, if its key cannot be written to the retry store. */
     final long inMemoryRetryAtNanos;
 
-    /** Whether a write has failed, and so may have been made. */
+    /**
+     * Whether a write has thrown, so that it is unknown whether the retry store has the messages.
+     */
     boolean writeInDoubt;
 
     int postponementCount;

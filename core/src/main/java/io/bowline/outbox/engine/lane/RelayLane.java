@@ -124,7 +124,10 @@ public final class RelayLane implements ReadingLane, SendingLane {
     return lease != null && !releasingLease;
   }
 
-  /** Whether the lane can be released soon: a release waits for all messages in flight. */
+  /**
+   * Whether the relay can soon give up its lease on this lane, for which it must await all messages
+   * in flight.
+   */
   public boolean canRelease() {
     return isLeasedAndNotReleasing() && !hasOverdueKeys;
   }
@@ -144,7 +147,10 @@ public final class RelayLane implements ReadingLane, SendingLane {
     postQueueUpdate(LaneQueue::assignDestinations);
   }
 
-  /** Whether a release of the lane has begun, and the lane was not leased again since. */
+  /**
+   * Whether the relay has begun to give up its lease on this lane, and has not leased the lane
+   * again since.
+   */
   public boolean isReleasing() {
     return releasingLease;
   }
@@ -294,7 +300,10 @@ public final class RelayLane implements ReadingLane, SendingLane {
     }
   }
 
-  /** Cancels the lane's release, which would block all keys until a stalled destination is back. */
+  /**
+   * Stops giving up the lane's lease, unless the relay is closing, and returns whether the lease is
+   * kept. Giving it up would block all keys until a stalled part of the broker is back.
+   */
   private synchronized boolean cancelRelease() {
     releasingLease = relayClosing;
     return !releasingLease;

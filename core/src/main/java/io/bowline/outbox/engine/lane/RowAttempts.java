@@ -167,7 +167,7 @@ public final class RowAttempts {
         log.expectNumberReuse(row);
       }
       if (isCancelled() || (positionInPipeline != null && isCausedByMessage(failure))) {
-        returnUnsent(); // a key is parked only if its first row is refused outside a run
+        returnUnsent(); // a key is parked only if its first row is refused when sent alone
       } else if (!lane.isRelayClosing() && sending.isKeyNumberReuse(failure)) {
         // A failed attempt or a restore reused the number. An unchanged retry would block the key.
         destination.releaseInFlight(key, nowNanos);

@@ -53,7 +53,10 @@ final class LaneBypass {
    */
   private int nextRewindSteps = 1;
 
-  /** Whether the last read skipped all its rows, so that the next one is likely to need no sum. */
+  /**
+   * Whether the last read skipped all its rows, so that the next read is likely to need no checksum
+   * of the skipped row ids.
+   */
   private boolean lastReadSkippedAll;
 
   private Kept stalledRowsInMemory = NO_ROWS_KEPT;
@@ -78,7 +81,10 @@ final class LaneBypass {
     return lastReadSkippedAll;
   }
 
-  /** The rows of skipped groups that are in memory. */
+  /**
+   * The number and size of the rows that stay in memory for stalled keys and destinations, whose
+   * other rows are skipped.
+   */
   Kept stalledRowsInMemory() {
     return isSkippingStalledRows() ? stalledRowsInMemory : NO_ROWS_KEPT;
   }

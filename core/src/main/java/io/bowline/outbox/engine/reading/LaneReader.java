@@ -215,7 +215,10 @@ public final class LaneReader {
     return List.copyOf(selected);
   }
 
-  /** Caps a seek's rows, to a few after a failed or empty read, which large rows may cause. */
+  /**
+   * Limits how many rows are requested for a lane, to a few after a failed or empty read, which
+   * large rows may cause.
+   */
   private LaneSeek limitRows(LaneSeek seek) {
     LaneRead read = seek.read();
     int most =

@@ -58,7 +58,9 @@ public final class LaneReads {
 
   private volatile @Nullable Request openRequest;
 
-  /** Whether an answer waits for the next task of the lane. */
+  /**
+   * Whether the result of a read of the store still waits to be processed by the lane's next task.
+   */
   private volatile boolean hasUnprocessedAnswer;
 
   private volatile boolean mayHaveBacklog;
@@ -87,12 +89,17 @@ public final class LaneReads {
     this.nextOtherKeysSearchNanos = now + ReadPace.NO_PROGRESS_PAUSE_NANOS;
   }
 
-  /** The request to serve; null if there is none. */
+  /**
+   * The lane's request for rows that the reader thread should serve next; null if there is none.
+   */
   public @Nullable Request nextRequest() {
     return hasUnprocessedAnswer ? null : openRequest;
   }
 
-  /** Stops serving the open request, whose answer waits for the lane's next task. */
+  /**
+   * Records that the lane's request for rows was answered, so that it is not read again before the
+   * lane has processed the result.
+   */
   public void markAnswered() {
     hasUnprocessedAnswer = true;
   }

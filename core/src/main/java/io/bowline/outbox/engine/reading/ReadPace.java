@@ -50,10 +50,16 @@ public final class ReadPace {
    */
   private static final long PAUSE_PER_ROW_IN_MEMORY_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
-  /** The pause between sums of ids for each skipped row: 2 µs, or at most 500,000 ids a second. */
+  /**
+   * The pause between two checksums of skipped row ids, for each skipped row: 2 µs, so the store
+   * adds up at most 500,000 ids a second.
+   */
   private static final long ID_SUM_PAUSE_PER_SKIPPED_ROW_NANOS = TimeUnit.MICROSECONDS.toNanos(2);
 
-  /** A lane without new rows waits 10 times the pause between sums of ids before the next sum. */
+  /**
+   * A lane without new rows waits 10 times as long as usual before it verifies the checksum of its
+   * skipped row ids again.
+   */
   private static final int IDLE_ID_SUM_PAUSE_FACTOR = 10;
 
   /** Searches that leave out busy keys take at most a tenth of the reader's time. */
@@ -158,7 +164,10 @@ public final class ReadPace {
     return laterOf(request.notBeforeNanos(), lastReadNanos + known * PAUSE_PER_ROW_IN_MEMORY_NANOS);
   }
 
-  /** Resets the pause after an append, since an append may be announced before its commit. */
+  /**
+   * Records that a read begins. After an append it resets the pause between polls, since an append
+   * may be announced before its commit.
+   */
   synchronized void recordReadStart(long nowNanos) {
     if (appendedSinceRead) {
       appendedSinceRead = false;
@@ -210,7 +219,10 @@ public final class ReadPace {
     return nextOtherKeysSearchNanos;
   }
 
-  /** When a lane that skips rows may next ask for their sum of ids, which new rows require. */
+  /**
+   * When a lane that skips stalled rows may next ask the store for the checksum of their ids, which
+   * must match before new rows are accepted.
+   */
   synchronized long earliestIdSumCheckNanos(long lastCheckNanos) {
     return lastCheckNanos + skippedRowCount * ID_SUM_PAUSE_PER_SKIPPED_ROW_NANOS;
   }

@@ -26,7 +26,7 @@ final class SkippedRows {
 
   private static final Mark LANE_START = new Mark(0, "", 0, 0);
 
-  /** For each group the lowest id that was skipped. */
+  /** The lowest skipped row id of each stalled key or destination. */
   private final Map<RowGroup, Long> firstSkippedIdByGroup = new HashMap<>();
 
   private final Deque<Mark> rewindPoints = new ArrayDeque<>();
@@ -39,7 +39,7 @@ final class SkippedRows {
   /** A skipped row, with the number and the sum of the ids of the rows skipped up to it. */
   private record Mark(long rowId, String messageId, long skippedCount, long sumOfIds) {}
 
-  /** The groups whose rows are skipped; a view. */
+  /** A view of the stalled keys and destinations whose rows are skipped. */
   Set<RowGroup> skippedRowGroups() {
     return firstSkippedIdByGroup.keySet();
   }
@@ -54,18 +54,24 @@ final class SkippedRows {
     return lastSkipped.skippedCount;
   }
 
-  /** Skips the rows of this group from now on. */
+  /** Skips the rows of this stalled key or destination from now on. */
   void startSkipping(RowGroup group) {
     firstSkippedIdByGroup.putIfAbsent(group, Long.MAX_VALUE);
   }
 
-  /** Records that a row of this group was evicted from memory, and rewinds to before the row. */
+  /**
+   * Records that a row of a stalled key or destination was evicted from memory, and moves the read
+   * position back to before the row.
+   */
   void recordEviction(RowGroup group, long rowId) {
     firstSkippedIdByGroup.merge(group, rowId, Math::min);
     rewindBefore(rowId);
   }
 
-  /** Stops skipping a group, and rewinds to before its first skipped row. */
+  /**
+   * Stops skipping the rows of a key or destination, and moves the read position back to before its
+   * first skipped row.
+   */
   void stopSkippingAndRewind(RowGroup group) {
     Long first = firstSkippedIdByGroup.remove(group);
     if (firstSkippedIdByGroup.isEmpty()) {

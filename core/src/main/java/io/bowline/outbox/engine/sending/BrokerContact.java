@@ -45,7 +45,10 @@ public final class BrokerContact {
   /** The topic of the stall that is examined; null if there is none. */
   private @Nullable String stalledTopic;
 
-  /** A topic with a confirm. Every second ping uses it, since the stalled topic may fail alone. */
+  /**
+   * A topic for which a message was recently confirmed. Every second ping of the broker uses it,
+   * since the stalled topic may be the only one that fails.
+   */
   private volatile @Nullable String recentlyConfirmedTopic;
 
   /** Whether a message was confirmed since the last check, and when the first one was. */

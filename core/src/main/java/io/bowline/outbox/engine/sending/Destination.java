@@ -135,8 +135,9 @@ public final class Destination implements RowGroup {
   }
 
   /**
-   * Whether a message may follow one of this size in a run; if so, it counts as in flight. Nothing
-   * follows a message that is likely to be refused, since stopping a run delays other runs.
+   * Whether a key's next message may be sent while its previous one, of this size, is unconfirmed;
+   * if so, it counts as in flight. Nothing follows a message that is likely to be refused, since
+   * stopping one key's pipelined sends delays those of other keys.
    */
   synchronized boolean tryAdmitPipelinedSend(long previousMessageBytes) {
     boolean admitted =

@@ -205,8 +205,8 @@ public final class LaneQueue {
   }
 
   /**
-   * Whether the key's next row may join the run. A row that was sent before goes alone, since the
-   * producer orders its retries by number.
+   * Whether the key's next row may be sent together with its rows in flight. A row that was sent
+   * before goes alone, since the producer orders its retries by number.
    */
   private static boolean tryPipelineNextRow(KeyRows ofKey, OutboxRow previousRow) {
     return !ofKey.unsentById.isEmpty()
@@ -254,7 +254,9 @@ public final class LaneQueue {
     return due;
   }
 
-  /** Moves a row to the confirmed rows; after the last row of a run, its key may send again. */
+  /**
+   * Moves a row to the confirmed rows. Once a key has no more rows in flight, it may send again.
+   */
   public void recordConfirm(long rowId) {
     Place place = recordSendAnswered(rowId);
     if (place != null) {
@@ -312,7 +314,8 @@ public final class LaneQueue {
   }
 
   /**
-   * Counts the result of a message; with the last one of its run, the key is no longer in flight.
+   * Counts the result of a send. Once all rows that a key sent together have their results, the key
+   * is no longer in flight.
    */
   private @Nullable Place recordSendAnswered(long rowId) {
     Place place = unconfirmedById.get(rowId);

@@ -29,7 +29,10 @@ import org.slf4j.LoggerFactory;
 public final class RouteProbes {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** The prefix of the reason of a key without a route. It is stored, so it must not change. */
+  /**
+   * How the parking reason begins if the broker had no route for a key's message. The prefix is
+   * stored, so it must not change.
+   */
   private static final String NO_ROUTE_REASON_PREFIX = "No route ";
 
   /** The most routes that one round probes: those that were refused longest ago. */
@@ -44,7 +47,10 @@ public final class RouteProbes {
   private final OutboxStore store;
   private final BooleanSupplier mayContinue;
 
-  /** For each reason, when the key that served as its last probe had been parked. */
+  /**
+   * For each missing route, by its parking reason: when the key that was last retried to test the
+   * route had been parked.
+   */
   private final Map<String, Instant> probeParkedAtByReason = new BoundedMap<>(ROUTES_REMEMBERED);
 
   /**

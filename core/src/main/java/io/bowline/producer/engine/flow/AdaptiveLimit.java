@@ -20,8 +20,9 @@ final class AdaptiveLimit {
   private static final int MESSAGES_WITHOUT_QUEUEING = 2;
 
   /**
-   * What an unused limit keeps of its growth, so that a burst after a rest takes one round trip. If
-   * the link has become slow meanwhile, 20 KiB/s carry it within the default confirm timeout.
+   * The size to which a grown in-flight limit shrinks while it is unused. It lets a burst after an
+   * idle time be sent in one round trip. If the link has become slow meanwhile, 20 KiB/s carry that
+   * much within the default confirm timeout.
    */
   private static final Window MAX_IDLE_LIMIT = new Window(2_048, 512 << 10);
 
@@ -88,14 +89,19 @@ final class AdaptiveLimit {
           Math.min(limitBytes, (double) Load.bytes(inFlightLoad)) - lost * bodyBytes);
     } else if (messagesWait && confirmDelayNanos < baseLatencyNanos + early) {
       double gain = confirmDelayNanos < early / FAST_CONFIRM_DIVISOR ? FAST_CONFIRM_GAIN : 1;
-      // Dead lanes may hold more than the limit; this confirm shows that they do not load the link.
+      // Lanes that get no confirms may have more in flight than the limit. This timely confirm
+      // shows that they do not congest the link, so the limit is raised above all that is in
+      // flight.
       setLimit(
           Math.max(limitMessages, (double) Load.messages(inFlightLoad)) + gain,
           Math.max(limitBytes, (double) Load.bytes(inFlightLoad)) + gain * bodyBytes);
     }
   }
 
-  /** Takes back the room of a failed attempt, which proves nothing about the link. */
+  /**
+   * Lowers the in-flight limit by the size of a failed attempt, but not below the initial limit. A
+   * failure does not show that the link can carry another message.
+   */
   synchronized void onAttemptFailed(int bodyBytes) {
     setLimit(
         Math.max(Math.min(limitMessages, initialLimit.messages()), limitMessages - 1),

@@ -137,7 +137,7 @@ public final class LaneFlow {
   }
 
   /** Frees the room of an attempt without a confirm of its own. Needs no lock. */
-  public void onAttemptEnded(int bodyBytes) {
+  public void onAttemptEndedWithoutConfirm(int bodyBytes) {
     subtractFromInFlight(bodyBytes);
     onRoomFreed();
   }

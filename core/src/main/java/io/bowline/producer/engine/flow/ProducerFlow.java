@@ -61,7 +61,7 @@ public final class ProducerFlow {
    * Starts with the initial limit.
    *
    * @param confirmTimeoutNanos the confirm timeout, in nanoseconds
-   * @param progressExecutor runs the turns of lanes, one at a time
+   * @param progressExecutor runs the tasks that let waiting lanes send, one at a time
    */
   public ProducerFlow(
       Window window, long confirmTimeoutNanos, SteadyClock clock, Executor progressExecutor) {
@@ -112,7 +112,10 @@ public final class ProducerFlow {
     return attemptStartNanos <= lastCheckNanos;
   }
 
-  /** Adapts to the confirm of an attempt that has {@link #onAttemptEnded}. */
+  /**
+   * Adapts the producer's in-flight limit to how long a confirm took. The attempt must already have
+   * been subtracted by {@link #onAttemptEnded}.
+   */
   void onAttemptConfirmed(long attemptStartNanos, long nowNanos, int bodyBytes, boolean laneWaits) {
     limit.onConfirm(
         nowNanos - attemptStartNanos,

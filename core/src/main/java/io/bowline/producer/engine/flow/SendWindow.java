@@ -108,7 +108,10 @@ public final class SendWindow {
     return maxBytes;
   }
 
-  /** What stalled topics hold beyond a lower limit must not cost the others their reserve. */
+  /**
+   * Reads the window's current limit of bytes. A lower limit takes full effect only as sends end,
+   * so that stalled topics do not use up the room that is reserved for the others.
+   */
   private void refreshByteLimit() {
     long most = maxBytesSupplier.getAsLong();
     long before = effectiveMaxBytes;
@@ -175,7 +178,10 @@ public final class SendWindow {
     return count;
   }
 
-  /** Subtracts what has left; refuses only if there was no room at one moment after that. */
+  /**
+   * Tries to take a place in the window after subtracting the sends that have ended. It refuses
+   * only if the window had no room at one moment after that.
+   */
   private Entry tryEnterWithExactCount(WindowShare share, int size) {
     long load = Load.ofOneMessage(size);
     refreshByteLimit();

@@ -81,7 +81,10 @@ final class KeySendQueue {
     this.options = options;
   }
 
-  /** The numbers of an idle queue, for another lane: timers of this one may still refer to it. */
+  /**
+   * Copies the key numbers of this idle queue into a new queue for another lane. The queue itself
+   * is not moved, since timers of its old lane may still refer to it.
+   */
   KeySendQueue copy() {
     KeySendQueue copy = new KeySendQueue(lastNumber, options);
     copy.highestConfirmed = highestConfirmed;
@@ -320,8 +323,7 @@ final class KeySendQueue {
       return; // its number was sent before and may have arrived
     }
     if (options.storeAssignsNumbers() && send.placeInRun != null) {
-      lastNumber =
-          Math.min(lastNumber, send.keySequence - 1); // it comes again, with the rest of its run
+      lastNumber = Math.min(lastNumber, send.keySequence - 1); // the relay resends from this number
     } else if (outcome == Outcome.REJECTED && !options.storeAssignsNumbers()) {
       takeBackNumber(send.keySequence);
     } else {

@@ -104,7 +104,8 @@ final class KeySendQueues {
 
   /** Takes the keys of this lane, after all lanes have given up theirs. */
   void moveInOwnKeys(int lane, Moving moving) {
-    // A send to another topic may have made this lane forget keys since it gave up the others.
+    // The higher value counts, since this lane may have evicted further keys during the move,
+    // to free memory for a send to another topic.
     highestEvictedKeyNumber = Math.max(highestEvictedKeyNumber, moving.highestEvictedKeyNumber);
     for (Map.Entry<String, KeySendQueue> moved : moving.queuesByNewLane.get(lane).entrySet()) {
       if (!queuesByKey.containsKey(moved.getKey())) {
@@ -114,7 +115,10 @@ final class KeySendQueues {
     }
   }
 
-  /** A key has two queues only if its topic was created again with fewer lanes. */
+  /**
+   * Chooses, of two queues of the same key, the one with the higher key number. A key has two only
+   * if its topic was created again with fewer lanes.
+   */
   private static KeySendQueue withHigherNumber(KeySendQueue one, KeySendQueue other) {
     return one.lastLocallyAssignedNumber() > other.lastLocallyAssignedNumber() ? one : other;
   }

@@ -28,10 +28,16 @@ import org.slf4j.LoggerFactory;
 final class LaneCounts {
   private static final Logger log = LoggerFactory.getLogger(LaneCounts.class);
 
-  /** The longest time for which a move holds new messages. */
+  /**
+   * The longest time for which new messages wait while the producer switches to a higher number of
+   * lanes.
+   */
   private static final Duration MAX_PAUSE_FOR_LANE_CHANGE = Duration.ofSeconds(2);
 
-  /** How often a move checks whether the earlier messages have their outcomes. */
+  /**
+   * How often a producer that switches to more lanes checks whether its earlier messages have their
+   * outcomes.
+   */
   private static final Duration OUTCOME_CHECK_INTERVAL = Duration.ofMillis(2);
 
   private final Transport transport;
@@ -161,7 +167,10 @@ final class LaneCounts {
     }
   }
 
-  /** A broker that has not heard of new lanes yet must not undo a move. */
+  /**
+   * Whether a lower number of lanes may come from a broker that has not heard of the new lanes yet.
+   * The producer must then not return to fewer lanes.
+   */
   private boolean mayBrokerCountBeOutdated(TopicRoute topic, int brokerLaneCount) {
     Growable broker = transport.capability(Growable.class).orElse(null);
     if (broker == null) {
@@ -236,8 +245,7 @@ final class LaneCounts {
 
   private void pauseSealAndSwitchLanes(Growable broker, TopicRoute topic, Answer answer) {
     if (topic.routing().lanes.stream().anyMatch(LaneSender::isPaused)) {
-      throw moveFailure(
-          topic, "one of its lanes is paused after failures"); // holding would not help
+      throw moveFailure(topic, "one of its lanes is paused after failures"); // waiting is futile
     }
     int count = topic.laneCount();
     long end = clock.nanos() + MAX_PAUSE_FOR_LANE_CHANGE.toNanos();

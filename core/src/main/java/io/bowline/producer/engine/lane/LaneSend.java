@@ -71,7 +71,10 @@ public final class LaneSend extends PendingSend implements SendCallback {
   /** The position of this send in the order of arrival in its lane; 0 before it arrives. */
   long arrivalNumber;
 
-  /** The attempt that counts against the limit of its lane; 0 for none. */
+  /**
+   * The number of the attempt that counts against the lane's limit on messages in flight; 0 for
+   * none.
+   */
   private volatile int counted;
 
   /**

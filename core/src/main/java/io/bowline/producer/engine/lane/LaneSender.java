@@ -142,8 +142,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /**
-   * Unlocks. A thread that confirms a message checks whether others wait, and otherwise leaves the
-   * rest to this thread, which checks in the opposite order.
+   * Unlocks the lane, after applying the confirms for which messages wait. A confirming thread
+   * records its confirm and then checks for waiting messages. This thread does the opposite, so one
+   * of the two always applies the confirm.
    */
   void releaseLock() {
     if (lock.getHoldCount() == 1) {
@@ -308,7 +309,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
         queue.add(send);
         scheduleRetryOrSendNext(queue, nowNanos);
       }
-      // The caller's thread drains, so that callers cannot keep ahead of the wait queue.
+      // The caller's own thread sends the waiting messages, so that callers cannot fill the
+      // wait queue faster than it is emptied.
       drainWaitQueue();
     } else if (queue == null || queue.startOrEnqueue(send)) {
       startFirstAttempt(send, nowNanos);
@@ -322,7 +324,10 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     return waitQueue.isEmpty() && !circuitBreaker.isPaused() && flow.canHandOver();
   }
 
-  /** Whether messages wait for a probe. Needs no lock. */
+  /**
+   * Whether the lane is paused after repeated failures, and has messages that wait for a trial send
+   * to succeed. Needs no lock.
+   */
   boolean isPaused() {
     return circuitBreaker.isPaused() && !share.isEmpty();
   }
@@ -497,7 +502,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     if (counted == attempt) {
       flow.onAttemptConfirmed(send.bodyBytes, send.attemptStartNanos);
     } else if (counted != 0) {
-      flow.onAttemptEnded(send.bodyBytes);
+      flow.onAttemptEndedWithoutConfirm(send.bodyBytes);
     }
     if (!tryApplyConfirm(send, attempt, receipt)) {
       deferredConfirmCount.incrementAndGet();
@@ -575,7 +580,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** Returns a message's share of the lane's in-flight limit, if it still has one. */
   private void releaseFromLaneLimit(LaneSend send) {
     if (send.releaseFromLaneLimit() != 0) {
-      flow.onAttemptEnded(send.bodyBytes);
+      flow.onAttemptEndedWithoutConfirm(send.bodyBytes);
     }
   }
 

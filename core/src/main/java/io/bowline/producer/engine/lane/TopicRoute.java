@@ -76,7 +76,8 @@ final class TopicRoute {
   }
 
   /**
-   * Takes messages that their lane did not accept, since it is held or they were routed earlier.
+   * Takes messages that their lane did not accept because the number of lanes is changing or has
+   * changed. They wait until the change is over, and then go to their new lanes.
    */
   private synchronized void bufferOrReroute(List<LaneSend> sends) {
     if (isBufferingSends) {
@@ -124,7 +125,10 @@ final class TopicRoute {
     allLanes.forEach(lane -> lane.share.setTopicLaneCount(count));
   }
 
-  /** If the numbers of a key started again in its new lane, a version guard would discard them. */
+  /**
+   * Moves the key numbers of each key to its new lane. If the numbering started again there, a
+   * consumer's version guard would discard the messages as duplicates.
+   */
   private void moveKeysToNewLanes(int newLaneCount) {
     KeySendQueues.Moving moving = new KeySendQueues.Moving(newLaneCount);
     for (int lane = 0; lane < allLanes.size(); lane++) {

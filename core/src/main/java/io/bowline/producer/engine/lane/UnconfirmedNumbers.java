@@ -31,7 +31,10 @@ final class UnconfirmedNumbers {
    */
   private @Nullable Object[] queueOrSendByNumber = new Object[INITIAL_CAPACITY];
 
-  /** By number, in the same ring: the number within the key. */
+  /**
+   * The key number of each unconfirmed message, in a ring buffer that is indexed by the message's
+   * sequence number in the lane.
+   */
   private long[] keyNumbers = new long[INITIAL_CAPACITY];
 
   /** Applies confirms, in the order of the numbers. */

@@ -21,7 +21,7 @@ final class BatchingExecutor<T> {
   /** After this many items more are likely to follow: worth a short wait. */
   private static final int BUSY_THRESHOLD_ITEMS = 16;
 
-  /** How long a busy thread waits for more items before its run ends: 50 µs. */
+  /** How long a busy thread waits for more items before it becomes idle: 50 µs. */
   private static final long LINGER_NANOS = 50_000;
 
   private final Queue<T> items = new ConcurrentLinkedQueue<>();
@@ -30,8 +30,9 @@ final class BatchingExecutor<T> {
   private final Consumer<T> itemHandler;
 
   /**
-   * Whether the last run was busy. Then the next one waits for more from its first item on: on a
-   * loaded machine it displaces the adding thread, and would be woken for every few items.
+   * Whether the thread handled many items after its last wake-up. If so, it waits briefly for more
+   * from the first item of its next wake-up on. On a loaded machine it displaces the adding thread,
+   * and would otherwise be woken for every few items.
    */
   private volatile boolean wasBusy;
 
@@ -58,7 +59,8 @@ final class BatchingExecutor<T> {
       }
       wasBusy = done >= BUSY_THRESHOLD_ITEMS;
       running.set(false);
-      // An item that was added since the last check belongs to this run, if no new one has started.
+      // This thread also handles items that were added since its last check, unless another
+      // task has been started for them.
     } while (!items.isEmpty() && running.compareAndSet(false, true));
   }
 

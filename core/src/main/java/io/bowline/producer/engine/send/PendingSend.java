@@ -53,7 +53,10 @@ public class PendingSend implements SendWindow.Entrant {
   /** When send was called, in nanoseconds of the engine's clock. */
   public final long startNanos;
 
-  /** A send has either a future or a batch. */
+  /**
+   * The future that the caller gets for this send; null if the send belongs to a batch, which has
+   * one future for all.
+   */
   final @Nullable SendFuture future;
 
   private final @Nullable SendBatch batch;
@@ -238,7 +241,10 @@ public class PendingSend implements SendWindow.Entrant {
     return withdrawalFlag != null && withdrawalFlag.get();
   }
 
-  /** Whether this send was withdrawn, or an earlier message of its run will not be confirmed. */
+  /**
+   * Whether this message must not be sent any more: its relay has withdrawn it, or an earlier
+   * message of its key that was sent together with it will not be confirmed.
+   */
   public boolean isCancelled() {
     return isWithdrawn() || (placeInRun != null && placeInRun.isCancelled());
   }

@@ -30,7 +30,10 @@ public final class SendAttempts {
   public enum Reason {
     /** The broker refused the message: a retry cannot help. */
     REFUSED("it was refused"),
-    /** The message must not overtake an earlier one of its run, or its relay has withdrawn it. */
+    /**
+     * The outbox relay has withdrawn the message. Or it has sent several messages of the key
+     * together, and this one must not overtake an earlier one that was not confirmed.
+     */
     CANCELLED("an earlier message of its key was not confirmed, or its relay gave up its lane"),
     /** The store of key sequences returned a number that was used before. */
     NUMBER_WENT_BACK("its sequence number is not above the last one"),

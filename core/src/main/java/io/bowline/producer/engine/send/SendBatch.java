@@ -16,7 +16,10 @@ public final class SendBatch {
   private final AtomicInteger unfinishedCount;
   private final CompletableFuture<BatchResult> result = new CompletableFuture<>();
 
-  /** Completes after the result, which the caller could also cancel. */
+  /**
+   * Completes once all sends of the batch have ended and the caller's future is complete. It is
+   * separate because the caller could cancel that future.
+   */
   final CompletableFuture<Void> completed = new CompletableFuture<>();
 
   private int addedCount;

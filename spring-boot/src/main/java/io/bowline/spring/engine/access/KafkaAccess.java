@@ -223,7 +223,10 @@ final class KafkaAccess {
     return isTls(settingsWithImpliedTls(access).get(SECURITY_PROTOCOL));
   }
 
-  /** A login in the address implies TLS. */
+  /**
+   * Returns the client's settings, with SASL_SSL as the default protocol if the address has a
+   * login.
+   */
   private static Map<String, String> settingsWithImpliedTls(BrokerAccess access) {
     Map<String, String> settings = access.allProperties();
     if (access.parseAddress().user().isPresent()) {
@@ -315,7 +318,10 @@ final class KafkaAccess {
         .anyMatch(name -> binder.bind(name, Bindable.of(Boolean.class)).orElse(false));
   }
 
-  /** Only files can be renewed. They need a writable folder, so other bundles stay in memory. */
+  /**
+   * Copies the stores of a reloadable SSL bundle to files, since only certificates in files can be
+   * renewed. Files need a writable folder, so other bundles stay in memory.
+   */
   private Map<String, String> copyStoresToFiles(TlsStores stores, String bundle) {
     Map<String, String> settings = new HashMap<>();
     if (stores.hasTrustedCertificates()) {
@@ -413,7 +419,10 @@ final class KafkaAccess {
         && TypedText.cleanValue(protocol).toUpperCase(Locale.ROOT).endsWith("SSL");
   }
 
-  /** Kafka's client allows, and ignores, a listener's name before each host. */
+  /**
+   * Converts Kafka's bootstrap servers to a Bowline address. Kafka's client allows, and ignores, a
+   * listener's name before each host.
+   */
   private static String toBrokerAddress(String servers) {
     return "kafka://" + servers.replaceAll("\\w+://|[\\s\"']", "");
   }

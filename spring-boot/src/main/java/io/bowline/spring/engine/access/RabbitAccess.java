@@ -185,7 +185,10 @@ final class RabbitAccess {
     return new BrokerAccess(address, all, copies::deleteTemporaryFiles);
   }
 
-  /** Stores that are files need no copy, and the transport then sees when they are renewed. */
+  /**
+   * Passes key stores and trust stores that are files to the transport without a copy, so that the
+   * transport sees when they are renewed.
+   */
   private void useOriginalStoreFiles(Map<String, String> settings, TlsStores stores) {
     useOriginalStoreFile(
         settings, TRUST_STORE_PROPERTY, readTlsStoreDetails("ssl.trust-store", "JKS"));

@@ -52,8 +52,8 @@ final class ServiceConnections {
   }
 
   /**
-   * Skips the details that Boot builds from properties, since they exist even where there is no
-   * broker.
+   * Finds the connection details of a type. Skips those that Boot builds from properties, since
+   * they exist even where there is no broker.
    */
   private Optional<ConnectionDetails> findDetailsOfType(String interfaceSimpleName) {
     return connectionDetails.stream()

@@ -38,7 +38,10 @@ final class TestBrokers {
     return new BrokerAccess(own, requested.allProperties());
   }
 
-  /** Contexts that a test starts itself share a broker on purpose. */
+  /**
+   * Whether Spring's test framework is loading this context for its cache. Contexts that a test
+   * starts itself share a broker on purpose.
+   */
   static boolean isLoadingCachedTestContext() {
     return StackWalker.getInstance()
         .walk(

@@ -114,7 +114,10 @@ final class TlsStores {
     certificateChain.addAll(List.of(store.getCertificateChain(aliases.get(0))));
   }
 
-  /** Without trusted certificates in the bundle, the JVM's authorities are trusted. */
+  /**
+   * Whether the SSL bundle has trusted certificates. Without any, the JVM's authorities are
+   * trusted.
+   */
   boolean hasTrustedCertificates() {
     return !trustedCertificates.isEmpty();
   }

@@ -23,7 +23,10 @@ import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ClassUtils;
 
-/** The declared classes that a service has found at its start or used since. Thread-safe. */
+/**
+ * The classes with {@code @BowlineEvent} that a service has found at its start or used since.
+ * Thread-safe.
+ */
 public final class EventClasses {
   private static final Logger log = LoggerFactory.getLogger(EventClasses.class);
 
@@ -126,7 +129,10 @@ public final class EventClasses {
     }
   }
 
-  /** Goes by the names of Jackson's annotations, since Jackson is optional. */
+  /**
+   * Whether an annotation keeps Jackson from writing the source of an {@code ApplicationEvent}.
+   * Annotations are compared by name, since Jackson is optional.
+   */
   private static boolean hidesEventSourceFromJackson(Class<?> type) {
     return Stream.of(type, ClassUtils.getMethod(type, "getSource"))
         .flatMap(place -> MergedAnnotations.from(place, SearchStrategy.TYPE_HIERARCHY).stream())

@@ -65,8 +65,8 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
   }
 
   /**
-   * A contextual key deserializer is not wrapped: it is the application's own, and would lose its
-   * context.
+   * Adds the check of the time unit to map keys that are times. A contextual key deserializer is
+   * not wrapped: it is the application's own, and would lose its context.
    */
   @Override
   public KeyDeserializer modifyKeyDeserializer(

@@ -46,7 +46,10 @@ public final class SerializerCodecs implements ValueCodecs, AutoCloseable {
     sharedCodec.close();
   }
 
-  /** A deserializer chooses the class of a value by the message, not by the listener. */
+  /**
+   * A codec that checks the class of each decoded value, since a deserializer chooses that class by
+   * the message, not by the listener.
+   */
   private record Checked(Codec<Object> codec, Class<?> type) implements Codec<Object> {
     @Override
     public String contentType() {

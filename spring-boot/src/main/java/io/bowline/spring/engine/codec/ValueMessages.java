@@ -86,7 +86,10 @@ public final class ValueMessages {
         event);
   }
 
-  /** These codecs and keys, with the events of an application. */
+  /**
+   * Returns a converter with the same codecs and key format that uses the event classes of an
+   * application.
+   */
   public ValueMessages withEventClasses(EventClasses eventClasses) {
     return eventClasses.equals(events) ? this : new ValueMessages(codecs, keyFormat, eventClasses);
   }
@@ -192,7 +195,11 @@ public final class ValueMessages {
     return Received.of(new Origin("none", 0, "0", "none"), null, headers, new byte[0]).type();
   }
 
-  /** The class of a list or map of the JDK depends on its size, and says nothing of its content. */
+  /**
+   * Whether a class's name can serve as a message's type. That excludes anonymous classes, and the
+   * JDK's collections and maps, whose class depends on their size and says nothing of their
+   * content.
+   */
   private static boolean isUsableAsTypeName(Class<?> type) {
     boolean container = Collection.class.isAssignableFrom(type) || Map.class.isAssignableFrom(type);
     return !type.isAnonymousClass() && !(container && type.getName().startsWith("java."));

@@ -74,7 +74,11 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
     return builder.startWithBulkheads(this, this::bulkheadOf, ServedDatabases.MAX_DATABASES);
   }
 
-  /** Messages that will fail at once share one bulkhead, and so wait for no call that hangs. */
+  /**
+   * Names the share of the handlers that a message uses, which is that of its database. Messages
+   * without a usable database fail at once; they have a separate share, and so wait for no call
+   * that hangs.
+   */
   private String bulkheadOf(Received message) {
     try {
       return Optional.ofNullable(routing.databaseOf().apply(message))
@@ -118,7 +122,11 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
     return databases.findByName(name).orElseThrow(() -> unknownDatabaseFailure(name));
   }
 
-  /** Waiting for ever would let the messages of a wrong name fill the lanes of all databases. */
+  /**
+   * The exception for a message whose database is not listed: it postpones the message at first,
+   * and later fails it. Waiting for ever would let such messages fill the lanes that all databases
+   * share.
+   */
   private RuntimeException unknownDatabaseFailure(String name) {
     String shown =
         UserText.escape(name.substring(0, Math.min(name.length(), ShortName.MAX_LENGTH)));
@@ -143,7 +151,10 @@ public final class RoutedInbox implements Handler, Remembers, AutoCloseable {
         new Semaphore(settings.maxConcurrentCallsPerDatabase, true));
   }
 
-  /** A routing data source falls back to its default target for a key that it does not know. */
+  /**
+   * Postpones the message unless the connection leads to its database. A routing data source falls
+   * back to its default target for a key that it does not know.
+   */
   private void requireConnectedTo(ServedDatabase database, Connection connection)
       throws SQLException {
     DatabaseAddress address = DatabaseAddress.of(connection);

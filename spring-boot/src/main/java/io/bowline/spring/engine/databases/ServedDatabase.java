@@ -143,7 +143,10 @@ public final class ServedDatabase {
     lastCheckFailure.or(() -> missingTablesProblem).ifPresent(this::warnAndRequestRecheck);
   }
 
-  /** Drivers and pools quote an address that they reject. */
+  /**
+   * Removes the secrets of a JDBC URL from an error's text, since drivers and pools quote an
+   * address that they reject.
+   */
   private static String withoutUrlSecrets(String text) {
     int url = text.indexOf("jdbc:");
     return url < 0 ? text : text.substring(0, url) + RedactedAddress.redactUrl(text.substring(url));

@@ -80,7 +80,10 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
     this.shutdown = shutdown;
   }
 
-  /** A wrong list fails the start. A database that does not answer only delays it briefly. */
+  /**
+   * Reads the application's list of databases, and begins to check them. A wrong list fails the
+   * start, while a database that does not answer only delays it briefly.
+   */
   @Override
   public synchronized void afterPropertiesSet() {
     syncWithListedDatabases(poolsByName.get());
@@ -119,8 +122,8 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
   }
 
   /**
-   * Waits briefly for an unknown address, which may be that of a new database, or follow a
-   * failover.
+   * Finds the database at an address. Waits briefly if the address is unknown, since it may be that
+   * of a new database, or follow a failover.
    */
   Optional<ServedDatabase> findOrAwaitByAddress(DatabaseAddress address) {
     if (!byAddress.containsKey(address)) {
@@ -222,7 +225,10 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
     }
   }
 
-  /** A database keeps its earlier addresses, since its pool may still have connections to them. */
+  /**
+   * Records a database's address, and throws if another database has the same one. A database keeps
+   * its earlier addresses, since its pool may still have connections to them.
+   */
   private synchronized void registerUniqueAddress(
       ServedDatabase database, DatabaseAddress address) {
     ServedDatabase other = byAddress.get(address);
@@ -269,7 +275,10 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
     return RelayLifecycle.LIFECYCLE_PHASE;
   }
 
-  /** The threads of the checks end by themselves once they are idle. */
+  /**
+   * Stops refreshing the list of databases. The threads that check the databases end by themselves
+   * once they are idle.
+   */
   @Override
   public void close() {
     timer.shutdown();

@@ -53,7 +53,10 @@ public final class PublishedEvents implements ApplicationListener<ApplicationEve
             .formatted(event.getClass().getName(), why));
   }
 
-  /** An executor of the application's multicaster would lose the transaction. */
+  /**
+   * Returns false, so that Spring calls this listener on the publisher's thread. Another thread
+   * would not have the publisher's transaction.
+   */
   @Override
   public boolean supportsAsyncExecution() {
     return false;

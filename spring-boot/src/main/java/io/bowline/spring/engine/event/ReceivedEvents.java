@@ -86,7 +86,10 @@ public final class ReceivedEvents {
         || (current != null && current.stream().anyMatch(identity::refersTo));
   }
 
-  /** Compares by identity, since an equal event may well be a new one. */
+  /**
+   * A weak reference to a received event. It compares by identity, since an equal event may well be
+   * a new one.
+   */
   private static final class Identity extends WeakReference<Object> {
     private final int hash;
 

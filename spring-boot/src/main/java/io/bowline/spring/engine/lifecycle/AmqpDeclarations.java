@@ -55,7 +55,10 @@ public final class AmqpDeclarations implements SmartInitializingSingleton {
     }
   }
 
-  /** Loaded only if the application has Spring AMQP. */
+  /**
+   * Calls the admin beans of Spring AMQP. This class is loaded only if the application has Spring
+   * AMQP.
+   */
   private final class Admins {
     boolean tryDeclareWithAllAdmins() {
       try {

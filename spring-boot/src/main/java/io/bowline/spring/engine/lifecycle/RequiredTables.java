@@ -168,11 +168,14 @@ public final class RequiredTables
     return scriptsByMissingTable.isEmpty();
   }
 
-  /** Boot publishes the first readiness after all runners, and fails the start if this throws. */
+  /**
+   * Keeps the application from being ready while tables are missing. Boot publishes the first
+   * readiness after all runners, and fails the start if this method throws.
+   */
   @Override
   public synchronized void onApplicationEvent(AvailabilityChangeEvent<ReadinessState> event) {
     if (event.getState() != ReadinessState.ACCEPTING_TRAFFIC) {
-      // The application may refuse for its own reason.
+      // The application may refuse traffic for a reason other than missing tables.
       refusingTraffic = equals(event.getSource());
       return;
     }

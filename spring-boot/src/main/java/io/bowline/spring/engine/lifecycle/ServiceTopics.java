@@ -99,13 +99,19 @@ public final class ServiceTopics {
     return deadLetterTopics.contains(topic);
   }
 
-  /** Records what a listener names, whether or not it is created. */
+  /**
+   * Records the topics and the dead-letter topic of a listener, whether or not the service creates
+   * them.
+   */
   public void recordListenerTopics(List<String> topics, Optional<String> deadLetterTopic) {
     listenerTopics.addAll(topics);
     deadLetterTopic.ifPresent(deadLetterTopics::add);
   }
 
-  /** Adds something to create; returns false if it is known, or the service creates nothing. */
+  /**
+   * Registers a topic that a listener or an event needs; returns false if that use is known
+   * already, or the service does not create such topics.
+   */
   public boolean registerForCreation(TopicUse use) {
     return createsTopicsNamedInCode() && topicsNeededByCode.add(use);
   }
@@ -202,7 +208,10 @@ public final class ServiceTopics {
     return uncreatedTopicUses().map(TopicUse::brokerBeanName).distinct().toList();
   }
 
-  /** Dead-letter topics come last, since they get their settings from the topic that feeds them. */
+  /**
+   * The topics that listeners and events need and that were not created yet. Dead-letter topics
+   * come last, since they get their settings from the topic that feeds them.
+   */
   private Stream<TopicUse> uncreatedTopicUses() {
     return topicsNeededByCode.stream()
         .filter(use -> !createdTopicUses.contains(use))

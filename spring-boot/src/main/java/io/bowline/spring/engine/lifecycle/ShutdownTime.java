@@ -35,10 +35,15 @@ public final class ShutdownTime {
    */
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(26);
 
-  /** The most that a part after the listeners waits for the broker: 10 s. */
+  /**
+   * How long a component that closes after the listeners, such as the relay, waits for the broker
+   * at most: 10 s.
+   */
   private static final Duration MAX_COMPONENT_CLOSE_TIMEOUT = Duration.ofSeconds(10);
 
-  /** How long a part has to end after its wait for the broker: 1 s. */
+  /**
+   * How long a closing component, such as the relay, has to end after its wait for the broker: 1 s.
+   */
   private static final Duration COMPONENT_CLOSE_GRACE_PERIOD = Duration.ofSeconds(1);
 
   private final Duration listenerDrainTimeout;

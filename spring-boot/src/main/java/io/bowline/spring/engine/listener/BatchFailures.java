@@ -35,7 +35,10 @@ final class BatchFailures {
     return HAS_SPRING_KAFKA ? SpringKafka.translate(thrown, messages, rolledBack) : thrown;
   }
 
-  /** Loaded only if the application has Spring Kafka, which needs spring-tx too. */
+  /**
+   * Holds the code that uses Spring Kafka's classes. It is loaded only if the application has
+   * Spring Kafka, which needs spring-tx too.
+   */
   private static final class SpringKafka {
     /** The classes that roll a transaction back when an exception passes them. */
     private static final Set<String> TRANSACTION_STACK_FRAME_CLASSES =
@@ -69,14 +72,17 @@ final class BatchFailures {
           .findFirst();
     }
 
-    /** An interceptor may have begun a transaction around the listener's call. */
+    /**
+     * Whether a transaction is active on this thread, as when an interceptor has begun one around
+     * the listener's call.
+     */
     private static boolean isInTransaction() {
       return TransactionSynchronizationManager.isActualTransactionActive();
     }
 
     /**
-     * Searches the stack trace, since a transactional service that the listener has called leaves
-     * no other sign of its transaction.
+     * Whether the exception was thrown inside a transaction. The stack trace is searched, since a
+     * transactional service that the listener has called leaves no other sign of its transaction.
      */
     private static boolean wasThrownInTransaction(Exception failed) {
       return Arrays.stream(failed.getStackTrace())

@@ -134,7 +134,10 @@ public record JdbcListenerInboxes(
     }
   }
 
-  /** If the database is down now, each shared transaction is refused later instead. */
+  /**
+   * Refuses a listener with several messages per transaction if the database does not support that.
+   * If the database is down now, each such transaction is refused later instead.
+   */
   private void requireSharedTransactionSupport(Listener listener) {
     if (findDatabaseProduct()
         .filter(name -> !CommitBlock.supportsDatabase(name) && !name.equals(H2))
@@ -143,7 +146,10 @@ public record JdbcListenerInboxes(
     }
   }
 
-  /** H2 is not refused, so that tests can use the properties of production. */
+  /**
+   * How many messages of a listener share one transaction. On H2 a higher setting is reduced to 1
+   * and not refused, so that tests can use the properties of production.
+   */
   private int messagesPerTransaction(Listener listener) {
     if (listener.settings().sharesTransactions() && findDatabaseProduct().equals(Optional.of(H2))) {
       log.warn(

@@ -277,7 +277,10 @@ public final class Listener {
     return routes;
   }
 
-  /** Warns only for classes without a declaration, whose type names change with a renaming. */
+  /**
+   * Creates the callback that logs messages that are skipped for their type. It warns only for
+   * classes without {@code @BowlineEvent}, whose type names change with a renaming.
+   */
   private static Consumer<Received> newSkipLogger(List<Member> members) {
     boolean declared = members.stream().noneMatch(one -> one.arguments.possibleEvents().isEmpty());
     Set<String> logged = ConcurrentHashMap.newKeySet();

@@ -171,7 +171,10 @@ public record ListenerConsumers(
         });
   }
 
-  /** The retry store checks its tables itself. */
+  /**
+   * The tables that a listener needs for its inbox, gap store and attempt store. The retry store
+   * checks its tables itself.
+   */
   private static List<String> requiredTablesOf(
       ListenerSettings listener, @Nullable ListenerInboxes inboxFactory) {
     List<String> needed = new ArrayList<>();
@@ -281,7 +284,7 @@ public record ListenerConsumers(
   private void applyStoresAndCustomizers(ConsumerBuilder builder, Listener listener) {
     Boolean virtual = environment.getProperty("spring.threads.virtual.enabled", Boolean.class);
     if (virtual != null) {
-      // Boot also needs Java 21.
+      // As in Spring Boot, virtual threads are used only from Java 21 on.
       builder.virtualThreads(virtual && Runtime.version().feature() >= 21);
     }
     listener.filter().ifPresent(builder::filter);

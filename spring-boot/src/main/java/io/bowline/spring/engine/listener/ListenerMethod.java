@@ -61,7 +61,10 @@ public final class ListenerMethod {
     ReflectionUtils.makeAccessible(invocableMethod);
   }
 
-  /** A JDK proxy has the method of a generic interface only with the erased parameters. */
+  /**
+   * Finds the method to call on the bean, which may be a proxy. A JDK proxy has the method of a
+   * generic interface only with the erased parameters.
+   */
   private static Method findInvocableMethod(Object bean, Method declared) {
     if (AopUtils.isJdkDynamicProxy(bean)) {
       for (Method bridge : declared.getDeclaringClass().getMethods()) {
@@ -189,7 +192,10 @@ public final class ListenerMethod {
     return result instanceof CompletionStage<?> stage ? stage : Reactor.subscribe(result);
   }
 
-  /** Loaded only if the application has Reactor. */
+  /**
+   * Adapts the reactive result of a listener method. This class is loaded only if the application
+   * has Reactor.
+   */
   private static final class Reactor {
     static CompletionStage<?> subscribe(Object mono) {
       return ((Mono<?>) mono).toFuture();

@@ -118,7 +118,11 @@ final class LoneMethodTypes {
     return true;
   }
 
-  /** Spring's serializers send a class's full name, and a receiver's copy has another package. */
+  /**
+   * Whether the method takes messages with this type name. For a class without
+   * {@code @BowlineEvent} the package is ignored, since Spring's serializers send a class's full
+   * name, and a receiver's copy has another package.
+   */
   private boolean isAcceptedType(String type) {
     if (acceptedTypeNames.contains(type)) {
       return true;

@@ -52,7 +52,10 @@ public record RoutedListenerInboxes(
     return List.of();
   }
 
-  /** Sharing is left to {@link #validateAndRegister}, which refuses it with the right reason. */
+  /**
+   * Returns true although messages cannot share a transaction here, so that {@link
+   * #validateAndRegister} refuses that setting with the right reason.
+   */
   @Override
   public boolean canShareTransactions() {
     return true;

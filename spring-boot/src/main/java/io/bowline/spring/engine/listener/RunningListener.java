@@ -78,7 +78,10 @@ public final class RunningListener implements AutoCloseable {
     return running;
   }
 
-  /** Holds the lock, so that no consumer escapes a pause or the closing. */
+  /**
+   * Starts a consumer for a topic that has none, unless the listener is paused or closed. Holds the
+   * lock, so that no consumer escapes a pause or the closing.
+   */
   private synchronized void startConsumerIfAbsent(String topic, boolean appearedAfterStart) {
     if (!closed && !paused && !consumersByTopic.containsKey(topic)) {
       consumersByTopic.put(topic, topics.startConsumer(topic, appearedAfterStart));

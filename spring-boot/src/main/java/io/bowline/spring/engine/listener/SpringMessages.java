@@ -24,7 +24,10 @@ final class SpringMessages {
     return new GenericMessage<>(payload, new SentHeaders(message, headers, derivedHeaders));
   }
 
-  /** Spring would replace a sender's headers {@code id} and {@code timestamp} with its own. */
+  /**
+   * Message headers that keep a sender's {@code id} and {@code timestamp}, which Spring would
+   * replace with its own.
+   */
   private static final class SentHeaders extends MessageHeaders {
     private static final long serialVersionUID = 1;
 

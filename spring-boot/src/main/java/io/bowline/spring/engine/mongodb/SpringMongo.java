@@ -26,7 +26,10 @@ public final class SpringMongo {
   private final MongoDatabaseFactory factory;
   private final String databaseName;
 
-  /** Spring Data has no public way to the session of its transaction. */
+  /**
+   * The method, called by reflection, that returns the MongoDB session of a transaction. Spring
+   * Data has no public one.
+   */
   private final Method getSessionMethod;
 
   private final Method setSessionMethod;

@@ -91,7 +91,10 @@ final class KafkaFormat implements ValueFormat {
     }
   }
 
-  /** Returns no codec for plain text and bytes, which need no further module. */
+  /**
+   * Creates the codec for a Kafka serializer or deserializer; returns null for plain text and
+   * bytes, which need no further module.
+   */
   private static @Nullable Codec<Object> createCodec(
       Map<String, String> settings,
       String producerOrConsumer,

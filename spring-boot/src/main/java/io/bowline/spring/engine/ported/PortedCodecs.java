@@ -30,7 +30,7 @@ public final class PortedCodecs implements ConvertsText, AutoCloseable {
   private final ValueFormat legacyValueFormat;
   private final ConfigurableListableBeanFactory beans;
 
-  /** Whether the service is ported. */
+  /** The condition that the service was ported from Spring Kafka or Spring AMQP. */
   public static final class Wanted implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

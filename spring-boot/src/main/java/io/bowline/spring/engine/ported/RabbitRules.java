@@ -60,7 +60,10 @@ final class RabbitRules {
     }
   }
 
-  /** Spring's prefetch is for each thread, and Bowline's is for the whole queue. */
+  /**
+   * Translates Spring's prefetch, which is for each thread, to Bowline's, which is for the whole
+   * queue.
+   */
   private void translatePrefetch() {
     long threads =
         readInteger("max-concurrency")

@@ -138,7 +138,10 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
     return firstAppended.value != null || dueTimesById.value != null;
   }
 
-  /** Committed rows prove nothing about the rest of the transaction, and a relay deletes them. */
+  /**
+   * Forgets which outbox rows to verify at the commit, once they are already committed. Such rows
+   * prove nothing about the rest of the transaction, and a relay deletes them.
+   */
   void stopVerifyingCommittedWrites() {
     firstAppended.value = null;
     dueTimesById.value = null;

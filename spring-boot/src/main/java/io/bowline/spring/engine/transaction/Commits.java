@@ -63,15 +63,20 @@ final class Commits implements TransactionExecutionListener {
   }
 
   /**
-   * Whether an append begins the deferral. Without JPA an explicit one does not, since the deferral
-   * costs a round trip; see {@link ExplicitAppends}.
+   * Whether an append to the outbox makes the transaction defer its appends until the commit.
+   * Without JPA an explicit call of {@code append} does not, since the deferral costs a round trip;
+   * see {@link ExplicitAppends}.
    */
   boolean shouldDeferAppendToCommit(boolean isPublishedEvent) {
     return !immediateAppends
         && (isJpa() || (isPublishedEvent && !serviceMayCallAppend.getAsBoolean()));
   }
 
-  /** A JDBC manager finds a connection bound only if it is about to take over that of JPA. */
+  /**
+   * Keeps a JDBC transaction manager from committing a JPA transaction that several messages share.
+   * A new JDBC transaction finds a connection bound to the thread only if it is about to take over
+   * that of JPA.
+   */
   @Override
   public void beforeBegin(TransactionExecution transaction) {
     if (TransactionEnds.HAS_JPA
@@ -131,7 +136,10 @@ final class Commits implements TransactionExecutionListener {
     throwRecordedFailure(transaction);
   }
 
-  /** The transaction has ended, so this only replaces the exception that its caller gets. */
+  /**
+   * Throws the failure that a deferred append had during the commit, if any. The transaction has
+   * ended, so this only replaces the exception that its caller gets.
+   */
   private void throwRecordedFailure(TransactionExecution transaction) {
     RuntimeException failure = deferredAppendFailures.remove(transaction);
     if (failure != null) {

@@ -52,7 +52,10 @@ final class JpaSessions {
     }
   }
 
-  /** Loaded only if the application has Hibernate. */
+  /**
+   * Holds the code that uses Hibernate's classes. It is loaded only if the application has
+   * Hibernate.
+   */
   private static final class Hibernate {
     /**
      * Hibernate checks optimistic locks at the commit, and skips those of detached entities. A

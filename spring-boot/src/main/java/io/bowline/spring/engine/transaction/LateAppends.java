@@ -49,7 +49,7 @@ final class LateAppends implements TransactionSynchronization {
     this.connectionHandle = threadBoundConnectionHandle(database);
   }
 
-  /** Gives a transaction that has just begun its appends. */
+  /** Starts to track the outbox appends of a transaction that has just begun. */
   static void begin(TransactionExecution transaction, Commits commits) {
     LateAppends appends = new LateAppends(transaction, commits);
     TransactionSynchronizationManager.registerSynchronization(appends);

@@ -267,8 +267,9 @@ public final class PlatformTransactions implements ManagedTransactions {
   }
 
   /**
-   * Runs after the commit or rollback, while the connection is still held. With JTA it is released
-   * before those, and by some modes of Hibernate with them, so this runs earlier too.
+   * A callback for the last use of a transaction's connection, after the commit or rollback. JTA
+   * releases the connection before those, and some modes of Hibernate with them, so the callback
+   * runs earlier too.
    */
   private abstract class LastUse implements TransactionSynchronization {
     private final boolean runsBeforeCompletion =

@@ -29,7 +29,10 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 public final class SharedTransaction {
   private static final Logger log = LoggerFactory.getLogger(SharedTransaction.class);
 
-  /** The classes of the callbacks of transactional event listeners are not public. */
+  /**
+   * The package by which the callbacks of transactional event listeners are recognized, since their
+   * classes are not public.
+   */
   private static final String EVENT_CALLBACK_PACKAGE =
       TransactionalApplicationListener.class.getPackageName();
 
@@ -113,7 +116,10 @@ public final class SharedTransaction {
     bindNewCallbacksTo(message);
   }
 
-  /** The commit would fail too, but only after the listener has run for all later messages. */
+  /**
+   * Throws if the transaction is marked as rollback-only. The commit would fail too, but only after
+   * the listener has run for all later messages.
+   */
   private void requireCommittable(Received message) {
     if (status.isRollbackOnly()) {
       throw new UnexpectedRollbackException(
@@ -194,8 +200,9 @@ public final class SharedTransaction {
     }
 
     /**
-     * The callbacks of events have run after their message. Others run only now, since they may
-     * collect the work of later messages too, as that of MyBatis does.
+     * Runs the callback before the commit, unless it belongs to an event listener and so has
+     * already run after its message. Other callbacks may collect the work of later messages too, as
+     * that of MyBatis does.
      */
     @Override
     public void beforeCommit(boolean readOnly) {
@@ -209,7 +216,10 @@ public final class SharedTransaction {
       runInMessageScope(callback::beforeCompletion);
     }
 
-    /** After an exception, Spring would skip the callbacks of all later messages. */
+    /**
+     * Runs the callback after the commit, and only logs its failure. After an exception, Spring
+     * would skip the callbacks of all later messages.
+     */
     @Override
     public void afterCommit() {
       try {

@@ -46,7 +46,10 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
   private boolean rolledBackByJdbc;
 
-  /** Runs first after the transaction, since later callbacks may use any manager. */
+  /**
+   * A callback that stops guarding a transaction's outbox appends when the transaction ends. It
+   * runs first, since later callbacks may use any transaction manager.
+   */
   private record Release(TakeoverGuard guard, AppendedMessages messages)
       implements TransactionSynchronization {
     @Override
@@ -99,7 +102,10 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
     return Optional.of(guard);
   }
 
-  /** Guards these appends until the current transaction ends. */
+  /**
+   * Protects these outbox appends from a JDBC transaction manager that takes over JPA's connection,
+   * until the current transaction ends.
+   */
   void guardAppends(AppendedMessages messages) {
     if (rolledBackByJdbc && !jdbcManagerMayCommit) {
       messages.preventCommit(ROLLBACK_BEFORE_APPEND_MESSAGE);
@@ -118,20 +124,30 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
     return super.isRollbackOnly() || jpaHolder.isRollbackOnly();
   }
 
-  /** A JDBC manager calls this when it has ended. */
+  /**
+   * Resets this connection holder, and the rollback-only flag of JPA's holder. A JDBC transaction
+   * manager calls this when its transaction has ended.
+   */
   @Override
   public void clear() {
     super.clear();
     jpaHolder.resetRollbackOnly();
   }
 
-  /** A holder numbers its savepoints, and a repeated name would replace an earlier savepoint. */
+  /**
+   * Lets JPA's connection holder create the savepoint. Each holder numbers its own savepoints, and
+   * a repeated name would replace an earlier savepoint.
+   */
   @Override
   public Savepoint createSavepoint() throws SQLException {
     return jpaHolder.createSavepoint();
   }
 
-  /** The first call of a JDBC manager that begins, before it has used the connection. */
+  /**
+   * Refuses a JDBC transaction manager that takes over JPA's connection after an outbox append,
+   * unless it may commit the append. Such a manager calls this first, before it has used the
+   * connection.
+   */
   @Override
   public void setSynchronizedWithTransaction(boolean takenOver) {
     if (takenOver
@@ -143,7 +159,10 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
     super.setSynchronizedWithTransaction(takenOver);
   }
 
-  /** Joins the callbacks of the other manager, which calls this at the latest when it ends. */
+  /**
+   * Returns the connection, and registers this guard as a callback of the JDBC transaction that has
+   * taken it over, if any. The JDBC manager calls this at the latest when that transaction ends.
+   */
   @Override
   public Connection getConnection() {
     if (isTransactionActive() && TransactionSynchronizationManager.isSynchronizationActive()) {

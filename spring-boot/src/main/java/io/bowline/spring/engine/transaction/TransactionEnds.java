@@ -69,7 +69,10 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
             && !TransactionSynchronizationManager.isSynchronizationActive());
   }
 
-  /** Skips completed transactions, since Spring calls no listener after some failures. */
+  /**
+   * Finds the innermost open transaction of this thread, or null. Completed ones are skipped, since
+   * Spring calls no listener after some failures.
+   */
   private static @Nullable Begun findInnermostOpen() {
     Begun found = INNERMOST_TRANSACTION.get();
     while (found != null && found.transaction.isCompleted()) {
@@ -126,7 +129,7 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
     }
   }
 
-  /** The first of the callbacks of a transaction. */
+  /** Records that a transaction has ended, before any other of its callbacks runs. */
   private static final class Begun implements TransactionSynchronization {
     final TransactionExecution transaction;
     final @Nullable Begun enclosing;

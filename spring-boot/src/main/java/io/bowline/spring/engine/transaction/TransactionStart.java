@@ -49,7 +49,10 @@ public final class TransactionStart {
     return manager.getTransaction(withoutLevel);
   }
 
-  /** Runs the work, and sets what {@link #begin} has left out before its first query. */
+  /**
+   * Runs the work, and sets the isolation level before its first query if {@link #begin} has not
+   * done so.
+   */
   public void runAtIsolationLevel(Connection connection, ManagedTransactions.Work work)
       throws Exception {
     if (!needsIsolationStatement()) {

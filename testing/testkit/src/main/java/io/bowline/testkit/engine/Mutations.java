@@ -42,7 +42,10 @@ public final class Mutations {
   private final Random random;
   private final int inputsPerCheck;
 
-  /** Each check tries this many inputs, and ten times as many in the long tier. */
+  /**
+   * Creates a generator that tries this many inputs in each check, or ten times as many with {@code
+   * -Dbowline.long=true}.
+   */
   public Mutations(long seed, int inputsPerCheck) {
     this.random = new Random(seed);
     this.inputsPerCheck = Boolean.getBoolean("bowline.long") ? 10 * inputsPerCheck : inputsPerCheck;

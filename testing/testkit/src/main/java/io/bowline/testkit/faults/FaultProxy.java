@@ -288,7 +288,8 @@ public final class FaultProxy implements AutoCloseable {
   public void close() {
     try {
       listener.close();
-      // The system goes on taking connections until the acceptor has left its accept.
+      // The operating system keeps accepting connections until the acceptor thread has returned
+      // from accept(), so this waits for that thread.
       var unused = Threads.join(acceptor, Patience.limit());
     } catch (IOException e) {
       throw new UncheckedIOException("Closing " + this, e);

@@ -120,8 +120,8 @@ final class ProxyLink {
   }
 
   /**
-   * Ends the other side too if one side ends by itself. After a cut, each side ends as the cut
-   * requires.
+   * Resets the connections to both client and server when one of them has failed. A link that was
+   * already cut on purpose is left alone, since that cut decides how each side ends.
    */
   private void cutUnlessAlreadyCut() {
     if (!isCut()) {

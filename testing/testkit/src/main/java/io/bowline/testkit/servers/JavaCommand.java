@@ -26,7 +26,9 @@ public final class JavaCommand {
           "-XX:MetaspaceSize=256m", // no full collections while classes are loaded
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-BytecodeVerificationRemote",
-          "-XX:-UsePerfData"); // a killed JVM would leave its file behind
+          // This disables the JVM's file of performance data, which a killed JVM would leave
+          // behind.
+          "-XX:-UsePerfData");
 
   private final String classPath;
   private final String mainClass;

@@ -87,7 +87,8 @@ final class LocalRabbitNode {
     erlangDistributionPort = ports.get(2);
     tlsPort = ports.get(3);
     writeConfigFiles(setup);
-    // The folder ends its processes in this order; a node without its epmd would start another.
+    // The server is registered first, so that it is killed before its port mapper (epmd). A
+    // node that has lost its epmd would start another.
     server =
         folder.newProcess(
             "rabbitmq",

@@ -101,7 +101,10 @@ public final class LocalRedis {
     return words;
   }
 
-  /** A sentinel writes its state into its settings file, so each one gets a copy. */
+  /**
+   * Writes a sentinel's settings file, and returns the command that starts the sentinel. Each needs
+   * its own file, since it writes its state there.
+   */
   private static List<String> prepareSentinelCommand(
       ServerFolder folder,
       int port,

@@ -148,7 +148,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     List<String> options = new ArrayList<>(jvmOptions(folder));
     options.add(setup.tlsModeJvmOption());
     if (setup.hasController()) {
-      // Avoids long log entries.
+      // Opening java.lang to reflection keeps RocketMQ from writing long log entries.
       options.add("--add-opens=java.base/java.lang=ALL-UNNAMED");
     }
     List<String> arguments =

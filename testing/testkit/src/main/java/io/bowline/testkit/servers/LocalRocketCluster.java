@@ -20,7 +20,10 @@ import java.util.Optional;
 public final class LocalRocketCluster implements BrokerServer {
   private static final String MAIN_CLASS = "io.bowline.servers.rocketmq.ClusterPart";
 
-  /** By default a broker turns away sends that have waited 200 ms, as they do on a busy machine. */
+  /**
+   * The cluster's configuration, which lets a send wait 5 s in the broker. The default of 200 ms
+   * would refuse sends on a busy machine.
+   */
   private static final LocalRocketSetup SETUP =
       LocalRocketSetup.plain().separateProxy().broker("waitTimeMillsInSendQueue", "5000");
 

@@ -33,7 +33,7 @@ final class FailingKey {
   private static final Duration STEP_TIMEOUT = Duration.ofMinutes(1);
   private static final Duration HEALTH_CHECK_INTERVAL = Duration.ofMillis(500);
 
-  /** Most of the size of a message is this header. */
+  /** The value of a padding header, which makes up most of the size of each message. */
   private static final String PADDING_HEADER_VALUE = "n".repeat(1_000);
 
   private final SimulatedSystem system;

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.simulation;
 
-/** The keys of a producer's messages: evenly spread, skewed or in runs, as the seed decides. */
+/**
+ * The keys of a producer's messages: evenly spread, skewed or repeated many times in a row, as the
+ * seed decides.
+ */
 final class Keys {
   private static final int EVEN_DISTRIBUTION_KEY_COUNT = 4;
   private static final int UNEVEN_DISTRIBUTION_KEY_COUNT = 16;

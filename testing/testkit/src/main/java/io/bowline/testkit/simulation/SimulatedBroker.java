@@ -111,8 +111,8 @@ final class SimulatedBroker {
   }
 
   /**
-   * Returns the fence that this record carries, if the group must still wait at it because earlier
-   * messages of the parent lane are not accepted yet.
+   * Returns the fence in this record, if the group must still wait at it. A fence blocks a new lane
+   * until the earlier messages of the lane from which its keys came are acknowledged.
    */
   Optional<Fence> fenceAwaitingParentLane(Kept storedMessage) {
     return Optional.ofNullable(storedMessage.message.headers().get(Watermark.HEADER))
@@ -167,7 +167,7 @@ final class SimulatedBroker {
   /** The group has accepted a message. */
   void onAccepted(Lane lane, Kept storedMessage, SimulatedMachine memberMachine) {
     lane.unacceptedByOffset.remove(storedMessage.offset);
-    // Watermarks reach no handler.
+    // Watermarks reach no handler, so the ledger does not check that they were processed.
     if (!storedMessage.message.headers().containsKey(Watermark.HEADER)) {
       ledger.onAccepted(storedMessage.message.messageId(), memberMachine.name);
     }
@@ -198,8 +198,8 @@ final class SimulatedBroker {
   }
 
   /**
-   * Whether this member should hold a lane; a lane only moves when its present holder has released
-   * it.
+   * Whether the lane should be assigned to this member. The lane moves only once its present owner
+   * has given it up.
    */
   boolean isIntendedOwner(SimulatedSubscription member, int lane) {
     return !members.isEmpty() && members.get(lane % members.size()) == member;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Producers, a group, a broker and their faults. First all messages are sent while faults occur;
  * then the faults end, and all confirmed messages must be processed. Some simulations continue with
- * an episode in which one thing alone is in trouble.
+ * a closing scenario that has a single fault: a failing key or a slow broker.
  */
 final class SimulatedSystem {
   static final int LANES = 3;
@@ -83,7 +83,10 @@ final class SimulatedSystem {
     return run(IsolationFlaw.NONE);
   }
 
-  /** Runs the simulation, with this flaw during its closing episode. */
+  /**
+   * Runs the simulation, and gives the transport this deliberate fault during the closing scenario
+   * (a failing key or a slow broker).
+   */
   SimulationResult run(IsolationFlaw flaw) {
     producers.forEach(one -> schedule(time.randomDurationUpTo(100), one::start));
     consumers.forEach(one -> schedule(time.randomDurationUpTo(100), one::start));
@@ -112,7 +115,8 @@ final class SimulatedSystem {
   }
 
   private void runRandomClosingScenario() {
-    // A crash during a restart starts two processes, of which only the later one was closed.
+    // All remaining processes are ended here. Some may still run, since a crash during a
+    // restart starts two processes, of which only the later one was closed.
     for (SimulatedMachine machine : machines) {
       if (machine != simulatorMachine) {
         time.crash(machine);

@@ -76,7 +76,8 @@ final class SimulatedTransport implements Transport {
     arrival = Math.max(arrival, lastArrivalNanosByLane.getOrDefault(lane, 0L) + 1);
     lastArrivalNanosByLane.put(lane, arrival);
     Duration delay = Duration.ofNanos(arrival - time.nowNanos());
-    // What is on its way arrives also if its sender crashes meanwhile.
+    // The arrival is scheduled on the broker's machine, so that a message in flight arrives
+    // even if its sender crashes.
     time.schedule(broker.machine(), delay, () -> onArrivalAtBroker(sending));
     return sending.answer;
   }

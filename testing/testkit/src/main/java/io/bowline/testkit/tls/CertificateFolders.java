@@ -28,7 +28,10 @@ final class CertificateFolders {
   /** How long certificates are kept: much shorter than their validity of 30 days. */
   private static final Duration MAX_CACHE_AGE = Duration.ofDays(7);
 
-  /** Increase this number when the output of {@link CertificateMaker} changes. */
+  /**
+   * The name of the folder with the cached certificates. Increase its number when the output of
+   * {@link CertificateMaker} changes.
+   */
   private static final String CACHE_FOLDER_NAME = "test-certificates-1";
 
   private CertificateFolders() {}

@@ -35,8 +35,9 @@ final class Group {
   }
 
   /**
-   * Whether the group has accepted all messages of a fence's parent lane up to the fence's
-   * position.
+   * Whether the group may read past a fence, the record that holds back a newly added lane. It may
+   * once it has acknowledged all messages up to the fence's position in the parent lane, from which
+   * the new lane's keys came.
    */
   boolean hasFinishedParentLaneUpTo(Fence fence) {
     return !lanes.get(fence.parent()).hasUnacceptedUpTo(fence.position());

@@ -52,7 +52,10 @@ final class GroupLane {
     return unacceptedByOffset.floorKey(offset) != null;
   }
 
-  /** The fence that is the next record to deliver, if any. */
+  /**
+   * Returns the next record to deliver if it is a fence: a record that holds back a newly added
+   * lane until the earlier messages of its keys are done.
+   */
   Optional<Fence> fenceAtHeadOfLane() {
     return Optional.ofNullable(deliverableByOffset.firstEntry())
         .map(next -> next.getValue().laneGrowthFence);
@@ -79,7 +82,10 @@ final class GroupLane {
         : OptionalLong.of(unacceptedByOffset.firstEntry().getValue().stored.storedAtNanos());
   }
 
-  /** Delivers the oldest available message; null if there is none, or it is a closed fence. */
+  /**
+   * Delivers the oldest available message. Returns null if there is none, or if this lane was newly
+   * added and must still wait for earlier messages in its parent lane.
+   */
   @Nullable MemoryDelivery deliverNext(Membership member, Predicate<Fence> isFenceOpen) {
     if (deliverableByOffset.isEmpty() || !fenceAtHeadOfLane().map(isFenceOpen::test).orElse(true)) {
       return null;
@@ -99,7 +105,10 @@ final class GroupLane {
         && owner == delivery.member();
   }
 
-  /** Releases all deliveries of an owner that has gone. */
+  /**
+   * Makes all unacknowledged messages deliverable again after the member that held the lane has
+   * gone.
+   */
   void unassignAndRequeueDeliveries() {
     for (Pending held : unacceptedByOffset.values()) {
       if (held.deliveredTo != null) {

@@ -73,7 +73,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
   }
 
   /**
-   * Claims a message.
+   * Reserves a message for its handler, unless it is reserved or processed already.
    *
    * @throws IllegalStateException if more than {@link #MOST} messages would be stored
    */

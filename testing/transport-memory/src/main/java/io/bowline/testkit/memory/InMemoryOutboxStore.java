@@ -158,7 +158,10 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  /** A clock that cannot jump, as that of a simulation, also measures leases and ages. */
+  /**
+   * The time by which leases and ages are measured: that of the store's clock if it cannot jump, as
+   * in a simulation, and otherwise {@code System.nanoTime()}.
+   */
   private long nowNanos() {
     return clock instanceof SteadyClock steady ? steady.nanos() : System.nanoTime();
   }
@@ -226,7 +229,10 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  /** The scheduled messages that are due by this time, in the order of release. */
+  /**
+   * The scheduled messages that are due by this time, in the order in which they are moved into the
+   * outbox.
+   */
   private Stream<Planned> messagesDueBy(long timeMillis) {
     return scheduledById.values().stream()
         .filter(one -> one.dueMillis <= timeMillis)

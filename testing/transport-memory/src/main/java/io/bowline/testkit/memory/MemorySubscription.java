@@ -267,7 +267,11 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     return true;
   }
 
-  /** A lane is delivered in the order of its offsets, so nothing arrives late. */
+  /**
+   * Returns how long a missing message may still arrive after later ones. A lane is delivered in
+   * the order of its offsets, so nothing arrives late, but the value must be positive, so it is 1
+   * s.
+   */
   @Override
   public Duration maxLateness() {
     return Duration.ofSeconds(1);

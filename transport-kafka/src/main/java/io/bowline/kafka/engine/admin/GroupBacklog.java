@@ -71,7 +71,10 @@ final class GroupBacklog {
     this.deadlineNanos = System.nanoTime() + timeout.toNanos();
   }
 
-  /** Reads the end offsets last, so that messages committed meanwhile are not counted. */
+  /**
+   * Fetches the group's backlog in each partition. The end offsets are read after the commits, so
+   * that no commit made meanwhile lies beyond them.
+   */
   Backlog fetchBacklog(TopicDescription description) {
     int partitions = description.partitions().size();
     Map<TopicPartition, OffsetAndMetadata> committed = fetchValidCommits(description);

@@ -81,7 +81,10 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     this.growth = Optional.of(growth.apply(provision));
   }
 
-  /** A new dead-letter topic accepts the largest message of its topic, with further headers. */
+  /**
+   * Creates a topic and its dead-letter topic if they are missing. A new dead-letter topic gets a
+   * size limit that fits the original topic's largest message plus further headers.
+   */
   @Override
   public Provisioning ensure(TopicSpec topic, TopicStorage requested) {
     TopicProvision withDeadLetters = provision.withDeadLettersOf(topic);
@@ -270,7 +273,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
         .toList();
   }
 
-  /** Kafka has a group as long as it has members or commits. */
+  /** Whether the group exists, which on Kafka means that it has members or committed offsets. */
   @Override
   public boolean knowsGroup(String topic, String group) {
     return new GroupBacklog(admin, promptLookups, topic, group, requestTimeout)
@@ -284,8 +287,8 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   }
 
   /**
-   * Uses the timestamp of each message, which the producer sets unless the topic is configured
-   * otherwise.
+   * Whether the group has an unread message older than the given age. This relies on message
+   * timestamps, which the producer sets unless the topic is configured otherwise.
    */
   @Override
   public Fact<Boolean> unreadFor(String topic, String group, Duration age) {
@@ -320,7 +323,10 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     return Optional.of(new Cluster("", id, id));
   }
 
-  /** Kafka reveals no release, only the level of its metadata. */
+  /**
+   * Returns the cluster's {@code metadata.version} level as the broker's version, since Kafka does
+   * not report its release number.
+   */
   @Override
   public Map<String, String> versions() {
     var level =

@@ -64,7 +64,10 @@ public final class KafkaGrowth implements Growable {
   private final Duration requestTimeout;
   private final Duration laneCountCheckInterval;
 
-  /** Whether the cluster may have commits. */
+  /**
+   * Whether Kafka's topic of committed offsets may exist. Once this is true, that topic is not
+   * looked up again.
+   */
   private volatile boolean offsetsTopicMayExist;
 
   /**

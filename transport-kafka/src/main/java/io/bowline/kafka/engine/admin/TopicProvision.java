@@ -80,7 +80,10 @@ public final class TopicProvision {
     this.settingsLookup = settingsLookup;
   }
 
-  /** A copy that knows the dead-letter topic of this topic. */
+  /**
+   * Returns a copy of this provisioner that sizes the given topic's dead-letter topic to fit that
+   * topic's largest message.
+   */
   TopicProvision withDeadLettersOf(TopicSpec spec) {
     Map<String, String> origin =
         spec.deadLetters().map(dead -> Map.of(dead, spec.topic())).orElse(Map.of());
@@ -358,8 +361,9 @@ public final class TopicProvision {
   }
 
   /**
-   * A producer that writes while partitions are being created can get its sequence numbers wrong
-   * and lose its batches to the delivery timeout (KAFKA-15591).
+   * Waits until each partition of the topic has a leader that answers. A producer that writes while
+   * partitions are being created can get its sequence numbers wrong and lose its batches to the
+   * delivery timeout (KAFKA-15591).
    */
   void awaitLeaders(TopicSpec spec, long deadlineNanos) {
     Map<TopicPartition, OffsetSpec> wanted = new HashMap<>();

@@ -146,7 +146,10 @@ public final class BatchedRequest<K, V> {
     }
   }
 
-  /** The first answer ends a request: the other keys may be waiting for a broker that is down. */
+  /**
+   * Sends one request for a batch of look-ups. The request counts as answered when the first key
+   * has its result, since the other keys may be waiting for a broker that is down.
+   */
   private void sendBatch(Map<K, CompletableFuture<V>> batch, Runnable onFirstAnswer) {
     var unused =
         CompletableFuture.anyOf(batch.values().toArray(CompletableFuture<?>[]::new))

@@ -154,7 +154,10 @@ public final class ClientMetrics {
         .sum();
   }
 
-  /** Whether this part of the buffer is free; true if unknown. */
+  /**
+   * Whether at least the given fraction of the producer's send buffer is free; true if the metrics
+   * do not say.
+   */
   public boolean hasFreeBuffer(double fraction) {
     double free = readValue(availableBufferBytes);
     double all = readValue(totalBufferBytes);

@@ -82,7 +82,10 @@ final class ConnectionProperties {
     return found.group(1) == null ? " " : "$1";
   }
 
-  /** The hosts of the address and of the property. A shared host shows that it is one cluster. */
+  /**
+   * Merges the hosts of the address with those of {@code bootstrap.servers}. Throws if the two
+   * lists share no host, since they may then name different clusters.
+   */
   private static Set<String> mergeServers(BrokerAddress address, String bootstrapServers) {
     Set<String> servers = new LinkedHashSet<>(address.hosts(SafeSettings.DEFAULT_PORT));
     if (bootstrapServers.isBlank()) {
@@ -99,7 +102,10 @@ final class ConnectionProperties {
     return servers;
   }
 
-  /** Kafka's client allows, and ignores, a listener's name before each host. */
+  /**
+   * Parses {@code bootstrap.servers} into hosts with ports. A listener's name before a host is
+   * ignored, as Kafka's client does.
+   */
   private static List<String> parseServers(String property) {
     try {
       String hosts =

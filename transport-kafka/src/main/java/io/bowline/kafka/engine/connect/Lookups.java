@@ -169,7 +169,10 @@ public final class Lookups {
             .thenApply(all -> extractCommit(all, key.partition));
   }
 
-  /** The client maps a partition without a commit to null, and omits one with an error. */
+  /**
+   * Returns one partition's committed offset from the admin client's result, or empty if it has
+   * none. Throws if the result omits the partition, which is how the client reports an error.
+   */
   private static Optional<OffsetAndMetadata> extractCommit(
       Map<TopicPartition, OffsetAndMetadata> commitsByPartition, TopicPartition partition) {
     if (!commitsByPartition.containsKey(partition)) {

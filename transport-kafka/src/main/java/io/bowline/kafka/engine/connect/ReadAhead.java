@@ -23,7 +23,10 @@ public final class ReadAhead {
   /** The client's default of {@code max.partition.fetch.bytes}. */
   private static final int MAX_PARTITION_BYTES = 1 << 20;
 
-  /** The number of units that all memory bounds of a subscription add up to. */
+  /**
+   * A subscription's read-ahead memory is divided into this many equal units, and each memory limit
+   * is a multiple of one unit.
+   */
   private static final int TOTAL_BUDGET_UNITS = 8;
 
   private final int laneCount;
@@ -46,16 +49,18 @@ public final class ReadAhead {
     this.budgetUnitBytes = fetchBytes;
   }
 
-  /** The bounds of a subscription that always has this many bytes. */
+  /**
+   * Creates the read-ahead limits for a subscription that is guaranteed the given bytes of memory.
+   */
   public static ReadAhead forGuaranteedBytes(long bytes, int lanes) {
     return new ReadAhead(lanes, Math.min(FETCH_BYTES, bytes), false, false);
   }
 
   /**
-   * The subscription may use this many bytes now.
+   * Adapts the read-ahead limits to the memory that the subscription may use now.
    *
-   * @param isDrainingSlowly whether its records are taken so slowly that fetching them twice delays
-   *     nothing. Otherwise it keeps room for whole responses, even beyond those bytes.
+   * @param isDrainingSlowly whether records are consumed so slowly that fetching them twice delays
+   *     nothing. Otherwise room for whole fetch responses is kept, even beyond the budget.
    */
   public void resize(long budgetBytes, boolean isDrainingSlowly) {
     budgetUnitBytes =
@@ -72,16 +77,19 @@ public final class ReadAhead {
     return fetchBytes;
   }
 
-  /** The default of {@code max.partition.fetch.bytes}: all lanes together get two units. */
+  /**
+   * The default of {@code max.partition.fetch.bytes}: twice the fetch size, divided among the
+   * lanes, and kept between 128 KiB and 1 MiB.
+   */
   int maxPartitionFetchBytes() {
     return (int)
         Math.max(MIN_PARTITION_BYTES, Math.min(MAX_PARTITION_BYTES, 2 * fetchBytes / laneCount));
   }
 
   /**
-   * The default of {@code fetch.max.bytes}. If the lanes cannot exceed two units however many
-   * brokers lead them, one broker may return that much, which halves the round trips. On a small
-   * heap it may not: a paused lane would keep so large a response that it is evicted at once.
+   * The default of {@code fetch.max.bytes}. It is twice the fetch size if all lanes together cannot
+   * return more than that, which halves the round trips. On a small heap it stays at the fetch
+   * size, since a larger response kept for a paused lane would have to be dropped at once.
    */
   public int maxResponseBytes() {
     boolean large =

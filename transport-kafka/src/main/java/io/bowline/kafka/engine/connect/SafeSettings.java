@@ -72,13 +72,19 @@ public final class SafeSettings {
   /** The {@code batch.size} of lanes that allow large batches; the client's default is 16 KiB. */
   public static final int LARGE_BATCH_BYTES = 128 << 10;
 
-  /** The {@code batch.size} that holds a whole run of an outbox relay, with its headers. */
+  /**
+   * The {@code batch.size} that holds a whole run (the messages of one key that an outbox relay
+   * sends back to back), with their headers.
+   */
   public static final int RELAY_RUN_BATCH_BYTES = 384 << 10;
 
   /** The client's default of {@code max.request.size}. */
   private static final int DEFAULT_MAX_REQUEST_BYTES = 1 << 20;
 
-  /** The largest copy before compression: below a broker's {@code socket.request.max.bytes}. */
+  /**
+   * The size limit, before compression, for a copy of a message such as a dead letter. It is below
+   * a broker's {@code socket.request.max.bytes}.
+   */
   public static final int MAX_UNCOMPRESSED_COPY_BYTES = 64 << 20;
 
   /**
@@ -220,21 +226,22 @@ public final class SafeSettings {
   }
 
   /**
-   * The settings of the producer with this number among those that send the runs of outbox relays.
+   * The settings for one of the numbered producers that send runs, which are messages of one key
+   * that an outbox relay sends back to back.
    */
   public Map<String, Object> forRelayRunProducer(int producerNumber) {
     Map<String, Object> settings = forProducer();
     settings.put("max.in.flight.requests.per.connection", 1);
     if (!userProperties.containsKey("linger.ms")) {
-      settings.put("linger.ms", 1); // else a run's first message is sent alone
+      settings.put("linger.ms", 1); // else the first of the relay's messages is sent alone
     }
     settings.computeIfPresent("client.id", (name, id) -> id + "-outbox-" + producerNumber);
     return settings;
   }
 
   /**
-   * The settings of a producer for large copies. The client compares its limits with the
-   * uncompressed size.
+   * The settings of a producer that compresses oversized copies of messages, such as dead letters.
+   * Its size limits are raised, since Kafka's client compares them with the uncompressed size.
    */
   public Map<String, Object> forCompressingProducer(String codec) {
     Map<String, Object> settings = forProducer();
@@ -308,7 +315,7 @@ public final class SafeSettings {
     // default is 5 min.
     settings.putIfAbsent(METADATA_AGE_SETTING, toPositiveMillis(CONSUMER_METADATA_AGE));
     settings.putIfAbsent("max.partition.fetch.bytes", bounds.maxPartitionFetchBytes());
-    // A user who sets it wants fetches to wait.
+    // A user who sets fetch.min.bytes wants fetches to wait, so the wait is then not shortened.
     if (!settings.containsKey("fetch.min.bytes")) {
       settings.putIfAbsent("fetch.max.wait.ms", toPositiveMillis(fetchWait));
     }

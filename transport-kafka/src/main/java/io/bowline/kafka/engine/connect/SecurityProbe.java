@@ -120,7 +120,10 @@ public final class SecurityProbe {
     return Arrays.copyOf(hello.array(), hello.position());
   }
 
-  /** A TLS server answers with a handshake or an alert. */
+  /**
+   * Whether the port uses TLS, which it does if it answers a TLS client hello with a handshake or
+   * an alert.
+   */
   private boolean speaksTls() throws IOException, GeneralSecurityException {
     try (Socket socket = openSocket()) {
       socket

@@ -144,7 +144,10 @@ public final class KafkaDelivery implements Delivery {
     return offset;
   }
 
-  /** The assignment of the partition during which the record was handed out. */
+  /**
+   * Identifies the assignment of the partition to this member during which the record was
+   * delivered. Each new assignment gets a higher number.
+   */
   public long assignmentGeneration() {
     return assignmentGeneration;
   }

@@ -66,7 +66,10 @@ public final class KafkaRecords {
     return record;
   }
 
-  /** Raw header values are bytes, unless the message was read from another kind of broker. */
+  /**
+   * Converts a raw header value to bytes. A value that was read from another kind of broker may not
+   * be bytes, and is encoded as UTF-8 text.
+   */
   private static byte[] toHeaderBytes(Object value) {
     return value instanceof byte[] ours ? ours : value.toString().getBytes(UTF_8);
   }

@@ -13,8 +13,8 @@ import java.util.function.LongSupplier;
  */
 public final class ClockWatch {
   /**
-   * A clock that is set back further would delay the group's rebalances too much, whatever the
-   * session timeout.
+   * The most that the system clock may ever be set back without ending the subscription. A larger
+   * step would delay the group's rebalances too much, whatever the session timeout.
    */
   private static final long MAX_BACKWARD_STEP_MILLIS = 15_000;
 

@@ -29,7 +29,10 @@ final class FailedPolls {
 
   private static final Duration MAX_BACKOFF = Duration.ofSeconds(16);
 
-  /** A failure that was not repeated for so long is over, although no record has arrived. */
+  /**
+   * A poll failure that has not recurred for this long is no longer reported, even if no record has
+   * arrived since.
+   */
   static final long FAILURE_EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
@@ -69,8 +72,8 @@ final class FailedPolls {
   private @Nullable Throwable lastFailureWithoutLane;
 
   /**
-   * The {@code Error} of the last failed poll, if it was one. It names no lane, but the client's
-   * next exception may.
+   * The JVM {@code Error} that the last failed poll threw, or null. An error names no lane, so it
+   * is kept as the cause for the client's next exception, which may name one.
    */
   private @Nullable Throwable lastJvmError;
 

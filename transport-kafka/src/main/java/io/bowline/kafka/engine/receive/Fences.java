@@ -20,35 +20,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Holds lanes at their {@linkplain Fence fences} until the group has committed the parent's seal.
- * What is fetched behind a fence stays among the fetched records, within its lane's share of them.
- * Confined to the polling thread, which never waits here.
+ * Keeps keys in order after a topic has gained lanes. A new lane stops at a {@linkplain Fence
+ * fence} record until the group has committed the seal, the record that ends a producer's earlier
+ * messages in the parent lane from which the keys moved. Records fetched behind a fence stay
+ * buffered, within the lane's share of memory. Confined to the polling thread, which never waits
+ * here.
  */
 public final class Fences {
   private static final Logger LOG = LoggerFactory.getLogger(Fences.class);
 
   /**
-   * A parent lane is checked again after a tenth of the time that the fence has waited, within
-   * these limits.
+   * While a new lane waits for the older lane from which its keys moved, that lane's progress is
+   * checked again after a tenth of the time waited so far, within these limits.
    */
   private static final long MIN_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private static final long MAX_CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
-   * How far a group has read a parent lane.
+   * How far a group has read a parent lane, from which keys moved to a new lane.
    *
    * @param finishedOffset its commit, or the start of the log if that is higher
    * @param endOffset the end of the log
    */
   public record Progress(long finishedOffset, long endOffset) {}
 
-  /** The fence that is the next record of a lane. */
+  /**
+   * The state of a new lane that waits at a fence, a record that may be passed only when the group
+   * has finished the earlier messages of its keys in their old lane.
+   */
   private static final class Next {
     final int parentLane;
     final long waitingSinceNanos = System.nanoTime();
 
-    /** The offset up to which the parent must be finished. */
+    /**
+     * The offset that the group must reach in the parent lane, from which the keys moved, before
+     * the new lane continues.
+     */
     long requiredParentOffset;
 
     long nextLookupNanos = waitingSinceNanos;
@@ -66,8 +74,9 @@ public final class Fences {
   private final Map<Integer, Next> fencesByLane = new HashMap<>();
 
   /**
-   * The last known progress in each parent lane: every producer writes fences, and most then need
-   * no request.
+   * The group's last known offset in each lane from which keys moved to new lanes. It is cached
+   * because every producer writes fence records that wait for such an offset, and most then need no
+   * request.
    */
   private final Map<Integer, Long> finishedOffsetsByParent = new HashMap<>();
 
@@ -84,13 +93,17 @@ public final class Fences {
   }
 
   /**
-   * Turns fences off for a member that commits nothing, and would otherwise wait at them for ever.
+   * Stops new lanes from waiting for commits in the older lanes. A member that commits nothing, as
+   * in a dry run, would otherwise wait for ever.
    */
   void disable() {
     disabled = true;
   }
 
-  /** Whether the next record of its lane may be handed out; if so, the caller does that. */
+  /**
+   * Whether a lane's next record may be delivered, which the caller must then do. Returns false for
+   * a fence record that still waits for the group's progress in an older lane.
+   */
   boolean tryPass(ConsumerRecord<byte[], byte[]> record) {
     Fence fence =
         record.key() != null || record.value() != null || disabled ? null : parseFence(record);
@@ -112,13 +125,19 @@ public final class Fences {
     return mark == null ? null : Fence.read(mark, record.partition()).orElse(null);
   }
 
-  /** Whether a lane waits at a fence. */
+  /**
+   * Whether a new lane is stopped until the group has finished the earlier messages of its keys in
+   * their old lane.
+   */
   boolean isFenced(int lane) {
     Next fence = fencesByLane.isEmpty() ? null : fencesByLane.get(lane);
     return fence != null && !fence.parentFinished;
   }
 
-  /** The lanes whose next record is a closed fence, each with its parent. */
+  /**
+   * Maps each new lane that is stopped at a fence record to the older lane whose progress it waits
+   * for.
+   */
   Map<Integer, Integer> parentsOfFencedLanes() {
     Map<Integer, Integer> waiting = new TreeMap<>();
     fencesByLane.forEach(
@@ -130,7 +149,10 @@ public final class Fences {
     return waiting;
   }
 
-  /** Applies the finished look-ups of the parent lanes' progress, and starts those that are due. */
+  /**
+   * Applies the finished look-ups of the group's progress in the older lanes that new lanes wait
+   * for, and starts the look-ups that are due.
+   */
   void pollParentLaneProgress(long now) {
     if (fencesByLane.isEmpty()) {
       return;
@@ -155,7 +177,8 @@ public final class Fences {
   private void applyProgress(Next fence, CompletableFuture<Progress> answer) {
     try {
       Progress progress = answer.join();
-      // A seal is stored before its fence. If the log ends sooner, it was truncated or is a copy.
+      // The awaited record of the old lane was stored before the fence that refers to it. If
+      // that log ends sooner, it was truncated or is a copy, so only its end is awaited.
       fence.requiredParentOffset = Math.min(fence.requiredParentOffset, progress.endOffset());
       fence.parentFinished = progress.finishedOffset() >= fence.requiredParentOffset;
       finishedOffsetsByParent.put(fence.parentLane, progress.finishedOffset());

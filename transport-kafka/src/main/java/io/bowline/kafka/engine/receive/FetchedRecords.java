@@ -70,9 +70,9 @@ final class FetchedRecords {
   }
 
   /**
-   * Whether a lane that has a position should be paused. Not if it is {@linkplain
-   * FetchedLane#isDrainingQuickly quick}: it would run dry while the broker holds back a fetch of
-   * the other, idle lanes.
+   * Whether a lane has filled its share of memory and should be paused. A lane that {@linkplain
+   * FetchedLane#isDrainingQuickly drains quickly} never counts as full: it would run out of records
+   * while the broker holds back a fetch of the other, idle lanes.
    */
   boolean isFull(int lane, long now) {
     FetchedLane fetched = requireLane(lane);

@@ -66,7 +66,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   /** The longest poll while a lane waits for its position, or a quickly drained lane for memory. */
   private static final long SHORT_POLL_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** If a poll of the client returns this much, it probably has more. */
+  /**
+   * A poll of Kafka's client that returns at least this many bytes is followed by another at once,
+   * since the client probably has more records buffered.
+   */
   private static final long POLL_AGAIN_THRESHOLD_BYTES = 64 << 10;
 
   /** The longest wait for a replaced client to leave the group. */
@@ -254,8 +257,9 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   }
 
   /**
-   * The topic was deleted and created again, so no offset means what it did. The client may have
-   * taken a leader epoch of the old topic from a commit, and would ignore the new leaders for good.
+   * Replaces Kafka's consumer and joins the group again, after the topic was deleted and created
+   * again. The old consumer may have taken a leader epoch of the deleted topic from a commit, and
+   * would ignore the new leaders for good.
    */
   private void replaceClient() {
     Consumer<byte[], byte[]> next = clientFactory.get();
@@ -300,8 +304,9 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   }
 
   /**
-   * The lanes to fetch. Trimming leaves a record in each lane, which can exceed the bound if they
-   * are many. Then a lane is fetched only if that is the only way to deliver anything.
+   * Chooses the lanes to fetch, normally all. With many lanes, the one record that each keeps after
+   * trimming can exceed the memory limit. A lane is then fetched only if nothing could be delivered
+   * otherwise.
    */
   private IntPredicate lanesToFetch(int max, IntUnaryOperator capacityOfLane) {
     if (max == 0 || fetchedRecords.freeBytes() >= 0) {
@@ -441,7 +446,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
   }
 
-  /** A position that differs from the commit is committed, so a loss is not reported again. */
+  /**
+   * Moves a lane to its start position, and reports any messages that were lost. A position that
+   * differs from the group's commit is committed, so that the loss is not reported again.
+   */
   private void seekToStart(StartPositions.Start start) {
     int lane = start.lane();
     long offset = start.position().offset();
@@ -636,7 +644,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
   }
 
-  /** Kafka takes no commit during a rebalance, and the client's close does not complete one. */
+  /**
+   * Makes the final commit, and polls until a running rebalance allows it. Kafka accepts no commit
+   * during a rebalance, and closing the client does not complete one.
+   */
   private void commitAfterRebalance() {
     commits.commitAndWait(rebalances.remainingTimeout());
     while (commits.wasRefusedByRebalance()) {

@@ -42,7 +42,8 @@ final class OffsetCommits {
   private static final long ANSWER_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
-   * The client's error message for a commit lists every offset, which is 60 KB for 500 partitions.
+   * The length at which a commit's error is cut off in the log. The client's message lists every
+   * offset, which is 60 KB for 500 partitions.
    */
   private static final int MAX_LOGGED_CHARS = 500;
 
@@ -184,8 +185,8 @@ final class OffsetCommits {
   }
 
   /**
-   * With {@code group.protocol=consumer}, a {@code CommitFailedException} stands for an outdated
-   * member epoch.
+   * Whether a commit failed because of a rebalance. With {@code group.protocol=consumer}, that
+   * includes a {@code CommitFailedException}, which stands for an outdated member epoch.
    */
   private static boolean isRebalanceFailure(RuntimeException e) {
     return e instanceof RebalanceInProgressException || e instanceof CommitFailedException;

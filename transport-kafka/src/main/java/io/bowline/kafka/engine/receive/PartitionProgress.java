@@ -60,7 +60,10 @@ final class PartitionProgress {
     nextOffset = Math.max(nextOffset, offset + 1);
   }
 
-  /** There is no record between those handed out and this offset, for example after compaction. */
+  /**
+   * Advances the read position to the given offset, past offsets that have no record, for example
+   * after compaction.
+   */
   void advancePosition(long offset) {
     nextOffset = Math.max(nextOffset, offset);
   }

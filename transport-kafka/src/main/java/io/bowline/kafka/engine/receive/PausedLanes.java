@@ -108,10 +108,14 @@ final class PausedLanes {
         .keySet()
         .removeIf(
             lane -> isFetching(lane) && isClientBufferDrained(lanes.toPartition(lane), returned));
-    lastPolledPartitions = Set.copyOf(returned); // the view would keep the records
+    lastPolledPartitions = Set.copyOf(returned); // a view would keep the records in memory
   }
 
-  /** The client returns all that it has of one partition before it continues with another. */
+  /**
+   * Whether Kafka's client has no more buffered records of a partition. A poll shows that by being
+   * empty or moving on, since the client returns all records of one partition before those of
+   * another.
+   */
   private boolean isClientBufferDrained(
       TopicPartition partition, Set<TopicPartition> polledPartitions) {
     return polledPartitions.isEmpty()
@@ -145,10 +149,11 @@ final class PausedLanes {
   }
 
   /**
-   * The broker has rejected {@link #BUFFER_EVICTION_OFFSET}, so the client has nothing of this
-   * lane.
+   * Pauses a lane and restores its position after the broker has rejected {@link
+   * #BUFFER_EVICTION_OFFSET}, which shows that Kafka's client has dropped the lane's buffered
+   * records.
    *
-   * @return false if it was not being evicted: that offset was committed
+   * @return false if no such eviction was under way, so that the offset came from a commit
    */
   boolean tryCompleteBufferEviction(int lane) {
     if (!lanesInBufferEviction.contains(lane)) {

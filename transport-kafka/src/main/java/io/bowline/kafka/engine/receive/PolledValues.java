@@ -36,7 +36,10 @@ final class PolledValues implements Deserializer<byte[]> {
     returnedBytes = 0;
   }
 
-  /** Until a header is read, it refers to the unpacked bytes of its whole record. */
+  /**
+   * Applies the poll's byte limit to a value. The headers of a large record are read first, since
+   * an unread header keeps the whole decompressed record in memory.
+   */
   @Override
   public byte @Nullable [] deserialize(String topic, Headers headers, byte @Nullable [] value) {
     if (value != null && value.length > SMALL_VALUE_BYTES) {

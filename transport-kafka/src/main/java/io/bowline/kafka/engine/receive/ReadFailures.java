@@ -24,7 +24,10 @@ final class ReadFailures {
   /** Joining may take this long before it is reported: a rebalance waits for all members. */
   static final long JOIN_GRACE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** If records have arrived within this time, a request without an answer was only slow. */
+  /**
+   * A failed look-up of the topic is not reported if records have arrived within this time, since
+   * the broker was then only slow.
+   */
   private static final long RECENT_ARRIVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** The most causes that one description of a read failure lists. */
@@ -59,13 +62,18 @@ final class ReadFailures {
     this.topicAndGroup = topicAndGroup;
   }
 
-  /** The client is not a member of the group from now on. */
+  /**
+   * Records that the consumer has begun to join its group, so that a join that takes too long can
+   * be reported.
+   */
   void onJoinStarted(long now) {
     joined = false;
     joiningSinceNanos = now;
   }
 
-  /** The client has an assignment, which may be empty. */
+  /**
+   * Records that the consumer has joined its group and received an assignment, which may be empty.
+   */
   void onJoined() {
     joined = true;
   }

@@ -153,7 +153,10 @@ public final class ReadingRequests {
     return ends;
   }
 
-  /** A lane without a leader is left out of the request, which would wait for one. */
+  /**
+   * Asks each lane's leader for the end offset. A lane without a leader fails at once, since the
+   * request would wait for one.
+   */
   private Map<Integer, CompletableFuture<Long>> lookUpEndOffsets(
       Set<Integer> lanes, TopicDescription description) {
     Map<Integer, Node> leaders = new HashMap<>();

@@ -90,13 +90,19 @@ final class Rebalances implements ConsumerRebalanceListener {
     }
   }
 
-  /** The log of a lane was cut back: deliveries from it are void, and a new assignment begins. */
+  /**
+   * Reports a lane as lost and assigned again after its log was truncated, since its earlier
+   * deliveries can no longer be settled.
+   */
   void reportLaneRestart(int lane) {
     notifyListener(() -> listener.lost(Set.of(lane)));
     notifyListener(() -> listener.assigned(Set.of(lane)));
   }
 
-  /** The topic of these lanes was deleted: deliveries from it are void. */
+  /**
+   * Reports lanes as lost after their topic was deleted, since their deliveries can no longer be
+   * settled.
+   */
   void reportTopicDeleted(Set<Integer> lanes) {
     if (!lanes.isEmpty()) {
       notifyListener(() -> listener.lost(lanes));

@@ -103,7 +103,10 @@ public final class StartPositions {
     lanesAwaitingPosition.put(lane, new Waiting(OptionalLong.empty(), now));
   }
 
-  /** The log of a lane does not have the next offset to read. */
+  /**
+   * Makes a lane wait for a new position, after the broker has rejected its next offset as out of
+   * range.
+   */
   void onOffsetRejected(int lane, long position, long now) {
     lanesAwaitingPosition.putIfAbsent(lane, new Waiting(OptionalLong.of(position), now));
   }
@@ -242,9 +245,9 @@ public final class StartPositions {
   }
 
   /**
-   * Uses the oldest message, not the offset at which the client sees the logs diverge: it compares
-   * leader epochs, which start again with a recreated topic, and earlier messages may never have
-   * been read.
+   * Restarts a lane at its oldest message after its offset was out of range. The offset at which
+   * Kafka's client sees the logs diverge is not used: the client compares leader epochs, which
+   * start again with a recreated topic, and earlier messages may never have been read.
    */
   private Start startAfterOffsetOutOfRange(int lane, long position, LaneLookup.Log log) {
     return position < log.oldestOffset()

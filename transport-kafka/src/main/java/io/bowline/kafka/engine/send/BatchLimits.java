@@ -42,8 +42,8 @@ public final class BatchLimits {
   }
 
   /**
-   * Whether a topic accepts a whole run of an outbox relay as one batch, on which the relay's rate
-   * depends.
+   * Whether a topic's size limit allows one batch to hold all messages of one key that an outbox
+   * relay sends back to back. The relay's rate depends on that.
    */
   public boolean acceptsRelayRunBatches(String topic) {
     if (!settings.allowsBatchesOf(SafeSettings.RELAY_RUN_BATCH_BYTES)) {

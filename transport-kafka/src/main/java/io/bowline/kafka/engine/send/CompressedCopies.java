@@ -16,11 +16,11 @@ import org.apache.kafka.common.errors.RecordTooLargeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends copies that are too large as they are. A topic limits the compressed size, so it can
- * deliver a message that is far above its limit. Compression is a setting of a producer, so each
- * codec has its own, opened at the first need. The first codec is gzip, which every consumer can
- * read; zstd also finds repetitions that are far apart. Holds at most one copy of each lane.
- * Thread-safe.
+ * Compresses and sends copies of messages, such as dead letters, that are too large uncompressed. A
+ * topic limits the compressed size, so it can deliver a message that is far above its limit.
+ * Compression is a setting of a producer, so each codec has its own, opened at the first need. The
+ * first codec is gzip, which every consumer can read; zstd also finds repetitions that are far
+ * apart. Holds at most one copy of each lane. Thread-safe.
  */
 public final class CompressedCopies implements AutoCloseable {
   private static final String GZIP = "gzip";
@@ -124,7 +124,10 @@ public final class CompressedCopies implements AutoCloseable {
     }
   }
 
-  /** The client's library for zstd may be excluded, and its native part may not be loadable. */
+  /**
+   * Whether zstd compression is available. Its library may be excluded from the class path, and its
+   * native part may not be loadable.
+   */
   private static boolean hasZstd() {
     try {
       Class.forName("com.github.luben.zstd.Zstd");

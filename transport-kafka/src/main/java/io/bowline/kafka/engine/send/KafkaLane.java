@@ -168,7 +168,7 @@ final class KafkaLane {
 
   /** Admits, queues or rejects a message, and returns the action to run outside the lock. */
   private synchronized Runnable admitOrQueue(Waiting next, boolean wasLaneIdle) {
-    lockFreeSendAllowed = false; // closed first, so that later answers take the lock
+    lockFreeSendAllowed = false; // cleared first, so that later answers take the lock
     try {
       if (closed) {
         return () -> next.send.failAsNotStored(PRODUCER_FAILED_REASON);
@@ -273,7 +273,10 @@ final class KafkaLane {
     }
   }
 
-  /** The client has finished with an overdue send. */
+  /**
+   * Handles the result that Kafka's client gives for a send that had already timed out. A receipt
+   * is kept to confirm the retry, and waiting messages may continue.
+   */
   synchronized void onLateAnswer(Outgoing message, @Nullable Receipt receipt) {
     overdueSendsInClient--;
     if (receipt != null) {
@@ -312,8 +315,9 @@ final class KafkaLane {
   }
 
   /**
-   * Runs the report of a failure that later messages must not pass, and fails all that wait: they
-   * must not be stored before its retry. After the last report, the next message is sent alone.
+   * Reports a failed send, and fails all messages that wait in this lane, since they must not be
+   * stored before the failed message is retried. After the last such report, the next message is
+   * sent alone.
    */
   void reportAndFailWaiting(TransportException failure, Runnable report) {
     List<Waiting> dropped = beginFailureReport(failure);
@@ -360,7 +364,10 @@ final class KafkaLane {
     }
   }
 
-  /** Counts a send that ends while the client has it, if it had not ended before. */
+  /**
+   * Ends a send whose message Kafka's client still holds, and counts it as overdue. Returns false
+   * if the send had already ended.
+   */
   synchronized boolean tryMarkOverdue(KafkaSend send) {
     boolean ended = send.tryEndAsOverdue();
     if (ended) {

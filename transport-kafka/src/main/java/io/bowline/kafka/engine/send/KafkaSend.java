@@ -55,8 +55,9 @@ final class KafkaSend implements Callback {
   volatile @Nullable KafkaSend next;
 
   /**
-   * Set while {@code producer.send} runs: a callback on this same thread came before the message
-   * was in a batch. Another thread may read a stale value, but never finds itself.
+   * The thread that is inside {@code producer.send}, or null. A callback on this same thread came
+   * before the message was in a batch. Another thread may read a stale value, but never finds
+   * itself.
    */
   private @Nullable Thread handOverThread;
 
@@ -240,7 +241,10 @@ final class KafkaSend implements Callback {
     return followed[0] && (inRelayRun || failure.verdict() != Verdict.REFUSED);
   }
 
-  /** Receives the result of a copy from another producer. Until then its lane waits. */
+  /**
+   * Receives the result of an oversized message that was passed to the compressing producer. The
+   * message's lane waits until that result arrives.
+   */
   private final class Compressed implements SendCallback {
     private final Outgoing copy;
 

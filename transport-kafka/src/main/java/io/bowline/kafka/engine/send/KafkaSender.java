@@ -58,7 +58,10 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
 
   private static final long AWAIT_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** How long a withdrawal waits for the confirms of other relays that share the producer. */
+  /**
+   * When an outbox relay cancels its sends, closing the shared producer waits at most this long for
+   * the confirms of other relays.
+   */
   private static final long WITHDRAWAL_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
@@ -395,7 +398,10 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     }
   }
 
-  /** Replaces a sound producer, after the answers for the lanes that are not stalled. */
+  /**
+   * Replaces a working producer to drop its expired messages, after waiting for the broker's
+   * answers in the lanes that are not stalled.
+   */
   private void replaceStalledClient(ProducerClient old) {
     Throwable why = new TimeoutException("a partition has had " + noAnswerReason + " for too long");
     synchronized (this) {
@@ -413,7 +419,10 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
         });
   }
 
-  /** Closes the producer if it may hold withdrawn messages. The next send opens another one. */
+  /**
+   * Closes the producer if it may hold messages whose sends an outbox relay has cancelled, since
+   * only closing drops them. The next send opens another producer.
+   */
   void dropWithdrawnSends() {
     ProducerClient old = activeClient;
     if (old != null
@@ -447,7 +456,10 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     return true;
   }
 
-  /** After a withdrawal, no retry follows whose confirm would show that the broker is back. */
+  /**
+   * Reports a lost connection as restored after an outbox relay has cancelled its sends. No retry
+   * follows then whose confirm would show that the broker is back.
+   */
   private synchronized void reportConnectionRestored() {
     if (!closed
         && (lastRetirementCause == null

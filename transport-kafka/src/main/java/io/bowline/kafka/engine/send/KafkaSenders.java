@@ -11,8 +11,8 @@ import java.util.stream.Stream;
 
 /**
  * Chooses the sender of each message. Outbox relays have senders apart from the application's,
- * because withdrawing a message closes its producer, and their runs go to {@link RunSenders}.
- * Thread-safe.
+ * because cancelling a send closes its producer. Messages of one key that a relay sends back to
+ * back (runs) go to {@link RunSenders}. Thread-safe.
  */
 public final class KafkaSenders implements AutoCloseable {
   private final SenderPair applicationSenders;
@@ -63,7 +63,10 @@ public final class KafkaSenders implements AutoCloseable {
     }
   }
 
-  /** Chooses the sender for the runs of a lane, and opens its producer. */
+  /**
+   * Chooses the sender for the messages of one key that an outbox relay sends back to back to a
+   * lane, and opens that sender's producer.
+   */
   public void prepareRelayRuns(String topic, int lane) {
     KafkaSender informed =
         (relaySenders.hasTopic(topic) ? relaySenders : applicationSenders).senderFor(topic, lane);

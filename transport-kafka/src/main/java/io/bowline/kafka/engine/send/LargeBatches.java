@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 final class LargeBatches implements Supplier<Producer<byte[], byte[]>> {
   static final int MAX_LANES_PER_SENDER = 32;
 
-  /** The part of the buffer in which a lane may only begin a batch if it has none. */
+  /**
+   * The fraction of the producer's buffer that is reserved for lanes that have no batch in it yet.
+   */
   static final double BUFFER_RESERVE_FRACTION = 0.5;
 
   private static final long PRODUCER_BUFFER_BYTES = 48L << 20;

@@ -67,8 +67,8 @@ final class ProducerClient {
   /** The events that a producer client reports to the sender that owns it. */
   interface Listener {
     /**
-     * The producer accepts no more messages; returns true for the first call. It is closed after
-     * this.
+     * Takes a failed producer out of use, so that it gets no more messages. Returns true only for
+     * the first call, whose caller then has the producer closed.
      */
     boolean tryRetire(ProducerClient instance, Throwable why);
 
@@ -82,7 +82,10 @@ final class ProducerClient {
 
     void onTopicUnreachable(String topic);
 
-    /** Where copies go that are too large; null if this producer is the one that compresses. */
+    /**
+     * Returns the sender that compresses oversized copies of messages, such as dead letters; null
+     * if this producer is itself the compressing one.
+     */
     @Nullable CompressedCopies compressedCopies();
 
     /**
@@ -197,7 +200,9 @@ final class ProducerClient {
     }
   }
 
-  /** The client knows the partitions of a topic. */
+  /**
+   * Clears a topic's cached look-up failure, once Kafka's client has found the topic's partitions.
+   */
   void onTopicFound(String topic) {
     KafkaLane[] known = lanesByTopic.get(topic);
     if (known != null) {
@@ -302,7 +307,10 @@ final class ProducerClient {
     return lanesByTopic.values().stream().flatMap(Arrays::stream);
   }
 
-  /** Accepts no more messages. Those that were not handed over fail as such. */
+  /**
+   * Closes all lanes to new messages. Waiting messages that were not passed to Kafka's client fail
+   * as NOT_STORED.
+   */
   void closeLanes() {
     allLanes().forEach(KafkaLane::close);
     handOverExecutor.shutdown();

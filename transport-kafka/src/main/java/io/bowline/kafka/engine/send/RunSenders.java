@@ -14,10 +14,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The senders of an outbox relay's runs. Each serves one broker, with one request in flight. So no
- * batch can pass another, even at a broker that has forgotten the producer. And when a refusal
- * closes a producer, to stop the rest of its run, no other request is on its way: the messages that
- * it drops are not stored, and their retries are no duplicates.
+ * The senders of an outbox relay's runs, which are messages of one key that the relay sends back to
+ * back without waiting for each confirm. Each sender serves one broker, with one request in flight.
+ * So no batch can pass another, even at a broker that has forgotten the producer. And when a
+ * refusal closes a producer, to stop the rest of its run, no other request is on its way: the
+ * messages that it drops are not stored, and their retries are no duplicates.
  *
  * <p>A lane keeps its sender while that may hold messages of it, since a run must not be divided.
  * In between it chooses anew, so that large batches go to the lanes that have a backlog now. While
@@ -172,8 +173,8 @@ public final class RunSenders {
   }
 
   /**
-   * Counts a send as ended only after its result was passed on, so that the rest of a failed run
-   * has been stopped.
+   * A callback that counts a send as ended only after passing on its result. After a failure, the
+   * relay's following messages are thus stopped before the lane can change its sender.
    */
   private final class Counted implements SendCallback {
     final Lane lane;
@@ -238,7 +239,10 @@ public final class RunSenders {
     return List.copyOf(senders.values());
   }
 
-  /** Returns the senders for the caller to close. Later ones refuse all messages. */
+  /**
+   * Returns all senders for the caller to close. Senders that are created afterwards refuse all
+   * messages.
+   */
   synchronized List<KafkaSender> beginClosing() {
     closed = true;
     return senders();

@@ -38,8 +38,8 @@ public final class SenderPair {
 
   /** Chooses the sender of a new topic, and loads the partitions before the first send. */
   void preloadPartitions(String topic, int lanes) {
-    // The topic's limit is looked up even if no lanes are spare, so that it is known for runs
-    // in a later outage.
+    // The topic's size limit is looked up even if no more lanes can get large batches, so that
+    // it is cached when an outbox relay needs it during an outage.
     if (!largeBatchLanesByTopic.containsKey(topic) && takesLargeBatches.test(topic)) {
       reserveLargeBatchLanes(topic, lanes);
     }

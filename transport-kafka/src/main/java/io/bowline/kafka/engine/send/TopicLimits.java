@@ -38,7 +38,10 @@ final class TopicLimits {
     }
   }
 
-  /** The broker refused a message for its own fault. If that was unexpected, the topic changed. */
+  /**
+   * Records that the broker refused a message as too large or invalid. If the learned limits did
+   * not predict that, the topic's settings have changed, and the limits are reset.
+   */
   void onRefused(Outgoing message) {
     if (!mayRefuse(message)) {
       largestStoredBytes = SAFE_BODY_BYTES;

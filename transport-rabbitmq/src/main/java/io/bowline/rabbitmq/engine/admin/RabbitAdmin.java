@@ -134,7 +134,8 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
       queues.add(RabbitNames.membersQueue(topic, group));
       exchanges.add(
           RabbitNames.replayExistedMarkerExchange(
-              topic, group)); // its other markers end with its queues
+              // The group's other marker exchanges are deleted with its queues.
+              topic, group));
     }
     IntStream.range(0, spec.lanes())
         .forEach(lane -> exchanges.add(RabbitNames.laneMarkerExchange(topic, lane)));
@@ -244,7 +245,10 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     return requireListing("The topics", audit.topics());
   }
 
-  /** A foreign queue that is bound to the topic counts as a group. */
+  /**
+   * Lists the groups of a topic from its queues. A queue that Bowline did not create counts as a
+   * group if it is bound to the topic.
+   */
   @Override
   public List<String> groups(String topic) {
     return requireListing("The groups of topic " + topic, audit.queueNames(topic)).stream()

@@ -15,7 +15,10 @@ import java.util.stream.Collectors;
 
 /** Findings about a cluster's nodes, version and settings. Pure. */
 final class ClusterFindings {
-  /** The default time after which a consumer is reported as stuck. */
+  /**
+   * The audit warns of a queue whose consumer timeout is shorter than this, which is the default
+   * time after which Bowline reports a consumer as stuck.
+   */
   private static final Duration MIN_CONSUMER_TIMEOUT = Duration.ofMinutes(5);
 
   /**
@@ -90,7 +93,10 @@ final class ClusterFindings {
     return 2 * online > queue.replicaNodes().size();
   }
 
-  /** The timeout of a queue is reported by the API, that of a node is not. */
+  /**
+   * Checks that no queue has a consumer timeout below five minutes. The management API reports a
+   * queue's own timeout, but not the node's default.
+   */
   private Finding checkConsumerTimeout() {
     Check check = Check.warning(CONSUMER_TIMEOUT_SETTING, topicLocation);
     return queues.judge(
@@ -186,7 +192,10 @@ final class ClusterFindings {
         .orElseGet(() -> check.pass(read, "No bug is known that loses confirmed messages."));
   }
 
-  /** Goes by the nodes and the version, since no API reports {@code cluster_partition_handling}. */
+  /**
+   * Judges how the cluster handles network partitions from its number of nodes and its version,
+   * since no API reports {@code cluster_partition_handling}.
+   */
   private Finding checkPartitionHandling() {
     Check check = Check.notice("partition-handling", CLUSTER_LOCATION);
     return nodes.judge(

@@ -96,7 +96,10 @@ final class ManagementClient {
     return new Json(JsonReader.read(answer.body()));
   }
 
-  /** The timeout of a request ends with the headers of the answer, so the body gets its own. */
+  /**
+   * Sends an HTTP request and waits for the whole response, at most twice the request's timeout.
+   * That timeout alone covers only the response's headers.
+   */
   private HttpResponse<String> send(HttpRequest request) throws IOException, InterruptedException {
     Future<HttpResponse<String>> answer =
         http.sendAsync(request, HttpResponse.BodyHandlers.ofString());

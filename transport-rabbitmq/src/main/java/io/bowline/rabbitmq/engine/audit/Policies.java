@@ -20,7 +20,10 @@ record Policies(Json userPolicies, Json operatorPolicies, Map<String, String> po
 
   private static final String EFFECTIVE_POLICY_FIELD = "effective_policy_definition";
 
-  /** Java compiles a class such as {@code [[:lower:]]} too, but with another meaning. */
+  /**
+   * Finds a POSIX character class such as {@code [[:lower:]]} in a policy's pattern. Java gives it
+   * another meaning than RabbitMQ, so such a pattern cannot be evaluated here.
+   */
   private static final Pattern POSIX_CHARACTER_CLASS = Pattern.compile("\\[:\\^?[a-z]+:]");
 
   /** The settings of an operator's policy that only classic queues have. */

@@ -169,7 +169,10 @@ final class QueueFindings {
             "remove it from the policy; if it is an argument, declare a new queue"));
   }
 
-  /** RabbitMQ 4 has a default delivery limit of 20, which no API reports. */
+  /**
+   * Whether a queue drops messages at a delivery limit, having no dead-letter exchange. A quorum
+   * queue without a setting is assumed to have RabbitMQ 4's default of 20, which no API reports.
+   */
   private static boolean dropsAtDeliveryLimit(QueueFacts queue) {
     Object limit = queue.effectiveSetting("delivery-limit").orElse(queue.isQuorum() ? 20L : -1L);
     long returns = limit instanceof Number number ? number.longValue() : -1;

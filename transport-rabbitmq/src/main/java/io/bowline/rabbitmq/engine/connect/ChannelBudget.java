@@ -158,7 +158,10 @@ public final class ChannelBudget {
         && maxRequestChannels == 1;
   }
 
-  /** The verdict is not REFUSED, since other processes may release their channels. */
+  /**
+   * Creates the failure for a broker that allows too few channels. Its verdict is NOT_STORED rather
+   * than REFUSED, since other processes may release their channels.
+   */
   private static TransportException tooFewChannelsFailure(
       String answer, @Nullable Throwable cause) {
     return new TransportException(

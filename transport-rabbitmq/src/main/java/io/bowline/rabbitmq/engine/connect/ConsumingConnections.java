@@ -31,7 +31,10 @@ public final class ConsumingConnections {
     reservedChannels.put(primaryConnection, 0);
   }
 
-  /** The connection that also carries the requests. */
+  /**
+   * Returns the first consuming connection, which also carries the look-ups and declarations of
+   * queues and exchanges.
+   */
   public SupervisedConnection primaryConnection() {
     return primaryConnection;
   }

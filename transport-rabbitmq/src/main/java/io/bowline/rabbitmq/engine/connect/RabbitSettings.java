@@ -280,7 +280,10 @@ public final class RabbitSettings {
     return intProperty("publishing.channels", 1024, 1, 65_535);
   }
 
-  /** The most unanswered messages of a lane; see {@code PendingConfirms} for the default. */
+  /**
+   * The most messages of a lane that may be published and not yet confirmed. {@code
+   * PendingConfirms} explains the default of 200.
+   */
   public int maxUnconfirmedPerLane() {
     return intProperty("publishing.window", 200, 1, 100_000);
   }

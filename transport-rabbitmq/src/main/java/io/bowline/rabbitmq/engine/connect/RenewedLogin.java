@@ -21,7 +21,10 @@ import org.slf4j.LoggerFactory;
 final class RenewedLogin implements CredentialsProvider {
   private static final Logger log = LoggerFactory.getLogger(RenewedLogin.class);
 
-  /** The client counts delays in whole seconds. */
+  /**
+   * The shortest delay before a login is renewed. It is one second, since RabbitMQ's client counts
+   * delays in whole seconds.
+   */
   private static final Duration MIN_REFRESH_DELAY = Duration.ofSeconds(1);
 
   /** The delay after a login that has expired, or that names no expiry any more. */

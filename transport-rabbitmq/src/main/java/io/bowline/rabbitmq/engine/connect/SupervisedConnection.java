@@ -27,7 +27,8 @@ public final class SupervisedConnection {
   private static final Logger log = LoggerFactory.getLogger(SupervisedConnection.class);
 
   /**
-   * Half of a pause is random, so that clients do not all reconnect to a restarted broker at once.
+   * The back-off between attempts to reconnect. Half of each pause is random, so that clients do
+   * not all reconnect to a restarted broker at once.
    */
   private static final Retry RECONNECT_BACKOFF =
       Retry.forever().backoff(Duration.ofMillis(100), Duration.ofSeconds(5)).jitter(0.5);

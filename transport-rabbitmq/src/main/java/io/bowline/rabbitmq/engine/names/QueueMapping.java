@@ -60,8 +60,9 @@ public final class QueueMapping {
   }
 
   /**
-   * Whether a group's messages keep the ids that they were sent to other exchanges with. Not if the
-   * address names its queue: released versions have stored ids with a suffix for those.
+   * Whether a group's messages keep their ids unchanged when they were first sent to another
+   * exchange. That holds if the group's queue was named in code. For a queue named in the address
+   * the ids get a suffix, as released versions have stored them.
    */
   public boolean keepsOriginalMessageIds(String topic, String group) {
     String place = topic + "/" + group;

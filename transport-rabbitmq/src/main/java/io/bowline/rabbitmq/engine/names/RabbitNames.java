@@ -56,8 +56,9 @@ public final class RabbitNames {
   }
 
   /**
-   * The exchange that marks the queues of a replay as younger than their dead-letter topic. Its
-   * suffix has the same limits as that of {@link #tagFilterMarkerExchange}.
+   * The name of the exchange whose existence shows that a group's dead-letter queues were created
+   * after their topic, and may lack earlier dead letters. Its suffix has the same limits as that of
+   * {@link #tagFilterMarkerExchange}.
    */
   public static String lateReplayMarkerExchange(String topic, String group) {
     return groupPrefix(topic, group) + "bl-late";
@@ -79,7 +80,10 @@ public final class RabbitNames {
     return groupPrefix(topic, group) + "bl-lost";
   }
 
-  /** A routing key for one queue, with more words than the patterns of other queues have. */
+  /**
+   * The routing key that leads replayed messages to this queue alone. It has many dot-separated
+   * words, so that the binding patterns of other queues are unlikely to match it.
+   */
   public static String replayRoutingKey(String queue) {
     return "bowline.replay.for.one.queue." + UUID.nameUUIDFromBytes(queue.getBytes(UTF_8));
   }
@@ -93,7 +97,10 @@ public final class RabbitNames {
     return topic + ".lane-" + lane;
   }
 
-  /** The exchange that can be declared with one number of lanes only. */
+  /**
+   * The name of the exchange that fixes a topic's number of lanes: the broker refuses to declare it
+   * again with another number.
+   */
   public static String laneCountGuardExchange(String topic) {
     return topic + ".lanes";
   }

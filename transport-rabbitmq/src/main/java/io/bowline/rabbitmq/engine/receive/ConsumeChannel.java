@@ -84,8 +84,8 @@ public final class ConsumeChannel {
   private final Map<Long, Spilled> spilledByDeliveryTag = new HashMap<>();
 
   /**
-   * Rejections that their lanes have not counted yet. As a lock, it keeps them from giving credit
-   * to a consumer that is being replaced.
+   * Rejected deliveries that their lanes have not counted yet. The list is also the lock that keeps
+   * a rejection from freeing prefetch for an AMQP consumer while that is being replaced.
    */
   private final List<RabbitDelivery> uncountedRejections = new ArrayList<>();
 
@@ -125,8 +125,9 @@ public final class ConsumeChannel {
     }
 
     /**
-     * Whether each lane has one consumer at a time, which sees all its numbers. A named queue has
-     * unknown bindings, and no count of members.
+     * Whether each lane has one consumer at a time, which then sees all of the lane's sequence
+     * numbers. Never true for a queue that the user has named, whose bindings and members are
+     * unknown.
      */
     boolean hasOneConsumerPerLane() {
       return namedQueue.isEmpty() && queues.stream().allMatch(QueueKind::singleActiveConsumer);
@@ -286,8 +287,8 @@ public final class ConsumeChannel {
   }
 
   /**
-   * A rejection gives its consumer credit, as an acknowledgement does. The caller holds the lock of
-   * the rejections.
+   * Counts the rejected deliveries as settled, since a rejection frees prefetch just as an
+   * acknowledgement does. The caller holds the lock of the list of rejections.
    */
   private void settlePendingRejections() {
     for (RabbitDelivery delivery : uncountedRejections) {
@@ -314,14 +315,14 @@ public final class ConsumeChannel {
       lock.unlock();
     }
     if (stop != null) {
-      stop.run(); // without the lock, since it may take that of another channel
+      stop.run(); // outside the lock, since stopping a lane may lock another channel
     }
     pollWakeUp.signalAll();
   }
 
   /**
-   * Moves a message to a file, with the lock held. Otherwise it drops the content of a dead letter,
-   * or lets the lane of another message be stopped.
+   * Moves a message to a temporary file, with the lock held. If that fails, a dead letter's content
+   * may be dropped, and for any other message the lane may be stopped when memory runs out.
    *
    * @return false if the message is to stay in memory
    */
@@ -402,7 +403,10 @@ public final class ConsumeChannel {
     return now - lastAckFlushNanos >= ACK_INTERVAL_NANOS;
   }
 
-  /** Completes the redeliveries, and acknowledges nothing; false if the broker did not answer. */
+  /**
+   * Fetches each lane's remaining redeliveries so that they can be sorted, and acknowledges
+   * nothing. Returns false if the broker did not answer.
+   */
   boolean collectRedeliveries() {
     return forEachLane((lane, consumer, now) -> consumer.collectRedeliveries(now));
   }
@@ -471,7 +475,10 @@ public final class ConsumeChannel {
     return deletedLanes;
   }
 
-  /** The unsettled messages, which the end of the channel returns to queues that count that. */
+  /**
+   * Counts, for each lane, the unsettled messages that closing this channel requeues. Only queues
+   * that may count this towards a delivery limit are included.
+   */
   List<Returned> messagesRequeuedOnClose() {
     distributeToLanes(System.nanoTime());
     List<Returned> all = new ArrayList<>();
@@ -604,8 +611,8 @@ public final class ConsumeChannel {
       cancelFullConsumersIfSettled();
       flushAcks();
       // The broker's channel holds back acknowledgements while 32 commands to a queue are
-      // unanswered. The first barrier is answered after those, which releases the others; the
-      // second one after them.
+      // unanswered. So two round trips to the queue are made: the first ends after those
+      // commands, which frees the acknowledgements, and the second after the acknowledgements.
       for (int lane : lanesWithAcks) {
         awaitQueueBarrier(target.queue(lane));
         awaitQueueBarrier(target.queue(lane));
@@ -623,10 +630,10 @@ public final class ConsumeChannel {
   }
 
   /**
-   * If everything is finished, cancels the consumers that have no credit. Otherwise the last
-   * acknowledgement would fetch messages only to return them, which counts as a delivery. They need
-   * no barrier, which would fetch some too: their earlier acknowledgements have taken effect, and
-   * one more is not held back.
+   * If all deliveries are settled, cancels the AMQP consumers whose prefetch is used up. Otherwise
+   * the last acknowledgement would fetch messages only to requeue them, which counts as a delivery.
+   * These lanes also skip the wait for the queue at closing, which would fetch some too: their
+   * earlier acknowledgements have taken effect, and one more is not held back.
    */
   private void cancelFullConsumersIfSettled() throws IOException {
     distributeToLanes(System.nanoTime());

@@ -70,7 +70,7 @@ public final class DeadLetterExchanges {
     this.routeLookup = routeLookup;
   }
 
-  /** Whether a queue is known to have a route. May wait for the management API. */
+  /** Whether a queue is known to have a dead-letter exchange. May wait for the management API. */
   boolean hasRoute(String queue, QueueKind kind) {
     if (kind.deadLetterRoute().isPresent()) {
       return true;
@@ -189,7 +189,10 @@ public final class DeadLetterExchanges {
     }
   }
 
-  /** Uses a new channel, so that a late answer is never taken for that of another copy. */
+  /**
+   * Publishes a dead letter, and returns whether it was routed and confirmed. Each call uses a new
+   * channel, so that a late answer is never taken for that of another dead letter.
+   */
   private boolean publishAndAwaitConfirm(Delivery message, String queue, DeadLetterRoute route)
       throws IOException, TimeoutException, InterruptedException {
     Channel channel = Channels.open(connection.awaitConnection(timeout));

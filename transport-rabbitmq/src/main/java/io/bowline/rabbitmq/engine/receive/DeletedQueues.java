@@ -59,7 +59,10 @@ final class DeletedQueues {
     }
   }
 
-  /** Later members do not report the earlier deletion, if this one has. */
+  /**
+   * Removes the broker's record of an earlier queue deletion once this member has reported it, so
+   * that later members do not report it again.
+   */
   void clearEarlierDeletion() {
     try {
       earlierDeletion.filter(record -> earlierDeletionReported).ifPresent(DeletionRecord::clear);
@@ -68,7 +71,10 @@ final class DeletedQueues {
     }
   }
 
-  /** All queues exist, so the next missing one is a new loss. */
+  /**
+   * Forgets the reported deletions once all queues are consumed again, so that the next missing
+   * queue is reported as a new loss.
+   */
   void onAllQueuesConsumed() {
     reportedLanes.clear();
   }

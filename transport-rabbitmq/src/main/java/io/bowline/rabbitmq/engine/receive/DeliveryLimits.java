@@ -27,8 +27,8 @@ final class DeliveryLimits {
   private static final Logger log = LoggerFactory.getLogger(DeliveryLimits.class);
 
   /**
-   * At most this many returns wait for the management API; further ones are judged by the declared
-   * limit.
+   * At most this many sets of requeued messages wait for the management API to report their queue's
+   * delivery limit. Further sets are checked against the limit in the queue's declaration.
    */
   private static final int MAX_REQUEUES_AWAITING_LIMITS = 4_096;
 
@@ -52,8 +52,8 @@ final class DeliveryLimits {
     }
 
     /**
-     * How many messages this delivery limit drops: none if a higher count proves that it does not
-     * apply.
+     * Counts the requeued messages that the given delivery limit drops. Returns 0 if a message was
+     * already requeued more often, which proves that the limit does not apply.
      */
     long countDroppedBy(long limit) {
       boolean applies =

@@ -15,8 +15,9 @@ import java.util.Optional;
 
 /**
  * Consumes the queue of one lane, and changes its prefetch by starting a new consumer and
- * cancelling the old one. That is done only while the old one has no credit: RabbitMQ 4 returns a
- * delivery that meets a cancelled consumer, behind later ones. Confined to the polling thread.
+ * cancelling the old one. That is done only while the old one has used up its prefetch: RabbitMQ 4
+ * returns a delivery that meets a cancelled consumer, behind later ones. Confined to the polling
+ * thread.
  */
 final class LaneConsumer {
   /** The pause after a change of the prefetch, in which the handlers' new rate can be measured. */
@@ -25,19 +26,25 @@ final class LaneConsumer {
   /** The pause after a change of the prefetch was not needed, or not possible. */
   private static final long PREFETCH_CHANGE_RETRY_NANOS = Duration.ofSeconds(1).toNanos();
 
-  /** A backlog uses up a consumer's credit within three round trips plus this margin. */
+  /**
+   * A queue with a backlog is expected to fill a consumer's prefetch within three round trips plus
+   * this margin.
+   */
   private static final long PREFETCH_FILL_MARGIN_NANOS = Duration.ofMillis(20).toNanos();
 
   /**
-   * A queue counts as empty if nothing arrives for this much longer than a backlog needs to use up
-   * the credit.
+   * A queue counts as empty if nothing arrives for this much longer than a backlog would need to
+   * fill the prefetch.
    */
   private static final long EMPTY_QUEUE_MARGIN_NANOS = Duration.ofMillis(100).toNanos();
 
   /** The longest wait for the next of the messages that the queue reported as ready. */
   private static final long READY_MESSAGE_TIMEOUT_NANOS = Duration.ofSeconds(10).toNanos();
 
-  /** With a longer round trip, more redeliveries on their way could make requests time out. */
+  /**
+   * Above this round-trip time, a lane stops fetching further redeliveries for sorting, since they
+   * could make requests to the broker time out.
+   */
   private static final long SLOW_ROUND_TRIP_NANOS = Duration.ofSeconds(3).toNanos();
 
   private static final Map<String, Object> HIGH_PRIORITY_ARGUMENTS = Map.of("x-priority", 1);
@@ -233,7 +240,8 @@ final class LaneConsumer {
       if (demand.hasTimeForPrefetchChange(now)) {
         tryChangePrefetch(wanted, wanted > window.prefetch());
       } else {
-        awaitingPrefetchChange = true; // the lane stays without credit until a poll has time
+        // Acknowledgements wait until a poll has time for the change.
+        awaitingPrefetchChange = true;
         awaitingChangeSinceNanos = now;
       }
     } else if (wasFilling && now - awaitingChangeSinceNanos > prefetchFillTimeNanos()) {
@@ -259,8 +267,8 @@ final class LaneConsumer {
           ? maxUnsettled()
           : present;
     }
-    // The consumer takes three quarters of the usual prefetch only if its handlers lack
-    // different keys.
+    // Idle handlers, with three quarters of the usual prefetch polled but unsettled, show that
+    // those messages have too few different keys.
     boolean lacksKeys =
         handlersIdle
             && 4 * (window.unsettledCount() - window.unpolledCount())
@@ -276,8 +284,8 @@ final class LaneConsumer {
   }
 
   /**
-   * The most unsettled messages. Where a member's prefetch is fixed unless it is alone, the next
-   * one could not collect more than the usual number.
+   * The most unsettled messages of this lane. If only a sole member can change its prefetch, this
+   * is the usual prefetch, since the lane's next owner could not fetch and sort more redeliveries.
    */
   private int maxUnsettled() {
     return consumerReplacementRule == Replacement.IF_ALONE
@@ -315,7 +323,10 @@ final class LaneConsumer {
         && prefetchLimit.usualPrefetch() >= 4L * minPrefetch;
   }
 
-  /** Whether acknowledgements should wait for a moment, until the consumer has no credit. */
+  /**
+   * Whether acknowledgements should be held back briefly, since the prefetch can only be changed
+   * while it is used up.
+   */
   boolean isAwaitingPrefetchChange() {
     return awaitingPrefetchChange;
   }
@@ -366,7 +377,10 @@ final class LaneConsumer {
     return true;
   }
 
-  /** Cancels the consumer, which must have no credit. The next waiting one becomes active. */
+  /**
+   * Cancels the lane's AMQP consumer, whose prefetch must be used up. The queue's next waiting
+   * consumer becomes active.
+   */
   void cancel() throws IOException {
     consumedQueue.channel.basicCancel(window.currentConsumerTag());
   }

@@ -44,8 +44,8 @@ final class LaneShare {
     REDELIVERED,
     ESTABLISHED,
     /**
-     * The lane has just come from another member. If it is passed on, it soon reaches the member
-     * that lacks it, and disturbs no other lane.
+     * The lane has just come from another member. Giving up this lane is preferred, since it then
+     * soon reaches a member with too few lanes, and no established lane has to move.
      */
     NEW,
     /** The lane has delivered nothing, and may belong to a member that started at the same time. */
@@ -103,7 +103,10 @@ final class LaneShare {
     return channel == null ? null : channel.endReason();
   }
 
-  /** Why this share's lanes are not consumed; null if they are, or were given up in order. */
+  /**
+   * Why the lanes of this channel are not consumed; null if they are consumed, or were given up
+   * without a failure.
+   */
   @Nullable String channelFailureReason() {
     return channelFailureReason;
   }
@@ -128,7 +131,10 @@ final class LaneShare {
     return clearAssignment();
   }
 
-  /** Releases all lanes in order; false if the broker did not answer. */
+  /**
+   * Gives up this channel's lanes by sending the pending acknowledgements and closing the channel.
+   * Returns false if the broker did not answer.
+   */
   boolean releaseLanes() {
     probe.close();
     ConsumeChannel current = channel();

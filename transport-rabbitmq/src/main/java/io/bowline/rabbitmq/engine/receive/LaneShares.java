@@ -109,7 +109,10 @@ final class LaneShares {
     return true;
   }
 
-  /** Adapts the open channels in turn, until the broker does not answer. */
+  /**
+   * Adapts the prefetch of each open channel and sends its due acknowledgements. Stops early if the
+   * broker does not answer.
+   */
   void adaptPrefetch(PollDemand demand) {
     int first = nextChannelIndexToAdapt;
     for (int i = 0; i < channelShares.size(); i++) {
@@ -200,7 +203,10 @@ final class LaneShares {
         .toList();
   }
 
-  /** Releases lanes in order; if the broker stops answering, does not wait for the others. */
+  /**
+   * Gives up lanes by closing their channels gracefully. Once the broker fails to answer, the
+   * remaining channels are aborted without waiting.
+   */
   static void releaseAll(List<LaneShare> leaving) {
     boolean answers = true;
     for (LaneShare share : leaving) {

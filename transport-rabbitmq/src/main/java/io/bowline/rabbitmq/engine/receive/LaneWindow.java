@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LaneWindow {
   /**
-   * A closed channel returns the messages of its consumers in the order of an Erlang map, which is
-   * sorted up to 32 entries.
+   * The most AMQP consumers of one lane on a channel. A closed channel requeues its consumers'
+   * messages in the order of an Erlang map, which is sorted only up to 32 entries.
    */
   private static final int MAX_AMQP_CONSUMERS = 24;
 
@@ -66,7 +66,10 @@ final class LaneWindow {
     this.sortsRedeliveries = sortsRedeliveries;
   }
 
-  /** A consumer has started: the first one, or the next one while this window was full. */
+  /**
+   * Registers a new AMQP consumer of the lane: the first one, or the replacement for one whose
+   * prefetch was used up.
+   */
   void addConsumer(String consumerTag, int prefetch) {
     amqpConsumers.addLast(new Consumer(consumerTag, prefetch, lastDeliveryTag));
   }
@@ -79,7 +82,10 @@ final class LaneWindow {
     return amqpConsumers.getLast().prefetch;
   }
 
-  /** Whether the consumer has no credit left, which proves that no delivery is on its way. */
+  /**
+   * Whether the current AMQP consumer has used up its prefetch, which proves that no delivery is on
+   * its way.
+   */
   boolean isPrefetchFull() {
     Consumer present = amqpConsumers.getLast();
     return present.unsettledCount + present.pendingAcks >= present.prefetch;
@@ -106,7 +112,8 @@ final class LaneWindow {
   }
 
   /**
-   * A dry run leaves some consumers unused, since the next member may need more to collect as much.
+   * Whether a dry run may add another AMQP consumer to fetch more dead letters. It stays three
+   * below the limit, since the next reader may need more consumers to fetch the same letters.
    */
   boolean canAddDryRunConsumer() {
     return amqpConsumers.size() < MAX_AMQP_CONSUMERS - 3;
@@ -117,8 +124,9 @@ final class LaneWindow {
   }
 
   /**
-   * Whether a consumer can be spent on a smaller prefetch. Each one that received a message of a
-   * failing key stays, and the others are needed to grow past that key.
+   * Whether the lane has few enough AMQP consumers to add one just to lower the prefetch. A
+   * replaced consumer still counts while it holds a message of a failing key, and further ones are
+   * needed to fetch past that key.
    */
   boolean hasSpareConsumerSlots() {
     return amqpConsumers.size() < MAX_AMQP_CONSUMERS / 2;
@@ -209,7 +217,10 @@ final class LaneWindow {
     return receiver;
   }
 
-  /** All accepted messages were acknowledged; returns whether that gave the consumer credit. */
+  /**
+   * Records that all accepted messages were acknowledged, and returns whether that freed prefetch
+   * of the current AMQP consumer.
+   */
   boolean onAcknowledged() {
     Consumer present = amqpConsumers.getLast();
     boolean credited = present.pendingAcks > 0;

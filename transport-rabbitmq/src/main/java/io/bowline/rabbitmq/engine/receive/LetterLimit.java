@@ -54,7 +54,10 @@ final class LetterLimit {
     return dryRun || files.hasRoom();
   }
 
-  /** Whether this member settles letters, so that dropped ones must be fetched again. */
+  /**
+   * Whether this member replays or discards dead letters, as opposed to a dry run. Letters whose
+   * content was dropped for lack of memory must then be fetched again.
+   */
   boolean settlesLetters() {
     return !dryRun;
   }
@@ -83,8 +86,8 @@ final class LetterLimit {
   }
 
   /**
-   * How many more letters of a lane to request. A channel can take only a few steps, so they grow
-   * quickly.
+   * How many more letters of a lane to request. The prefetch can be raised only a few times on one
+   * channel, so the increases grow quickly.
    *
    * @param spillsToDisk whether letters beyond the memory wait in files
    */

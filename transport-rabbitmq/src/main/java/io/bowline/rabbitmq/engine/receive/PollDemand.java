@@ -23,8 +23,8 @@ record PollDemand(
   private static final long PREFETCH_CHANGE_BUDGET_NANOS = Duration.ofMillis(5).toNanos();
 
   /**
-   * Whether there is time for another change of a prefetch that follows the rate. Each waits for
-   * the broker while no lane is polled, so the others are left to the next poll.
+   * Whether this poll has time to change another lane's prefetch. Each change waits for the broker
+   * while no lane is polled, so further changes are left to the next poll.
    */
   boolean hasTimeForPrefetchChange(long now) {
     return now - startNanos < PREFETCH_CHANGE_BUDGET_NANOS;

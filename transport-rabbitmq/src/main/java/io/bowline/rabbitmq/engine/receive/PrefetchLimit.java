@@ -17,7 +17,9 @@ final class PrefetchLimit {
   /** The most memory that any member has for prefetched messages. */
   static final long MAX_BYTES = ReadAheadMemory.MAX_BYTES_PER_SUBSCRIPTION;
 
-  /** What a smaller message counts as, since its objects take about that much memory. */
+  /**
+   * A message counts as at least this many bytes, since its objects take about that much memory.
+   */
   static final int MIN_COUNTED_MESSAGE_BYTES = 1 << 10;
 
   /**
@@ -84,7 +86,10 @@ final class PrefetchLimit {
     letterLimit = deadLetterLimit;
   }
 
-  /** How to stop the lane that is furthest above its share; null if none can be. */
+  /**
+   * Returns the action that stops the lane which is furthest above its share of memory; null if no
+   * such lane can be stopped.
+   */
   private @Nullable Runnable stopActionOfFullestLane() {
     Runnable stop = null;
     long bytes = bytesPerLane();
@@ -97,7 +102,10 @@ final class PrefetchLimit {
     return stop;
   }
 
-  /** The share of one lane. It keeps the observed sizes when the lane gets another channel. */
+  /**
+   * One lane's share of the prefetch memory. The observed message sizes are kept when the lane gets
+   * another channel.
+   */
   final class Lane {
     private volatile long largestRecentMessageBytes = MIN_COUNTED_MESSAGE_BYTES;
     private volatile long waitingBytes;
@@ -123,9 +131,11 @@ final class PrefetchLimit {
     }
 
     /**
-     * How many more returned letters to request; 0 if {@link #maxCollectedRedeliveries} applies.
+     * How many more requeued dead letters to fetch for sorting; 0 if {@link
+     * #maxCollectedRedeliveries} applies instead.
      *
-     * @param mustRequeueAll whether this member must return them, which keeps the order only of all
+     * @param mustRequeueAll whether this member must requeue the letters, which keeps their order
+     *     only if it has fetched all of them
      */
     int requeuedLettersToRequest(boolean mustRequeueAll) {
       return letterLimit != null && (mustRequeueAll || letterLimit.collectsAllRedeliveries())
@@ -157,8 +167,9 @@ final class PrefetchLimit {
     }
 
     /**
-     * The most unsettled messages. They include those that wait in the consumer for a retry, so
-     * what other members hold lowers this only if files cannot take an excess.
+     * The most unsettled messages of this lane, including those that wait for a retry. The memory
+     * that other subscriptions use lowers this limit only if temporary files cannot take the
+     * excess.
      */
     int maxUnsettled() {
       return messagesFittingIn(files.hasRoom() ? memory.maxBytes() / lanes.size() : bytesPerLane());
@@ -215,7 +226,10 @@ final class PrefetchLimit {
           : maxUnsettledOfSize(largestRecentMessageBytes);
     }
 
-    /** Whether another message of this size is within the share, or the only one. */
+    /**
+     * Whether another message of this size fits into the lane's share of memory. It always does if
+     * no other message waits.
+     */
     boolean fitsLaneMemoryLimit(int bytes) {
       long held = waitingBytes;
       return held == 0 || held + bytes <= bytesPerLane();

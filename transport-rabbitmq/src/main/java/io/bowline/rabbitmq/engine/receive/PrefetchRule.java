@@ -15,7 +15,11 @@ final class PrefetchRule {
   /** Multiplies the prefetch while handlers are idle, since more messages may bring more keys. */
   private static final int IDLE_HANDLERS_GROWTH_FACTOR = 3;
 
-  /** Limits the extrapolation, since the first messages may be quicker than the rest. */
+  /**
+   * At the start of a backlog, the count of finished messages is extrapolated to a whole
+   * measurement period by at most this factor, since the first messages may be quicker than the
+   * rest.
+   */
   private static final int MAX_EXTRAPOLATION_FACTOR = 4;
 
   /**

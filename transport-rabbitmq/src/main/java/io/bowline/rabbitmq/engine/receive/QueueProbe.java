@@ -78,7 +78,10 @@ final class QueueProbe {
     return true;
   }
 
-  /** If no answer arrives in time, the broker's error comes later and closes the connection. */
+  /**
+   * Whether a failure to consume makes RabbitMQ close the connection: an internal error, or a
+   * timeout, after which that error still arrives.
+   */
   private static boolean endsConnection(Exception failure) {
     return RabbitVerdicts.replyCode(failure).orElse(0) == AMQP.INTERNAL_ERROR
         || failure instanceof ChannelContinuationTimeoutException;

@@ -42,7 +42,10 @@ final class RabbitDelivery implements Delivery {
       @Nullable DeadLetter deadLetter,
       Supplier<RawMessage> raw) {
 
-    /** Key and headers count twice: they are kept as text, and as they arrived. */
+    /**
+     * Estimates the message's size in memory. Key and headers count twice, since they are kept both
+     * as text and as they arrived.
+     */
     private int estimateBytes() {
       long text = key == null ? 0 : key.length();
       for (Map.Entry<String, String> header : headers.entrySet()) {
@@ -70,7 +73,10 @@ final class RabbitDelivery implements Delivery {
     return toPlaceholder(SPILLED_BODY_SENTINEL);
   }
 
-  /** A delivery without content, which only keeps the place of this one until it is returned. */
+  /**
+   * Returns a placeholder for this delivery, whose content is dropped for lack of memory. It keeps
+   * the delivery's place in the order until the message is requeued.
+   */
   RabbitDelivery toDroppedPlaceholder() {
     return toPlaceholder(DROPPED_BODY_SENTINEL);
   }

@@ -121,8 +121,9 @@ public final class RabbitSubscription
   }
 
   /**
-   * Starts consuming on an open connection. Where a dry run would be refused, that is left to the
-   * first poll: {@link #beginDryRun} may follow, and a prefetched message counts as delivered.
+   * Starts consuming on an open connection. If the queue's delivery limit forbids a dry run,
+   * consuming starts only with the first poll, since {@link #beginDryRun} may still be called, and
+   * a prefetched message counts as delivered.
    */
   public void open(Connection connection) {
     maxLateness = USUAL_LATENESS.plusSeconds(2L * connection.getHeartbeat());
@@ -151,7 +152,11 @@ public final class RabbitSubscription
     letterLimit.beginDryRun();
   }
 
-  /** The last member stays: none would take over, and a policy may delete unused queues. */
+  /**
+   * Whether this member may leave its group for a while, which needs another member and queues that
+   * keep their messages. Nobody would take over from the last member, and a policy may delete
+   * unused queues.
+   */
   @Override
   public boolean mayStayAway() {
     Connection connection = consumingConnection.awaitOpen(Duration.ZERO).orElse(null);
@@ -259,7 +264,10 @@ public final class RabbitSubscription
     this.starvedLanes = starved;
   }
 
-  /** Sends no acknowledgement, so the broker sends no more than the prefetch. */
+  /**
+   * Takes the messages that were prefetched or are on their way. No acknowledgement is sent, so the
+   * broker delivers no more than the prefetch.
+   */
   @Override
   public List<Delivery> takePrefetched(int max) {
     List<Delivery> polled = new ArrayList<>();
@@ -389,7 +397,7 @@ public final class RabbitSubscription
 
   /** Releases lanes to other members if this one has more than its share. */
   private void releaseExcessLanes() {
-    // One channel is never too many, so the members need not be counted then.
+    // A member with a single channel never gives up lanes, so it need not count the members.
     revokeLanesAndCloseChannels(
         channelShares.chooseSharesToGiveUp(
             channelShares.all().size() > 1 ? members.pollMemberCount() : 0));

@@ -29,7 +29,10 @@ public final class SpillFiles {
   private static final Logger log = LoggerFactory.getLogger(SpillFiles.class);
   private static final int SEGMENT_BYTES = 16 << 20;
 
-  /** How long {@link #hasRoom} is false after a refusal, so that lanes progress without files. */
+  /**
+   * How long {@link #hasRoom} is false after a write to a temporary file has failed, so that lanes
+   * go on without files.
+   */
   private static final long PAUSE_AFTER_FAILURE_NANOS = Duration.ofMinutes(10).toNanos();
 
   private final long maxBytes;

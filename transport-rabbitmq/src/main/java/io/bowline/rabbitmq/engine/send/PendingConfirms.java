@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * channel. A message that timed out counts until the broker answers it.
  */
 final class PendingConfirms {
-  /** RabbitMQ's {@code quorum_commands_soft_limit}. */
+  /**
+   * A channel's allowance of unconfirmed messages is refilled only while fewer than this many are
+   * unanswered. The value is RabbitMQ's {@code quorum_commands_soft_limit}.
+   */
   private static final int WINDOW_RENEWAL_THRESHOLD = 32;
 
   private final int windowSize;
@@ -100,7 +103,10 @@ final class PendingConfirms {
     return publication.confirmNumber() == lastConfirmNumber;
   }
 
-  /** The sequence of the last unanswered message, if there is one. */
+  /**
+   * Returns the position of this channel's newest unanswered message among the writes of all
+   * channels. There must be such a message.
+   */
   long lastWriteSequence() {
     return unanswered.getLast().writeSequence();
   }

@@ -110,7 +110,10 @@ public final class Publication {
     return outstandingLimit == null;
   }
 
-  /** Records a return, on the thread that reads the confirm afterwards. */
+  /**
+   * Records that the broker returned the message as undeliverable. Called on the thread that reads
+   * the confirm afterwards.
+   */
   void markReturned(Returned why) {
     returnReason = why;
   }

@@ -47,7 +47,10 @@ final class PublishLane {
   private boolean pausedForLookUp;
   private boolean retired;
 
-  /** Whether a tag has led a message of this lane to a queue. */
+  /**
+   * Whether the exchange is known to route by tags, because a message of this lane with its tag as
+   * routing key has reached a queue.
+   */
   volatile boolean routesByTag;
 
   /** The failures of sends whose time is over. */
@@ -316,7 +319,10 @@ final class PublishLane {
                 : timeouts.unpublishedFailure(each.message()));
   }
 
-  /** Answers to lower sequences than this are progress for this lane. */
+  /**
+   * Returns the write sequence number below which a broker's answer, on any channel, counts as
+   * progress for this lane and restarts its timeout.
+   */
   private long progressSequenceBound() {
     Publication inFlight = oldestInFlight();
     if (inFlight != null) {

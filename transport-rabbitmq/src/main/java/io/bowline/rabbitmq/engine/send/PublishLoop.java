@@ -41,7 +41,7 @@ final class PublishLoop implements PublishChannels.Events {
   private static final Duration FREE_CHANNEL_CHECK_INTERVAL = Duration.ofMillis(10);
 
   /**
-   * The most messages of one write to the socket. Longer runs save little, and the first message
+   * The most messages of one write to the socket. Larger batches save little, and the first message
    * waits until the last one is written.
    */
   private static final int MAX_MESSAGES_PER_WRITE = 64;
@@ -125,7 +125,10 @@ final class PublishLoop implements PublishChannels.Events {
     }
   }
 
-  /** Replaces a connection whose channels the consumers need. */
+  /**
+   * Cuts the publishing connection if it has more channels than are now allowed, so that the
+   * broker's channel limit leaves room for consumers.
+   */
   void enforceChannelBudget() {
     PublishChannels current = channels;
     if (current != null && current.isOpen() && current.isOverBudget()) {
@@ -237,7 +240,10 @@ final class PublishLoop implements PublishChannels.Events {
     }
   }
 
-  /** If the broker does not answer, the sends wait until it does or their time is over. */
+  /**
+   * Runs a look-up for a paused lane's topic, and then resumes the lane. A refusal fails the
+   * waiting sends; without an answer they keep waiting until they time out.
+   */
   private void runLookUpAndResume(PublishLane lane, Consumer<String> topicLookup) {
     long asked = System.nanoTime();
     try {

@@ -156,8 +156,9 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
   }
 
   /**
-   * During an alarm the broker does not read, so a write may take as long, but only while
-   * heartbeats arrive.
+   * Cuts the connection if a socket write has made no progress for the write timeout, or for a
+   * second once the connection has ended. A broker alarm counts as progress, since the broker reads
+   * nothing meanwhile.
    */
   private void cutConnectionIfWriteStuck(long now) {
     if (writeWatch.isStuckFor(

@@ -80,7 +80,10 @@ record Route(
         && tagOrOriginalRoutingKey(message) != null;
   }
 
-  /** The copy of a message that was sent to a queue is routed by that queue's name, as by a tag. */
+  /**
+   * Returns the message's tag or else, for a copy, the original's routing key, which may be a
+   * queue's name. Null if there is neither.
+   */
   private static @Nullable String tagOrOriginalRoutingKey(Outgoing message) {
     String tag = message.tag();
     return tag != null
@@ -93,8 +96,9 @@ record Route(
   }
 
   /**
-   * {@code TOPIC/GROUP}, if the message is that group's replay of a message that its named queue
-   * did not get from the topic's exchange. Perhaps no key leads from there to that queue.
+   * Returns {@code TOPIC/GROUP} for a replayed message whose original reached that group's
+   * configured queue without passing the topic's exchange, and otherwise null. Such a replay goes
+   * directly to the queue, since the exchange may have no route to it.
    */
   static @Nullable String namedQueueReplayKey(Outgoing message) {
     String place =
@@ -150,7 +154,8 @@ record Route(
     List<String> hidden = new ArrayList<>();
     if (topic.lanes() == 1 && (type == ExchangeType.DIRECT || type == ExchangeType.UNREAD)) {
       hidden.add(
-          GroupQueues.MATCH_ALL_KEY); // an ordinary key there, which the queues of groups bind
+          // On a direct exchange "#" is a plain key, by which the groups' queues are bound.
+          GroupQueues.MATCH_ALL_KEY);
     }
     // Earlier versions routed copies by their lane, and queues may be bound for that.
     boolean copy = message.copiesTagHeader() || !original.isEmpty();

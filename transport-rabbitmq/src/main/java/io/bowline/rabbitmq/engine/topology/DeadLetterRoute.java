@@ -29,7 +29,10 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
 
   private static final String REJECTED_REASON = "rejected";
 
-  /** The route of a queue that is known to have one, but not which: only RabbitMQ can follow it. */
+  /**
+   * Stands for a queue that has a dead-letter exchange whose name cannot be read. A message gets
+   * there only by being rejected.
+   */
   public static final DeadLetterRoute UNREADABLE = new DeadLetterRoute("\n", Optional.empty());
 
   public static Optional<DeadLetterRoute> of(Map<String, Object> arguments) {

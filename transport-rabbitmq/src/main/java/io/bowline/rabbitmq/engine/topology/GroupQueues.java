@@ -172,8 +172,8 @@ public final class GroupQueues {
   }
 
   /**
-   * False if the group's first queue is one that {@link #refuseToRecreateForeignQueue} would not
-   * create.
+   * Whether the group's queues may be created. False if its first queue was created by somebody
+   * else on a foreign exchange: see {@link #refuseToRecreateForeignQueue}.
    */
   public boolean mayCreate(String topic, String group) {
     return createdHereByQueue.getOrDefault(RabbitNames.queue(topic, group, 0), true);
@@ -196,7 +196,10 @@ public final class GroupQueues {
     return provided;
   }
 
-  /** If these are the existing queues of a replay, their deletion is noticed from now on. */
+  /**
+   * Records at the broker that a replay group's dead-letter queues exist, so that their later
+   * deletion is noticed. Does nothing for other groups.
+   */
   public void recordReplayQueuesExist(String topic, String group) {
     deletionRecord(topic, group).ifPresent(DeletionRecord::recordQueuesExisted);
   }
@@ -219,12 +222,16 @@ public final class GroupQueues {
             "look for exchange " + marker, channels -> topics.exchangeExists(channels, marker));
   }
 
-  /** Adds a group to an existing topic. New queues of a replay are first marked as late. */
+  /**
+   * Adds a group's queues to an existing topic. For a replay group, a marker exchange first records
+   * that the new queues may have missed earlier dead letters.
+   */
   private Provided addGroup(String topic, String group, Topic topicInfo, Keys keys) {
     RabbitNames.requireValidNames(topic, group);
     if (!ReplayGroups.isReplayGroup(group)) {
       Provided provided = provideQueues(topic, group, topicInfo, Mode.MAKE, keys);
-      // The owner of a foreign exchange knows RabbitMQ, and expects no history.
+      // Only on Bowline's own topics is a new group warned that it misses earlier messages. The
+      // owner of a foreign exchange knows RabbitMQ, and expects that.
       if (topicInfo.createdByBowline()
           && provided.parts().stream().allMatch(part -> part.state() == State.MADE)) {
         lateGroups.onGroupAdded(topic, group);

@@ -28,7 +28,10 @@ public record QueueKind(
   static final QueueKind UNKNOWN =
       new QueueKind(Type.UNKNOWN, false, Optional.empty(), false, OptionalLong.empty(), 1);
 
-  /** Leaving and joining again can cost a message several deliveries. */
+  /**
+   * The lowest delivery limit at which a consumer may safely leave its queue during an outage.
+   * Leaving and joining again can cost a message several deliveries.
+   */
   private static final int MIN_SAFE_DELIVERY_LIMIT = 10;
 
   static final String REPLICAS_ARGUMENT = "x-quorum-initial-group-size";
@@ -52,11 +55,14 @@ public record QueueKind(
 
   /** When a consumer can be replaced by another one of its channel, without losing the queue. */
   public enum Replacement {
-    /** The queue is shared by all its consumers. */
+    /** The consumer can always be replaced, since the queue delivers to all of its consumers. */
     ALWAYS,
     /** A higher priority puts the new consumer ahead of the waiting ones. */
     BY_PRIORITY,
-    /** The consumer that has waited longest is next, so no other member may wait. */
+    /**
+     * The consumer can be replaced only while the group has no other member, since the queue
+     * activates the consumer that has waited longest.
+     */
     IF_ALONE,
     NEVER
   }
@@ -83,8 +89,9 @@ public record QueueKind(
   }
 
   /**
-   * A queue whose declaration was refused. The broker cuts its answer at 255 bytes, but the name of
-   * the argument that differs comes first, and a dead-letter routing key needs an exchange.
+   * Derives a queue's kind from the broker's refusal to declare it, which shows at most that it has
+   * a dead-letter exchange. The refusal is cut at 255 bytes, but names the differing argument
+   * first, and a dead-letter routing key implies such an exchange.
    */
   static QueueKind ofRefusal(String answer) {
     return DEAD_LETTER_ARGUMENT.matcher(answer).find()

@@ -261,7 +261,11 @@ public final class RabbitMessages {
         && PROPERTIES_KEPT_IN_HEADERS.contains(header.substring(PROPERTY_HEADER_PREFIX.length()));
   }
 
-  /** An escaped header gives way to one that the broker has since written under its name. */
+  /**
+   * Whether a header was set by the message's sender, not by this transport or the broker. A header
+   * that was sent under an escaped name is left out if the broker has since written one under the
+   * original name.
+   */
   private static boolean isProducerHeader(String header, AMQP.BasicProperties properties) {
     boolean replaced =
         isEscaped(header) && headersOrEmpty(properties).containsKey(unescapeName(header));

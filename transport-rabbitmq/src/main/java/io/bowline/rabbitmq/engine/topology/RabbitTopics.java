@@ -113,7 +113,10 @@ public final class RabbitTopics {
     return Topic.ofQueue(topic);
   }
 
-  /** Until a cluster is given a name, each node answers with its own, such as rabbit@host. */
+  /**
+   * Identifies the cluster by its virtual host and its name. A name such as rabbit@host identifies
+   * only one node, since each node reports its own until the cluster is given a name.
+   */
   public Cluster cluster() {
     String name = withChannel("name its cluster", Channels::clusterName);
     Set<String> ids = name.isEmpty() ? Set.of() : Set.of(name);

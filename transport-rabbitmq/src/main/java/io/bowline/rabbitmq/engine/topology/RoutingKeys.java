@@ -17,7 +17,10 @@ import java.util.regex.Pattern;
  * queue, and a queue that dead-letters a message may replace it by one of its own. Pure.
  */
 record RoutingKeys(Envelope envelope, Map<String, Object> headers) {
-  /** The property that core prefers to the routing key. It is blank if that key is no tag. */
+  /**
+   * The name of the property from which the core module reads a message's tag, in preference to the
+   * routing key. A blank value means that the routing key is not a tag.
+   */
   static final String TAG_PROPERTY = "tag";
 
   /** The property with the tags that a moved message may have had, one on each line. */
@@ -28,7 +31,10 @@ record RoutingKeys(Envelope envelope, Map<String, Object> headers) {
 
   private static final Pattern LANE_KEY_PATTERN = Pattern.compile("0|[1-9]\\d{0,3}");
 
-  /** False for a key that Bowline chose: a lane of this or another topic, or a replay's queue. */
+  /**
+   * Whether the sender chose the routing key. False for a key that Bowline chose: a lane number of
+   * this or another topic, or the queue name of a replay.
+   */
   boolean isChosenBySender(int lane) {
     String key = envelope.getRoutingKey();
     if (key.equals(RabbitNames.routingKey(lane))) {

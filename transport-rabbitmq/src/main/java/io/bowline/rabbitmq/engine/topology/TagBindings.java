@@ -53,15 +53,18 @@ public final class TagBindings {
     this.tagBoundMarkerExchange = RabbitNames.tagFilterMarkerExchange(exchange, group);
   }
 
-  /** Whether the patterns alone route all that this member needs. */
+  /**
+   * Whether binding the queue by the filter's tag patterns alone delivers all messages that this
+   * member needs.
+   */
   private boolean canBindByTagsOnly() {
     return filter.atBroker()
         && (type == ExchangeType.TOPIC || (type == ExchangeType.DIRECT && filter.isExact()));
   }
 
   /**
-   * Marks a new queue as bound by tags. Call it before the queue is created, so that each member
-   * that finds the queue finds its mark.
+   * Declares a marker exchange, whose existence shows that the queue is bound only by tags. Call it
+   * before the queue is created, so that each member that finds the queue finds the marker too.
    *
    * @return whether the queue is missing, and is to be bound by tags only
    */
@@ -129,7 +132,10 @@ public final class TagBindings {
     return !deleteMarkerIfQueueIdle(channels);
   }
 
-  /** Makes the marker last as long as the queue; false if another member has just deleted it. */
+  /**
+   * Binds the queue to the exchange that marks it as filtered by tags, so that the broker deletes
+   * both together. Returns false if another member has just deleted that exchange.
+   */
   private boolean tryBindMarkerExchange(Channels channels) {
     try {
       bindQueue(channels, tagBoundMarkerExchange, "");
@@ -143,8 +149,8 @@ public final class TagBindings {
   }
 
   /**
-   * Deletes the marker of a queue without messages and consumers, in which nothing is left that the
-   * earlier bindings selected.
+   * Deletes the exchange that marks the queue as filtered by tags, if the queue has no messages and
+   * no consumers, so that no filtered backlog is left. Returns whether it was deleted.
    */
   private boolean deleteMarkerIfQueueIdle(Channels channels) {
     boolean[] idle = {false};
@@ -161,7 +167,8 @@ public final class TagBindings {
   }
 
   /**
-   * Whether the marker exchange exists. A user who may not look for it has not created it either.
+   * Whether the exchange exists that marks the queue as filtered by tags. False if the user may not
+   * look for it, since that user cannot have created it either.
    */
   private boolean markerExchangeExists(Channels channels) {
     try {

@@ -91,8 +91,8 @@ final class FirstPositions {
   }
 
   /**
-   * Positions are stored one by one. Queues that are left out start at their oldest message, as
-   * added ones must; so a member that is storing them right now gets the time to finish.
+   * Waits while another member is storing the group's start positions, one queue at a time. A queue
+   * that is read without a position would start at its oldest message, as a newly added queue must.
    */
   private void awaitOtherMembers(List<Start> starts, int initialStoredCount) throws Exception {
     int stored = initialStoredCount;

@@ -37,7 +37,10 @@ import org.jspecify.annotations.Nullable;
  * request.
  */
 final class GroupBacklog {
-  /** A broker that does not know a message's time reports one from 1970. */
+  /**
+   * A backlog age above this is ignored, since a broker that does not know a message's time reports
+   * one from 1970.
+   */
   private static final Duration MAX_PLAUSIBLE_AGE = Duration.ofDays(365 * 50);
 
   private final DefaultMQAdminExt admin;
@@ -78,7 +81,8 @@ final class GroupBacklog {
     Quality quality = groupOrderly && countComplete ? Quality.AT_MOST : Quality.ESTIMATE;
     Backlog all = Backlog.ofAll(topic, group, messageCount, quality);
     if (queuesWithBacklog.isEmpty()) {
-      // The reasons explain the whole backlog.
+      // The topic's own queues are drained, so any backlog is in retry queues, and the reasons
+      // why those are held back are reported.
       return all.heldBack(String.join("; ", heldBackReasons));
     }
     // The position of an unordered group does not show its oldest message.
@@ -109,7 +113,10 @@ final class GroupBacklog {
     }
   }
 
-  /** The count of a classic retry topic includes the messages of the group's other topics. */
+  /**
+   * Adds the unread messages of a retry queue to the backlog. For the retry topic of classic
+   * consumers, the count includes messages of the group's other topics.
+   */
   private void addRetryQueueBacklog(GroupQueue queue, boolean hiddenFromProxies) throws Exception {
     Page bounds = fetchOffsetRange(queue);
     if (bounds == null) {

@@ -146,7 +146,10 @@ final class RocketAdmin implements TopicAdmin {
     }
   }
 
-  /** The client fails if a name server is down, and uses the next one at the next call. */
+  /**
+   * Runs an admin call, and repeats it once for each further name server if connecting fails.
+   * RocketMQ's client switches to the next name server only at the next call.
+   */
   private <T> T callWithFailover(Call<T> call) throws Exception {
     int servers = settings.nameServers().orElse("").split(";").length;
     for (int tried = 1; ; tried++) {
@@ -341,7 +344,10 @@ final class RocketAdmin implements TopicAdmin {
         });
   }
 
-  /** Returns the names of the masters at which the group has its start. */
+  /**
+   * Ensures that the group exists and has start positions in the topic's queues, and returns the
+   * names of the masters at which that was done.
+   */
   private List<String> prepareGroupAtMasters(DefaultMQAdminExt admin, String topic, String group)
       throws Exception {
     Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);

@@ -80,7 +80,8 @@ final class RocketCursor implements BacklogCursor {
       return loadPositions(admin, brokers, group);
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
-      return Optional.empty(); // a member needs only Sub
+      // The caller can read as a member, which needs only the Sub permission.
+      return Optional.empty();
     }
   }
 
@@ -126,7 +127,10 @@ final class RocketCursor implements BacklogCursor {
     };
   }
 
-  /** Reads all queues, since the client chooses the queue of a lane. */
+  /**
+   * Restarts the cursor at the oldest retained message of every queue. The key does not narrow the
+   * search, since RocketMQ chooses the queue of a lane.
+   */
   @Override
   public void rewind(@Nullable String key) {
     remainingRanges.clear();

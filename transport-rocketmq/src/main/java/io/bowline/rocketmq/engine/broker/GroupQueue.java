@@ -181,7 +181,10 @@ public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue qu
     internalApi(admin).updateConsumerOffset(master, request, REQUEST_TIMEOUT_MILLIS);
   }
 
-  /** Takes or renews the group's lock, for 60 s by default; false if another member has it. */
+  /**
+   * Takes or renews the broker's lock on this queue for one member of the group, for 60 s by
+   * default. Returns false if another member holds the lock.
+   */
   public boolean tryLock(String member) throws Exception {
     LockBatchRequestBody request = new LockBatchRequestBody();
     request.setConsumerGroup(group);

@@ -68,7 +68,7 @@ public final class LaneRecord {
         : OptionalInt.empty();
   }
 
-  /** The topics with a record, on these brokers or a name server. */
+  /** The topics whose number of lanes is stored on these brokers or at a name server. */
   public static Set<String> recordedTopics(DefaultMQAdminExt admin, Collection<String> brokers)
       throws Exception {
     Set<String> topics = new HashSet<>(topicsAtNameServer(admin));

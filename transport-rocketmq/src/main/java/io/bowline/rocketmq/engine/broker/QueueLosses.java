@@ -41,7 +41,10 @@ public final class QueueLosses {
             .formatted(position, oldestOffset - 1, queue));
   }
 
-  /** A number that is equal for each member, and different for the same offset in another queue. */
+  /**
+   * Computes the id of a loss from its queue and offset, so that all members report the same loss
+   * under the same id.
+   */
   public static long computeIncidentId(String queue, long offset) {
     return (((long) queue.hashCode() << INCIDENT_ID_OFFSET_BITS) + offset) & Long.MAX_VALUE;
   }

@@ -32,7 +32,10 @@ public final class StoredMessages {
         decompressBody(message));
   }
 
-  /** A body that cannot be decompressed is delivered as it is stored, as the client does. */
+  /**
+   * Returns a message's body, decompressed if it is flagged as compressed. A body that cannot be
+   * decompressed is returned as stored, as RocketMQ's client does.
+   */
   private static byte[] decompressBody(MessageExt message) {
     byte[] stored = message.getBody() == null ? new byte[0] : message.getBody();
     if ((message.getSysFlag() & MessageSysFlag.COMPRESSED_FLAG) == 0) {

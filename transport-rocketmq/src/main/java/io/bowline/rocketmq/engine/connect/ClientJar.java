@@ -18,7 +18,10 @@ public final class ClientJar {
   private static final Logger log = LoggerFactory.getLogger(ClientJar.class);
   private static final Pattern VERSION_PATTERN = Pattern.compile("(\\d{1,4})\\.(\\d{1,4})\\b.*");
 
-  /** The transport uses internal classes of the library, which any other version may change. */
+  /**
+   * The versions of rocketmq-client-java that Bowline was tested with. The transport uses internal
+   * classes of that library, which any other version may change.
+   */
   private static final List<String> TESTED_VERSIONS = List.of("5.2.0", "5.2.2");
 
   private static final String VERSION_ADVICE =
@@ -69,7 +72,10 @@ public final class ClientJar {
         Verdict.REFUSED, "RocketMQ's client cannot start: " + cause + ". " + VERSION_ADVICE, cause);
   }
 
-  /** The jar rocketmq-proto has classes of the same names for another Protobuf. */
+  /**
+   * Whether the protocol classes come from rocketmq-client-java, with its shaded Protobuf. The jar
+   * rocketmq-proto has classes of the same names for another Protobuf.
+   */
   private static boolean usesShadedProtocolClasses() {
     try {
       return ProtocolMessageEnum.class.isAssignableFrom(Code.class);

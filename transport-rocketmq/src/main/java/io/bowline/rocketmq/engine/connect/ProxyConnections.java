@@ -49,7 +49,10 @@ public final class ProxyConnections {
       everAnswered = true;
     }
 
-    /** A request was given up. The connection is silent if no other was answered meanwhile. */
+    /**
+     * Records that a request was given up. If it waited at least a second, and no other request was
+     * answered meanwhile, the connection is marked as unresponsive.
+     */
     void onRequestUnanswered(long sentAtNanos) {
       if (sentAtNanos - lastAnswerNanos >= 0
           && System.nanoTime() - sentAtNanos >= MIN_RECONNECT_INTERVAL_NANOS) {

@@ -102,7 +102,10 @@ public final class ProxySessions {
             .toArray(CompletableFuture<?>[]::new));
   }
 
-  /** The stream is not thread-safe, so it is used under the lock of the sessions. */
+  /**
+   * This client's registration at one proxy, with its telemetry stream and heartbeats. The stream
+   * is not thread-safe, so it is used under the lock of {@code ProxySessions}.
+   */
   private final class Session extends ClientCall.Listener<TelemetryCommand> {
     private final ProxyAddress proxy;
     private final Connection connection;

@@ -58,7 +58,10 @@ public final class RocketClient {
     calls = new ProxyCalls(settings, login, sendingConnections);
   }
 
-  /** The client loads its own classes by the thread's context class loader, which may be any. */
+  /**
+   * Loads the service provider of RocketMQ's client with Bowline's class loader. The client would
+   * otherwise use the thread's context class loader, which may not see its classes.
+   */
   private static ClientServiceProvider loadServiceProvider() {
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
@@ -153,7 +156,9 @@ public final class RocketClient {
   }
 
   /**
-   * ACL 1.0 denies the probe topic to a user with few rights, but a heartbeat only to wrong keys.
+   * Checks that a proxy answers, by asking for a topic that does not exist. If that is denied, a
+   * heartbeat tests the credentials: ACL 1.0 denies the topic to a user with few rights, but a
+   * heartbeat only to wrong keys.
    */
   private void probeProxy() {
     try {
@@ -263,7 +268,7 @@ public final class RocketClient {
         cause);
   }
 
-  /** Waits a moment, before something that has no signal is asked for again. */
+  /** Pauses for 50 ms between two requests that poll RocketMQ for a change. */
   public static void pauseBeforeRetry() {
     try {
       Threads.pause(Machine.REAL, RETRY_PAUSE);

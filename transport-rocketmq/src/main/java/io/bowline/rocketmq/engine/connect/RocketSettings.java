@@ -136,7 +136,7 @@ public final class RocketSettings {
     return textOption("namespace").orElse("");
   }
 
-  /** The number of lanes of topics without a record. */
+  /** The number of lanes that is assumed for a topic whose number is not stored in RocketMQ. */
   public int defaultLanes() {
     return defaultLanes;
   }
@@ -225,8 +225,8 @@ public final class RocketSettings {
   }
 
   /**
-   * The deadline that gRPC needs for a request. It only ends a send whose predecessors were
-   * answered all this time; others are cancelled when they are overdue.
+   * The gRPC deadline of a send request, which is ten confirm timeouts. Only a send that waits
+   * behind steadily answered ones reaches it; other sends are cancelled when they are overdue.
    */
   public Duration sendRequestTimeout() {
     return config.confirmTimeout().multipliedBy(SEND_DEADLINE_IN_CONFIRM_TIMEOUTS);
@@ -260,7 +260,10 @@ public final class RocketSettings {
             .formatted(option, max.toSeconds(), value));
   }
 
-  /** The client's default is TLS, except for loopback addresses. */
+  /**
+   * Whether to use TLS, as the option {@code ssl} says. With {@code auto}, TLS is used unless all
+   * hosts are loopback addresses.
+   */
   private boolean shouldUseTls() {
     return switch (choiceOption("ssl", "true", "false", "auto")) {
       case "true" -> true;

@@ -105,8 +105,8 @@ public final class RocketVerdicts {
   }
 
   /**
-   * A proxy cannot report the type of a topic whose brokers are unavailable; topics of Bowline have
-   * one.
+   * Whether the proxy refused a message because the topic's type is UNSPECIFIED. Bowline's topics
+   * have a type, so for them this means that the topic's brokers are unavailable.
    */
   private static boolean isTopicTypeUnspecified(Throwable cause) {
     return cause instanceof BadRequestException
@@ -204,7 +204,10 @@ public final class RocketVerdicts {
         || (cause instanceof ForbiddenException && !messageContains(cause, "no readable queue"));
   }
 
-  /** The client has the code of an answer only in the text of its exception. */
+  /**
+   * Whether a failure has the given response code, which RocketMQ's client reveals only in the
+   * exception's text.
+   */
   private static boolean hasCode(Throwable cause, Code code) {
     return messageContains(cause, "response-code=" + code.getNumber());
   }

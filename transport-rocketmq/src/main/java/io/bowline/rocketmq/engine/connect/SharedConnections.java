@@ -7,8 +7,8 @@ import java.util.Map;
 /** Shares connections among the members of a transport, and closes unused ones. Thread-safe. */
 public final class SharedConnections {
   /**
-   * A proxy would accept any number of members on one connection. But each member keeps a few
-   * requests open, and load balancers often allow only 100 or 128 of them on a connection.
+   * The most members that share one connection to a proxy. The proxy has no limit, but each member
+   * keeps a few requests open, and load balancers often allow only 100 or 128 on a connection.
    */
   static final int MAX_MEMBERS_PER_CONNECTION = 16;
 

@@ -25,7 +25,7 @@ public final class GroupNews {
 
   private final CountDownLatch closedLatch = new CountDownLatch(1);
   private volatile RetryBatch retryBatch = new RetryBatch(List.of());
-  private boolean retryQueueLockInUse;
+  private boolean watchHoldsOrRequestsRetryLock;
 
   /**
    * Starts without retries and losses.
@@ -65,9 +65,12 @@ public final class GroupNews {
     return retryBatch;
   }
 
-  /** Records whether the watch has a queue's lock, or asks for it. */
+  /**
+   * Records whether the background reader of retries holds or is requesting the broker's lock on a
+   * retry queue. Closing waits until it does not.
+   */
   synchronized void setRetryQueueLockInUse(boolean inUse) {
-    retryQueueLockInUse = inUse;
+    watchHoldsOrRequestsRetryLock = inUse;
     notifyAll();
   }
 
@@ -85,7 +88,7 @@ public final class GroupNews {
     closedLatch.countDown();
     retryBatch.abandon();
     long end = System.nanoTime() + timeout.toNanos();
-    while (retryQueueLockInUse && end - System.nanoTime() > 0) {
+    while (watchHoldsOrRequestsRetryLock && end - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, end - System.nanoTime());
     }
   }

@@ -26,7 +26,10 @@ import org.slf4j.LoggerFactory;
 public final class GroupWatch {
   private static final Logger log = LoggerFactory.getLogger(GroupWatch.class);
 
-  /** How many checks in a row fail before a warning: receivers report a broker's restart. */
+  /**
+   * How many checks in a row must fail before a warning is logged. A short outage, such as a
+   * broker's restart, is already reported by the failing receives.
+   */
   private static final int FAILURES_BEFORE_WARNING = 6;
 
   private final RetryTopics topics;
@@ -150,7 +153,10 @@ public final class GroupWatch {
     void run() throws Exception;
   }
 
-  /** A failure of one broker or topic does not keep the others from being read. */
+  /**
+   * Runs one step of a check, and records its failure instead of throwing, so that one failing
+   * broker or topic does not keep the others from being read.
+   */
   private void runAndRecordFailure(Step step) {
     try {
       if (!pollThreadMailbox.isClosed()) {

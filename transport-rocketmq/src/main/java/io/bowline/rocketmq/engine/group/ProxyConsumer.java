@@ -43,7 +43,10 @@ import org.apache.rocketmq.client.apis.message.MessageView;
 public final class ProxyConsumer {
   private static final Duration REQUEST_TIMEOUT = RocketSettings.CONSUMER_REQUEST_TIMEOUT;
 
-  /** A proxy asks a random master for a group, and calls it missing if that master is down. */
+  /**
+   * How often joining is tried while the proxy reports the group as missing. A proxy asks a random
+   * master for the group, and reports it as missing if that master is down.
+   */
   private static final int MAX_JOIN_ATTEMPTS = 20;
 
   private final RocketClient client;
@@ -203,7 +206,10 @@ public final class ProxyConsumer {
                     view, MessagePosition.correctRenewedHandle(answers.get(0).getReceiptHandle())));
   }
 
-  /** A proxy serves no request of a member that it does not know, as after its restart. */
+  /**
+   * Registers this member at the proxy if needed, and then sends the request. A proxy serves only
+   * members that it knows, and forgets them when it restarts.
+   */
   private <Q, A> CompletableFuture<List<A>> registerAndCall(
       ProxyAddress proxy, Rpc<Q, A> rpc, Q request, Duration timeout) {
     return sessions

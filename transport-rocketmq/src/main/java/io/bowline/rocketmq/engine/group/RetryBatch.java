@@ -92,7 +92,10 @@ public final class RetryBatch {
     return !abandoned && entry.state == State.OUT && entry.delivery.equals(delivery);
   }
 
-  /** The member leaves: nothing more is settled. */
+  /**
+   * Gives up this batch because the member is closing: no further delivery can be accepted, and the
+   * thread that waits for that is woken.
+   */
   synchronized void abandon() {
     abandoned = true;
     notifyAll();

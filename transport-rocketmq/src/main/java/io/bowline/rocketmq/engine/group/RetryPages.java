@@ -23,7 +23,10 @@ final class RetryPages {
   /** The masters that only answer a peek. They would log each refused pull. */
   private final Set<String> mastersRefusingPulls = new HashSet<>();
 
-  /** By queue, the position from which this member has last committed a later one. */
+  /**
+   * For each queue, the group's position before this member's last commit. Finding that position
+   * again shows that the broker ignored the commit.
+   */
   private final Map<GroupQueue, Long> positionsBeforeLastCommit = new HashMap<>();
 
   /** By queue, the last position at which a peek has left messages out. */
@@ -34,7 +37,10 @@ final class RetryPages {
     this.member = member;
   }
 
-  /** A page that begins after the position shows that the broker has deleted messages. */
+  /**
+   * Reads messages of a retry queue from the given position. If the returned page begins after that
+   * position, the broker has deleted the messages between.
+   */
   Page read(GroupQueue queue, long position, int maxMessages) throws Exception {
     if (!topics.isPopRetryQueue(queue)) {
       return queue.read(position, maxMessages);

@@ -63,8 +63,9 @@ final class RetryReader {
   }
 
   /**
-   * Without the permission to read its settings, a group counts as ordered if its position stands
-   * still.
+   * Whether the group is configured for ordered delivery. Without the permission to read that
+   * setting, the group counts as ordered once its position in the retry queue has not moved for the
+   * invisible time.
    */
   private boolean isGroupOrdered(GroupQueue queue, long position) throws Exception {
     try {
@@ -160,7 +161,10 @@ final class RetryReader {
     }
   }
 
-  /** Returns whether the position was advanced, and the lock is still held. */
+  /**
+   * Delivers and commits the next batch of a retry queue. Returns whether the group's position has
+   * advanced, and this member still holds the queue's lock.
+   */
   private boolean deliverBatch(GroupQueue queue) throws Exception {
     long position = queue.fetchPosition().orElse(-1);
     Page page = pages.read(queue, Math.max(0, position), RocketSettings.MAX_MESSAGES_PER_RECEIVE);

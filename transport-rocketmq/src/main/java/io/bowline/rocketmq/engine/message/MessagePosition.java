@@ -36,7 +36,10 @@ public record MessagePosition(String queue, long offset, String messageId) {
   private static final Pattern QUEUE_NUMBER_PATTERN = Pattern.compile("\\d{1,9}");
   private static final Pattern OFFSET_PATTERN = Pattern.compile("\\d{1,18}");
 
-  /** The revive queue in the handles of ordered groups. */
+  /**
+   * The value in a receipt handle's revive queue field by which the broker shows that the group is
+   * ordered.
+   */
   private static final String ORDERED_GROUP_REVIVE_QUEUE_ID = "999";
 
   /**

@@ -62,9 +62,9 @@ public record RocketDelivery(
   }
 
   /**
-   * Returns 0, which makes the content part of the id: the producer selects the native id, and
-   * keeps it when a message is changed and sent again. The real time is not used, since a repeated
-   * send has another.
+   * Returns the timestamp 0, so that an id which Bowline derives for this message includes its
+   * content. RocketMQ's own id is not enough, since a producer keeps it when a message is changed
+   * and sent again. The real time is not used, since it differs for a repeated send.
    */
   @Override
   public OptionalLong logTimestamp() {

@@ -150,8 +150,8 @@ public final class RocketMessages {
   }
 
   /**
-   * Whether a raw part was read from RocketMQ, and so has a body and only text headers. A new
-   * message like that has no raw part.
+   * Whether the raw form of a copied message was read from RocketMQ, which is assumed if it has a
+   * body and only text headers. A new message of that shape carries no raw form.
    */
   private static boolean wasReadFromRocketMq(RawMessage raw) {
     return raw.hasBody()
@@ -271,7 +271,10 @@ public final class RocketMessages {
         : Lanes.of(messageGroup, lanes);
   }
 
-  /** Other clients order by message group, so that is the key of their messages. */
+  /**
+   * Returns a message's key from Bowline's key property. Without that, the key is the message
+   * group, by which other clients order their messages, unless it only names a lane.
+   */
   private static @Nullable String readKey(
       @Nullable String keyProperty, @Nullable String messageGroup) {
     if (keyProperty != null) {

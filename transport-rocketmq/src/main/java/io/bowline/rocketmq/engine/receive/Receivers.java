@@ -227,7 +227,10 @@ public final class Receivers {
                 workers.callbackExecutor);
   }
 
-  /** At a master that is new to the group, a proxy would skip the messages that are stored. */
+  /**
+   * Ensures that the group has start positions at a master before receiving from it. Without them,
+   * a proxy would skip the messages that are already stored there.
+   */
   private CompletableFuture<Void> ensureGroupPrepared(String master) {
     if (receivePlan.isMasterPrepared.test(master) || mastersWithPreparedGroup.contains(master)) {
       return CompletableFuture.completedFuture(null);

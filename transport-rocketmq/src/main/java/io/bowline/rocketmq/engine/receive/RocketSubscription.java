@@ -78,7 +78,10 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    */
   private boolean sawNormalTopicMessage;
 
-  /** The latest reported losses: the watch and each redelivery can show the same one. */
+  /**
+   * The most recently reported losses, kept to report each only once: the background check of the
+   * brokers and each redelivery can show the same loss.
+   */
   private final Deque<Loss> reportedLosses = new ArrayDeque<>();
 
   private boolean closed;
@@ -316,7 +319,10 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     return deliveries;
   }
 
-  /** The messages of stalled lanes, if another lane could take what lies behind them. */
+  /**
+   * Counts the messages that wait in stalled lanes, so that as many more can be received for other
+   * lanes. Returns 0 if no lane has room.
+   */
   private int countStalledToReadPast(IntUnaryOperator capacityOfLane, long now) {
     int stalled = heldMessages.undelivered().countInStalledLanes(capacityOfLane, now);
     return stalled > 0
@@ -420,8 +426,9 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   }
 
   /**
-   * In an ordered group, a queue delivers nothing more until its batch is settled, or its lease has
-   * expired.
+   * Whether each lane's messages reach the group in order, one batch at a time. That holds in an
+   * ordered group, where a queue waits until its batch is settled or its lease has expired, unless
+   * messages came from a retry topic or a NORMAL topic.
    */
   @Override
   public boolean deliversInTurns() {

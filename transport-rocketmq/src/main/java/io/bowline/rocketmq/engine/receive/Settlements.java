@@ -194,7 +194,8 @@ final class Settlements {
   }
 
   /**
-   * An acknowledgement is not retried after a refusal, since the broker will redeliver the message.
+   * Whether a failed acknowledgement should be retried. It is not retried after a refusal, since
+   * the broker will redeliver the message.
    */
   private static boolean isRetryable(Throwable failure) {
     Throwable cause = RocketVerdicts.unwrap(failure);
@@ -203,7 +204,10 @@ final class Settlements {
         || RocketVerdicts.isConnectionFailure(cause);
   }
 
-  /** While messages arrive, nothing waits for answers unless very many are in flight. */
+  /**
+   * Waits for the answers to the acknowledgements in flight, but only if their number has reached
+   * the limit.
+   */
   void awaitAcksIfTooMany() {
     acksInFlight.removeIf(CompletableFuture::isDone);
     if (acksInFlight.size() >= MAX_ACKS_IN_FLIGHT) {

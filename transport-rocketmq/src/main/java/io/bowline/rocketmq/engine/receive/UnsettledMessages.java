@@ -55,7 +55,10 @@ final class UnsettledMessages {
     final MessagePosition position;
     MessageView view;
 
-    /** In an ordered group the old handle stays valid after a renewal. */
+    /**
+     * Whether the message was delivered to an ordered group, where its receipt handle stays valid
+     * after its lease is renewed.
+     */
     final boolean inOrderedGroup;
 
     State state = State.WAITING;
@@ -182,7 +185,10 @@ final class UnsettledMessages {
     return Arrival.NEW;
   }
 
-  /** A new delivery of a queue replaces the previous one, whose handles are no longer valid. */
+  /**
+   * Returns the batch in which a received message was delivered. A newer batch of the same queue
+   * replaces the previous one, whose receipt handles are no longer valid.
+   */
   private Batch getOrReplaceBatch(MessagePosition.Popped popped) {
     String queue =
         popped.ordered()
@@ -328,7 +334,10 @@ final class UnsettledMessages {
     return ended;
   }
 
-  /** Whether a message follows a lost one of its batch, so that it may never be acknowledged. */
+  /**
+   * Whether the lease of this message, or of an earlier one in its batch, was lost, so that this
+   * message must not be acknowledged.
+   */
   boolean isAtOrAfterLostLease(Held message) {
     return message.position.offset() >= message.batch.firstLostOffset;
   }

@@ -26,11 +26,17 @@ public record Placement(
     Route route,
     QueueLayout nameServerLayout,
     OptionalLong masterAbsentSinceNanos) {
-  /** The placement of a topic before its first look-up. */
+  /**
+   * The state of a topic before its first look-up: no masters or queues are known, so no lane can
+   * be sent.
+   */
   static final Placement UNKNOWN =
       new Placement(QueueLayout.NONE, Route.of(List.of()), QueueLayout.NONE, OptionalLong.empty());
 
-  /** Continues with the queues that an earlier process has used, if it knew more masters. */
+  /**
+   * Returns a copy that spreads the lanes over the queues which an earlier process has recorded, if
+   * those include a master that is unknown here.
+   */
   Placement withRecordedLayout(QueueLayout stored) {
     return stored.mastersMissingFrom(establishedLayout.queuesByMaster().keySet()).isEmpty()
         ? this
@@ -70,7 +76,10 @@ public record Placement(
         && !establishedLayout.queuesByMaster().equals(before.establishedLayout.queuesByMaster());
   }
 
-  /** The masters for which lanes wait, while another could take them. */
+  /**
+   * The absent masters for which lanes wait to keep their order. Empty if no master is writable at
+   * all.
+   */
   public List<String> awaitedMasters() {
     if (route.writableQueues().queuesByMaster().isEmpty()) {
       return List.of();

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the {@link Placement} of a topic up to date, for all its senders and members, with one
- * look-up at a time. Thread-safe.
+ * Keeps a topic's {@link Placement}, the mapping of its lanes to masters and queues, up to date for
+ * all its senders and members, with one look-up at a time. Thread-safe.
  */
 public final class TopicRoute {
 
@@ -58,7 +58,10 @@ public final class TopicRoute {
     this.reports = reports;
   }
 
-  /** The latest placement, without waiting. An old one is renewed in the background. */
+  /**
+   * Returns the last known mapping of the topic's lanes to queues, without waiting. An old mapping
+   * is refreshed in the background.
+   */
   public synchronized Placement latestPlacement() {
     if (isLastLookupOlderThan(possiblyStale ? REFRESH_INTERVAL_AFTER_FAILURE : REFRESH_INTERVAL)) {
       var unused = lookUp();
@@ -66,7 +69,10 @@ public final class TopicRoute {
     return placement;
   }
 
-  /** A placement that is recent enough to send by it. */
+  /**
+   * Returns a mapping of the topic's lanes to queues that is recent enough for sending, after a new
+   * look-up if needed.
+   */
   public synchronized CompletableFuture<Placement> placementForSending() {
     boolean writable = !placement.route().writableQueues().queuesByMaster().isEmpty();
     if (writable && !placement.canLanesMove()) {
@@ -81,7 +87,10 @@ public final class TopicRoute {
     return CompletableFuture.completedFuture(placement);
   }
 
-  /** A request failed, which may be the first sign of an absent master. */
+  /**
+   * Marks the route for an early refresh after a failed request, which may be the first sign of an
+   * absent master.
+   */
   public synchronized void markPossiblyStale() {
     possiblyStale = true;
   }
@@ -182,8 +191,8 @@ public final class TopicRoute {
   }
 
   /**
-   * Repeats the look-up while the topic's masters are reported, since that report must also end if
-   * nothing uses the topic any more.
+   * Repeats the look-up while absent masters or moved lanes are reported for the topic, since that
+   * report must also end if nothing uses the topic any more.
    */
   private synchronized void recheckWhileProblemReported() {
     recheckScheduled = false;

@@ -61,7 +61,10 @@ final class KeySends {
       return next;
     }
 
-    /** The send in flight has ended. If its start still runs, that thread continues. */
+    /**
+     * Starts the key's next send after the one in flight has ended. If the call that started the
+     * ended send has not returned yet, that call's thread starts the next one instead.
+     */
     @Override
     public void run() {
       if (!endedOrStartReturned.compareAndSet(false, true)) {

@@ -140,7 +140,8 @@ public final class ProxyProducer {
     }
 
     /**
-     * An abandoned request must not start, since the next message of its key has started by then.
+     * Starts the gRPC call, unless the body is too large or the send was abandoned. An abandoned
+     * send must not start, since the next message of its key has started by then.
      */
     private synchronized CompletableFuture<List<SendMessageResponse>> startCall(
         ProxyAddress proxy, int maxBodyBytes) {
@@ -183,7 +184,10 @@ public final class ProxyProducer {
     }
   }
 
-  /** Sends that are abandoned from now on report no lost connection. */
+  /**
+   * Unregisters the producer from its proxies. Sends that are abandoned afterwards no longer report
+   * a lost connection.
+   */
   void close() {
     connection.close();
     sessions.close().join();

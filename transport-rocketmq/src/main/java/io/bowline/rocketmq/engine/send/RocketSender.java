@@ -156,7 +156,10 @@ public final class RocketSender {
     }
   }
 
-  /** Ends withdrawn sends, and cancels their requests, which may be waiting for a connection. */
+  /**
+   * Fails the sends that an outbox relay has cancelled, and cancels their requests, which may be
+   * waiting for a connection.
+   */
   public void dropWithdrawnSends() {
     pacing.unfinishedTickets().stream()
         .filter(ticket -> ticket.send.isWithdrawn())

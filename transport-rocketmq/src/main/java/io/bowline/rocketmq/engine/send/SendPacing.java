@@ -119,11 +119,15 @@ final class SendPacing<T> {
   private final Chain<T> startedTickets = new Chain<>();
 
   /**
-   * Idle lanes stay until the next call of {@link #findOverdue}, since most are used again by then.
+   * The pacing state of each lane. Idle lanes stay until the next call of {@link #findOverdue},
+   * since most are used again by then.
    */
   private final Map<Destination, Lane<T>> lanes = new HashMap<>();
 
-  /** The lanes with sends that wait only for the limit; some may have none any more. */
+  /**
+   * The lanes with sends that wait only for the limit on bytes in flight. A listed lane may no
+   * longer have such a send.
+   */
   private final Deque<Lane<T>> lanesAwaitingCapacity = new ArrayDeque<>();
 
   private int totalUnfinishedSends;
@@ -207,7 +211,10 @@ final class SendPacing<T> {
     return lanesAwaitingCapacity.isEmpty() ? List.of() : startSendsWithinLimit(lane, now);
   }
 
-  /** Doubles the limit with each round of quick answers, and halves it with each of slow ones. */
+  /**
+   * Doubles the limit on bytes in flight with each round of quick answers, and halves it with each
+   * of slow ones.
+   */
   private void adaptInFlightLimit(int bytes, long delayNanos) {
     if (delayNanos > timeoutNanos / 2) {
       inFlightLimitBytes = Math.max(MIN_IN_FLIGHT_LIMIT_BYTES, inFlightLimitBytes - bytes / 2);

@@ -18,14 +18,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends the messages of marking rows that other code has committed, as a stored procedure can,
- * and whose transaction then failed or died. Such a row is the only copy of a message whose change
- * may be stored. Thread-safe.
+ * Recovers abandoned appends. An append that is deferred until the commit leaves a placeholder row,
+ * its mark. This task appends the messages of such rows that other code has committed, as a stored
+ * procedure can, and whose transaction then failed or died. Such a row is the only copy of a
+ * message whose change may be stored. Thread-safe.
  */
 public final class AbandonedMarks implements Purge.Task {
   private static final Logger log = LoggerFactory.getLogger("io.bowline.jdbc.JdbcOutbox");
 
-  /** How long a marking row is left to its own transaction before it counts as abandoned: 10 s. */
+  /**
+   * How long the placeholder row of a deferred append is left to its own transaction before it
+   * counts as abandoned: 10 s.
+   */
   private static final Duration MIN_AGE_TO_COUNT_AS_ABANDONED = Duration.ofSeconds(10);
 
   private static final Duration SEARCH_INTERVAL = Duration.ofSeconds(2);
@@ -43,7 +47,7 @@ public final class AbandonedMarks implements Purge.Task {
   private record Mark(long rowId, Message message) {}
 
   /**
-   * Creates the search for the abandoned marks of an outbox.
+   * Creates the search for placeholder rows that deferred appends have left behind in an outbox.
    *
    * @param keySequenceSource the source of the outbox's key sequences; null without them
    */
@@ -62,8 +66,8 @@ public final class AbandonedMarks implements Purge.Task {
   }
 
   /**
-   * Requests a search for abandoned marks. Called only when a count has found rows, so that an
-   * empty outbox costs no further query.
+   * Requests a search for placeholder rows that deferred appends have left behind. Called only when
+   * a count of the outbox has found rows, so that an empty outbox costs no further query.
    */
   public void requestSearch() {
     Transactions.Kind kind = transactions.cachedDatabaseKind();
@@ -83,8 +87,8 @@ public final class AbandonedMarks implements Purge.Task {
   }
 
   /**
-   * Appends the message of the oldest abandoned mark. Each transaction takes one message, and so
-   * locks only one counter.
+   * Appends the message of the oldest placeholder row that a deferred append has left behind. Each
+   * transaction takes one message, and so locks only one counter.
    */
   private boolean recoverOldestAbandonedAppend(Transaction transaction) throws SQLException {
     List<Mark> oldest =

@@ -18,40 +18,50 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leaves a mark in the transaction for each deferred message. A rollback to a savepoint removes the
- * mark, whichever code set the savepoint, and so shows that the message must not be sent. Marks
- * lock nothing that another transaction needs. For one transaction.
+ * Leaves a mark (a placeholder row, or a count in a setting) in the transaction for each message
+ * whose append is deferred until the commit. A rollback to a savepoint removes the mark, whichever
+ * code set the savepoint, and so shows that the message must not be sent. Marks lock nothing that
+ * another transaction needs. For one transaction.
  */
 interface AppendMarks {
   /**
-   * Marks messages and returns their marks, which are higher than all marks that the transaction
-   * still has.
+   * Leaves a numbered mark, which a rollback removes, in the transaction for each deferred message.
+   * Returns the numbers, which are higher than those of all marks that the transaction still has.
    */
   List<Long> markDeferredMessages(Transaction transaction, String outbox, List<Message> messages)
       throws SQLException;
 
-  /** Removes the given marks from the transaction, and returns the ones that it still had. */
+  /**
+   * Removes the given marks of deferred appends from the transaction, and returns the marks that
+   * still existed, whose appends were therefore not rolled back.
+   */
   Set<Long> removeAndReturnSurvivingMarks(Transaction transaction, List<Long> marks)
       throws SQLException;
 
-  /** Whether {@link #removeAndReturnSurvivingMarks} would return this mark. */
+  /**
+   * Whether the transaction still has this mark of a deferred append, which shows that the append
+   * was not rolled back.
+   */
   boolean isMarkStillInTransaction(Transaction transaction, long mark) throws SQLException;
 
   /**
-   * An SQL condition that holds only if {@link #removeAndReturnSurvivingMarks} would return this
-   * mark; empty if SQL cannot express that.
+   * An SQL condition that holds only if the deferred append with this mark was not rolled back;
+   * empty if SQL cannot express that.
    */
   default Optional<Condition> markExistsSqlCondition(long mark) {
     return Optional.empty();
   }
 
-  /** Lets the transaction commit, from its next statement on, if the marks prevent that. */
+  /**
+   * Lifts the block, if there is one, that keeps a transaction with deferred appends from
+   * committing. This takes effect with the transaction's next statement.
+   */
   default void allowCommit(Transaction transaction) throws SQLException {}
 
   /**
-   * Counts in settings of PostgreSQL that end with the transaction, so that no row is written. A
-   * commit by other code would therefore lose the messages, and is refused as by {@link
-   * CommitBlock}.
+   * Tracks deferred appends by counting them in settings of PostgreSQL that end with the
+   * transaction, so that no row is written. A commit by other code would therefore lose the
+   * messages, and is refused as by {@link CommitBlock}.
    */
   final class Settings implements AppendMarks {
     private static final String READ_COUNTER_SETTING_SQL =
@@ -89,7 +99,10 @@ interface AppendMarks {
                 + " Nothing is stored. Leave the commit to the transaction manager, "
                 + DeferredAppends.IMMEDIATE_APPENDS_ADVICE);
 
-    /** A rollback to a savepoint may have removed the cursor, and closing it would then fail. */
+    /**
+     * Closes the cursor that blocks the commit. The statement tolerates a missing cursor, since a
+     * rollback to a savepoint may have removed it.
+     */
     private static final String CLOSE_COMMIT_BLOCKING_CURSOR =
         "do $$ begin execute 'close bowline_appends';"
             + " exception when invalid_cursor_name then null; end $$";
@@ -153,7 +166,10 @@ interface AppendMarks {
       transaction.sendWithNextStatement(CLOSE_COMMIT_BLOCKING_CURSOR);
     }
 
-    /** Checks that it was a rollback that has removed all marks. */
+    /**
+     * Checks that the transaction's count of deferred appends was cleared by a rollback, and not by
+     * a reset of the session's settings.
+     */
     private static void requireMarksRemovedByRollback(Transaction transaction) throws SQLException {
       if (transaction.queryLong(COUNT_OWN_ADVISORY_LOCKS) > 0) {
         throw new SQLTransactionRollbackException(
@@ -164,8 +180,8 @@ interface AppendMarks {
     }
 
     /**
-     * Reads the mark counters, and fails if the transaction has ended meanwhile: a commit resets
-     * the counters too, which must not be taken for a rollback.
+     * Reads the counters of deferred appends, and fails if the transaction has ended meanwhile: a
+     * commit resets the counters too, which must not be taken for a rollback.
      */
     private List<Long> queryCounters(Transaction transaction, String sql, int counterCount)
         throws SQLException {
@@ -190,8 +206,9 @@ interface AppendMarks {
   }
 
   /**
-   * Inserts each message without a number, in a lane that relays do not read. Its mark is the id of
-   * that row. A commit by other code stores the row: see {@link AbandonedMarks}.
+   * Tracks deferred appends by placeholder rows: inserts each message without a key number, in a
+   * lane that relays do not read. Its mark is the id of that row. A commit by other code stores the
+   * row: see {@link AbandonedMarks}.
    */
   final class Rows implements AppendMarks {
     static final String DELETE_DEFERRED_APPEND_ROW = "delete from bowline_outbox where id = ?";
@@ -212,8 +229,8 @@ interface AppendMarks {
     }
 
     /**
-     * Returns the marks whose rows exist. The query selects a second column, since MariaDB may scan
-     * an index that covers the query.
+     * Returns the ids of those placeholder rows of deferred appends that still exist. The query
+     * selects a second column, since MariaDB may scan an index that covers the query.
      */
     private static List<Long> findExistingMarkRowIds(Transaction transaction, List<Long> marks)
         throws SQLException {
@@ -226,8 +243,9 @@ interface AppendMarks {
     }
 
     /**
-     * Reads the marks before it deletes them, since InnoDB would lock the gap of a missing row
-     * against other appends.
+     * Deletes the placeholder rows of deferred appends, and returns the ids of those that existed.
+     * The rows are read first, since InnoDB would lock the gap of a missing row against other
+     * appends.
      */
     @Override
     public Set<Long> removeAndReturnSurvivingMarks(Transaction transaction, List<Long> marks)

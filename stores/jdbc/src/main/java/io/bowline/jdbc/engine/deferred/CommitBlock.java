@@ -59,8 +59,9 @@ public final class CommitBlock {
   }
 
   /**
-   * Fails if the transaction has ended, since the next one has no block. Without the inbox's flag,
-   * this takes a round trip to find the cursor.
+   * Checks that commits are still blocked. Fails if the transaction has ended, since the next one
+   * has no block. Unless the driver knows that the inbox's transaction is still open, this takes a
+   * round trip to find the blocking cursor.
    */
   public void verifyStillBlocking() throws SQLException {
     if (dialect.isTransactionAliveFlagRaised(connection)) {

@@ -29,7 +29,10 @@ public final class DeferredAppends {
   public static final String IMMEDIATE_APPENDS_ADVICE =
       "or set bowline.outbox.immediate-appends=true";
 
-  /** The most memory of a transaction's messages: 32 MiB. Further appends lock at once. */
+  /**
+   * The most memory that a transaction's deferred messages may take: 32 MiB. Further appends are
+   * not deferred, and lock the counters of their keys at once.
+   */
   private static final long MAX_DEFERRED_BYTES = 32L << 20;
 
   /** The memory of a message without its body and headers. */
@@ -52,8 +55,9 @@ public final class DeferredAppends {
   private final Set<String> deferredKeys = new HashSet<>();
 
   /**
-   * The mark of the first deferred message that was written before the commit; after that write,
-   * nothing more is deferred. A rollback that restores any mark restores this one.
+   * The mark (the trace that a deferred append leaves in the transaction) of the first deferred
+   * message that was written before the commit; after that write, nothing more is deferred. A
+   * rollback that restores any mark restores this one.
    */
   private @Nullable Long markOfFirstWrittenMessage;
 
@@ -108,8 +112,9 @@ public final class DeferredAppends {
   }
 
   /**
-   * Whether this thread has deferred the message with this id, and the transaction has its marking
-   * row. Reads no other mark, for whose transaction it would wait at SERIALIZABLE.
+   * Whether this thread has deferred the message with this id, and the transaction still has its
+   * placeholder row. No other placeholder row is read, since at SERIALIZABLE that would wait for
+   * the row's transaction.
    */
   public static boolean hasDeferredAppendRow(Transaction transaction, String messageId)
       throws SQLException {
@@ -206,7 +211,10 @@ public final class DeferredAppends {
     return deferredMessages.isEmpty();
   }
 
-  /** Writes what remains, and allows the commit. Nothing may be deferred or written afterwards. */
+  /**
+   * Writes the remaining deferred messages, and allows the commit. Nothing may be deferred or
+   * written afterwards.
+   */
   public void writeBeforeCommit() throws SQLException {
     writePending(true);
   }
@@ -238,7 +246,8 @@ public final class DeferredAppends {
         writeMessagesNotRolledBack(
             removeAndReturnSurvivingMarks(rollbackDetection, isAboutToCommit));
       } else if (!writeOnlyMessageIf(rollbackDetection.marks, marked.get())) {
-        // Fails if anything but a rollback to a savepoint has removed the mark.
+        // Fails if anything but a rollback to a savepoint has removed the mark that the
+        // deferred append left in the transaction.
         removeAndReturnSurvivingMarks(rollbackDetection, false);
       }
     } catch (SQLException | RuntimeException thrown) {
@@ -258,8 +267,8 @@ public final class DeferredAppends {
   }
 
   /**
-   * Writes the only deferred message if its mark exists. This saves the round trip that removes the
-   * mark, so the mark stays.
+   * Writes the only deferred message, unless its append was rolled back. The mark that the append
+   * left in the transaction is not removed, which saves a round trip.
    */
   private boolean writeOnlyMessageIf(AppendMarks marks, Condition notRolledBack)
       throws SQLException {
@@ -268,8 +277,8 @@ public final class DeferredAppends {
   }
 
   /**
-   * Writes the messages that have these marks, outbox by outbox, in the same order in all
-   * transactions. Each append sorts its own keys.
+   * Writes the deferred messages whose appends were not rolled back, outbox by outbox, in the same
+   * order in all transactions. Each append sorts its own keys.
    */
   private void writeMessagesNotRolledBack(Set<Long> survivingMarks) throws SQLException {
     Map<String, List<Entry>> byOutbox = new TreeMap<>();

@@ -87,7 +87,10 @@ public final class FileDamage {
     }
   }
 
-  /** H2 2.6 leaves out a table that it cannot read, which would then be created again, empty. */
+  /**
+   * Checks that H2 can read all tables of the file. H2 2.6 leaves out a table that it cannot read,
+   * which would then be created again, empty.
+   */
   private static void requireAllTablesReadable(long storedTableCount, ReadOnly readOnlyConnector)
       throws SQLException {
     long readable;

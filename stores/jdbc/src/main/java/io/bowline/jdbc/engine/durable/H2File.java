@@ -42,9 +42,9 @@ public final class H2File implements DataSource, AutoCloseable {
   private static final String RECOMMENDED_H2_ARTIFACT = "com.h2database:h2 2.4.240";
 
   /**
-   * Each commit appends all pages that it has changed, so they are small and compressed. A message
-   * outside its row would cost further pages, also each time that it is read. A connection keeps
-   * such copies until their timeout.
+   * The H2 options that keep the file small. Each commit appends all pages that it has changed, so
+   * pages are small and compressed. A message outside its row would cost further pages, also each
+   * time that it is read. A connection keeps such copies until their timeout.
    */
   private static final String TUNING_OPTIONS =
       ";PAGE_SIZE=1024;COMPRESS=TRUE;MAX_LENGTH_INPLACE_LOB=4096;QUERY_CACHE_SIZE=64"
@@ -111,7 +111,10 @@ public final class H2File implements DataSource, AutoCloseable {
     }
   }
 
-  /** Once H2 2.5 reuses space in its file, it may not find its last commit after a kill. */
+  /**
+   * Refuses H2 2.5: once that version reuses space in its file, it may not find its last commit
+   * after a kill.
+   */
   private void refuseVersionThatLosesCommits() {
     if (driver.getMajorVersion() == 2 && driver.getMinorVersion() == 5) {
       throw new IllegalStateException(

@@ -28,10 +28,16 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class Conflicts {
-  /** The most transactions of one call: 10, or twice as many during contention. */
+  /**
+   * How often one call for a message may try its transaction: 10 times, or twice as often during
+   * contention.
+   */
   static final int MAX_TRANSACTIONS_PER_CALL = 10;
 
-  /** A message that succeeds after so many lost transactions shows contention. */
+  /**
+   * Contention is assumed when a message succeeds after at least this many conflicts with other
+   * transactions.
+   */
   private static final int MIN_CONFLICTS_FOR_CONTENTION = 2;
 
   /**
@@ -135,7 +141,7 @@ final class Conflicts {
     return Duration.ofNanos(ThreadLocalRandom.current().nextLong(longest));
   }
 
-  /** The most transactions of a call with these messages. */
+  /** How often one call may try the transaction for these messages. */
   synchronized int maxTransactionAttempts(List<Received> messages, long nowNanos) {
     if (isContended(nowNanos)) {
       return 2 * MAX_TRANSACTIONS_PER_CALL;
@@ -171,7 +177,10 @@ final class Conflicts {
     return allowed;
   }
 
-  /** Records that messages were processed, after so many lost transactions of this call. */
+  /**
+   * Records that messages were processed, after the given number of conflicts with other
+   * transactions in this call.
+   */
   synchronized void recordSuccess(List<Received> messages, int conflictCount, long nowNanos) {
     if (conflictCount >= MIN_CONFLICTS_FOR_CONTENTION) {
       lastContentionNanos = nowNanos;

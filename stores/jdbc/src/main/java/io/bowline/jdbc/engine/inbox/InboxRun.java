@@ -76,7 +76,7 @@ public final class InboxRun implements NeededStore, AtRisk {
     /**
      * Returns a check that finds the record of these messages again, which shows that the
      * transaction was not rolled back. The check is run only in doubt. Empty if there is no record:
-     * the transaction is then marked.
+     * a rollback is then detected by other means, such as a savepoint.
      *
      * @param messages the new messages that were recorded: at least one
      */
@@ -176,8 +176,9 @@ public final class InboxRun implements NeededStore, AtRisk {
   }
 
   /**
-   * The database is blamed for a standstill only while no handler runs. Calls that only wait for a
-   * connection count as running for the consumer, but not here.
+   * Whether a database outage could explain why the consumer makes no progress. That is so only
+   * while no handler runs. Calls that only wait for a connection count as running for the consumer,
+   * but not here.
    */
   @Override
   public boolean couldOutageExplain(Standstill standstill) {
@@ -396,7 +397,8 @@ public final class InboxRun implements NeededStore, AtRisk {
       transaction.requireDurableCommit(); // the message is acknowledged after this commit
       List<Received> fresh =
           task.messageRecorder.recordAndReturnNewMessages(transaction, task.messages);
-      transaction.flushDeferredStatements(); // the claim may have needed no statement
+      // Recording the messages may have needed no statement.
+      transaction.flushDeferredStatements();
       return fresh;
     } catch (SQLException failure) {
       if (!LockWait.isTimeout(

@@ -189,7 +189,10 @@ public final class JtaTransactions implements ManagedTransactions {
     }
   }
 
-  /** Narayana reports the failure of a resource as a suppressed exception, not as the cause. */
+  /**
+   * Exposes the SQL failure behind a rollback. The transaction manager Narayana reports the failure
+   * of a resource as a suppressed exception, not as the cause.
+   */
   private static Exception exposeSuppressedSqlFailure(RollbackException failure) {
     Optional<SQLException> suppressed =
         Arrays.stream(failure.getSuppressed())

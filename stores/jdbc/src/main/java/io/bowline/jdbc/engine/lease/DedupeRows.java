@@ -72,7 +72,7 @@ public final class DedupeRows {
     return RowKey.of(message.topic(), message.group(), message.messageId());
   }
 
-  /** Claims a message that has no row. */
+  /** Reserves a message for its handler by inserting its row; returns false if the row exists. */
   public boolean tryClaimNew(Claim claim, Duration lease) throws SQLException {
     return insertIfAbsent(claim, STATE_CLAIMED, lease.toMillis());
   }
@@ -141,7 +141,7 @@ public final class DedupeRows {
     }
   }
 
-  /** The statement that sets how long a claim lasts from now. */
+  /** The statement that sets for how long from now a message stays reserved for its handler. */
   private String setLeaseSql() {
     return "update %s set until_at = %s + ? where message_key = ? and token = ? and done = 0"
         .formatted(TABLE_NAME, nowMillisSql);
@@ -177,12 +177,18 @@ public final class DedupeRows {
     return (1 + Math.floorMod(hash, TIME_COLUMN_RANGE_COUNT)) * TIME_COLUMN_RANGE_PER_GROUP;
   }
 
-  /** The processed messages of a group, and of any other that shares its range. */
+  /**
+   * Describes for the purge the rows of a group's processed messages, and those of any other group
+   * that shares its range of {@code until_at} values.
+   */
   public static AgedRows processedRowsOf(String topic, String group) {
     return purgeableRowsFrom(timeColumnOffsetOfGroup(topic, group));
   }
 
-  /** The abandoned claims of all groups, together with what earlier versions have recorded. */
+  /**
+   * Describes for the purge the rows of messages that any group reserved but never completed,
+   * together with the rows of earlier versions of Bowline.
+   */
   public static AgedRows abandonedAndLegacyRows() {
     return purgeableRowsFrom(0);
   }

@@ -22,8 +22,9 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Placements, as rows of {@code bowline_gap_chain}: every release has that table, and a gap store
- * touches only rows whose key is that of a lane. Thread-safe.
+ * Stores placements, the records of which broker a group or outbox uses for a topic, as rows of
+ * {@code bowline_gap_chain}: every release has that table, and a gap store touches only rows whose
+ * key is that of a lane. Thread-safe.
  */
 public final class PlacementRows implements PlacementStore {
   private static final Table TABLE =
@@ -34,7 +35,10 @@ public final class PlacementRows implements PlacementStore {
   private static final String SELECT_BY_OWNER = SELECT_STATE_WHERE + "lane_key = ?";
   private static final String LOCK_PLACEMENT = SELECT_BY_OWNER + " and chain_key = ? for update";
 
-  /** Selects all placements by their negative epoch, which no producer has. */
+  /**
+   * Selects all placements (records of the broker in use) by their negative epoch, which no
+   * producer has.
+   */
   private static final String SELECT_ALL = SELECT_STATE_WHERE + "epoch = -1 and source = ?";
 
   private static final String INSERT =
@@ -98,8 +102,8 @@ public final class PlacementRows implements PlacementStore {
             return false;
           }
           if (expected == null) {
-            // If another transaction inserts the placement at the same time, this transaction
-            // is repeated.
+            // If another transaction inserts this record of the broker in use at the same time,
+            // this transaction is repeated.
             transaction.update(INSERT, owner, topic, SOURCE_COLUMN_OF_PLACEMENT_ROWS, state);
           } else {
             transaction.update(UPDATE, state, owner, topic);
@@ -133,7 +137,10 @@ public final class PlacementRows implements PlacementStore {
     return topics;
   }
 
-  /** A database need not have the tables of features that it does not use. */
+  /**
+   * Runs a query, and returns an empty list if its table is missing: a database need not have the
+   * tables of features that it does not use.
+   */
   private <T> List<T> queryIfTableExists(String description, Transactions.Work<List<T>> query) {
     try {
       return transactions.run(description, query);

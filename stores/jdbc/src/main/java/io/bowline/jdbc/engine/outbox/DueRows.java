@@ -52,7 +52,7 @@ final class DueRows {
     this.keySequenceSource = keySequenceSource;
   }
 
-  /** The place of a row in the order of release. */
+  /** The place of a scheduled row in the order in which due rows are moved into the outbox. */
   record Position(long dueMillis, long id) {
     static final Position START = new Position(Long.MIN_VALUE, 0);
   }
@@ -75,7 +75,7 @@ final class DueRows {
   }
 
   /**
-   * The result of releasing due rows.
+   * The result of moving due scheduled rows into the outbox.
    *
    * @param blockedRowsByKey the rows that stayed because the counters of their keys were locked or
    *     missing
@@ -103,7 +103,10 @@ final class DueRows {
         maxRows);
   }
 
-  /** The first due rows of all other topics. The query scans the due rows of the given topics. */
+  /**
+   * The first due rows of all topics except the given ones. The query scans the due rows of the
+   * given topics.
+   */
   List<Due> readExceptTopics(List<String> topics, int maxRows) throws SQLException {
     List<Object> values = new ArrayList<>(List.of(outboxName, transaction.queryNowMillis()));
     values.addAll(topics);
@@ -113,7 +116,10 @@ final class DueRows {
     return transaction.queryWithLimit(query, Due::fromRow, values.toArray());
   }
 
-  /** Releases the given rows, except those that another transaction has locked. */
+  /**
+   * Moves the given scheduled rows into the outbox, except those that another transaction has
+   * locked.
+   */
   Released moveUnlockedRowsToOutbox(List<Due> dueRows) throws SQLException {
     transaction.forceIndexes();
     transaction
@@ -121,7 +127,10 @@ final class DueRows {
     return moveToOutbox(lockAvailableRows(dueRows));
   }
 
-  /** Waits for the counter of a key, and then releases these rows of the key. */
+  /**
+   * Waits for the lock on the counter of a key, and then moves these scheduled rows of the key into
+   * the outbox.
+   */
   Released awaitCounterLockAndRelease(String counterSource, SequenceKey key, List<Due> dueRows)
       throws SQLException {
     transaction.forceIndexes();

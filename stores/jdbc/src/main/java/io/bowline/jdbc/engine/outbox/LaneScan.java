@@ -187,7 +187,10 @@ public final class LaneScan {
     return all;
   }
 
-  /** Removes the rows of parked keys from the list, and moves them aside. */
+  /**
+   * Removes the rows of parked keys from the list, and moves them to a lane that relays do not
+   * read.
+   */
   private void removeParkedRowsAndMoveAside(LaneLease lease, List<Found> rows) throws SQLException {
     List<Found> aside = rows.stream().filter(Found::parked).toList();
     if (rows.removeIf(Found::parked)) {
@@ -196,8 +199,8 @@ public final class LaneScan {
   }
 
   /**
-   * Moves rows of parked keys aside. Rechecks them under the lane's lock, since a key may have been
-   * unparked meanwhile.
+   * Moves rows of parked keys to a lane that relays do not read. Rechecks them under the lane's
+   * lock, since a key may have been unparked meanwhile.
    *
    * @param scanAhead whether many rows of parked keys may follow the given ones
    */

@@ -121,7 +121,9 @@ public final class OutboxAppend {
       throws SQLException {
     Iterator<Long> numbers = assignKeyNumbers(messages, source).iterator();
     String insert = INSERT.formatted(transaction.dialect().nowMillisSql());
-    if (messages.size() == 1) { // unlike a batch, this takes deferred statements along
+    // Unlike a batch, a single insert shares its round trip with the statements that wait to be
+    // sent.
+    if (messages.size() == 1) {
       List<Object> values =
           new ArrayList<>(columnValues(messages.get(0), OutboxMessages.lane(messages.get(0))));
       values.add(numbers.hasNext() ? numbers.next() : 0L);
@@ -143,7 +145,10 @@ public final class OutboxAppend {
     }
   }
 
-  /** Inserts messages that have ids in the lane of marks, and returns the ids of the rows. */
+  /**
+   * Inserts a placeholder row for each deferred message, in a lane that no relay reads, and returns
+   * the ids of the rows. The messages must have ids.
+   */
   public List<Long> insertDeferredAppendRows(List<Message> messages) throws SQLException {
     List<Long> ids = new ArrayList<>();
     String insert = INSERT.formatted(transaction.dialect().nowMillisSql());

@@ -25,26 +25,35 @@ import javax.sql.DataSource;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Finds and releases the due messages of an outbox, for its relays. Thread-safe. */
+/**
+ * Finds the scheduled messages that are due, and releases them: moves them into the outbox, from
+ * which its relays send them. Thread-safe.
+ */
 public final class OutboxSchedule {
   private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
 
-  /** The most rows that one transaction releases. */
+  /** The most scheduled rows that one transaction moves into the outbox. */
   private static final int MAX_ROWS_PER_RELEASE = 500;
 
-  /** The most bytes that one transaction releases, but at least one message: 1 MiB. */
+  /**
+   * The most bytes of scheduled messages that one transaction moves into the outbox, but at least
+   * one message: 1 MiB.
+   */
   private static final long MAX_BYTES_PER_RELEASE = 1L << 20;
 
-  /** The most pages of due rows that one release reads to get past locked rows. */
+  /**
+   * The most pages of due rows that are read to get past locked rows, each time that due messages
+   * are moved into the outbox.
+   */
   private static final int MAX_PAGES_PER_RELEASE = 20;
 
   /**
-   * Releases fill an outbox up to this many rows, or half of its limit. Beyond that, only topics
-   * without a large backlog are released.
+   * Due messages are moved into an outbox until it has this many rows, or half of its limit. Beyond
+   * that, only messages of topics without a large backlog are moved.
    */
   private static final long MAX_OUTBOX_BACKLOG_FOR_RELEASE = 10_000;
 
-  /** How long a release waits for the locked counters of keys. */
+  /** How long moving due messages into the outbox waits for the locked counters of keys. */
   private static final Duration KEY_COUNTER_LOCK_TIMEOUT = Duration.ofSeconds(1);
 
   /** How often an outbox without scheduling is searched for due messages. */
@@ -120,8 +129,8 @@ public final class OutboxSchedule {
   }
 
   /**
-   * Releases the first due rows, and returns their number. Rows that other transactions have
-   * locked, and later rows of their keys, are skipped.
+   * Moves the first due rows into the outbox, and returns their number. Rows that other
+   * transactions have locked, and later rows of their keys, are skipped.
    */
   public int releaseDue() {
     if (!settings.schedulingEnabled()) {
@@ -133,8 +142,8 @@ public final class OutboxSchedule {
     }
     int count = releaseEarliestDue(room);
     if (count == MAX_ROWS_PER_RELEASE) {
-      // While the outbox has room for full releases, no search for topics with a low backlog is
-      // needed.
+      // While the outbox has room for full batches of due messages, no search for topics with a
+      // low backlog is needed.
       nextLowBacklogSearchNanos = System.nanoTime() + LOW_BACKLOG_SEARCH_INTERVAL_NANOS;
     }
     return count;
@@ -172,7 +181,10 @@ public final class OutboxSchedule {
     return releaseKeysWithLockedCounters(busy, maxRows);
   }
 
-  /** Releases due rows of the topics that do not fill the outbox, all from one search. */
+  /**
+   * Moves the due rows of topics with a low backlog into the outbox. One search finds all of these
+   * rows.
+   */
   private int releaseDueOfLowBacklogTopics() {
     List<Due> left = searchLowBacklogTopics();
     Map<SequenceKey, List<Due>> busy = new HashMap<>();
@@ -230,7 +242,7 @@ public final class OutboxSchedule {
     return new DueRows(transaction, outboxName, settings.keySequenceSource());
   }
 
-  /** How many rows may be released now. */
+  /** How many due rows the outbox has room for now. */
   private int countRoomForReleasedRows(Transaction transaction) throws SQLException {
     long most = maxOutboxBacklogForRelease();
     return (int)
@@ -251,10 +263,10 @@ public final class OutboxSchedule {
   }
 
   /**
-   * Releases the rows of keys whose counters were locked. The counter of a key with many appends is
-   * never free, so the release must wait for it. Each key has its own transaction, which holds no
-   * lock while it waits. The order is random, so that a key that stays locked does not always use
-   * up the time.
+   * Releases (moves into the outbox) the due rows of keys whose counters were locked. The counter
+   * of a key with many appends is never free, so the release must wait for it. Each key has its own
+   * transaction, which holds no lock while it waits. The order is random, so that a key that stays
+   * locked does not always use up the time.
    */
   private int releaseKeysWithLockedCounters(
       Map<SequenceKey, List<Due>> blockedRowsByKey, int maxRows) {

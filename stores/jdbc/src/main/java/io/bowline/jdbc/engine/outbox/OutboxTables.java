@@ -10,7 +10,10 @@ public final class OutboxTables {
   /** A lane number that no row has. */
   static final int NO_LANE = Integer.MIN_VALUE;
 
-  /** The lane of the rows that mark deferred appends. No relay owns it. */
+  /**
+   * The lane of the placeholder rows of appends that are deferred until the commit. No relay owns
+   * this lane.
+   */
   public static final int DEFERRED_APPENDS_LANE = OutboxMessages.LANE_COUNT;
 
   public static final Table PENDING_MESSAGES =

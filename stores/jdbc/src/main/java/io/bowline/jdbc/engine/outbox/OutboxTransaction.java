@@ -185,7 +185,7 @@ public final class OutboxTransaction {
    * scheduled in it. On PostgreSQL a failure leaves the transaction aborted, so the row need not be
    * read.
    *
-   * @param hasDeferredAppendRow whether the message is deferred, and still has its mark
+   * @param hasDeferredAppendRow whether the message is deferred, and still has its placeholder row
    */
   public static void verifyWouldCommit(
       Connection connection,

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The scheduled messages of an outbox, in one transaction. Rows are locked by their primary key
- * only: through a second index, a cancellation and a release would deadlock on MariaDB and MySQL.
+ * only: through a second index, a cancellation and a move into the outbox would deadlock on MariaDB
+ * and MySQL.
  */
 public final class ScheduledRows {
   private static final String INSERT =
@@ -61,7 +62,8 @@ public final class ScheduledRows {
    * Schedules a message that has an id, and returns the id.
    *
    * @param source the source of the key numbers; null for none. The counter of the key is created
-   *     now, since a release can lock only an existing one without waiting
+   *     now, since the relay that moves the due message into the outbox can lock only an existing
+   *     one without waiting
    * @throws IllegalArgumentException if a message with this id is scheduled
    */
   public String schedule(Message message, long dueAtMillis, @Nullable String source)

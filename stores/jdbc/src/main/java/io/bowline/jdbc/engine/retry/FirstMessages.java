@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads the first messages of queues for one lease: their sizes, and then those that fit. It also
- * deletes them. It asks for ranges of row numbers, so that no plan of the database reads the rest
- * of a long queue.
+ * Reads the first messages of the retry queues that a member leases in one call: first their sizes,
+ * and then the messages that fit the call's limits. This class also deletes them. It asks for
+ * ranges of row numbers, so that no plan of the database reads the rest of a long queue.
  */
 final class FirstMessages {
   private static final int MAX_QUEUES_PER_QUERY = 32;

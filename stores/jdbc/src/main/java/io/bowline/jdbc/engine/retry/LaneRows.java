@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The rows of {@code bowline_retry_lane}. The lock on a lane's row serializes its claims and
- * appends.
+ * The rows of {@code bowline_retry_lane}. The lock on a lane's row serializes takeovers of the lane
+ * by members, and appends to its retry queues.
  */
 public final class LaneRows {
   public static final Table TABLE =
@@ -56,7 +56,10 @@ public final class LaneRows {
     return new Lane(row.getInt(1), row.getLong(2), row.getLong(3));
   }
 
-  /** Raises the claim of a lane, which stays locked. */
+  /**
+   * Increments the claim number of a lane, which identifies the lane's current owner. The lane's
+   * row stays locked.
+   */
   static Lane lockAndIncrementClaimNumber(Transaction transaction, Group group, int lane)
       throws SQLException {
     Lane was = lock(transaction, group, lane).orElse(null);

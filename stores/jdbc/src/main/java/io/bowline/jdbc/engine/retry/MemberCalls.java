@@ -24,9 +24,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The calls of a group's members. Each makes its changes in one transaction, and reads large
- * results in another: PostgreSQL would not end the first while it waits to send them to a paused
- * process. Thread-safe.
+ * The operations of the retry store that a group's members call. Each makes its changes in one
+ * transaction, and reads large results in another: PostgreSQL would not end the first while it
+ * waits to send them to a paused process. Thread-safe.
  */
 public final class MemberCalls implements RetryQueues {
   private final Transactions transactions;
@@ -123,7 +123,10 @@ public final class MemberCalls implements RetryQueues {
         });
   }
 
-  /** The lock of the lane keeps other transactions from creating the missing queues. */
+  /**
+   * Appends messages to the retry queues of their keys, and returns the keys whose queues are
+   * missing. The lock of the lane keeps other transactions from creating the missing queues.
+   */
   private Set<String> appendAndReturnMissingKeys(
       Transaction transaction, Lane lane, List<String> queueIds, List<Append> appends)
       throws SQLException {

@@ -32,7 +32,10 @@ public final class MessageRows {
 
   private static final int MAX_ROWS_PER_INSERT = 64;
 
-  /** Keeps an insert far below the largest packet of MariaDB, which is 16 MiB by default. */
+  /**
+   * The most bytes of one insert. This limit is far below the largest packet of MariaDB, which is
+   * 16 MiB by default.
+   */
   private static final int MAX_BYTES_PER_INSERT = 1 << 20;
 
   private static final int MAX_ROWS_PER_DELETE = 512;
@@ -223,7 +226,10 @@ public final class MessageRows {
     transaction.executeBatch(UPDATE_ATTEMPTS_AND_DEFERRALS, rows, values -> values);
   }
 
-  /** Gives a row the first number of its queue; each earlier row takes that of its successor. */
+  /**
+   * Moves a message to the front of its retry queue: its row gets the first number, and each
+   * earlier row takes the number of its successor.
+   */
   static void moveToFront(Transaction transaction, LockedQueue queue, long row)
       throws SQLException {
     List<Long> rows =
@@ -267,7 +273,7 @@ public final class MessageRows {
         > 0;
   }
 
-  /** Marks all messages of a queue that have this id. */
+  /** Marks as skipped all messages of a retry queue that have this id. */
   static void markSkipped(Transaction transaction, LockedQueue queue, String messageId)
       throws SQLException {
     transaction.update(MARK_SKIPPED, digestOfQueueAndMessageId(queue, messageId));

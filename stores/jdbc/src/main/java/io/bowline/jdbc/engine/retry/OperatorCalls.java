@@ -21,7 +21,10 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 
-/** The calls of a group's operators, each one transaction. Thread-safe. */
+/**
+ * The operations by which operators inspect and change a group's keys in the retry store. Each is
+ * one transaction. Thread-safe.
+ */
 public final class OperatorCalls implements StoredKeys {
   private static final String SELECT_SUMMARY =
       "select count(*), count(due_at), sum(messages), min(first_stored_at), min(due_at), %s"

@@ -41,7 +41,10 @@ public final class SentMarkRows {
     return ChronoUnit.MICROS.between(Instant.EPOCH, bounded);
   }
 
-  /** Writes marks of one chain; of an existing mark and a new one the greater number stays. */
+  /**
+   * Writes marks, the records of how much one chain had sent at a time. If a mark for that time
+   * exists, the greater sequence number stays.
+   */
   public void insertOrRaiseLastNumbers(
       Transaction transaction, byte[] chainKey, List<SentMark> marks) throws SQLException {
     Map<Long, Long> greatest = new TreeMap<>();
@@ -54,15 +57,19 @@ public final class SentMarkRows {
     }
   }
 
-  /** The marks of all chains. A chain is deleted with its last mark. */
+  /**
+   * Describes for the purge the marks of all chains, which record how much was sent at a time. A
+   * chain is deleted with its last mark.
+   */
   public static AgedRows purgeableRows() {
     return AgedRows.of(MARK_TABLE, Time.scaledColumn("marked", 0, 1_000), "chain_key", "marked")
         .withDeletion(SentMarkRows::deleteExpiredMarks);
   }
 
   /**
-   * Deletes expired marks of the sent log. A mark is kept if the next one of its chain is recent,
-   * because a report may begin with it; it is deleted together with a later one.
+   * Deletes expired marks of the sent log, which record how much a chain had sent at a time. A mark
+   * is kept if the next one of its chain is recent, because a report may begin with it; it is
+   * deleted together with a later one.
    */
   private static int deleteExpiredMarks(Transaction transaction, List<Row> marks, long cutoffMillis)
       throws SQLException {
@@ -71,7 +78,8 @@ public final class SentMarkRows {
       byte[] key = chain.getKey();
       long last =
           (Long) chain.getValue().get(chain.getValue().size() - 1).primaryKeyValues().get(1);
-      transaction.execute(LOCK_CHAIN, key); // no marks are added until the transaction ends
+      // Nothing is recorded for this chain until the transaction ends.
+      transaction.execute(LOCK_CHAIN, key);
       List<Long> next =
           transaction.queryWithLimit(SELECT_LATER_MARKS, row -> row.getLong(1), key, last, 1);
       boolean needed = !next.isEmpty() && next.get(0) > cutoffMillis * 1_000;

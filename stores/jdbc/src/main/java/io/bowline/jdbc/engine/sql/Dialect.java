@@ -19,8 +19,8 @@ import java.util.stream.Stream;
  */
 public abstract class Dialect {
   /**
-   * This statement is in upper case, by which PostgreSQL's driver knows that no savepoint may
-   * precede it.
+   * The statement that sets READ COMMITTED. It is in upper case, by which PostgreSQL's driver knows
+   * that no savepoint may precede it.
    */
   static final String SET_READ_COMMITTED = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED";
 
@@ -172,7 +172,10 @@ public abstract class Dialect {
    */
   public abstract String incrementKeyCountersSql(int rowCount);
 
-  /** A table in a query by primary keys, which must lock no other rows even at SERIALIZABLE. */
+  /**
+   * Adds to a table name any hint that a query by primary keys needs, so that it locks no other
+   * rows even at SERIALIZABLE.
+   */
   public String withPrimaryKeyHint(String table) {
     return table;
   }
@@ -396,8 +399,9 @@ public abstract class Dialect {
   }
 
   /**
-   * Marks the current transaction, and begins one if necessary. The mark disappears when the
-   * transaction ends, and may disappear with a savepoint that was set before it.
+   * Sets a mark, such as a savepoint, that shows later whether the current transaction has ended.
+   * Begins a transaction if necessary. The mark disappears when the transaction ends, and may
+   * disappear with a savepoint that was set before it.
    *
    * @param savepointName an SQL identifier for the mark
    */
@@ -455,7 +459,10 @@ public abstract class Dialect {
     return sqlStateOf(failure).startsWith("40");
   }
 
-  /** Whether a row with this key exists, and nothing else: another error would lose a message. */
+  /**
+   * Whether the failure means exactly that a row with this key exists. Taking another error for a
+   * duplicate would lose a message.
+   */
   public boolean isDuplicateKey(SQLException failure) {
     return sqlStateOf(failure).equals("23505");
   }

@@ -51,7 +51,10 @@ final class H2Dialect extends Dialect {
     return Set.of("h2");
   }
 
-  /** H2 fails with an internal error if two sessions create the same index at once. */
+  /**
+   * Runs schema statements one at a time, because H2 fails with an internal error if two sessions
+   * create the same index at once.
+   */
   @Override
   public void createIfMissing(Statement statement, String sql) throws SQLException {
     synchronized (H2Dialect.class) {
@@ -118,7 +121,10 @@ final class H2Dialect extends Dialect {
     return queryBoolean(connection, HAS_UNCOMMITTED_CHANGES);
   }
 
-  /** H2 has isolation levels only for sessions, and no idle limit. */
+  /**
+   * Begins a transaction at READ COMMITTED. H2 has isolation levels only for whole sessions, and no
+   * time limit for idle transactions.
+   */
   @Override
   TransactionSettings beginReadCommitted(
       Connection connection, int defaultIsolation, TimeLimits limits) throws SQLException {
@@ -130,13 +136,19 @@ final class H2Dialect extends Dialect {
     return TransactionSettings.sessionScoped(() -> connection.setTransactionIsolation(before));
   }
 
-  /** H2's own time limit of a statement would apply to all later ones of the session. */
+  /**
+   * Has Bowline cancel a statement that takes too long, because H2's own time limit of a statement
+   * would apply to all later ones of the session.
+   */
   @Override
   Optional<TimedStatement.Cancel> statementCanceller(Connection connection, Statement statement) {
     return Optional.of(statement::cancel);
   }
 
-  /** H2 waits for its own lock timeout, 2 s by default, whatever the limit of the statement is. */
+  /**
+   * Sets the session's lock timeout, because H2 waits for its own lock timeout, 2 s by default,
+   * whatever the limit of the statement is.
+   */
   @Override
   Undo setLockTimeout(Connection connection, int seconds) throws SQLException {
     Connection session = GuardedConnection.withoutGuard(connection);
@@ -162,7 +174,10 @@ final class H2Dialect extends Dialect {
     return () -> id.equals(queryText(connection, SELECT_TRANSACTION_ID));
   }
 
-  /** The lock on the table outlives a rollback to a savepoint. */
+  /**
+   * Distinguishes a rollback to a savepoint from a full rollback by the session's lock on the
+   * table, which outlives only the former.
+   */
   @Override
   public boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {
     return queryBoolean(

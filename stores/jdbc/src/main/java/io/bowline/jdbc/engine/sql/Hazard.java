@@ -13,7 +13,7 @@ import java.util.function.Predicate;
  */
 record Hazard(String description, Severity severity, Predicate<String> affectsTable) {
   enum Severity {
-    /** A store refuses the database. */
+    /** The setting is so unsafe that a store refuses to use the database. */
     FATAL,
     /** A store works until something else happens, such as a crash. Health reports it. */
     RISK,

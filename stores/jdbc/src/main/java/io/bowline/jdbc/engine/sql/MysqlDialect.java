@@ -24,9 +24,9 @@ final class MysqlDialect extends Dialect {
       findDriverClass("com.mysql.cj.jdbc.JdbcStatement");
 
   /**
-   * How long the server waits for the next statement, and for a client to read a result. Values
-   * that are still saved are kept: at its timeout, a Jakarta manager takes the connection away
-   * before they are restored.
+   * The statement that saves the session's timeouts, and sets how long the server waits for the
+   * next statement, and for a client to read a result. Values that are still saved are kept: at its
+   * timeout, a Jakarta manager takes the connection away before they are restored.
    */
   private static final String SET_IDLE_TIMEOUTS =
       "set @bowline_wait = cast(coalesce(@bowline_wait, @@session.wait_timeout) as unsigned),"
@@ -137,8 +137,9 @@ final class MysqlDialect extends Dialect {
   }
 
   /**
-   * The {@code set statement} prefix repeats the time limit, because the driver sets its limit by
-   * such a prefix too, and the server obeys only the last prefix.
+   * Turns off MariaDB's snapshot isolation for one statement. The {@code set statement} prefix
+   * repeats the time limit, because the driver sets its limit by such a prefix too, and the server
+   * obeys only the last prefix.
    */
   @Override
   String withoutSnapshotCheck(String sql, int timeoutSeconds) {
@@ -160,7 +161,10 @@ final class MysqlDialect extends Dialect {
     return Set.of("mariadb", "mysql");
   }
 
-  /** The server hides tables on which the account has no right. */
+  /**
+   * Returns the query for whether a table exists and is visible. The server hides tables on which
+   * the account has no right.
+   */
   @Override
   public String tableIsReadableQuery() {
     return "select count(*) > 0 from information_schema.tables where table_schema = database()"
@@ -173,8 +177,9 @@ final class MysqlDialect extends Dialect {
   }
 
   /**
-   * A connection in utf8mb3 refuses a text with a character beyond 16 bits, such as an emoji. As
-   * bytes, the text reaches the columns unchanged, which are in utf8mb4.
+   * Passes a text to the driver as bytes where necessary. A connection in utf8mb3 refuses a text
+   * with a character beyond 16 bits, such as an emoji. As bytes, the text reaches the columns
+   * unchanged, which are in utf8mb4.
    */
   @Override
   public Object toDriverValue(Object value) {
@@ -195,7 +200,10 @@ final class MysqlDialect extends Dialect {
         + " and table_name = ? and index_name = ?";
   }
 
-  /** The server's default engine may be one without transactions. */
+  /**
+   * Makes the script's tables use InnoDB, since the server's default engine may be one without
+   * transactions.
+   */
   @Override
   public String patchReleasedScript(String script) {
     return script.replace(TABLE_OPTIONS, ") engine=InnoDB character set utf8mb4;");
@@ -307,7 +315,10 @@ final class MysqlDialect extends Dialect {
     return true;
   }
 
-  /** Only a join in a fixed order makes the server look up each row, however small the table is. */
+  /**
+   * Deletes rows by their keys without scanning other rows. Only a join in a fixed order makes the
+   * server look up each row, however small the table is.
+   */
   @Override
   public int deleteByKeys(
       Transaction transaction,
@@ -364,8 +375,8 @@ final class MysqlDialect extends Dialect {
   }
 
   /**
-   * An insert that fails at an existing row would remove its earlier rows, and deadlock with a
-   * transaction that waits for one of them. So it ignores existing rows.
+   * Inserts the missing inbox rows, and ignores existing ones. An insert that failed at an existing
+   * row would remove its earlier rows, and deadlock with a transaction that waits for one of them.
    */
   @Override
   public Optional<Set<String>> insertAbsentAndReturnKeys(
@@ -389,8 +400,8 @@ final class MysqlDialect extends Dialect {
   }
 
   /**
-   * If only some rows are new, they are recognized by the time of the statement, which {@code
-   * last_insert_id} keeps.
+   * Inserts inbox rows, and returns the keys of the new ones. If only some rows are new, they are
+   * recognized by the time of the statement, which {@code last_insert_id} keeps.
    */
   private Set<String> insertAndFindNewKeys(Transaction transaction, InboxInsert insert)
       throws SQLException {
@@ -432,7 +443,10 @@ final class MysqlDialect extends Dialect {
             + " else touched_at end, token = greatest(token, values(token))");
   }
 
-  /** MariaDB's driver leaves the time limit to the server. */
+  /**
+   * Returns how to cancel a statement that takes too long. MariaDB's driver needs no cancelling,
+   * since it leaves the time limit to the server.
+   */
   @Override
   Optional<TimedStatement.Cancel> statementCanceller(Connection connection, Statement statement)
       throws SQLException {
@@ -444,8 +458,8 @@ final class MysqlDialect extends Dialect {
   }
 
   /**
-   * Tries to make the next transaction read-write, which is the default anyway. The server refuses
-   * that while a transaction is open.
+   * Detects an open transaction by trying to make the next transaction read-write, which is the
+   * default anyway. The server refuses that while a transaction is open.
    */
   @Override
   boolean isInTransaction(Connection connection) throws SQLException {
@@ -464,8 +478,9 @@ final class MysqlDialect extends Dialect {
   }
 
   /**
-   * MariaDB's driver sends a batch in one round trip. It omits the commit unless a transaction has
-   * started, which would leave the isolation level to the next transaction of the application.
+   * Begins a transaction at READ COMMITTED with an idle limit. MariaDB's driver sends a batch in
+   * one round trip. It omits the commit unless a transaction has started, which would leave the
+   * isolation level to the next transaction of the application.
    */
   @Override
   TransactionSettings beginReadCommitted(
@@ -498,8 +513,8 @@ final class MysqlDialect extends Dialect {
   }
 
   /**
-   * The form of {@code set transaction} that Druid's wall allows. It is used only there, since a
-   * proxy could take it for a setting of the session.
+   * The form of {@code set transaction} that Druid's SQL firewall allows. It is used only there,
+   * since a proxy could take it for a setting of the session.
    */
   private static String nextTransactionSettingSql(Connection connection, String assignment)
       throws SQLException {
@@ -527,7 +542,7 @@ final class MysqlDialect extends Dialect {
 
   /**
    * Sets a savepoint by SQL, since older drivers of MySQL do not send the release of a savepoint.
-   * Druid's wall allows savepoints only through the driver.
+   * Druid's SQL firewall allows savepoints only through the driver.
    */
   @Override
   TransactionCheck.Evidence markTransactionToDetectEnd(Connection connection, String savepointName)
@@ -562,7 +577,10 @@ final class MysqlDialect extends Dialect {
         || (driver.getDriverName().startsWith("MySQL") && driver.getDriverMajorVersion() >= 9);
   }
 
-  /** The server counts rollbacks to savepoints only for the whole session. */
+  /**
+   * Whether a rollback to a savepoint may have removed a row. The server counts such rollbacks only
+   * for the whole session, not for each transaction.
+   */
   @Override
   public boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {
     try (Statement statement = connection.createStatement();

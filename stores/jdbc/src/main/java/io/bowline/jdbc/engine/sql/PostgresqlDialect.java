@@ -110,8 +110,8 @@ final class PostgresqlDialect extends Dialect {
   private static final String APPLICATION_NAME_SETTING = "application_name";
 
   /**
-   * Bowline marks only the driver's default application name: logs and audit triggers may rely on a
-   * name that a user chose.
+   * The driver's default application name, the only one to which Bowline adds a suffix during an
+   * inbox's transaction: logs and audit triggers may rely on a name that a user chose.
    */
   private static final String DEFAULT_APPLICATION_NAME = "PostgreSQL JDBC Driver";
 
@@ -169,8 +169,9 @@ final class PostgresqlDialect extends Dialect {
   }
 
   /**
-   * The planner drops columns from the order that equal a constant. If only the primary key remains
-   * and most rows seem to match, it scans the table by that key, even for a lane that is empty.
+   * Compares the first column of an index so that the planner keeps to that index. The planner
+   * drops columns from the order that equal a constant. If only the primary key remains and most
+   * rows seem to match, it scans the table by that key, even for a lane that is empty.
    */
   @Override
   public String leadingIndexColumnEqualsSql(String value) {
@@ -178,10 +179,10 @@ final class PostgresqlDialect extends Dialect {
   }
 
   /**
-   * {@code if not exists} does not see what another session is still creating. The statement then
-   * fails once that session has committed, so a second run finds the table or index. A missing
-   * index waits only briefly for the lock of its table, and lets the writers pass between its
-   * attempts.
+   * Creates a table or index while other sessions may do the same. {@code if not exists} does not
+   * see what another session is still creating. The statement then fails once that session has
+   * committed, so a second run finds the table or index. A missing index waits only briefly for the
+   * lock of its table, and lets the writers pass between its attempts.
    */
   @Override
   public void createIfMissing(Statement statement, String sql) throws SQLException {
@@ -220,7 +221,10 @@ final class PostgresqlDialect extends Dialect {
     return "select pg_total_relation_size(to_regclass(?))";
   }
 
-  /** A concurrent build that failed leaves an invalid index. */
+  /**
+   * Returns the query for whether an index exists and is valid. A concurrent build that failed
+   * leaves an invalid index.
+   */
   @Override
   String usableIndexQuery() {
     return "select count(*) from pg_catalog.pg_index where indrelid = to_regclass(?)"
@@ -310,8 +314,8 @@ final class PostgresqlDialect extends Dialect {
   }
 
   /**
-   * Claims the row by an advisory lock, since a row lock needs the right to update, which an inbox
-   * lacks.
+   * Locks the row against other purges by an advisory lock, since a row lock needs the right to
+   * update, which an inbox lacks.
    */
   @Override
   boolean tryLockRow(Transaction transaction, String table, List<String> columns, List<Object> key)
@@ -516,8 +520,9 @@ final class PostgresqlDialect extends Dialect {
   }
 
   /**
-   * A session keeps the plan that it made for a small table until that is analyzed again. For a
-   * large one it overestimates a limited query, and would compile it each time.
+   * Returns the settings that make a transaction use indexes, and not compile its queries. A
+   * session keeps the plan that it made for a small table until the table is analyzed again. For a
+   * large table the planner overestimates a limited query, and would compile the query each time.
    */
   @Override
   Optional<String> forceIndexesSql() {
@@ -526,7 +531,10 @@ final class PostgresqlDialect extends Dialect {
             + " true), set_config('jit', 'off', true)");
   }
 
-  /** Unlike {@code txid_current}, {@code age} finds the next id without using it up. */
+  /**
+   * Returns the query for the ids of the oldest open transaction and of the next one. Unlike {@code
+   * txid_current}, {@code age} finds the next id without using it up.
+   */
   @Override
   public Optional<String> oldestOpenTransactionQuery() {
     return Optional.of(
@@ -560,7 +568,10 @@ final class PostgresqlDialect extends Dialect {
     return true;
   }
 
-  /** Asks the driver, and the server only if the driver cannot be reached. */
+  /**
+   * Whether a failed statement has aborted the transaction. Asks the driver, and the server only if
+   * the driver cannot be reached.
+   */
   @Override
   boolean isAborted(Connection connection) throws SQLException {
     Optional<String> state = readDriverProperty(connection, GET_TRANSACTION_STATE);

@@ -36,7 +36,10 @@ public final class Purge implements Purging, AutoCloseable {
   /** The time between two passes, unless the store has a setting for it: 1 min. */
   public static final Duration DEFAULT_INTERVAL = Duration.ofMinutes(1);
 
-  /** The first pass is early, so that a process that runs briefly purges too. */
+  /**
+   * The delay before the first pass over expired rows. It is short, so that a process that runs
+   * briefly purges too.
+   */
   private static final Duration FIRST_PASS_DELAY = Duration.ofSeconds(10);
 
   /**
@@ -126,8 +129,9 @@ public final class Purge implements Purging, AutoCloseable {
   }
 
   /**
-   * Called before this many rows are added, without a connection. Waits for at most 1 s, and only
-   * while the purge is outrun, makes progress, and is slower than the writers.
+   * Slows down a writer that is about to add this many rows; the writer must hold no connection.
+   * Waits for at most 1 s, and only while the purge is outrun, makes progress, and is slower than
+   * the writers.
    */
   public void throttleWriter(int rowsToInsert) {
     long until = writersThrottledUntilNanos;
@@ -193,7 +197,7 @@ public final class Purge implements Purging, AutoCloseable {
     return jobs.stream().map(job -> job.lag).max(Duration::compareTo).orElse(Duration.ZERO);
   }
 
-  /** A running transaction is not interrupted, because H2 would close its file. */
+  /** Stops the purge. A running transaction is not interrupted, because H2 would close its file. */
   @Override
   public synchronized void close() {
     closed = true;

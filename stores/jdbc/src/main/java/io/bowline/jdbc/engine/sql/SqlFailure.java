@@ -59,7 +59,11 @@ public enum SqlFailure {
         || Dialects.all().stream().anyMatch(dialect -> dialect.isConnectionBroken(failure));
   }
 
-  /** MariaDB's driver throws a transient connection exception for each state it does not know. */
+  /**
+   * Whether the SQL state or JDBC's exception class shows a broken connection. The class is not
+   * always enough: MariaDB's driver throws a transient connection exception for each state it does
+   * not know.
+   */
   private static boolean isStandardConnectionFailure(SQLException failure) {
     return Dialect.sqlStateOf(failure).startsWith("08")
         || failure instanceof SQLRecoverableException

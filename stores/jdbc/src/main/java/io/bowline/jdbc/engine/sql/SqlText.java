@@ -44,7 +44,10 @@ final class SqlText {
     return index < words.size() ? words.get(index) : "";
   }
 
-  /** Reads only as much as necessary, since each statement of a handler is checked. */
+  /**
+   * Returns the first words of a statement. Reads only as much as necessary, since each statement
+   * of a handler is checked.
+   */
   private static List<String> firstWords(String sql) {
     List<String> words = new ArrayList<>(MAX_LEADING_WORDS_READ);
     int at = indexOfFirstWord(sql);

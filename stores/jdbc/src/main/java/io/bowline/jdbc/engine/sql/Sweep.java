@@ -23,7 +23,10 @@ public final class Sweep implements Purge.Task {
   /** The most rows of a page, unless the store has another limit: 1,000. */
   public static final int DEFAULT_PAGE_SIZE = 1_000;
 
-  /** The most pages that a step tries to claim, and so the most instances that delete at once. */
+  /**
+   * The most pages that a step tries to lock for deletion, and so the most instances that delete at
+   * once.
+   */
   private static final int MAX_PAGE_LOCK_ATTEMPTS = 4;
 
   /** The position that precedes the time of every row. */

@@ -234,13 +234,13 @@ public final class Transaction {
     return true;
   }
 
-  /** The first rows of a query, at most as many as the last value says. */
+  /** The first rows of a query, at most as many as the query's last parameter says. */
   public <T> List<T> queryWithLimit(String query, RowReader<T> reader, Object... values)
       throws SQLException {
     return queryList(dialect.withLimit(query), reader, values);
   }
 
-  /** The number of rows of a query, counted up to the last value. */
+  /** The number of rows of a query, counted up to the limit that is given as its last parameter. */
   public long countWithLimit(String query, Object... values) throws SQLException {
     return queryLong("select count(*) from (" + dialect.withLimit(query) + ") x", values);
   }
@@ -308,8 +308,9 @@ public final class Transaction {
   }
 
   /**
-   * Sets a flag with the next statement, if the database has one that ends with the transaction and
-   * that the driver knows without asking. The result is {@link Dialect.Flag#evidence}.
+   * Sets a flag that shows later that this transaction is still open. The flag is set with the next
+   * statement, if the database has one that ends with the transaction and that the driver knows
+   * without asking. The result is {@link Dialect.Flag#evidence}.
    */
   public TransactionCheck.Evidence raiseTransactionAliveFlag() throws SQLException {
     Optional<Dialect.Flag> flag = dialect.availableTransactionAliveFlag(connection);

@@ -65,7 +65,8 @@ public final class TransactionCheck {
   }
 
   /**
-   * Creates the check for a transaction without a row as evidence. It sets a mark when necessary.
+   * Creates the check for a transaction without a row as evidence. When necessary, the check sets a
+   * mark, such as a savepoint, that a rollback would remove.
    *
    * @param savepointName an SQL identifier that no enclosing check of this transaction uses
    */
@@ -95,8 +96,8 @@ public final class TransactionCheck {
   }
 
   /**
-   * Marks the transaction before the user code sets a savepoint, since a later mark would disappear
-   * with that savepoint.
+   * Called before the user code sets a savepoint. Sets the mark by which a full rollback is
+   * detected, since a mark that was set later would disappear with that savepoint.
    */
   void beforeSavepoint() throws SQLException {
     hasSavepointSinceFatalFailure = true;
@@ -111,7 +112,10 @@ public final class TransactionCheck {
     }
   }
 
-  /** A savepoint from before a failure exists only if the transaction survived that failure. */
+  /**
+   * Called after a rollback to a savepoint, to forget the failures that it has undone. A savepoint
+   * from before a failure exists only if the transaction survived that failure.
+   */
   void onRollbackToSavepoint() {
     observedFailure = null;
     if (!hasSavepointSinceFatalFailure) {

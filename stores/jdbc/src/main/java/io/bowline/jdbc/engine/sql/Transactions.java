@@ -142,7 +142,10 @@ public final class Transactions {
     }
   }
 
-  /** A pool may return connections that broke while they were idle; nothing is committed yet. */
+  /**
+   * Whether a transaction may be repeated after this failure. That includes a broken connection,
+   * since a pool may return connections that broke while they were idle; nothing is committed yet.
+   */
   private static boolean isRetryable(SQLException failure, @Nullable Kind detectedKind) {
     return detectedKind == null
         ? Dialects.all().stream().anyMatch(dialect -> dialect.needsNewConnection(failure))

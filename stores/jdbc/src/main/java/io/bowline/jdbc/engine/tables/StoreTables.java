@@ -55,7 +55,7 @@ public final class StoreTables {
               GROUP_OWNER_COLUMNS,
               dialect -> dialect.toMillisSql("touched_at")));
 
-  /** The tables of {@code keepSent}. */
+  /** The tables in which an outbox with {@code keepSent} records its sent messages. */
   private static final List<Layout> SENT_TABLES =
       List.of(
           new Layout("bowline_outbox_sent", OUTBOX_OWNER_COLUMNS, dialect -> "sent_at"),
@@ -306,8 +306,8 @@ public final class StoreTables {
     for (GroupRow row : rows) {
       keys.add(row.locator.rowKey());
       if (table.name.equals(VersionRows.TABLE_NAME)) {
-        // Also deletes the row with the key's unproven numbers. The scan by topic misses that
-        // row, since it names no topic.
+        // Also deletes the row with the key's numbers that were applied without a record of
+        // their message ids. The scan by topic misses that row, since it names no topic.
         keys.add(VersionRows.unprovenNumbersRowKey(row.locator.rowKey()));
       }
     }

@@ -25,7 +25,7 @@ record UnprovenNumbers(
   /** How far the clock of a sender may be ahead of the database's: 5 s. */
   private static final long MAX_CLOCK_SKEW_MILLIS = 5_000;
 
-  /** An epoch is the time at which its producer was opened, and this many random bits. */
+  /** How many random bits follow the producer's opening time in an epoch. */
   private static final int EPOCH_RANDOM_BITS = 20;
 
   private static final Pattern UUID_V7 =
@@ -74,7 +74,10 @@ record UnprovenNumbers(
         && !isIdCreatedAfterLastApplied(messageId);
   }
 
-  /** Ids are UUIDs of version 7 by default, which begin with their time. */
+  /**
+   * Whether a message id was created after the last of these numbers was applied. Ids are UUIDs of
+   * version 7 by default, which begin with their time.
+   */
   private boolean isIdCreatedAfterLastApplied(String messageId) {
     Matcher uuid = UUID_V7.matcher(messageId);
     return uuid.matches()

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Claims one message for a version guard, and holds the last transaction's verdict on whether the
- * message is next. For one thread.
+ * Checks and records the key number of one message for a version guard, and holds the last
+ * transaction's verdict on whether the message is next. For one thread.
  */
 public final class VersionClaim implements InboxRun.Claim {
   private final VersionRows rows;
@@ -36,7 +36,7 @@ public final class VersionClaim implements InboxRun.Claim {
   private VersionState keyStateBeforeMessage = VersionState.NEW;
 
   /**
-   * Creates the claim for one delivery.
+   * Creates the version guard's check of one delivery.
    *
    * @param stamp the stamp of the message's first sender, with a number of the key
    * @param origin the origin of this delivery

@@ -146,8 +146,8 @@ public final class VersionProofs {
   }
 
   /**
-   * The proofs of a group, for the purge by age and topic. The rows of keys, whose {@code
-   * waits_since} is 0 or more, are not among them.
+   * Describes a group's records of applied and refused messages, for the purge by age and topic.
+   * The rows of keys, whose {@code waits_since} is 0 or more, are not among them.
    */
   public static AgedRows purgeableRows(String group) {
     return AgedRows.of(

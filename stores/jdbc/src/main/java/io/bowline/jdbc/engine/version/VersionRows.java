@@ -125,7 +125,10 @@ public final class VersionRows {
         state.lowestWaitingNumber());
   }
 
-  /** The key whose numbers a row counts, for people. */
+  /**
+   * The readable names of the key whose numbers a row counts, stored for people who query the
+   * table.
+   */
   public record KeyOfSource(String topic, String source, long epoch, String key) {}
 
   /**
@@ -193,8 +196,9 @@ public final class VersionRows {
   }
 
   /**
-   * Adds to {@link #lockAndReadUnappliedNumbers}. It needs no lock on the key's own row, which a
-   * failed transaction may still hold.
+   * Records that a key number has arrived but was not applied, for {@link
+   * #lockAndReadUnappliedNumbers}. It needs no lock on the key's own row, which a failed
+   * transaction may still hold.
    *
    * @param lastAppliedNumber the last number of the key that was applied
    */
@@ -218,7 +222,10 @@ public final class VersionRows {
     return RowKey.of("unapplied", HexFormat.of().formatHex(mainRowKey));
   }
 
-  /** The primary key of the row that holds a key's unproven numbers. */
+  /**
+   * The primary key of the row that holds the numbers of a key that were applied without a record
+   * of their message ids.
+   */
   public static byte[] unprovenNumbersRowKey(byte[] mainRowKey) {
     return RowKey.of("unproven", HexFormat.of().formatHex(mainRowKey));
   }

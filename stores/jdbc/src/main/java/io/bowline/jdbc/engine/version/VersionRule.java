@@ -41,7 +41,7 @@ public record VersionRule(
     DUPLICATE,
     /**
      * The message may be a duplicate: its number was processed by a version of Bowline that kept no
-     * proof.
+     * message ids.
      */
     ASSUMED_DUPLICATE,
     /** The message's number was processed, but nothing shows that it was by this message. */
@@ -147,7 +147,10 @@ public record VersionRule(
     return epochMode == Epochs.APART || (acceptsAnyFirstNumber && state.lastNumber() == 0);
   }
 
-  /** A producer that counts in memory marks a key as new also after it has forgotten the key. */
+  /**
+   * Whether the producer has begun to number this key anew. A producer that counts in memory marks
+   * a key as new also after it has forgotten the key.
+   */
   private boolean restartsProducerNumbering(KeyNumber number) {
     return number.first() && epochMode == Epochs.APART;
   }

@@ -404,7 +404,10 @@ public final class Mongo {
     return document.get(field, Binary.class).getData();
   }
 
-  /** A value for an update pipeline, in which a text that begins with a dollar names a field. */
+  /**
+   * Wraps a value as a literal for an update pipeline, which would otherwise take a text that
+   * begins with a dollar for a field name.
+   */
   public static Document literal(Object value) {
     return new Document("$literal", value);
   }

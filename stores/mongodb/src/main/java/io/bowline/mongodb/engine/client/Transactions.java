@@ -60,7 +60,8 @@ public final class Transactions {
           MongoException explained =
               new MongoException(
                   aborted.getCode(), Failures.explainAbort("The transaction"), aborted);
-          // The cause has this label, and a caller would repeat for it without end.
+          // Removes the label for transient errors, which comes from the cause: a caller that
+          // saw it would repeat the transaction without end.
           explained.removeLabel(MongoException.TRANSIENT_TRANSACTION_ERROR_LABEL);
           throw explained;
         }
@@ -136,8 +137,9 @@ public final class Transactions {
   }
 
   /**
-   * A view of a session for a manager that gives up a commit without an answer. The transaction may
-   * then stay open for a minute, and its message would wait for it.
+   * Returns a view of a session that retries unanswered commits. It is for a manager that gives up
+   * a commit without an answer. The transaction may then stay open for a minute, and its message
+   * would wait for it.
    */
   public static ClientSession withCommitRetries(ClientSession session) {
     InvocationHandler calls =

@@ -132,9 +132,10 @@ public final class InboxRun implements NeededStore {
   }
 
   /**
-   * Where a SQL database would wait for a lock, the message waits and keeps its attempts. But the
-   * server ends every transaction within one and a half times its lifetime, so a conflict that
-   * lasts for twice that time is not one with a transaction that a killed process has left open.
+   * Fails a message whose write conflicts have lasted too long. Where a SQL database would wait for
+   * a lock, the message waits and keeps its attempts. But the server ends every transaction within
+   * one and a half times its lifetime, so a conflict that lasts for twice that time is not one with
+   * a transaction that a killed process has left open.
    */
   private void failIfConflictsPersist(Duration conflictDuration, Exception failure) {
     if (conflictDuration.compareTo(mongo.queryTransactionLifetimeLimit().multipliedBy(2)) > 0) {
@@ -262,8 +263,9 @@ public final class InboxRun implements NeededStore {
   }
 
   /**
-   * The database is blamed for a standstill only while no handler runs. Calls that only wait for
-   * the database count as running for the consumer, but not here.
+   * Whether a database outage could explain why the consumer makes no progress. That is so only
+   * while no handler runs. Calls that only wait for the database count as running for the consumer,
+   * but not here.
    */
   @Override
   public boolean couldOutageExplain(Standstill standstill) {

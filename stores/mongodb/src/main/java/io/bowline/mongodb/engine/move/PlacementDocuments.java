@@ -29,7 +29,10 @@ import org.bson.Document;
 import org.bson.conversions.Bson;
 import org.jspecify.annotations.Nullable;
 
-/** Placements, in the collection {@code bowline_placement}. Thread-safe. */
+/**
+ * Stores placements, the records of which broker a group or outbox uses for a topic, in the
+ * collection {@code bowline_placement}. Thread-safe.
+ */
 public final class PlacementDocuments implements PlacementStore {
   private final Mongo mongo;
   private final MongoCollection<Document> placements;

@@ -244,7 +244,7 @@ public final class OutboxParking {
   }
 
   /**
-   * Locks a key if it is parked, is not being released and meets a condition, and returns whether
+   * Locks a key if it is parked, is not being unparked and meets a condition, and returns whether
    * it did. A transaction that changes the key's document then conflicts with this one.
    */
   boolean lockKeyIfParked(ClientSession session, Binary keyDigest, Bson condition) {

@@ -35,7 +35,7 @@ import org.bson.conversions.Bson;
 import org.bson.types.Binary;
 import org.jspecify.annotations.Nullable;
 
-/** The messages of parked keys, as an operator reads, changes and releases them. Thread-safe. */
+/** The messages of parked keys, as an operator reads, changes and unparks them. Thread-safe. */
 public final class ParkedRows {
   private final Mongo mongo;
   private final String outboxName;
@@ -138,7 +138,7 @@ public final class ParkedRows {
                 .orElse(true));
   }
 
-  /** Releases a key; false if it is not parked. */
+  /** Unparks a key; false if it is not parked. */
   public boolean unpark(Binary keyDigest) {
     boolean begun =
         mongo.runTransaction(
@@ -150,7 +150,7 @@ public final class ParkedRows {
   }
 
   /**
-   * Replaces the refused message of a key, and releases the key.
+   * Replaces the refused message of a key, and unparks the key.
    *
    * @param replacement null to delete the message
    * @return false, and nothing is changed, unless the key is parked for this message

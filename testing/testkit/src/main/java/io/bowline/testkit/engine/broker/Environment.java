@@ -252,7 +252,10 @@ public final class Environment implements AutoCloseable {
     return List.copyOf(allArrivals);
   }
 
-  /** Waits until the condition is true, and fails after the fixture's patience. */
+  /**
+   * Waits until the condition is true, and fails if that takes longer than the fixture's time limit
+   * for waits.
+   */
   public void await(String description, BooleanSupplier condition, Supplier<?> actualState) {
     if (!holdsWithin(awaitTimeout(), condition)) {
       throw new AssertionFailedError(

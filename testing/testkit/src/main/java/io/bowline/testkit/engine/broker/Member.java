@@ -128,7 +128,10 @@ public final class Member implements AutoCloseable {
     return ours;
   }
 
-  /** Releases a delivery; skips the rest of the test if the transport cannot. */
+  /**
+   * Returns a delivery to the broker, to be redelivered after the delay. Skips the rest of the test
+   * if the transport cannot do that.
+   */
   @SuppressWarnings("deprecation")
   public boolean release(Arrival arrival, Duration delay) {
     Optional<Boolean> released =
@@ -144,7 +147,10 @@ public final class Member implements AutoCloseable {
         () -> Assumptions.abort("This transport does not implement the deprecated release"));
   }
 
-  /** Leaves, and then tries to accept this delivery. */
+  /**
+   * Leaves the group, then tries to acknowledge this delivery, and returns whether the closed
+   * subscription allowed that.
+   */
   public boolean acceptAfterLeaving(Arrival arrival) {
     boolean accepted =
         callBetweenPolls(

@@ -77,7 +77,7 @@ public final class Migration {
       return 0;
     }
 
-    /** Whether the old pair kept the order of a key. */
+    /** Whether the other library's producer and consumer keep the order of each key. */
     default boolean keepsOrder() {
       return true;
     }
@@ -108,12 +108,12 @@ public final class Migration {
     this.currentSender = pair::sendByOldProducer;
   }
 
-  /** Moves the consumer, then the producer. */
+  /** Migrates first the consumer and then the producer from the other library to Bowline. */
   public void migrateConsumerFirst() throws Exception {
     runMigration(true);
   }
 
-  /** Moves the producer, then the consumer. */
+  /** Migrates first the producer and then the consumer from the other library to Bowline. */
   public void migrateProducerFirst() throws Exception {
     runMigration(false);
   }

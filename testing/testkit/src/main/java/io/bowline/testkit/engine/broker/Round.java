@@ -37,7 +37,8 @@ public final class Round {
       Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
       roundNumber++;
       for (int i = 0; i < KEYS; i++) {
-        // These keys fall in each of two, three or four lanes; k0 to k7 leave two of four empty.
+        // The keys key-0 to key-7 reach every lane of a topic with two, three or four lanes.
+        // The names k0 to k7 would leave two of four lanes empty.
         String key = "key-" + i;
         String text = key + ":" + roundNumber;
         sends.put(text, env.sendKeyed(place, key, text));
@@ -53,7 +54,7 @@ public final class Round {
     return sentTexts;
   }
 
-  /** These texts, those of a key together and in their order. */
+  /** Groups texts of the form "key:number" by their key, and keeps their order within each key. */
   public static Map<String, List<String>> groupByKey(List<String> texts) {
     Map<String, List<String>> keys = new TreeMap<>();
     for (String text : texts) {

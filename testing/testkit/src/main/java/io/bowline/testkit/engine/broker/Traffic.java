@@ -69,7 +69,8 @@ public final class Traffic {
    * receipts.
    */
   public void sendKeyByKey(List<String> keys, int messagesPerKey) {
-    // The producer may interleave keys that it has at the same time.
+    // Each key is sent separately, since the producer may interleave the messages of keys that
+    // are pending at the same time.
     keys.forEach(key -> sendToKeys(Collections.nCopies(messagesPerKey, key)));
   }
 

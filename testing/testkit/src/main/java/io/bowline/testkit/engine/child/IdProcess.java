@@ -89,7 +89,8 @@ public final class IdProcess {
     } catch (IdsUnavailable notNow) {
       LockSupport.parkNanos(10 * BATCH_PAUSE_NANOS);
     } catch (RuntimeException trouble) {
-      // For example, a paused process holds the lock on a row of the store.
+      // Ids are unavailable for now, for example because a paused process has locked a row of
+      // the store. This process tries again after a pause.
       System.err.println(trouble);
       LockSupport.parkNanos(10 * BATCH_PAUSE_NANOS);
     }

@@ -35,7 +35,9 @@ public final class WithoutJars {
     try {
       Constructor<?> constructor = loader.loadClass(program.getName()).getDeclaredConstructor();
       constructor.setAccessible(true);
-      @SuppressWarnings("unchecked") // the same class, by another loader
+      // The cast is safe, since this is the given program class, only loaded by another class
+      // loader.
+      @SuppressWarnings("unchecked")
       UnaryOperator<String> loaded = (UnaryOperator<String>) constructor.newInstance();
       return loaded.apply(argument);
     } finally {

@@ -15,7 +15,10 @@ public final class ContainersImages {
 
   static final int PULL_TIMEOUT_SECONDS = 300;
 
-  /** Testcontainers first starts its own helpers, whose images it may have to pull too. */
+  /**
+   * The time limit for starting the Docker client. It is long because Testcontainers first starts
+   * its own helpers, whose images it may have to pull.
+   */
   private static final int DOCKER_CLIENT_START_TIMEOUT_SECONDS = 60;
 
   private ContainersImages() {}

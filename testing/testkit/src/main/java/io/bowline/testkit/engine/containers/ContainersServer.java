@@ -136,7 +136,10 @@ public final class ContainersServer implements BrokerServer {
     }
   }
 
-  /** Counts the ready lines, since a container's log continues after a restart. */
+  /**
+   * Counts the log lines in which the server has reported that it is ready. Each start adds one,
+   * since a container's log continues after a restart.
+   */
   private int countReadyLines() {
     return (int) container.getLogs().lines().filter(line -> line.contains(readyLogText)).count();
   }

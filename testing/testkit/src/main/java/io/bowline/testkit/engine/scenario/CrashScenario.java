@@ -19,7 +19,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** A message that crashes each process which handles it, and the processes that follow. */
+/**
+ * A test scenario in which one message crashes each consumer process that handles it. New processes
+ * are started until one gets past the message.
+ */
 public final class CrashScenario {
   private static final String TEXT_BEFORE_FATAL_MESSAGE = "before";
   private static final String TEXT_AFTER_FATAL_MESSAGE = "behind";

@@ -39,7 +39,10 @@ public final class CrashingProcess {
     return journal.resolveSibling(journal.getFileName() + ".attempts");
   }
 
-  /** Runs until the message arrives, it is killed, or its parent has ended. */
+  /**
+   * Consumes until the fatal message crashes this process, the process is killed, or its parent has
+   * ended.
+   */
   public static void main(String[] arguments) throws IOException {
     Parent parent = Parent.takeOverStandardStreams();
     ServiceSettings settings = ServiceSettings.read(parent.input());

@@ -46,7 +46,7 @@ final class EffectWriter implements AutoCloseable {
     writeEvent(FINISHED_EVENT, message, message.text());
   }
 
-  /** Records that numbers were reported as missing. */
+  /** Writes to the journal that the consumer has reported a gap. */
   void recordGap(Gap gap) {
     writeLine(
         String.join(

@@ -107,7 +107,9 @@ public final class GrowingTopic {
     return sent.get(0).join().lane();
   }
 
-  /** Sends a round by a producer of its own; returns the lane of {@link #SLOW_KEY}. */
+  /**
+   * Sends the next message of each key by a new producer; returns the lane of {@link #SLOW_KEY}.
+   */
   public int sendRoundByNewProducer() {
     try (ReliableProducer producer = producerBuilder(env.transport()).open()) {
       return sendRoundAndGetSlowKeyLane(producer);
@@ -156,7 +158,9 @@ public final class GrowingTopic {
     };
   }
 
-  /** Whether this is the first message of {@link #SLOW_KEY}, before the release. */
+  /**
+   * Whether this is the first message of {@link #SLOW_KEY}, and the test still blocks its handler.
+   */
   public boolean isBlockedSlowMessage(Received message) {
     return message.id().equals(SLOW_KEY + "/1") && slowMessageGate.getCount() > 0;
   }
@@ -221,7 +225,10 @@ public final class GrowingTopic {
         () -> finishedByGroupAndKey);
   }
 
-  /** Releases the slow message, and checks that a group finishes all in order, without an alarm. */
+  /**
+   * Lets the handler of the blocked message finish, and checks that the group handles all messages
+   * of each key in order, without reporting a gap or a silent producer.
+   */
   public void releaseAndAssertKeyOrder(String group) {
     releaseSlowMessage();
     awaitAllHandled(group);

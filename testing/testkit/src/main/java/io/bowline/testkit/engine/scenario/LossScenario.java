@@ -91,7 +91,10 @@ public final class LossScenario {
     return names;
   }
 
-  /** Adds finished runs of a producer to each lane in the store, while there is no member. */
+  /**
+   * Adds the states of finished producer epochs to each lane in the gap store. No member of the
+   * group may be running.
+   */
   public void saveFinishedEpochs(GapStore store, String source, long firstEpoch, int epochCount) {
     ChainState.Extent one = new ChainState.Extent(1, 1, true);
     List<ChainState> chains =

@@ -110,8 +110,8 @@ public final class RollingDeployment {
   }
 
   /**
-   * Starts a member, and closes the oldest one soon after that has given up a lane. Where a broker
-   * shares lanes among members, the first message of the new member takes the place of that event.
+   * Starts a new member, and closes the oldest member soon after one of its lanes was revoked. On a
+   * broker whose members share lanes, the new member's first message triggers the close instead.
    */
   public void replaceOldestDuringRebalance() {
     Instance oldest = members.remove();
@@ -127,7 +127,10 @@ public final class RollingDeployment {
     awaitStableGroup();
   }
 
-  /** Waits until every member handles messages, and no lane has been left behind since. */
+  /**
+   * Waits until every member has handled another message, and then until all messages sent so far
+   * are handled.
+   */
   private void awaitStableGroup() {
     for (Instance member : members) {
       int before = member.handledCount.get();

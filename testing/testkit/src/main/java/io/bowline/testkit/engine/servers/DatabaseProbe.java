@@ -14,9 +14,15 @@ public enum DatabaseProbe {
    * answer starts with R if the server is ready.
    */
   POSTGRES("\0\0\0\51\0\3\0\0user\0postgres\0database\0postgres\0\0", 0, 'R'),
-  /** MariaDB sends the first packet: a header of four bytes, then a 10. */
+  /**
+   * The probe for MariaDB, which sends no request. A ready server greets with a header of four
+   * bytes and then the protocol version 10.
+   */
   MARIADB("", 4, '\n'),
-  /** Redis answers with an error while it loads its data. */
+  /**
+   * The probe for Redis, which sends PING and expects a positive answer. Redis answers with an
+   * error while it loads its data.
+   */
   REDIS("PING\r\n", 0, '+'),
   /**
    * ZooKeeper returns its version; before it is ready it answers "This ZooKeeper instance is not

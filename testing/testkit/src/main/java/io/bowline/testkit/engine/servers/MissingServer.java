@@ -25,7 +25,8 @@ public final class MissingServer {
     if (!optional.contains("all") && !optional.contains(server)) {
       return new IllegalStateException(reason);
     }
-    // Maven's output counts skipped tests without their reasons.
+    // The reason is printed here, since Maven only counts skipped tests and does not show why
+    // they were skipped.
     System.out.println("[bowline] SKIPPED: " + reason);
     return new TestAbortedException(reason);
   }

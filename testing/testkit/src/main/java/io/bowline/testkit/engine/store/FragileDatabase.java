@@ -30,7 +30,10 @@ public final class FragileDatabase {
   public enum Fault {
     /** The step fails with an unspecific error; the connection stays open. */
     REFUSES,
-    /** The step is not executed: the transaction lost against another one, and is rolled back. */
+    /**
+     * The JDBC call is not executed, and the transaction is rolled back as after a deadlock with
+     * another one.
+     */
     LOSES,
     /** The step is not executed, and the connection breaks. */
     CUTS_BEFORE,

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Counts down the records of the dead-letter topic that a replay still has to process, from the
  * broker's count. Pure.
  */
-final class Countdown {
+final class RemainingRecords {
   /** Stands for all lanes, if the broker does not count by lane. */
   private static final int ALL_LANES = -1;
 
@@ -21,31 +21,34 @@ final class Countdown {
   private final @Nullable String whyCountIsUnknown;
   private long processedRecordCount;
 
-  private Countdown(Map<Integer, Long> remainingByLane, @Nullable String whyCountIsUnknown) {
+  private RemainingRecords(Map<Integer, Long> remainingByLane, @Nullable String whyCountIsUnknown) {
     this.remainingByLane = new HashMap<>(remainingByLane);
     this.total = remainingByLane.values().stream().mapToLong(Long::longValue).sum();
     this.whyCountIsUnknown = whyCountIsUnknown;
   }
 
-  static Countdown of(Map<Integer, Long> recordCountByLane) {
-    return new Countdown(recordCountByLane, null);
+  static RemainingRecords of(Map<Integer, Long> recordCountByLane) {
+    return new RemainingRecords(recordCountByLane, null);
   }
 
-  static Countdown of(Backlog backlog) {
-    return new Countdown(
+  static RemainingRecords of(Backlog backlog) {
+    return new RemainingRecords(
         backlog.lanes().isEmpty() ? Map.of(ALL_LANES, backlog.messages()) : backlog.lanes(),
         backlog.quality() == Backlog.Quality.ESTIMATE ? "the broker only estimates it" : null);
   }
 
-  static Countdown unknown(String why) {
-    return new Countdown(Map.of(), why);
+  static RemainingRecords unknown(String why) {
+    return new RemainingRecords(Map.of(), why);
   }
 
   boolean isKnown() {
     return whyCountIsUnknown == null;
   }
 
-  /** Says that silence was taken for the end, and why; null if the count is known. */
+  /**
+   * The warning that reading ended only because nothing more arrived, with the reason why the dead
+   * letters could not be counted; null if their count is known.
+   */
   @Nullable String uncertainEndWarning() {
     return whyCountIsUnknown == null
         ? null
@@ -67,7 +70,10 @@ final class Countdown {
         remainingByLane.containsKey(ALL_LANES) ? ALL_LANES : lane, (same, count) -> count - 1);
   }
 
-  /** Records that were passed may come again, so counting cannot show the end of these lanes. */
+  /**
+   * Stops counting down these lost lanes. Their processed records may be delivered again, so the
+   * count can no longer show their end.
+   */
   void onLanesLost(Set<Integer> lanes) {
     remainingByLane.replaceAll(
         (lane, count) -> lane == ALL_LANES || lanes.contains(lane) ? Long.MAX_VALUE : count);
