@@ -31,11 +31,11 @@ public record Audited(
    * @throws IllegalArgumentException if one is blank
    */
   public Audited {
-    Names.requireNonBlank("topic", topic);
-    groups.forEach(group -> Names.requireNonBlank("group", group));
+    Names.required("topic", topic);
+    groups.forEach(group -> Names.required("group", group));
     groups = List.copyOf(groups);
-    deadLetters.ifPresent(dead -> Names.requireNonBlank("dead-letter topic", dead));
-    parking.ifPresent(parked -> Names.requireNonBlank("parking topic", parked));
+    deadLetters.ifPresent(dead -> Names.required("dead-letter topic", dead));
+    parking.ifPresent(parked -> Names.required("parking topic", parked));
   }
 
   /** A topic without information about its use. */

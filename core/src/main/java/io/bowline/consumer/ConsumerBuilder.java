@@ -136,8 +136,8 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder(Connected broker, String topic, String group) {
     this.broker = broker;
-    this.topic = Names.requireNonBlank("topic", topic);
-    this.group = Names.requireNonBlank("group", group);
+    this.topic = Names.required("topic", topic);
+    this.group = Names.required("group", group);
   }
 
   /**
@@ -493,7 +493,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if the name is blank
    */
   public ConsumerBuilder idHeader(String name) {
-    this.identity = new MessageIdentity(Names.requireNonBlank("idHeader", name));
+    this.identity = new MessageIdentity(Names.required("idHeader", name));
     return this;
   }
 

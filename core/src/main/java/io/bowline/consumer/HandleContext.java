@@ -19,7 +19,7 @@ public final class HandleContext extends ReceiverContext<Map<String, String>> {
 
   /** What is done with the message. */
   public enum Step {
-    /** The handler is called. */
+    /** The observed step is a call of the handler. */
     PROCESS("process"),
     /** A copy goes to the dead-letter topic. */
     DEAD_LETTER("dead-letter");

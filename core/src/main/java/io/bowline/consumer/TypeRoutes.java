@@ -51,7 +51,7 @@ public final class TypeRoutes<H> {
    */
   public TypeRoutes<H> on(String type, H handler) {
     Map<String, H> more = new TreeMap<>(handlersByType);
-    if (more.put(Names.requireNonBlank("type", type), Objects.requireNonNull(handler)) != null) {
+    if (more.put(Names.required("type", type), Objects.requireNonNull(handler)) != null) {
       throw new IllegalArgumentException("Type " + type + " has a handler already");
     }
     return new TypeRoutes<>(more, fallbackHandler);

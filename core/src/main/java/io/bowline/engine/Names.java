@@ -11,7 +11,7 @@ public final class Names {
    * @throws IllegalArgumentException if the name is null, empty or blank; the message says what it
    *     should name
    */
-  public static String requireNonBlank(String kindOfName, String name) {
+  public static String required(String kindOfName, String name) {
     if (name == null || name.isBlank()) {
       throw new IllegalArgumentException("A " + kindOfName + " is needed, but it was empty");
     }

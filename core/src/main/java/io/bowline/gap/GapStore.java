@@ -148,8 +148,8 @@ public interface GapStore {
    * @throws RuntimeException if that is not possible now
    */
   default boolean dismiss(Gap gap, String operator, String reason) {
-    Names.requireNonBlank("name", operator);
-    Names.requireNonBlank("reason", reason);
+    Names.required("name", operator);
+    Names.required("reason", reason);
     boolean dismissed = StoredGaps.dismiss(this, gap);
     if (dismissed) {
       ChangeLog.logOperatorAction(

@@ -104,7 +104,7 @@ public final class LeasedLocks implements KeyLock {
 
   @Override
   public Optional<HeldLock> take(String name, Duration maxWait) throws InterruptedException {
-    String checked = Names.requireNonBlank("name of a lock", name);
+    String checked = Names.required("name of a lock", name);
     String owner = UUID.randomUUID().toString();
     long until = nowNanos() + SteadyClock.nanos(maxWait);
     Backoff waits = Backoff.doubling(FIRST_RETRY_DELAY, MAX_RETRY_DELAY);

@@ -65,7 +65,7 @@ public final class Message {
    * @throws IllegalArgumentException if the topic is blank
    */
   public static Message to(String topic) {
-    Address address = new Address(Names.requireNonBlank("topic", topic), null, null);
+    Address address = new Address(Names.required("topic", topic), null, null);
     return new Message(address, Map.of(), NO_BODY, null);
   }
 
@@ -84,8 +84,7 @@ public final class Message {
    */
   public static Message copyOf(Received received, String topic) {
     Address address =
-        new Address(
-            Names.requireNonBlank("topic", topic), received.id(), received.key().orElse(null));
+        new Address(Names.required("topic", topic), received.id(), received.key().orElse(null));
     Map<String, String> headers = CarriedHeaders.withSendableNames(received.headers());
     RawMessage raw = received.raw().withoutHeaders(StampCodec.HEADER::equals);
     if (address.key != null && headers.containsKey(KeyBytes.KEY_FORMAT_HEADER)) {
@@ -139,8 +138,7 @@ public final class Message {
    */
   public Message id(String id) {
     Address named =
-        new Address(
-            topicIdAndKey.topic, Names.requireNonBlank("message id", id), topicIdAndKey.key);
+        new Address(topicIdAndKey.topic, Names.required("message id", id), topicIdAndKey.key);
     return new Message(named, headers, body, raw);
   }
 
@@ -202,7 +200,7 @@ public final class Message {
    * @throws IllegalArgumentException if the name is blank
    */
   public Message type(String name) {
-    return header(TYPE, Names.requireNonBlank("type", name));
+    return header(TYPE, Names.required("type", name));
   }
 
   /**
@@ -214,7 +212,7 @@ public final class Message {
    * @throws IllegalArgumentException if the tag is blank
    */
   public Message tag(String tag) {
-    return header(TAG, Names.requireNonBlank("tag", tag));
+    return header(TAG, Names.required("tag", tag));
   }
 
   /** Adds all of these headers; see {@link #header}. */
@@ -230,7 +228,7 @@ public final class Message {
   }
 
   private static String requireValidHeaderName(String name) {
-    Names.requireNonBlank("header name", name);
+    Names.required("header name", name);
     if (name.length() > MAX_HEADER_NAME) {
       throw new IllegalArgumentException(
           "Header name of "

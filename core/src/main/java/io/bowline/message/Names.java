@@ -15,6 +15,6 @@ public final class Names {
   private Names() {}
 
   public static String required(String kindOfName, String name) {
-    return io.bowline.engine.Names.requireNonBlank(kindOfName, name);
+    return io.bowline.engine.Names.required(kindOfName, name);
   }
 }

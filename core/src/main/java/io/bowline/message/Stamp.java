@@ -45,8 +45,8 @@ public record Stamp(
    *     the digest has more than 32 bits
    */
   public Stamp {
-    Names.requireNonBlank("message id", id);
-    Names.requireNonBlank("source", source);
+    Names.required("message id", id);
+    Names.required("source", source);
     if (epoch < 0) {
       throw new IllegalArgumentException("An epoch is not negative, but it was " + epoch);
     }

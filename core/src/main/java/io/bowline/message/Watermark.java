@@ -32,7 +32,7 @@ public record Watermark(
    *     or the time is not at least 1 ms
    */
   public Watermark {
-    Names.requireNonBlank("source", source);
+    Names.required("source", source);
     if (epoch < 0 || at < 0 || withinMillis < 1) {
       throw new IllegalArgumentException(
           "0 <= epoch, 0 <= at and 1 <= within must hold, but epoch="

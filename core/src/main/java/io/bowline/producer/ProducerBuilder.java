@@ -69,7 +69,7 @@ public final class ProducerBuilder {
    */
   public ProducerBuilder(Connected broker, String source) {
     this.broker = broker;
-    this.source = Names.requireNonBlank("source", source);
+    this.source = Names.required("source", source);
   }
 
   /** The stable name of the producer. */

@@ -75,8 +75,8 @@ public final class ReplayBuilder {
    */
   public ReplayBuilder(Connected broker, String topic, String group) {
     this.broker = broker;
-    this.topic = Names.requireNonBlank("dead-letter topic", topic);
-    this.group = Names.requireNonBlank("group", group);
+    this.topic = Names.required("dead-letter topic", topic);
+    this.group = Names.required("group", group);
   }
 
   /**
@@ -113,7 +113,7 @@ public final class ReplayBuilder {
    * @throws IllegalArgumentException if it is blank
    */
   public ReplayBuilder cause(String cause) {
-    criteria.selectCause(Names.requireNonBlank("cause", cause));
+    criteria.selectCause(Names.required("cause", cause));
     return this;
   }
 
@@ -123,7 +123,7 @@ public final class ReplayBuilder {
    * @throws IllegalArgumentException if it is blank
    */
   public ReplayBuilder reason(String part) {
-    criteria.selectReasonContaining(Names.requireNonBlank("part of the reason", part));
+    criteria.selectReasonContaining(Names.required("part of the reason", part));
     return this;
   }
 
@@ -147,7 +147,7 @@ public final class ReplayBuilder {
    * @throws IllegalArgumentException if it is blank
    */
   public ReplayBuilder topic(String original) {
-    criteria.selectOriginalTopic(Names.requireNonBlank("topic", original));
+    criteria.selectOriginalTopic(Names.required("topic", original));
     return this;
   }
 
@@ -187,7 +187,7 @@ public final class ReplayBuilder {
    * @throws IllegalArgumentException if it is blank
    */
   public ReplayBuilder by(String operator) {
-    this.operatorName = Names.requireNonBlank("name of the operator", operator);
+    this.operatorName = Names.required("name of the operator", operator);
     return this;
   }
 

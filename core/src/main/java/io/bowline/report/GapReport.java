@@ -54,8 +54,8 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
      * @throws IllegalArgumentException if a name is blank, or the time ends before it begins
      */
     public Scope {
-      Names.requireNonBlank("topic", topic);
-      Names.requireNonBlank("group", group);
+      Names.required("topic", topic);
+      Names.required("group", group);
       if (to.isBefore(from)) {
         throw new IllegalArgumentException(
             "A time begins before it ends, but it was from " + from + " to " + to);

@@ -29,8 +29,8 @@ public record SentMark(SentChain chain, long number, Instant at) {
      * @throws IllegalArgumentException if the topic or the source is blank
      */
     public SentChain {
-      Names.requireNonBlank("topic", topic);
-      Names.requireNonBlank("source", source);
+      Names.required("topic", topic);
+      Names.required("source", source);
     }
   }
 

@@ -17,7 +17,7 @@ public record SequenceKey(String topic, String key) {
    * @throws IllegalArgumentException if the topic is blank
    */
   public SequenceKey {
-    Names.requireNonBlank("topic", topic);
+    Names.required("topic", topic);
     Objects.requireNonNull(key);
   }
 }

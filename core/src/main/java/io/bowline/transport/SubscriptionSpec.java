@@ -58,8 +58,8 @@ public record SubscriptionSpec(
    *     interval is negative
    */
   public SubscriptionSpec {
-    Names.requireNonBlank("topic", topic);
-    Names.requireNonBlank("group", group);
+    Names.required("topic", topic);
+    Names.required("group", group);
     Objects.requireNonNull(tags, "tags");
     if (maxUnsettled < 1) {
       throw new IllegalArgumentException(

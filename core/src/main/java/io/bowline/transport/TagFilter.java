@@ -55,7 +55,7 @@ public final class TagFilter {
   }
 
   private static String requireValidPattern(String pattern) {
-    String objection = findPatternError(Names.requireNonBlank("pattern of tags", pattern));
+    String objection = findPatternError(Names.required("pattern of tags", pattern));
     if (objection != null) {
       throw new IllegalArgumentException(
           "Pattern of tags '%s': %s".formatted(UserText.escape(pattern), objection));

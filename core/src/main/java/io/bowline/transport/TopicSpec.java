@@ -31,14 +31,14 @@ public record TopicSpec(
    *     letters would lie in the topic itself
    */
   public TopicSpec {
-    Names.requireNonBlank("topic", topic);
-    groups.forEach(group -> Names.requireNonBlank("group", group));
+    Names.required("topic", topic);
+    groups.forEach(group -> Names.required("group", group));
     groups = List.copyOf(groups);
     if (lanes < 1 || lanes > MAX_LANES) {
       throw new IllegalArgumentException(
           "A topic has 1 to " + MAX_LANES + " lanes, but " + lanes + " were requested");
     }
-    deadLetters.ifPresent(dead -> Names.requireNonBlank("dead-letter topic", dead));
+    deadLetters.ifPresent(dead -> Names.required("dead-letter topic", dead));
     if (deadLetters.filter(topic::equals).isPresent()) {
       throw new IllegalArgumentException(
           "Topic " + topic + " cannot keep its own dead letters: name another topic for them");

@@ -22,7 +22,7 @@ record Run(String name, String options, String contestantPattern, List<Row> char
       List.of(
           new Run(
               "spring",
-              "spring none --seconds 3 --rounds 4 --warm-ups 14",
+              "spring none --seconds 3 --rounds 4 --warm-ups 20",
               "^An order",
               List.of(
                   new Row(

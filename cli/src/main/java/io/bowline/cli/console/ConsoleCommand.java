@@ -25,7 +25,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code bowline console}. */
+/**
+ * {@code bowline console} serves a web page with backlogs, dead letters, keys, outboxes, gaps and
+ * the audit.
+ */
 @Command(
     name = "console",
     description = {
@@ -131,14 +134,14 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
     if (!allowChanges && (operatorName != null || !proposedKeySequenceSource.isEmpty())) {
       throw new WrongUsage("--by and --key-sequences need --allow-changes");
     }
-    topics.forEach(topic -> Names.requireNonBlank("topic", topic));
-    deadLetterTopics.forEach(topic -> Names.requireNonBlank("dead-letter topic", topic));
-    groups.forEach(group -> Names.requireNonBlank("group", group));
+    topics.forEach(topic -> Names.required("topic", topic));
+    deadLetterTopics.forEach(topic -> Names.required("dead-letter topic", topic));
+    groups.forEach(group -> Names.required("group", group));
     int port = listenOptions.port();
     String operator =
         operatorName == null
             ? ChangeLog.processUser()
-            : Names.requireNonBlank("name of the operator", operatorName);
+            : Names.required("name of the operator", operatorName);
     List<StoreLogin> logins = stores.logins(terminal, access.timeout());
     return new ConsoleSettings(
         access.address(),

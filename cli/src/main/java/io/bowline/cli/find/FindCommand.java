@@ -169,10 +169,10 @@ public final class FindCommand extends Subcommand.OnBroker {
       throw new WrongUsage("--no-dead-letters excludes --dead-letters and --join");
     }
     WrongUsage.requireWithin("--limit", limit, 1, MAX_LIMIT);
-    groups.forEach(group -> Names.requireNonBlank("group", group));
+    groups.forEach(group -> Names.required("group", group));
     return new Whereabouts(
-        Names.requireNonBlank("topic", topic),
-        id == null ? null : Names.requireNonBlank("message id", escapes.unescape(id)),
+        Names.required("topic", topic),
+        id == null ? null : Names.required("message id", escapes.unescape(id)),
         key == null ? null : escapes.unescape(key),
         limit);
   }

@@ -8,7 +8,10 @@ import io.bowline.gap.GapStore;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code bowline gap dismiss}. */
+/**
+ * {@code bowline gap dismiss} closes gaps whose messages were sent again, or whose loss is
+ * accepted.
+ */
 @Command(
     name = "dismiss",
     description = "Closes gaps whose messages were sent again, or whose loss is accepted.",

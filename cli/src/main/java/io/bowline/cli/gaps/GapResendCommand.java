@@ -27,7 +27,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code bowline gap resend}. */
+/**
+ * {@code bowline gap resend} sends the messages of gaps again, from an outbox that keeps sent
+ * messages.
+ */
 @Command(
     name = "resend",
     description = "Sends the messages of gaps again, from an outbox that keeps sent messages.",

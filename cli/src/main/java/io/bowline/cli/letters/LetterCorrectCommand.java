@@ -13,7 +13,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code bowline dead-letters correct}. */
+/**
+ * {@code bowline dead-letters correct} replays one dead letter with another body, to the group that
+ * failed.
+ */
 @Command(
     name = "correct",
     description = "Replays one dead letter with another body, to the group that failed.",

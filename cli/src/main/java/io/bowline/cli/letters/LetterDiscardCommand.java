@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bowline dead-letters discard}. */
+/** {@code bowline dead-letters discard} removes dead letters permanently, without sending them. */
 @Command(
     name = "discard",
     description = "Removes dead letters permanently, without sending them. Try --dry-run first.",

@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bowline dead-letters list}. */
+/** {@code bowline dead-letters list} lists the dead letters of a group. */
 @Command(
     name = "list",
     description = "Lists the dead letters of a group. Acknowledges nothing.",

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bowline dead-letters replay}. */
+/** {@code bowline dead-letters replay} sends dead letters back to their topics, in order. */
 @Command(
     name = "replay",
     description = "Sends dead letters back to their topics, in order.",

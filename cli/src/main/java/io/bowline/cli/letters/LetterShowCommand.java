@@ -16,7 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code bowline dead-letters show}. */
+/** {@code bowline dead-letters show} shows one dead letter with its headers and body. */
 @Command(
     name = "show",
     description = "Shows one dead letter with its headers and body. Acknowledges nothing.",

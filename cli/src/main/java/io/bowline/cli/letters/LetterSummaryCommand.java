@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code bowline dead-letters summary}. */
+/** {@code bowline dead-letters summary} counts the dead letters of a group by cause. */
 @Command(
     name = "summary",
     description = "Counts the dead letters of a group by cause. Acknowledges nothing.",

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code bowline outbox list}. */
+/** {@code bowline outbox list} counts what waits in an outbox, and lists what is parked. */
 @Command(
     name = "list",
     description = "Counts what waits in an outbox, and lists what is parked. Changes nothing.",

@@ -13,7 +13,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code bowline outbox park}. */
+/**
+ * {@code bowline outbox park} stops sending the messages of a key, until it is retried by its
+ * token.
+ */
 @Command(
     name = "park",
     description = "Stops sending the messages of a key, until it is retried by its token.",

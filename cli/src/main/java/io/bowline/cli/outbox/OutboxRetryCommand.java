@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bowline outbox retry}. */
+/** {@code bowline outbox retry} sends parked messages of an outbox again, in their order. */
 @Command(
     name = "retry",
     description = "Sends parked messages of an outbox again, in their order.",

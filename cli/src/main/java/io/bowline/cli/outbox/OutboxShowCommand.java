@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code bowline outbox show}. */
+/** {@code bowline outbox show} shows the messages of a parked key, in their order. */
 @Command(
     name = "show",
     description = "Shows the messages of a parked key, in their order. Changes nothing.",

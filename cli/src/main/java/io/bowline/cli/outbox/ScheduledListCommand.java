@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code bowline outbox scheduled}. */
+/** {@code bowline outbox scheduled} lists the scheduled messages that are due first. */
 @Command(
     name = "scheduled",
     description = "Lists the scheduled messages that are due first. Changes nothing.",

@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code bowline retries edit}. */
+/**
+ * {@code bowline retries edit} replaces the body of the first message of a parked key, and retries
+ * the key.
+ */
 @Command(
     name = "edit",
     description = "Replaces the body of the first message of a parked key, and retries the key.",

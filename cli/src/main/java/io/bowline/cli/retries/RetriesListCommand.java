@@ -13,7 +13,10 @@ import java.util.List;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code bowline retries list}. */
+/**
+ * {@code bowline retries list} lists the parked keys, the oldest first, and then the waiting ones,
+ * the next due first.
+ */
 @Command(
     name = "list",
     description = {

@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bowline retries retry}. */
+/** {@code bowline retries retry} makes keys due now. */
 @Command(
     name = "retry",
     description = "Makes keys due now. The first message of each gets all its attempts again.",

@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code bowline retries show}. */
+/** {@code bowline retries show} shows the stored messages of a key, in their order. */
 @Command(
     name = "show",
     description = "Shows the stored messages of a key, in their order. Changes nothing.",

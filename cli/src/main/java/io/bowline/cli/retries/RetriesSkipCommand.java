@@ -4,7 +4,10 @@ package io.bowline.cli.retries;
 import io.bowline.cli.terminal.Terminal;
 import picocli.CommandLine.Command;
 
-/** {@code bowline retries skip}. */
+/**
+ * {@code bowline retries skip} gives up the first message of a parked key, and continues with the
+ * next ones.
+ */
 @Command(
     name = "skip",
     description = "Gives up the first message of a parked key, and continues with the next ones.",

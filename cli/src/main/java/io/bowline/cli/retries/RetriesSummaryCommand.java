@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code bowline retries summary}. */
+/** {@code bowline retries summary} counts what waits in the retry store, by group. */
 @Command(
     name = "summary",
     description = "Counts what waits in the retry store, by group. Changes nothing.",

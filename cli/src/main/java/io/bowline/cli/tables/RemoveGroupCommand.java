@@ -21,7 +21,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code bowline tables remove-group}. */
+/**
+ * {@code bowline tables remove-group} removes a retired group's rows of inbox, version guard,
+ * dedupe and attempts.
+ */
 @Command(
     name = "remove-group",
     description = "Removes a retired group's rows of inbox, version guard, dedupe and attempts.",

@@ -13,7 +13,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code bowline tables remove-sent}. */
+/**
+ * {@code bowline tables remove-sent} removes the sent messages of an outbox that no longer has
+ * keepSent.
+ */
 @Command(
     name = "remove-sent",
     description = "Removes the sent messages of an outbox that no longer has keepSent.",

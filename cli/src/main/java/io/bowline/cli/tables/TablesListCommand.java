@@ -16,7 +16,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code bowline tables list}. */
+/**
+ * {@code bowline tables list} shows the size of each table that can grow, and its oldest and newest
+ * rows.
+ */
 @Command(
     name = "list",
     description = "Shows the size of each table that can grow, and its oldest and newest rows.",

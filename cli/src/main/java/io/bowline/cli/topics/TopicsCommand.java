@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** {@code bowline topics}. */
+/** {@code bowline topics} lists topics with their lanes and groups. */
 @Command(
     name = "topics",
     description = "Lists topics with their lanes and groups. Changes nothing.",

@@ -39,7 +39,7 @@ public final class Bounds {
   /** Checks that a dead-letter or parking topic differs from the consumed topic. */
   public static String requireOtherTopic(
       String settingName, String consumedTopic, String targetTopic) {
-    if (Names.requireNonBlank(settingName, targetTopic).equals(consumedTopic)) {
+    if (Names.required(settingName, targetTopic).equals(consumedTopic)) {
       throw new IllegalArgumentException(
           "The %s of %s cannot be %s itself: what goes there would come back"
               .formatted(settingName, consumedTopic, consumedTopic));

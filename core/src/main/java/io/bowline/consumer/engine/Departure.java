@@ -283,7 +283,10 @@ final class Departure implements LaneAssignments.Leaving {
     } while (subscribed.gapTracker().retryClaimAndCheckFailed());
   }
 
-  /** Leaves the group at once, since nothing can be finished without this store. */
+  /**
+   * Leaves the group at once and waits for this unreachable store, without which no message can be
+   * finished.
+   */
   void leaveForLostStore(NeededStore lost) {
     storeWatch.startWaitingFor(lost);
     dropAllLanes();

@@ -359,7 +359,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public void pause(String why) {
-    parts.gate().pause(Names.requireNonBlank("reason of a pause", why));
+    parts.gate().pause(Names.required("reason of a pause", why));
     log.info("Consumer {} of {} is paused: {}", settings.group(), settings.topic(), why);
   }
 
@@ -393,7 +393,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public CompletableFuture<Dismissal> dismiss(Gap gap, String reason) {
-    Names.requireNonBlank("reason of a dismissal", reason);
+    Names.required("reason of a dismissal", reason);
     if (!gap.topic().equals(topic()) || !gap.group().equals(group())) {
       throw new IllegalArgumentException(
           "This consumer reads %s in group %s, and misses nothing of %s"

@@ -42,7 +42,7 @@ final class PlacementCheck {
   private final Owner owner;
   private final Set<String> deadLetterAndShedTopics;
   private final Set<String> recordedTopics = ConcurrentHashMap.newKeySet();
-  private final Set<String> takenOverTopics = ConcurrentHashMap.newKeySet();
+  private final Set<String> topicsReassignedToThisBroker = ConcurrentHashMap.newKeySet();
   private volatile @Nullable BrokerIdentity connectedIdentity;
   private volatile @Nullable ClusterWatch clusterWatch;
   private volatile boolean disabled;
@@ -109,7 +109,7 @@ final class PlacementCheck {
   private Placement takeOverIfAllowed(Placement stored, BrokerIdentity thisBroker) {
     if (!canTakeOver(stored, thisBroker)
         || recordedTopics.contains(stored.topic())
-        || takenOverTopics.contains(stored.topic())) {
+        || topicsReassignedToThisBroker.contains(stored.topic())) {
       return stored;
     }
     boolean accepted = isChangeAccepted(stored, thisBroker);
@@ -125,7 +125,7 @@ final class PlacementCheck {
     if (!store.compareAndSet(stored, next)) {
       return stored;
     }
-    takenOverTopics.add(stored.topic());
+    topicsReassignedToThisBroker.add(stored.topic());
     log.warn(
         "Topic {} was on {}, and {} continues on {}, without what the earlier broker held, because"
             + " {}",

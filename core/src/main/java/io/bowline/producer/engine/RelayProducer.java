@@ -44,7 +44,7 @@ public interface RelayProducer {
   boolean canPipelineKeyRuns();
 
   /** The sequence in which this producer numbers the messages of a lane. */
-  SentChain sentChainOf(String topic, int lane);
+  SentChain chainIdOf(String topic, int lane);
 
   /**
    * Prepares a lane for runs, which are several messages of one key in flight together. Called

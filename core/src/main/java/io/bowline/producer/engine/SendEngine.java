@@ -168,7 +168,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   }
 
   @Override
-  public SentChain sentChainOf(String topic, int lane) {
+  public SentChain chainIdOf(String topic, int lane) {
     return new SentChain(topic, lane, instance.source(), instance.epoch());
   }
 

@@ -113,7 +113,7 @@ final class SendFactory {
       outcomes.rejectBeforeAdmission(without, NO_ID_REASON, failed);
       return without;
     }
-    String id = own == null ? Names.requireNonBlank("message id", generated) : own;
+    String id = own == null ? Names.required("message id", generated) : own;
     SendObservation observation =
         observations.usesObservationRegistry()
             ? observations.beginObservation(message.id(id))

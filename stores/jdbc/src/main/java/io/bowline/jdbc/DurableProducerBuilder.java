@@ -28,7 +28,7 @@ public final class DurableProducerBuilder {
 
   DurableProducerBuilder(Path path, String source) {
     this.path = Objects.requireNonNull(path);
-    this.source = Names.requireNonBlank("source", source);
+    this.source = Names.required("source", source);
   }
 
   /**

@@ -57,7 +57,7 @@ public final class JdbcFence {
    * @throws IllegalArgumentException if it is blank
    */
   public static JdbcFence of(String realm) {
-    return new JdbcFence(Names.requireNonBlank("realm of a fence", realm), DEFAULT_LOCK_TIMEOUT);
+    return new JdbcFence(Names.required("realm of a fence", realm), DEFAULT_LOCK_TIMEOUT);
   }
 
   /**

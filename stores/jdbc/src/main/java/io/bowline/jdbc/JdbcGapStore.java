@@ -40,8 +40,7 @@ import javax.sql.DataSource;
  * itself limits how long getting a connection takes; set it to a few seconds, since the consumer
  * waits for it.
  */
-// The placement store, which records the broker in use, is for Bowline's own modules.
-@SuppressWarnings("exports")
+@SuppressWarnings("exports") // the placement store is for Bowline's own modules
 public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Source {
   /**
    * How many chains of a lane are kept when old ones are deleted, besides those with missing

@@ -78,7 +78,7 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
    */
   public static JdbcLockLeases in(DataSource database, String realm) {
     return new JdbcLockLeases(
-        new Transactions(database, LOCK_TABLE), Names.requireNonBlank("realm of locks", realm));
+        new Transactions(database, LOCK_TABLE), Names.required("realm of locks", realm));
   }
 
   /**

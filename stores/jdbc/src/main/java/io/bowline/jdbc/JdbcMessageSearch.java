@@ -76,8 +76,7 @@ public final class JdbcMessageSearch {
    * @throws IllegalArgumentException if the topic is blank
    */
   public static JdbcMessageSearch in(DataSource database, String topic) {
-    return new JdbcMessageSearch(
-        Objects.requireNonNull(database), Names.requireNonBlank("topic", topic));
+    return new JdbcMessageSearch(Objects.requireNonNull(database), Names.required("topic", topic));
   }
 
   /**

@@ -159,7 +159,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @param source the source of the relay's producer, to which the numbers belong
    */
   public JdbcOutbox keySequences(String source) {
-    return withSettings(settings.withKeySequences(Names.requireNonBlank("source", source)));
+    return withSettings(settings.withKeySequences(Names.required("source", source)));
   }
 
   /**
@@ -177,8 +177,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalStateException without {@link #keySequences}
    */
   public JdbcOutbox forgetKeys(String topic, Duration minIdleTime) {
-    return withSettings(
-        settings.withKeyIdleTime(Names.requireNonBlank("topic", topic), minIdleTime));
+    return withSettings(settings.withKeyIdleTime(Names.required("topic", topic), minIdleTime));
   }
 
   /**
@@ -524,7 +523,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalStateException if {@link #scheduling} or its table is missing
    */
   public Optional<Instant> dueAt(Connection connection, String id) throws SQLException {
-    Names.requireNonBlank("message id", id);
+    Names.required("message id", id);
     Transaction transaction =
         new Transaction(
             connection, requireScheduleTransactions().detectDialectAndCheckTables(connection));
@@ -532,7 +531,7 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   private Supplier<String> describeOperation(String operation, String id) {
-    Names.requireNonBlank("message id", id);
+    Names.required("message id", id);
     return () -> operation + " message " + RowKey.truncateName(id) + " of outbox " + name;
   }
 
@@ -672,7 +671,7 @@ public final class JdbcOutbox extends RelayOperations {
 
   @Override
   public boolean correct(String token, Message corrected, String operatorName) {
-    String id = Names.requireNonBlank("message id", corrected.id().orElse(""));
+    String id = Names.required("message id", corrected.id().orElse(""));
     byte[] keyDigest = HexFormat.of().parseHex(token);
     return Arrays.equals(keyDigest, OutboxMessages.keyDigest(corrected))
         && replaceOrDropAndUnpark(keyDigest, id, corrected, operatorName);

@@ -37,8 +37,7 @@ import javax.sql.DataSource;
  * {@code net_read_timeout} on MariaDB and MySQL, and {@code transaction_timeout} from PostgreSQL 17
  * on, if that is set.
  */
-// The placement store, which records the broker in use, is for Bowline's own modules.
-@SuppressWarnings("exports")
+@SuppressWarnings("exports") // the placement store is for Bowline's own modules
 public final class JdbcRetryStore implements RetryStore, AtRisk, PlacementStore.Source {
   private final Transactions transactions;
   private final PlacementStore placements;

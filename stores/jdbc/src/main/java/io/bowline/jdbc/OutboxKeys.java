@@ -62,8 +62,8 @@ public final class OutboxKeys {
    * @throws IllegalArgumentException if the topic or the reason is blank
    */
   public boolean park(String topic, String key, String reason) {
-    Names.requireNonBlank("topic", topic);
-    Names.requireNonBlank("reason", reason);
+    Names.required("topic", topic);
+    Names.required("reason", reason);
     Objects.requireNonNull(key);
     return transactions.run(
         "Parking a key of outbox " + outboxName,

@@ -237,7 +237,7 @@ public final class OutboxLedger {
    * @throws JdbcStoreException if the database fails
    */
   public List<String> ids(String topic, Instant from, Instant until, int maxIds) {
-    Names.requireNonBlank("topic", topic);
+    Names.required("topic", topic);
     if (maxIds < 0) {
       throw new IllegalArgumentException(
           "The number of ids to list must not be negative, but it was " + maxIds);

@@ -121,7 +121,7 @@ public final class MongoInbox {
   public static MongoInbox in(MongoClient client, String database, String group) {
     return new MongoInbox(
         new Mongo(client, database, Schema.INBOX),
-        Names.requireNonBlank("group", group),
+        Names.required("group", group),
         DEFAULT_REMEMBERS,
         DEFAULT_TIMEOUT,
         null);

@@ -164,7 +164,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   public MongoOutbox keySequences(String source) {
     return withSettings(
         settings.pendingLimit,
-        Names.requireNonBlank("source", source),
+        Names.required("source", source),
         settings.telemetry,
         settings.interceptors);
   }
@@ -332,7 +332,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
 
   @Override
   public boolean correct(String token, Message corrected, String operatorName) {
-    String id = Names.requireNonBlank("message id", corrected.id().orElse(""));
+    String id = Names.required("message id", corrected.id().orElse(""));
     return parseKeyDigest(token).equals(new Binary(OutboxMessages.keyDigest(corrected)))
         && replaceOrDropAndUnpark(token, id, corrected, operatorName);
   }

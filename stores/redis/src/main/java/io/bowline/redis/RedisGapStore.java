@@ -31,8 +31,7 @@ import java.util.stream.Stream;
  * docs/operation/redis-and-zookeeper.md}. Each method throws a {@link RedisStoreException} if Redis
  * fails or does not answer within 5 s.
  */
-// The placement store, which records the broker in use, is for Bowline's own modules.
-@SuppressWarnings("exports")
+@SuppressWarnings("exports") // the placement store is for Bowline's own modules
 public final class RedisGapStore implements GapStore, PlacementStore.Source {
   /**
    * How many chains of a lane are kept when old ones are deleted, besides those with missing

@@ -52,7 +52,7 @@ public final class RedisIdBlocks implements IdBlocks {
    * @throws IllegalArgumentException if the name is blank
    */
   public static RedisIdBlocks in(RedisAccess redis, String name) {
-    return new RedisIdBlocks(redis, "bowline:ids:" + Names.requireNonBlank("counter name", name));
+    return new RedisIdBlocks(redis, "bowline:ids:" + Names.required("counter name", name));
   }
 
   @Override

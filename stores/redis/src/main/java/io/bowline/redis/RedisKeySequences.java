@@ -59,7 +59,7 @@ public final class RedisKeySequences implements KeySequences {
     if (keys.isEmpty()) {
       return List.of();
     }
-    String slot = Keys.of("sequence", Names.requireNonBlank("source", source));
+    String slot = Keys.of("sequence", Names.required("source", source));
     Map<String, Integer> topics = new LinkedHashMap<>();
     List<Object> values = new ArrayList<>(2 * keys.size());
     for (SequenceKey key : keys) {

@@ -96,7 +96,7 @@ public final class RedisLockLeases implements LockLeases {
    * @throws IllegalArgumentException if the realm is blank
    */
   public static RedisLockLeases in(RedisAccess redis, String realm) {
-    return new RedisLockLeases(redis, Names.requireNonBlank("realm of locks", realm));
+    return new RedisLockLeases(redis, Names.required("realm of locks", realm));
   }
 
   /**

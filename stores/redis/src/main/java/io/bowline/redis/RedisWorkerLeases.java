@@ -117,7 +117,7 @@ public final class RedisWorkerLeases implements WorkerLeases {
    * @throws IllegalArgumentException if the name is blank
    */
   public static RedisWorkerLeases in(RedisAccess redis, String name) {
-    return new RedisWorkerLeases(redis, Names.requireNonBlank("name of worker leases", name));
+    return new RedisWorkerLeases(redis, Names.required("name of worker leases", name));
   }
 
   private static long leaseAndCoolDownMillis(LeaseTerms terms) {

@@ -88,7 +88,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
    * @throws IllegalArgumentException if the realm is blank
    */
   public static ZooKeeperLockLeases in(CuratorFramework client, String realm) {
-    return new ZooKeeperLockLeases(client, Names.requireNonBlank("realm of locks", realm));
+    return new ZooKeeperLockLeases(client, Names.required("realm of locks", realm));
   }
 
   @Override

@@ -114,7 +114,7 @@ public final class RowSender {
     if (storeKeepsSentMessages && sent != null) {
       LaneNumber number = sent.laneNumber();
       confirmedNumbers.queueForRecording(
-          producer.sentChainOf(row.message().topic(), number.lane()),
+          producer.chainIdOf(row.message().topic(), number.lane()),
           number.sequence(),
           Rows.messageId(row));
     }

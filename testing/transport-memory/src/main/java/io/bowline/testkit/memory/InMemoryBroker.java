@@ -78,7 +78,7 @@ public final class InMemoryBroker {
    */
   public static InMemoryBroker named(String name) {
     return BROKERS_BY_NAME.computeIfAbsent(
-        Names.requireNonBlank("broker name", name), InMemoryBroker::new);
+        Names.required("broker name", name), InMemoryBroker::new);
   }
 
   /** The address for clients: {@code memory://name}. */

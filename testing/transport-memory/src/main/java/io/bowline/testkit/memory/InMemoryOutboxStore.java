@@ -180,7 +180,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
    * @throws IllegalStateException if {@link #MOST} messages are scheduled
    */
   public void schedule(Message message, Instant due) {
-    String id = Names.requireNonBlank("message id", message.id().orElse(""));
+    String id = Names.required("message id", message.id().orElse(""));
     ScheduledSends.checkSize(message.topic(), message.headers(), message.body());
     Planned planned = new Planned(message, ScheduledSends.toDueEpochMillis(due), clock.millis());
     synchronized (lock) {
@@ -200,7 +200,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
    * @throws IllegalArgumentException if the time is in the year 3000 or later
    */
   public boolean reschedule(String id, Instant due) {
-    Names.requireNonBlank("message id", id);
+    Names.required("message id", id);
     long millis = ScheduledSends.toDueEpochMillis(due);
     long now = clock.millis();
     synchronized (lock) {
@@ -216,7 +216,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
    * @return false if it is released, cancelled or unknown
    */
   public boolean cancel(String id) {
-    Names.requireNonBlank("message id", id);
+    Names.required("message id", id);
     synchronized (lock) {
       return scheduledById.remove(id) != null;
     }
@@ -559,7 +559,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
 
   @Override
   public boolean correct(String token, Message corrected, String operatorName) {
-    String id = Names.requireNonBlank("message id", corrected.id().orElse(""));
+    String id = Names.required("message id", corrected.id().orElse(""));
     return Waiting.keyDigestOf(corrected).equals(token)
         && replaceOrDropAndUnpark(token, id, corrected, operatorName);
   }

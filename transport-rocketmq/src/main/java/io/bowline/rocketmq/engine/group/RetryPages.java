@@ -94,8 +94,8 @@ final class RetryPages {
   }
 
   /**
-   * Only warns of deleted retries: the broker's count covers other queues too, so it neither proves
-   * a loss nor gives a position to commit.
+   * Warns that the broker may have deleted retries. It reports no loss and commits nothing, because
+   * the page's end offset also counts messages of other queues.
    */
   private void warnOfDeletedRetries(GroupQueue queue, Page page, Standstill omission) {
     if (!omission.reported) {

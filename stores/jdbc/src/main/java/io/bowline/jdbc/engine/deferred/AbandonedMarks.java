@@ -66,8 +66,9 @@ public final class AbandonedMarks implements Purge.Task {
   }
 
   /**
-   * Requests a search for placeholder rows that deferred appends have left behind. Called only when
-   * a count of the outbox has found rows, so that an empty outbox costs no further query.
+   * Requests the recovery of messages whose placeholder rows were committed but never appended.
+   * Called only when a count of the outbox has found rows, so that an empty outbox costs no further
+   * query.
    */
   public void requestSearch() {
     Transactions.Kind kind = transactions.cachedDatabaseKind();
