@@ -39,8 +39,14 @@ public record GivenServer(String address) implements BrokerServer {
   @Override
   public void close() {}
 
+  /** Leaves out the address, which may hold a password. */
+  @Override
+  public String toString() {
+    return "server " + origin();
+  }
+
   private UnsupportedOperationException notBreakableError() {
     return new UnsupportedOperationException(
-        address + " was given by address, so it cannot be broken: ask breakable() first");
+        "The server was given by address, so it cannot be broken: ask breakable() first");
   }
 }

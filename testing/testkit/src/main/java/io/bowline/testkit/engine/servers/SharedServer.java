@@ -46,7 +46,9 @@ public final class SharedServer {
   public synchronized BrokerServer getOrStart() {
     if (server == null) {
       server = findConfiguredServer().or(containerStarter).orElseGet(localStarter);
-      System.out.printf("[bowline] %s: %s, at %s%n", name, server.origin(), server.address());
+      // A given address may hold the password of a real server.
+      String place = server instanceof GivenServer ? "" : ", at " + server.address();
+      System.out.printf("[bowline] %s: %s%s%n", name, server.origin(), place);
     }
     return server;
   }
@@ -63,8 +65,7 @@ public final class SharedServer {
   private BrokerServer toExternalServer(String address, String property) {
     if (!address.startsWith(addressPrefix)) {
       throw new IllegalArgumentException(
-          "%s (or its environment variable) is '%s', but must start with %s"
-              .formatted(property, address, addressPrefix));
+          "%s (or its environment variable) must start with %s".formatted(property, addressPrefix));
     }
     return new GivenServer(address);
   }

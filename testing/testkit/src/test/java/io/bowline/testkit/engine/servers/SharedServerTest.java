@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.testkit.servers.BrokerServer;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -53,6 +54,21 @@ class SharedServerTest {
     System.setProperty(PROPERTY, "kafka://far:1");
     SharedServer shared = shared(Optional.empty());
     assertThrows(IllegalArgumentException.class, shared::getOrStart);
+  }
+
+  @Test
+  void noErrorShowsThePasswordOfAGivenAddress() {
+    System.setProperty(PROPERTY, "other://anna:secret@far:1");
+    BrokerServer server = new GivenServer("test://anna:secret@far:1");
+
+    String shown =
+        List.of(
+                server,
+                assertThrows(UnsupportedOperationException.class, server::kill),
+                assertThrows(IllegalArgumentException.class, shared(Optional.empty())::getOrStart))
+            .toString();
+
+    assertFalse(shown.contains("secret"), shown);
   }
 
   private SharedServer shared(Optional<BrokerServer> container) {
