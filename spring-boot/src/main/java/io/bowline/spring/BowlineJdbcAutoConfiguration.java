@@ -41,7 +41,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.availability.ApplicationAvailability;
@@ -53,6 +52,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.util.ClassUtils;
@@ -212,22 +212,39 @@ public final class BowlineJdbcAutoConfiguration {
   /**
    * Creates the tables before the application's beans, which may publish events while they start.
    * On MariaDB and MySQL, a transaction cannot use a table that is newer than its first read. This
-   * is not done on other databases, where a bean may first create the schema, nor with Flyway,
-   * which a bean may run and which refuses a schema that has tables and no history.
+   * is not done on other databases, where a bean may first create the schema.
    */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(BeanFactoryInitializer.class)
-  @ConditionalOnMissingClass("org.flywaydb.core.Flyway")
   @ConditionalOnProperty(name = "bowline.create-tables", havingValue = "always")
+  @ConditionalOnMissingBean(BowlineDatabases.class)
   static class EarlyTables {
     @Bean
-    BeanFactoryInitializer<ListableBeanFactory> bowlineEarlyTables(Environment environment) {
-      String address = environment.resolvePlaceholders("${spring.datasource.url:}");
+    BeanFactoryInitializer<ListableBeanFactory> bowlineEarlyTables(ApplicationContext context) {
+      String address = context.getEnvironment().resolvePlaceholders("${spring.datasource.url:}");
+      boolean hasFlyway =
+          ClassUtils.isPresent("org.flywaydb.core.Flyway", context.getClassLoader());
       return beans -> {
-        if (address.contains(":mysql:") || address.contains(":mariadb:")) {
+        // A bean may still run Flyway, which refuses a schema that has tables and no history.
+        if ((address.contains(":mysql:") || address.contains(":mariadb:"))
+            && (!hasFlyway || beans.getBean(MigratedSchema.class).hasTables())) {
           beans.getBean(BowlineTables.class);
         }
       };
+    }
+
+    @Bean
+    @Lazy
+    @DependsOnDatabaseInitialization
+    MigratedSchema bowlineMigratedSchema(DataSource database) {
+      return new MigratedSchema(database);
+    }
+
+    /** The schema of MariaDB or MySQL after the migrations that Spring Boot runs. */
+    record MigratedSchema(DataSource database) {
+      boolean hasTables() {
+        return !new JdbcTemplate(database).queryForList("show tables").isEmpty();
+      }
     }
   }
 
@@ -282,7 +299,7 @@ public final class BowlineJdbcAutoConfiguration {
       requireOneDatabase(routing, database, outbox);
       return new TransactionalOutbox(
           new JdbcOutboxWriter(
-              outbox, database, managers.getIfUnique(), properties.immediateAppends()),
+              outbox, database, managers.getIfUnique(), properties.areAllAppendsImmediate()),
           values.getIfAvailable(TransactionalOutbox::textAndBytesConverter));
     }
 

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import io.bowline.spring.engine.transaction.AppendDeferralPolicy;
 import io.bowline.spring.engine.transaction.TransactionEnds;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.properties.bind.Binder;
@@ -15,10 +17,12 @@ import org.springframework.transaction.PlatformTransactionManager;
 final class BowlineTransactionAutoConfiguration {
 
   @Bean
-  static TransactionEnds bowlineTransactionEnds(Environment environment) {
-    return new TransactionEnds(
+  static TransactionEnds bowlineTransactionEnds(
+      Environment environment, ConfigurableListableBeanFactory beans) {
+    Boolean immediateAppends =
         Binder.get(environment)
             .bind("bowline.outbox.immediate-appends", Boolean.class)
-            .orElse(false));
+            .orElse(null);
+    return new TransactionEnds(new AppendDeferralPolicy(immediateAppends, beans));
   }
 }

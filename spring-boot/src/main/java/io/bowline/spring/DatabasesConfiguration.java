@@ -68,7 +68,7 @@ final class DatabasesConfiguration {
       return new DatabaseOutbox(
           store,
           new JdbcOutboxWriter(
-              store, stores.database(), transactions, relays.properties().immediateAppends()),
+              store, stores.database(), transactions, relays.properties().areAllAppendsImmediate()),
           relays.createRelay(store, store.name() + "/" + database, source, requireTables),
           store.watchTables());
     };

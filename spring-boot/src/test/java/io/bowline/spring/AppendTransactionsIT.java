@@ -17,6 +17,7 @@ import jakarta.persistence.LockModeType;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -153,6 +154,77 @@ final class AppendTransactionsIT {
                       service.jdbc.queryForList(
                           "select last_number from bowline_key_sequence", Long.class));
                 }));
+  }
+
+  @Test
+  void aDeadlockOfEventsNamesThePropertyThatPreventsIt() {
+    shop.with(AppendingBean.class);
+    run(
+        service ->
+            assertThatThrownBy(() -> sendInOppositeOrders(service))
+                .hasMessageContaining(IMMEDIATE + "=false"));
+  }
+
+  @Test
+  void withoutImmediateAppendsEventsAndAppendsOfJdbcDoNotDeadlock() {
+    shop.with(AppendingBean.class).property(IMMEDIATE, "false");
+    run(
+        service -> {
+          sendInOppositeOrders(service);
+          assertEquals(4, service.awaitSent().size());
+        });
+  }
+
+  private static void sendInOppositeOrders(AppendingService service) {
+    Phaser bothHaveOneKey = new Phaser(2);
+    Runnable publishing =
+        () -> {
+          service.publish("anna", 1);
+          bothHaveOneKey.arriveAndAwaitAdvance();
+          service.publish("bert", 2);
+        };
+    Runnable appending =
+        () -> {
+          service.append("bert", 3);
+          bothHaveOneKey.arriveAndAwaitAdvance();
+          service.append("anna", 4);
+        };
+    CompletableFuture.allOf(
+            startCommit(service.jdbcBean, publishing), startCommit(service.jdbcBean, appending))
+        .join();
+  }
+
+  @Test
+  void aJdbcManagerInsideJpaMayAppendOnlyIfAllEntitiesAreWritten() {
+    run(
+        service -> {
+          Runnable order =
+              () -> {
+                service.persist(1);
+                service.append(KEY, 1);
+              };
+          Runnable failingOrder =
+              () -> {
+                order.run();
+                throw new UnsupportedOperationException();
+              };
+          for (var jdbc : List.of(service.jdbcBean, service.ofLibrary)) {
+            for (Runnable inner : List.of(failingOrder, order)) {
+              Runnable catching = () -> assertThatThrownBy(() -> commit(jdbc, inner));
+              assertThatThrownBy(() -> commit(service.jpaBean, catching))
+                  .hasMessageContaining("unwritten changes");
+            }
+          }
+          Runnable flushedOrder =
+              () -> {
+                service.persist(2);
+                service.entities.flush();
+                service.append(KEY, 2);
+              };
+          commit(service.jpaBean, () -> commit(service.ofLibrary, flushedOrder));
+          assertEquals(List.of(2L), service.stored());
+          assertEquals(List.of(2L), service.awaitSent());
+        });
   }
 
   /** JPA's session would keep the entity if the JDBC manager had a connection of its own. */

@@ -32,11 +32,22 @@ final class GeneratedTransactionsIT {
   private static final long FOUND = 1396;
 
   @ParameterizedTest(name = "{0}, immediate: {1}")
-  @CsvSource({"PostgreSQL,false", "MariaDB,false", "H2,false", "PostgreSQL,true", "MariaDB,true"})
-  void storedChangesAndSentMessagesMatch(String database, boolean immediate) {
+  @CsvSource({
+    "PostgreSQL,''",
+    "MariaDB,''",
+    "H2,''",
+    "PostgreSQL,true",
+    "MariaDB,true",
+    "PostgreSQL,false",
+    "MariaDB,false"
+  })
+  void storedChangesAndSentMessagesMatch(String database, String immediateAppends) {
+    boolean immediate = Boolean.parseBoolean(immediateAppends);
+    Shop shop = AppendingService.shopOn(database);
     AppendingService.run(
-        AppendingService.shopOn(database)
-            .property("bowline.outbox.immediate-appends", String.valueOf(immediate)),
+        immediateAppends.isEmpty()
+            ? shop
+            : shop.property("bowline.outbox.immediate-appends", immediateAppends),
         service -> {
           List<Generated> all = new ArrayList<>();
           for (long seed : Seed.series(TRANSACTIONS, FOUND)) {

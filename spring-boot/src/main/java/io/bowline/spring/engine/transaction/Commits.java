@@ -4,7 +4,6 @@ package io.bowline.spring.engine.transaction;
 import java.util.Collections;
 import java.util.Map;
 import java.util.WeakHashMap;
-import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
@@ -22,19 +21,16 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 final class Commits implements TransactionExecutionListener {
   private final Object transactionManager;
   private final @Nullable JpaCommits jpa;
-  private final boolean immediateAppends;
-  private final BooleanSupplier serviceMayCallAppend;
+  private final AppendDeferralPolicy deferralPolicy;
 
   /** What a write has thrown inside Hibernate's commit, which wraps it in types of its own. */
   private final Map<TransactionExecution, RuntimeException> deferredAppendFailures =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  Commits(
-      Object transactionManager, boolean immediateAppends, BooleanSupplier serviceMayCallAppend) {
+  Commits(Object transactionManager, AppendDeferralPolicy deferralPolicy) {
     this.transactionManager = transactionManager;
     this.jpa = TransactionEnds.HAS_JPA ? JpaCommits.of(transactionManager) : null;
-    this.immediateAppends = immediateAppends;
-    this.serviceMayCallAppend = serviceMayCallAppend;
+    this.deferralPolicy = deferralPolicy;
   }
 
   /**
@@ -59,17 +55,12 @@ final class Commits implements TransactionExecutionListener {
 
   /** Whether the application has turned the deferral of appends off. */
   boolean hasImmediateAppends() {
-    return immediateAppends;
+    return deferralPolicy.defersNothing();
   }
 
-  /**
-   * Whether an append to the outbox makes the transaction defer its appends until the commit.
-   * Without JPA an explicit call of {@code append} does not, since the deferral costs a round trip;
-   * see {@link ExplicitAppends}.
-   */
+  /** Whether an append to the outbox makes the transaction defer its appends until the commit. */
   boolean shouldDeferAppendToCommit(boolean isPublishedEvent) {
-    return !immediateAppends
-        && (isJpa() || (isPublishedEvent && !serviceMayCallAppend.getAsBoolean()));
+    return deferralPolicy.defersAppend(isJpa(), isPublishedEvent);
   }
 
   /**

@@ -15,6 +15,12 @@ import org.springframework.transaction.PlatformTransactionManager;
 
 /** Writes to a JDBC outbox with the connection of Spring's transaction. */
 public final class JdbcOutboxWriter implements OutboxWriter {
+  private static final String DEADLOCK_ADVICE =
+      " ended in a deadlock. Append after your changes, with all messages in one list, or set"
+          + " bowline.outbox.immediate-appends=false to lock keys at the commit";
+  private static final String POSTGRESQL_DEADLOCK_STATE = "40P01";
+  private static final int MYSQL_DEADLOCK_CODE = 1213;
+
   private final JdbcOutbox outbox;
   private final DataSource database;
   private final SpringConnections connections;
@@ -139,6 +145,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     Connection connection = connections.acquireTransactionConnection();
     AppendedMessages appended = AppendedMessages.ofCurrentTransaction(outbox, connection);
     guard.ifPresent(bound -> bound.guardAppends(appended));
+    TakeoverGuard.recordAppendIfTakenOver(database);
 
     try {
       return change.apply(connection, appended);
@@ -147,9 +154,16 @@ public final class JdbcOutboxWriter implements OutboxWriter {
       throw invalid;
     } catch (SQLException failure) {
       appended.recordFailure(failure);
-      throw AppendedMessages.translateException(operation + " outbox " + outbox.name(), failure);
+      String task = operation + " outbox " + outbox.name();
+      throw AppendedMessages.translateException(
+          isDeadlock(failure) ? task + DEADLOCK_ADVICE : task, failure);
     } finally {
       connections.release(connection);
     }
+  }
+
+  private static boolean isDeadlock(SQLException failure) {
+    return POSTGRESQL_DEADLOCK_STATE.equals(failure.getSQLState())
+        || failure.getErrorCode() == MYSQL_DEADLOCK_CODE;
   }
 }

@@ -5,16 +5,17 @@ import jakarta.persistence.CacheRetrieveMode;
 import jakarta.persistence.CacheStoreMode;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.LockModeType;
+import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import org.hibernate.LockMode;
+import org.hibernate.Session;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
-/** Prepares the JPA sessions of a transaction for its next message. Loaded only with JPA. */
+/** Inspects and resets the JPA sessions of the current transaction. Loaded only with JPA. */
 final class JpaSessions {
   static final boolean HAS_HIBERNATE =
       ClassUtils.isPresent("org.hibernate.Session", JpaSessions.class.getClassLoader());
@@ -23,13 +24,14 @@ final class JpaSessions {
 
   /** Detaches the entities of the current transaction, which must have been flushed. */
   static void detachAllEntities() {
-    forEachEntityManager(
-        entities -> {
-          if (HAS_HIBERNATE) {
-            Hibernate.enforceOptimisticLocks(entities);
-          }
-          entities.clear();
-        });
+    currentEntityManagers()
+        .forEach(
+            entities -> {
+              if (HAS_HIBERNATE) {
+                Hibernate.enforceOptimisticLocks(entities);
+              }
+              entities.clear();
+            });
   }
 
   /**
@@ -37,19 +39,26 @@ final class JpaSessions {
    * written and another has read, also after a rollback. Changes still invalidate its entries.
    */
   static void bypassSecondLevelCache() {
-    forEachEntityManager(
-        entities -> {
-          entities.setProperty("jakarta.persistence.cache.storeMode", CacheStoreMode.BYPASS);
-          entities.setProperty("jakarta.persistence.cache.retrieveMode", CacheRetrieveMode.BYPASS);
-        });
+    currentEntityManagers()
+        .forEach(
+            entities -> {
+              entities.setProperty("jakarta.persistence.cache.storeMode", CacheStoreMode.BYPASS);
+              entities.setProperty(
+                  "jakarta.persistence.cache.retrieveMode", CacheRetrieveMode.BYPASS);
+            });
   }
 
-  private static void forEachEntityManager(Consumer<EntityManager> step) {
-    for (Object resource : TransactionSynchronizationManager.getResourceMap().values()) {
-      if (resource instanceof EntityManagerHolder holder) {
-        step.accept(holder.getEntityManager());
-      }
-    }
+  /** Whether a session has changes that it has not written; assumed for providers but Hibernate. */
+  static boolean hasUnflushedChanges() {
+    return currentEntityManagers().stream()
+        .anyMatch(entities -> !HAS_HIBERNATE || Hibernate.isDirty(entities));
+  }
+
+  private static List<EntityManager> currentEntityManagers() {
+    return TransactionSynchronizationManager.getResourceMap().values().stream()
+        .filter(EntityManagerHolder.class::isInstance)
+        .map(holder -> ((EntityManagerHolder) holder).getEntityManager())
+        .toList();
   }
 
   /**
@@ -57,6 +66,10 @@ final class JpaSessions {
    * Hibernate.
    */
   private static final class Hibernate {
+    static boolean isDirty(EntityManager entities) {
+      return !(entities.getDelegate() instanceof Session session) || session.isDirty();
+    }
+
     /**
      * Hibernate checks optimistic locks at the commit, and skips those of detached entities. A
      * pessimistic lock makes the same check at once, and its result holds until the commit.

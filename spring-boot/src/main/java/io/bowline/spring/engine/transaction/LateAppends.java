@@ -39,6 +39,7 @@ final class LateAppends implements TransactionSynchronization {
   private @Nullable DeferredAppends deferredAppends;
 
   private Runnable finalCheckBeforeCommit = () -> {};
+  private Optional<TakeoverGuard> takeoverGuard = Optional.empty();
   private boolean suspended;
   private boolean deferredWritten;
 
@@ -55,7 +56,8 @@ final class LateAppends implements TransactionSynchronization {
     TransactionSynchronizationManager.registerSynchronization(appends);
     INNERMOST_TRANSACTION_APPENDS.set(appends);
     if (commits.isJpa() && appends.database != null) {
-      TakeoverGuard.bindToJpaTransaction(appends.database, commits.hasImmediateAppends());
+      appends.takeoverGuard =
+          TakeoverGuard.bindToJpaTransaction(appends.database, commits.hasImmediateAppends());
     }
   }
 
@@ -128,6 +130,7 @@ final class LateAppends implements TransactionSynchronization {
     DeferredAppends last = deferredAppends;
     unbindDeferred();
     deferredWritten = true;
+    takeoverGuard.ifPresent(TakeoverGuard::requireNoEntitiesLeftUnflushed);
     // A callback may have caught a failure.
     appendedByOutbox.values().forEach(AppendedMessages::requireNoFailure);
 

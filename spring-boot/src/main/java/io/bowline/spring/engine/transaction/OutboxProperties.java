@@ -18,9 +18,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param warnWhenFull Whether an append beyond max-pending is accepted with a warning.
  * @param parallelKeys Accepts that the outbox keeps only the order of each key. A service that
  *     keeps the order of lanes, such as a ported one, must set it.
- * @param immediateAppends Whether every append writes its row and locks its key at once, instead of
- *     at the commit. Other code may then commit the connection, but JPA's changes must be flushed
- *     before each append.
+ * @param immediateAppends With true, every append locks its key at once, and other code may commit
+ *     the connection; flush JPA before each append. With false, keys are locked at the commit, also
+ *     without JPA. Default: depends on the transaction.
  * @param relay The relay, which sends the messages.
  */
 @ConfigurationProperties("bowline.outbox")
@@ -29,7 +29,7 @@ public record OutboxProperties(
     @Nullable Long maxPending,
     @DefaultValue("false") boolean warnWhenFull,
     @DefaultValue("false") boolean parallelKeys,
-    @DefaultValue("false") boolean immediateAppends,
+    @Nullable Boolean immediateAppends,
     @DefaultValue Relay relay) {
   /**
    * The relay.
@@ -49,6 +49,10 @@ public record OutboxProperties(
       @DefaultValue("50ms") Duration backoff,
       @DefaultValue("5s") Duration maxBackoff,
       @Nullable Duration warnAfter) {}
+
+  public boolean areAllAppendsImmediate() {
+    return Boolean.TRUE.equals(immediateAppends);
+  }
 
   public boolean isRelayEnabled() {
     return relay.enabled;

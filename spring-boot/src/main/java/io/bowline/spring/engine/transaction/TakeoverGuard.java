@@ -40,11 +40,20 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
           + " Give that code the JpaTransactionManager, "
           + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
 
+  private static final String UNFLUSHED_ENTITIES_MESSAGE =
+      "A transaction of a JDBC manager appended to the outbox inside a JPA transaction whose"
+          + " entities had unwritten changes. Those could be separated from their messages, so both"
+          + " transactions are rolled back. Give that code the JpaTransactionManager, flush JPA"
+          + " before the append, "
+          + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
+
   private final Set<AppendedMessages> guardedAppends = new HashSet<>();
   private final ConnectionHolder jpaHolder;
   private final boolean jdbcManagerMayCommit;
 
   private boolean rolledBackByJdbc;
+  private boolean jdbcTransactionHasAppended;
+  private boolean entitiesWereLeftUnflushed;
 
   /**
    * A callback that stops guarding a transaction's outbox appends when the transaction ends. It
@@ -115,6 +124,32 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
     }
   }
 
+  /** Records an append if a JDBC manager has taken over the connection of a JPA transaction. */
+  static void recordAppendIfTakenOver(DataSource database) {
+    if (TransactionSynchronizationManager.getResource(database) instanceof TakeoverGuard guard
+        && guard.isTransactionActive()) {
+      guard.jdbcTransactionHasAppended = true;
+    }
+  }
+
+  /** A JDBC transaction ends for its appends, but not for the changes that JPA has in memory. */
+  private void checkForUnflushedEntities() {
+    boolean mustCheck =
+        jdbcTransactionHasAppended && !jdbcManagerMayCommit && !entitiesWereLeftUnflushed;
+    jdbcTransactionHasAppended = false;
+    if (mustCheck && TransactionEnds.HAS_JPA) {
+      entitiesWereLeftUnflushed = true; // also if the check fails
+      entitiesWereLeftUnflushed = JpaSessions.hasUnflushedChanges();
+    }
+  }
+
+  /** Fails if a JDBC transaction with appends has ended while JPA had changes in memory. */
+  void requireNoEntitiesLeftUnflushed() {
+    if (entitiesWereLeftUnflushed) {
+      throw new IllegalStateException(UNFLUSHED_ENTITIES_MESSAGE);
+    }
+  }
+
   /**
    * JPA's manager sets rollback-only on its original connection holder, and a JDBC manager must not
    * commit after that.
@@ -173,6 +208,8 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
 
   @Override
   public void beforeCommit(boolean readOnly) {
+    checkForUnflushedEntities();
+    requireNoEntitiesLeftUnflushed();
     guardedAppends.forEach(messages -> messages.beforeCommit(readOnly));
   }
 
@@ -186,5 +223,6 @@ final class TakeoverGuard extends ConnectionHolder implements TransactionSynchro
         messages.preventCommit(ROLLBACK_AFTER_APPEND_MESSAGE);
       }
     }
+    checkForUnflushedEntities();
   }
 }

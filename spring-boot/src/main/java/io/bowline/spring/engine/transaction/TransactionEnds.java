@@ -5,10 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.beans.factory.BeanFactory;
-import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.transaction.ConfigurableTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionExecution;
@@ -22,7 +19,7 @@ import org.springframework.util.ClassUtils;
  * others join it, until its last callback has returned. Listens to each transaction manager that is
  * a bean. Thread-safe.
  */
-public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAware {
+public final class TransactionEnds implements BeanPostProcessor {
   /**
    * The end of the error message for an append after its transaction has ended. It follows the word
    * "since".
@@ -42,21 +39,10 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
 
   private static final ThreadLocal<@Nullable Begun> INNERMOST_TRANSACTION = new ThreadLocal<>();
 
-  private final boolean immediateAppends;
-  private @Nullable BeanFactory beans;
+  private final AppendDeferralPolicy deferralPolicy;
 
-  public TransactionEnds(boolean immediateAppends) {
-    this.immediateAppends = immediateAppends;
-  }
-
-  @Override
-  public void setBeanFactory(BeanFactory beans) {
-    this.beans = beans;
-  }
-
-  private boolean anyBeanInjectsOutbox() {
-    return beans instanceof ConfigurableListableBeanFactory listable
-        && ExplicitAppends.anyBeanInjectsOutbox(listable);
+  public TransactionEnds(AppendDeferralPolicy deferralPolicy) {
+    this.deferralPolicy = deferralPolicy;
   }
 
   /** Whether the thread is in a callback after the commit or rollback of its transaction. */
@@ -91,7 +77,7 @@ public final class TransactionEnds implements BeanPostProcessor, BeanFactoryAwar
           new ArrayList<>(manager.getTransactionExecutionListeners());
       listeners.add(0, new Boundaries());
       if (HAS_JDBC) {
-        listeners.add(new Commits(manager, immediateAppends, this::anyBeanInjectsOutbox));
+        listeners.add(new Commits(manager, deferralPolicy));
       }
       manager.setTransactionExecutionListeners(listeners);
     }
