@@ -81,6 +81,10 @@ public final class BowlineDatabases {
    * up to 5 minutes, since another instance may have learned of it first, and then uses up its
    * attempts. A message for which the name is null is {@link Unprocessable}.
    *
+   * <p>Such a listener also needs a retry store, in which the messages of a failed or slow database
+   * wait without stopping the others. If each database has its own topic, set the listener's
+   * property {@code retry-store.mode=off} instead.
+   *
    * @param databaseOf returns the name of a message's database, from the message alone. It is
    *     called more than once, and what it throws counts as thrown by the listener
    * @param select makes the application's routing choose the named database on this thread. It runs

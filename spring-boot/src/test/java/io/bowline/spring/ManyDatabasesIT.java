@@ -4,6 +4,7 @@ package io.bowline.spring;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Message;
+import io.bowline.retrystore.RetryStore;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPostgres;
@@ -46,7 +47,7 @@ final class ManyDatabasesIT {
     TenantRouting routing(Environment environment) {
       String address = environment.getRequiredProperty("server");
       DataSource fallback = new DriverManagerDataSource(address);
-      TenantRouting routing = new TenantRouting(fallback);
+      TenantRouting routing = new TenantRouting(createCountingPool(address));
       for (int number = 0; number < DATABASES; number++) {
         String tenant = "tenant" + number;
         new JdbcTemplate(fallback).execute("create database " + tenant);
@@ -73,6 +74,11 @@ final class ManyDatabasesIT {
     }
 
     @Bean
+    RetryStore retryStore(TenantRouting routing) {
+      return routing.createRetryStore();
+    }
+
+    @Bean
     BowlineDatabases databases(TenantRouting routing) {
       return routing.toDatabases();
     }
@@ -95,6 +101,7 @@ final class ManyDatabasesIT {
         new Shop(true)
             .with(Tenants.class)
             .property("server", server.address())
+            .property("bowline.listener.retry-store.after", "0s")
             .property("bowline.address", Servers.kafka().address())
             .property("bowline.connect-timeout", Patience.connect().toSeconds() + "s")
             .property("bowline.topics[0].name", topic);

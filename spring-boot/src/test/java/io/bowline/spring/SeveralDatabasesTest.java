@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.jdbc.OutboxFull;
 import io.bowline.message.Message;
-import io.bowline.retrystore.RetryStore;
 import io.bowline.testkit.Patience;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -48,6 +46,7 @@ final class SeveralDatabasesTest {
           .with(Tenants.class)
           .with(Invoices.class)
           .property("bowline.topics[0].dead-letters", DEAD_LETTERS)
+          .property("bowline.listener.retry-store.mode", "off")
           .property("bowline.listener.retry.max-backoff", "200ms");
 
   /** A database that can refuse connections, or keep its callers waiting for one. */
@@ -314,35 +313,6 @@ final class SeveralDatabasesTest {
         });
   }
 
-  @Configuration(proxyBeanMethods = false)
-  static class SmallMemory {
-    @Bean
-    ConsumerCustomizer smallMemory() {
-      return (consumer, listener) -> consumer.maxInMemory(32, 1 << 20);
-    }
-
-    @Bean
-    RetryStore retryStore(Tenants tenants) {
-      JdbcSchema.of(tenants.fallback).create();
-      return JdbcRetryStore.in(tenants.fallback);
-    }
-  }
-
-  @Test
-  void withARetryStoreMoreMessagesCanWaitThanFitIntoMemory() {
-    shop.with(SmallMemory.class)
-        .property("south.down", "true")
-        .property("bowline.listener.retry-store.after", "10ms");
-    run(
-        (context, tenants) -> {
-          IntStream.range(0, 150).forEach(n -> send(context, order("south", n)));
-          appendOrder(context, "north", 1);
-          tenants.north.awaitInvoices(1);
-          tenants.south.down = false;
-          tenants.south.awaitInvoices(150);
-        });
-  }
-
   @Test
   void aFullOutboxRefusesOnlyItsOwnAppends() {
     shop.property("bowline.outbox.max-pending", "5")
@@ -390,6 +360,15 @@ final class SeveralDatabasesTest {
   void aSetupThatCannotWorkFailsTheStart(String property, String value, String reason) {
     shop.property(property, value);
     assertThatThrownBy(() -> shop.run(context -> {})).hasStackTraceContaining(reason);
+  }
+
+  @Test
+  void aListenerWithoutADecisionOnTheRetryStoreFailsTheStart() {
+    Shop undecided = new Shop(true).with(Tenants.class).with(Invoices.class);
+
+    assertThatThrownBy(() -> undecided.run(context -> {}))
+        .hasStackTraceContaining("retry-store.after=0s")
+        .hasStackTraceContaining("retry-store.mode=off");
   }
 
   /** The plain name was the source of the outbox, before the service had several databases. */

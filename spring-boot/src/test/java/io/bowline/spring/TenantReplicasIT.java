@@ -151,6 +151,7 @@ final class TenantReplicasIT {
                 "--bowline.properties.session.timeout.ms=6000",
                 "--bowline.topics[0].name=" + topic,
                 "--bowline.outbox.name=shop",
+                "--bowline.listener.retry-store.after=0s",
                 "--bowline.create-tables=always")
             .options(List.of("-Dorg.springframework.boot.logging.LoggingSystem=none"));
     replicas.add(

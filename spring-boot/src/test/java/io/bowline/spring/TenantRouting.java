@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.jdbc.JdbcSchema;
+import io.bowline.retrystore.RetryStore;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -52,5 +56,12 @@ final class TenantRouting extends AbstractRoutingDataSource {
   BowlineDatabases toDatabases() {
     return BowlineDatabases.of(this)
         .routeInboxes(message -> message.headers().get("tenant"), TENANT::set, TENANT::remove);
+  }
+
+  /** Creates a retry store, with its tables, in the database that belongs to no tenant. */
+  RetryStore createRetryStore() {
+    DataSource common = Objects.requireNonNull(getResolvedDefaultDataSource());
+    JdbcSchema.of(common).create();
+    return JdbcRetryStore.in(common);
   }
 }

@@ -4,6 +4,7 @@ package io.bowline.spring;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.engine.Threads;
 import io.bowline.message.Message;
+import io.bowline.retrystore.RetryStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -84,6 +85,11 @@ public final class TenantShopProcess {
     @Bean
     TenantRouting routing(Environment environment) {
       return new TenantRouting(createPool(environment.getRequiredProperty("shop.default")));
+    }
+
+    @Bean
+    RetryStore retryStore(TenantRouting routing) {
+      return routing.createRetryStore();
     }
 
     @Bean

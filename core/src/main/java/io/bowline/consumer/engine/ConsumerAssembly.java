@@ -259,9 +259,23 @@ public final class ConsumerAssembly {
                   failures::deferralDelay)
               : new BatchesOfOneKey(call.maxBatchSize(), steps, diversions, failures);
     }
-    Bulkheads.Rule rule = settings.bulkheads();
     return new KeyQueueRunner.Stages(
-        rule == null ? null : new Bulkheads(rule), diversions, batching, hooks, failures);
+        createBulkheads(steps.threads(), retries), diversions, batching, hooks, failures);
+  }
+
+  private @Nullable Bulkheads createBulkheads(
+      HandlerThreads threads, @Nullable LongRetries retries) {
+    Bulkheads.Rule rule = settings.bulkheads();
+    if (rule == null) {
+      return null;
+    }
+    Bulkheads bulkheads =
+        new Bulkheads(
+            rule,
+            broker.machine().clock()::nanos,
+            retries == null ? null : retries::tryStoreWaitingKey);
+    threads.runPeriodically(Bulkheads.CHECK_INTERVAL, bulkheads::moveBacklogOfSlowResources);
+    return bulkheads;
   }
 
   private void watchNeededStores(

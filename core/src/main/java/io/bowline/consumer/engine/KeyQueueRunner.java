@@ -148,7 +148,16 @@ final class KeyQueueRunner {
    */
   private CallResult processFrontWithinBulkhead(KeyQueue queue, Bulkheads limits) {
     InFlightMessage front = scheduler.front(queue);
-    Bulkheads.Resource resource = front == null ? null : limits.acquirePermit(queue, front);
+    if (front == null) {
+      return CallResult.OVER;
+    }
+    Bulkheads.Resource resource = limits.takeGrantedPermit(queue, front);
+    if (resource == null && front.isDone()) {
+      return processMessages(queue); // calls no handler
+    }
+    if (resource == null && !diversions.tryDivert(queue, front)) {
+      resource = limits.acquirePermit(queue, front);
+    }
     if (resource == null) {
       return CallResult.OVER;
     }

@@ -4,23 +4,34 @@ package io.bowline.consumer.engine.admission;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.message.Received;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Queue;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Limits the running calls for each of several resources, so that a resource that hangs cannot
- * occupy all handlers. A key beyond the limit waits here without a thread. Only for blocking
- * handlers of single messages. Thread-safe.
+ * occupy all handlers. A key beyond the limit waits here without a thread, or in the {@link
+ * Overflow} if its resource is slow. Only for blocking handlers of single messages. Thread-safe.
  */
 public final class Bulkheads {
-  private final Rule rule;
+  /** How often {@link #moveBacklogOfSlowResources} is to be called. */
+  public static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
-  /** The resources that have a running call, by name. */
-  private final Map<String, Resource> busyResources = new HashMap<>();
+  /**
+   * The mean duration of calls from which a resource is slow. The backlog of a faster one stays at
+   * the broker, since storing and reading it again would add much to the time of its calls.
+   */
+  private static final Duration MIN_SLOW_CALL = Duration.ofMillis(250);
+
+  private final Rule rule;
+  private final LongSupplier nanoClock;
+  private final @Nullable Overflow overflow;
+  private final Map<String, Resource> resourcesByName = new HashMap<>();
 
   /** The queues that were given a permit while they waited, and have not run yet. */
   private final Map<KeyQueue, Resource> grantedPermits = new HashMap<>();
@@ -32,55 +43,122 @@ public final class Bulkheads {
    */
   public record Rule(Function<Received, String> resourceOf, int callsPerResource) {}
 
-  /** The calls that use one resource, and the queues that wait for it. */
-  public static final class Resource {
-    private final String name;
-    private final Queue<KeyQueue> waitingQueues = new ArrayDeque<>();
-    private int usedPermits;
-
-    private Resource(String name) {
-      this.name = name;
-    }
+  /** A place where the keys of a slow resource wait without using the memory of their lanes. */
+  public interface Overflow {
+    /**
+     * Takes over a key's queue unless it should wait in memory. Must not block.
+     *
+     * @param waitBehindOtherKeys how long the keys that wait before it are expected to take
+     * @param waitOfLastMessage how long the key's last message is expected to wait
+     */
+    boolean tryTakeOver(
+        KeyQueue queue,
+        InFlightMessage front,
+        Duration waitBehindOtherKeys,
+        Duration waitOfLastMessage);
   }
 
-  public Bulkheads(Rule rule) {
-    this.rule = rule;
+  private record WaitingKey(KeyQueue queue, InFlightMessage front) {}
+
+  /** The calls that use one resource, and the keys that wait for it. */
+  public static final class Resource {
+    private final Queue<WaitingKey> waitingKeys = new ArrayDeque<>();
+    private final CallTimer calls = new CallTimer();
+
+    private Resource() {}
   }
 
   /**
-   * Takes a permit for the front of a queue.
+   * Creates the bulkheads of one consumer.
    *
-   * @return null if none is free. The queue then waits here until {@link #releasePermit} returns it
+   * @param overflow null if all keys wait in memory
+   */
+  public Bulkheads(Rule rule, LongSupplier nanoClock, @Nullable Overflow overflow) {
+    this.rule = rule;
+    this.nanoClock = nanoClock;
+    this.overflow = overflow;
+  }
+
+  /** Takes the permit that a key's queue was given while it waited; null if it has none. */
+  public synchronized @Nullable Resource takeGrantedPermit(KeyQueue queue, InFlightMessage front) {
+    Resource granted = grantedPermits.remove(queue);
+    if (granted != null) {
+      front.attempts.unblockKey();
+    }
+    return granted;
+  }
+
+  /**
+   * Takes a permit for the first message of a key's queue.
+   *
+   * @return null if the key must wait. The queue then no longer belongs to the caller
    */
   public @Nullable Resource acquirePermit(KeyQueue queue, InFlightMessage front) {
-    synchronized (this) {
-      Resource granted = grantedPermits.remove(queue);
-      if (granted != null) {
-        front.attempts.unblockKey();
-        return granted;
-      }
-    }
     String name = rule.resourceOf.apply(front.message); // user code must not run under the lock
+    WaitingKey key = new WaitingKey(queue, front);
     synchronized (this) {
-      Resource resource = busyResources.computeIfAbsent(name, Resource::new);
-      if (resource.usedPermits < rule.callsPerResource) {
-        resource.usedPermits++;
+      Resource resource = resourcesByName.computeIfAbsent(name, any -> new Resource());
+      // A message that has come back from a full or unreachable overflow must get its call.
+      if (!front.wasOfferedToOverflow
+          && tryMoveToOverflow(resource, key, resource.waitingKeys.size())) {
+        return null;
+      }
+      if (resource.calls.runningCount() < rule.callsPerResource) {
+        resource.calls.recordStart(nanoClock.getAsLong());
         return resource;
       }
       front.attempts.blockKey(); // so that a transport that prefetches reads other keys
-      resource.waitingQueues.add(queue);
+      resource.waitingKeys.add(key);
       return null;
     }
   }
 
   /** Returns the waiting queue that gets the permit, if any. The caller must schedule it. */
   public synchronized @Nullable KeyQueue releasePermit(Resource resource) {
-    KeyQueue next = resource.waitingQueues.poll();
-    if (next != null) {
-      grantedPermits.put(next, resource);
-    } else if (--resource.usedPermits == 0) {
-      busyResources.remove(resource.name);
+    long now = nanoClock.getAsLong();
+    resource.calls.recordEnd(now);
+    WaitingKey next = resource.waitingKeys.poll();
+    if (next == null) {
+      return null;
     }
-    return next;
+    resource.calls.recordStart(now);
+    grantedPermits.put(next.queue, resource);
+    return next.queue;
+  }
+
+  /**
+   * Measures the calls of each resource, and moves the keys that would wait long for a slow one to
+   * the overflow. Forgets the resources that were idle since the last time.
+   */
+  public synchronized void moveBacklogOfSlowResources() {
+    resourcesByName.values().removeIf(resource -> resource.calls.wasIdleInPeriod());
+    for (Resource resource : resourcesByName.values()) {
+      resource.calls.endPeriod(nanoClock.getAsLong());
+      int keysAhead = 0;
+      for (int left = resource.waitingKeys.size(); left > 0; left--) {
+        WaitingKey key = resource.waitingKeys.element();
+        boolean moved = tryMoveToOverflow(resource, key, keysAhead);
+        resource.waitingKeys.remove();
+        if (!moved) {
+          resource.waitingKeys.add(key);
+          keysAhead++;
+        }
+      }
+    }
+  }
+
+  private boolean tryMoveToOverflow(Resource resource, WaitingKey key, int waitingKeysAhead) {
+    Duration call = resource.calls.meanDuration();
+    if (overflow == null || call.compareTo(MIN_SLOW_CALL) < 0) {
+      return false;
+    }
+    long allKeysAhead = (long) resource.calls.runningCount() + waitingKeysAhead;
+    long callsPerMessage = allKeysAhead / rule.callsPerResource + 1;
+    key.front.wasOfferedToOverflow = true;
+    return overflow.tryTakeOver(
+        key.queue,
+        key.front,
+        call.multipliedBy(waitingKeysAhead / rule.callsPerResource),
+        call.multipliedBy(callsPerMessage * key.queue.lengthAtLastTake - 1));
   }
 }

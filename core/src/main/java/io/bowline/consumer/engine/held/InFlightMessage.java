@@ -55,6 +55,9 @@ public final class InFlightMessage {
   /** Whether the message's queue waits for an answer of the retry store. */
   public boolean awaitsRetryStore;
 
+  /** Whether the message was offered to the retry store because its database is slow. */
+  public boolean wasOfferedToOverflow;
+
   /** Whether the subscription has accepted the acknowledgement; confined to the polling thread. */
   public boolean acknowledged;
 

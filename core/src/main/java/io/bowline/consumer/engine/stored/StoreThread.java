@@ -117,9 +117,9 @@ final class StoreThread {
   }
 
   /**
-   * Whether the thread ends: when it is told to stop, or when the consumer closes and everything is
-   * saved. Closing does not wait for an unreachable store, since another member repeats the unsaved
-   * work.
+   * Whether the thread ends: when a stop was requested, or when the consumer closes and everything
+   * is saved. Closing does not wait for an unreachable store, since another member repeats the
+   * unsaved work.
    */
   private boolean shouldStop(Work work, int consecutiveFailures) {
     return stopRequested.getCount() == 0

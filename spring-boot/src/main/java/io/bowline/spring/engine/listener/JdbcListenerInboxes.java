@@ -81,7 +81,8 @@ public record JdbcListenerInboxes(
             SharedTransaction.handleEach(
                 messages, connection, message -> listener.handle(List.of(message), connection));
     JdbcInbox inbox = newInboxBuilder(listener).open();
-    return new Inbox(
+    return new SingleDatabaseInbox(
+        listener,
         inbox.handler((message, connection) -> listener.handle(List.of(message), connection)),
         inbox.batchHandler(listener.takesBatches() ? listener::handle : oneByOne),
         messagesPerTransaction(listener),

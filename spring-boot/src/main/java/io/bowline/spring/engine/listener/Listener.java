@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
+import io.bowline.consumer.BatchHandler;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.TypeRoutes;
 import io.bowline.engine.UserText;
 import io.bowline.message.Received;
@@ -447,6 +450,14 @@ public final class Listener {
               settings.hasInbox() || listenerMethods.get(0).method.isTransactional())
           : thrown;
     }
+  }
+
+  /** Starts a consumer that forms batches as this listener's annotation and settings ask. */
+  ReliableConsumer startBatchConsumer(ConsumerBuilder builder, BatchHandler handler) {
+    BowlineListener annotation = methods().get(0).annotation();
+    return annotation.acrossKeys() || settings().batchesByLaneAcrossKeys()
+        ? builder.startBatchesAcrossKeys(annotation.batch(), handler)
+        : builder.startBatches(annotation.batch(), handler);
   }
 
   @Override

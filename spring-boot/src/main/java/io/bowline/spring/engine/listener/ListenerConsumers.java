@@ -2,7 +2,6 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.Bowline;
-import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.ReliableConsumer;
@@ -13,7 +12,6 @@ import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.ConsumerCustomizer;
-import io.bowline.spring.engine.databases.RoutedInbox;
 import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.RequiredTables;
 import java.time.Duration;
@@ -229,10 +227,10 @@ public record ListenerConsumers(
     Optional<Integer> concurrency =
         inboxFactory == null ? settings.concurrency() : inboxFactory.concurrency(settings);
     ListenerInboxes.Inbox inbox = inboxFactory == null ? null : inboxFactory.open(listener);
-    boolean limitsEachDatabase = inbox != null && inbox.messageHandler() instanceof RoutedInbox;
+    boolean inboxLimitsCalls = inbox != null && inbox.limitsConcurrency();
     Optional<SharedConcurrency> shared =
         concurrency
-            .filter(any -> declared.topics().mayHaveSeveralTopics() && !limitsEachDatabase)
+            .filter(any -> declared.topics().mayHaveSeveralTopics() && !inboxLimitsCalls)
             .map(calls -> new SharedConcurrency(calls, System::nanoTime));
 
     RunningListener.Topics topics =
@@ -256,7 +254,9 @@ public record ListenerConsumers(
             concurrency.ifPresent(builder::concurrency);
             shared.ifPresent(builder::concurrencySharedBy);
             applyStoresAndCustomizers(builder, listener);
-            return startWithHandler(builder, listener, inbox);
+            return inbox == null
+                ? startWithoutInbox(builder, listener)
+                : inbox.startConsumer(builder);
           }
         };
     return RunningListener.start(listener, topics, inbox, closeTimeoutOf(listener));
@@ -300,33 +300,12 @@ public record ListenerConsumers(
     customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
   }
 
-  private static ReliableConsumer startWithHandler(
-      ConsumerBuilder builder, Listener listener, ListenerInboxes.@Nullable Inbox inbox) {
-    if (inbox != null && inbox.messageHandler() instanceof RoutedInbox routed) {
-      return routed.startConsumer(builder);
-    }
-    if (inbox != null && listener.settings().sharesTransactions()) {
-      return builder.startSharingTransactions(
-          inbox.messagesPerTransaction(), inbox.batchHandler(), listener::transactionSharingError);
-    }
-    if (inbox != null) {
-      return listener.takesBatches()
-          ? startBatchConsumer(builder, listener, inbox.batchHandler())
-          : builder.start(inbox.messageHandler());
-    }
+  private static ReliableConsumer startWithoutInbox(ConsumerBuilder builder, Listener listener) {
     if (listener.takesBatches()) {
-      return startBatchConsumer(builder, listener, messages -> listener.handle(messages, null));
+      return listener.startBatchConsumer(builder, messages -> listener.handle(messages, null));
     }
     return listener.isAsynchronous()
         ? builder.startAsync(message -> listener.handleAsync(List.of(message), null))
         : builder.start(message -> listener.handle(List.of(message), null));
-  }
-
-  private static ReliableConsumer startBatchConsumer(
-      ConsumerBuilder builder, Listener listener, BatchHandler handler) {
-    BowlineListener annotation = listener.methods().get(0).annotation();
-    return annotation.acrossKeys() || listener.settings().batchesByLaneAcrossKeys()
-        ? builder.startBatchesAcrossKeys(annotation.batch(), handler)
-        : builder.startBatches(annotation.batch(), handler);
   }
 }

@@ -1,25 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
-import io.bowline.consumer.BatchHandler;
-import io.bowline.consumer.Handler;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ReliableConsumer;
 import java.util.List;
 import java.util.Optional;
 
 /** Opens the inboxes of listeners, in the service's database. */
 public interface ListenerInboxes {
-  /**
-   * The inbox of a listener, as the handlers that call it.
-   *
-   * @param messagesPerTransaction the most messages of a listener of single ones that {@code
-   *     batchHandler} may get
-   * @param closeAction ends its background work
-   */
-  record Inbox(
-      Handler messageHandler,
-      BatchHandler batchHandler,
-      int messagesPerTransaction,
-      Runnable closeAction) {}
+  /** The open inbox of one listener. */
+  interface Inbox {
+    /** Starts a consumer that calls the listener in the transactions of this inbox. */
+    ReliableConsumer startConsumer(ConsumerBuilder builder);
+
+    /**
+     * Whether this inbox itself limits the listener's concurrent calls across all of its topics.
+     */
+    default boolean limitsConcurrency() {
+      return false;
+    }
+
+    /** Ends the inbox's background work. */
+    void close();
+  }
 
   /**
    * Takes listeners with an inbox, before any of them starts.
@@ -33,9 +36,7 @@ public interface ListenerInboxes {
     return settings.concurrency();
   }
 
-  /**
-   * Whether {@link Inbox#batchHandler} can call a listener of single messages for each of a batch.
-   */
+  /** Whether an inbox can call a listener of single messages several times in one transaction. */
   default boolean canShareTransactions() {
     return false;
   }

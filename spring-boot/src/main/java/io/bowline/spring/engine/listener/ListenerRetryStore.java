@@ -116,6 +116,11 @@ public final class ListenerRetryStore {
     return Optional.ofNullable(value != null ? value : setting.apply(allListenersProperties.use));
   }
 
+  /** Whether a property says if the listener has a retry store, be it only to turn that off. */
+  boolean isConfigured() {
+    return propertiesThatDecideMode().mode().isPresent();
+  }
+
   /** Whether the listener needs a store. */
   boolean isUsed() {
     return effectiveMode() != StoreMode.OFF;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.listener;
 
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ReliableConsumer;
 import io.bowline.spring.engine.databases.InboxRouting;
 import io.bowline.spring.engine.databases.RoutedInbox;
 import io.bowline.spring.engine.databases.ServedDatabases;
@@ -40,6 +42,14 @@ public record RoutedListenerInboxes(
         throw method.declarationError(
             "the inboxes of several databases need Spring's transactions. Remove the bean of type"
                 + " ManagedTransactions");
+      }
+      ListenerRetryStore retryStore = listener.settings().retryStore();
+      if (!retryStore.isConfigured()) {
+        throw method.declarationError(
+            "the messages of a database that is down or slow would fill the lanes of its topic, and"
+                + " stop the other databases. Set bowline.listener.retry-store.after=0s, so that"
+                + " they wait in a retry store. If each database has a topic of its own, "
+                + retryStore.describeHowToDisable());
       }
     }
     singleDatabaseInboxes.validateAndReserveConnections(listeners);
@@ -81,12 +91,21 @@ public record RoutedListenerInboxes(
             maxCalls);
     RoutedInbox inbox =
         new RoutedInbox(databases, Objects.requireNonNull(routing), settings, System::nanoTime);
-    return new Inbox(
-        inbox,
-        messages -> {
-          throw new IllegalStateException("Batches were refused at the start");
-        },
-        1,
-        inbox::close);
+    return new Inbox() {
+      @Override
+      public ReliableConsumer startConsumer(ConsumerBuilder builder) {
+        return inbox.startConsumer(builder);
+      }
+
+      @Override
+      public boolean limitsConcurrency() {
+        return true;
+      }
+
+      @Override
+      public void close() {
+        inbox.close();
+      }
+    };
   }
 }

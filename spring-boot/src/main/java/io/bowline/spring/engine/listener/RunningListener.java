@@ -170,7 +170,7 @@ public final class RunningListener implements AutoCloseable {
     topicRefreshSignal.release();
     closeConsumers(List.copyOf(consumersByTopic.keySet()));
     if (inbox != null) {
-      inbox.closeAction().run();
+      inbox.close();
     }
   }
 

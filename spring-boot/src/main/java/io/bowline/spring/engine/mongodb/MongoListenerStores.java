@@ -9,6 +9,7 @@ import io.bowline.spring.engine.listener.ListenerInboxes;
 import io.bowline.spring.engine.listener.ListenerStores;
 import io.bowline.spring.engine.listener.ListenerTransactions;
 import io.bowline.spring.engine.listener.ListenerTransactions.Asked;
+import io.bowline.spring.engine.listener.SingleDatabaseInbox;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -31,7 +32,8 @@ public record MongoListenerStores(
   @Override
   public Inbox open(Listener listener) {
     MongoInbox inbox = createInbox(listener);
-    return new Inbox(
+    return new SingleDatabaseInbox(
+        listener,
         inbox.handler((message, session) -> listener.handle(List.of(message), null)),
         inbox.batchHandler((messages, session) -> listener.handle(messages, null)),
         1,
