@@ -73,7 +73,10 @@ public final class Bowline implements AutoCloseable {
   private final Set<AutoCloseable> openClients =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-  /** Connects now if {@code prepare} is null; otherwise on first use, and then calls it. */
+  /**
+   * Connects to the broker now if {@code prepare} is null. Otherwise connects on first use, and
+   * then calls {@code prepare}.
+   */
   private Bowline(Builder builder, @Nullable Consumer<Bowline> prepare) {
     TransportConfig settings = builder.toTransportConfig();
     meters =

@@ -39,7 +39,7 @@ public final class Benchmarks {
     } else {
       new Benchmarks(Options.parse(args), System.out).run();
     }
-    // Clients may have left threads that are no daemons.
+    // Exits explicitly, since broker clients may have left non-daemon threads running.
     System.exit(0);
   }
 

@@ -11,9 +11,15 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
-/** Makes sure that a command receives the text that was typed. */
+/**
+ * Expands {@code @FILE} arguments and checks the encoding, so that a command receives exactly the
+ * text that the user typed.
+ */
 final class Arguments {
-  /** The labels of the parameters that are free text. */
+  /**
+   * The labels of the positional parameters whose value is free text, and so is never expanded as
+   * an {@code @FILE}.
+   */
   private static final Set<String> FREE_TEXT_LABELS = Set.of("BODY", "KEY", "ID");
 
   private final List<String> expandedWords = new ArrayList<>();

@@ -3,7 +3,7 @@ package io.bowline.audit;
 
 /** What happens with the findings of an audit when connecting. */
 public enum AuditMode {
-  /** No audit. */
+  /** The broker's settings are not audited when connecting. */
   OFF,
   /** Logs each finding that did not pass, once. */
   WARN,

@@ -38,7 +38,10 @@ public record Audited(
     parking.ifPresent(parked -> Names.required("parking topic", parked));
   }
 
-  /** A topic without information about its use. */
+  /**
+   * Describes a topic to audit by its name alone, without its groups, dead-letter topic or other
+   * uses.
+   */
   public static Audited topic(String topic) {
     return new Audited(
         topic, List.of(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());

@@ -15,12 +15,12 @@ import java.util.function.Supplier;
  */
 public record Fact<T>(Optional<T> value, String why, String remedy) {
 
-  /** A known value. */
+  /** Creates a fact whose value was read from the broker. */
   public static <T> Fact<T> of(T value) {
     return new Fact<>(Optional.of(value), "", "");
   }
 
-  /** An unknown value. */
+  /** Creates a fact whose value could not be read from the broker, with the reason and a remedy. */
   public static <T> Fact<T> unknown(String why, String remedy) {
     return new Fact<>(Optional.empty(), why, remedy);
   }
@@ -33,7 +33,10 @@ public record Fact<T>(Optional<T> value, String why, String remedy) {
     return value.map(next).orElseGet(() -> unknown(why, remedy));
   }
 
-  /** The finding for a known value; otherwise one with the status UNVERIFIABLE. */
+  /**
+   * Turns the value into an audit finding with this function. If the value is unknown, the finding
+   * has the status UNVERIFIABLE.
+   */
   public Finding judge(Finding.Check check, Function<T, Finding> judgement) {
     Supplier<Finding> unread = () -> check.unverifiable(why, remedy);
     return value.map(judgement).orElseGet(unread);

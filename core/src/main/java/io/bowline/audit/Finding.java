@@ -14,15 +14,15 @@ public record Finding(Check check, Status status, String read, String meaning, S
 
   /** The result of a check. */
   public enum Status {
-    /** The value is correct. */
+    /** The check has passed: the broker's value is correct. */
     PASS,
-    /** The value is wrong. */
+    /** The check has failed: the broker's value is wrong. */
     FAIL,
     /** The value could not be read, because a permission or an API is missing. */
     UNVERIFIABLE
   }
 
-  /** The consequence of a wrong value. */
+  /** How serious it is if a check of the audit fails. */
   public enum Severity {
     /** A confirmed message can be lost. */
     CRITICAL,
@@ -68,7 +68,7 @@ public record Finding(Check check, Status status, String read, String meaning, S
     }
 
     /**
-     * The value could not be read.
+     * Returns a finding that the value for this check could not be read.
      *
      * @param why in a few words
      * @param remedy what would make it readable

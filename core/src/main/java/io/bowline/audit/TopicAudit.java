@@ -33,7 +33,7 @@ public record TopicAudit(
     findings = findings.stream().sorted(WORST_FIRST).toList();
   }
 
-  /** A topic with unknown retention. */
+  /** Creates the audit result of a topic whose retention is unknown. */
   public TopicAudit(String topic, Durability durability, List<Finding> findings) {
     this(
         topic,

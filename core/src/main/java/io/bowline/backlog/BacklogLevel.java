@@ -11,7 +11,10 @@ import io.bowline.engine.Internal;
  */
 @Internal
 public final class BacklogLevel {
-  /** After this many unknown measurements in a row the level is outdated: 3. */
+  /**
+   * The level counts as outdated once the backlog could not be measured this many times in a row:
+   * 3.
+   */
   public static final int MOST_UNKNOWN = 3;
 
   private final BacklogPolicy policy;
@@ -25,7 +28,7 @@ public final class BacklogLevel {
    */
   @Internal
   public enum Change {
-    /** No change. */
+    /** The measurement has not changed whether the backlog counts as high. */
     NONE,
     /** The level became high. */
     ROSE,

@@ -20,7 +20,7 @@ public record BacklogPolicy(
   /** The default {@link #drainWithin}: 10 min. */
   public static final Duration DEFAULT_DRAIN_WITHIN = Duration.ofMinutes(10);
 
-  /** An age that no message has. */
+  /** The value that switches an age threshold off, since no message gets this old. */
   public static final Duration NEVER = Duration.ofSeconds(Long.MAX_VALUE);
 
   /**

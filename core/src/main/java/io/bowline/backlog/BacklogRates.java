@@ -29,7 +29,7 @@ public final class BacklogRates {
   public BacklogRates() {}
 
   /**
-   * A measurement.
+   * One measurement of the backlog and of this member's progress.
    *
    * @param nanos the time, by a steady clock
    * @param messages the size of the backlog, if known

@@ -39,7 +39,7 @@ public record BacklogView(
     String trouble,
     String heldBack) {
 
-  /** A view without messages that the broker holds back. */
+  /** Creates a view of a backlog of which the broker holds no messages back. */
   public BacklogView(
       OptionalLong messages,
       Map<Integer, Lane> lanes,

@@ -26,7 +26,7 @@ public record DrainReport(
   public static final int MOST_LEFT = 100;
 
   /**
-   * A message that was not finished.
+   * A message that was not finished when its consumer closed.
    *
    * @param id its id
    * @param lane the lane it was delivered by

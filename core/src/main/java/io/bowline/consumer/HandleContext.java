@@ -17,7 +17,7 @@ public final class HandleContext extends ReceiverContext<Map<String, String>> {
   private final Received message;
   private final Step step;
 
-  /** What is done with the message. */
+  /** The step that is observed: handling the message, or sending its dead letter. */
   public enum Step {
     /** The observed step is a call of the handler. */
     PROCESS("process"),

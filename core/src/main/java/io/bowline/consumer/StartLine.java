@@ -8,7 +8,7 @@ import io.bowline.transport.TagFilter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs what a consumer reads, and which promises hold. */
+/** Logs one line when a consumer starts, with its topic, group and delivery guarantees. */
 final class StartLine {
   private static final Logger log = LoggerFactory.getLogger(ReliableConsumer.class);
 

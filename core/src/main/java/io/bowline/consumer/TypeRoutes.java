@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param <H> any kind of handler
  */
 public final class TypeRoutes<H> {
-  /** The most characters of an unknown name in an error. */
+  /** The most characters of an unknown message type that an error message shows. */
   private static final int MAX_SHOWN_TYPE_CHARS = 200;
 
   private final Map<String, H> handlersByType;

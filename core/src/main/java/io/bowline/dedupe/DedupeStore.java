@@ -18,7 +18,7 @@ import java.util.List;
  */
 public interface DedupeStore extends Remembers {
 
-  /** The result of a claim. */
+  /** The result of trying to claim a message for processing. */
   sealed interface Answer {
     /**
      * The caller holds the claim, until the message is done, the claim is released, or its lease
@@ -27,7 +27,7 @@ public interface DedupeStore extends Remembers {
     record Mine(Claim claim) implements Answer {}
 
     /**
-     * Another claim is valid.
+     * Another member or delivery holds a valid claim on the message.
      *
      * @param left until its lease ends, if it is not extended; not negative
      */

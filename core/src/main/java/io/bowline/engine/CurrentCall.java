@@ -12,8 +12,8 @@ public final class CurrentCall {
   private static final ThreadLocal<@Nullable Checks> CURRENT_CONSUMER = new ThreadLocal<>();
 
   /**
-   * What a consumer implements to answer the static methods of {@code CurrentCall} that have the
-   * same names.
+   * The consumer whose handler runs on the current thread. The static methods of the enclosing
+   * class delegate to it.
    */
   public interface Checks {
     void registerDeduplicatingHandler(DeduplicatingHandler handler, Object inboxOrGuard);
@@ -38,7 +38,7 @@ public final class CurrentCall {
   }
 
   /**
-   * A handler that skips processed messages is about to run.
+   * Notifies the calling consumer that a handler that skips processed messages is about to run.
    *
    * @param inboxOrGuard its inbox or version guard, which is checked once for each consumer
    * @throws RuntimeException if it must not run for this consumer

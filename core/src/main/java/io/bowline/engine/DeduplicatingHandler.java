@@ -8,7 +8,7 @@ package io.bowline.engine;
 public interface DeduplicatingHandler {
 
   /**
-   * A consumer is about to start with this handler.
+   * Registers a consumer that is about to start with this handler.
    *
    * @return what is called when that consumer has ended, or has failed to start; possibly twice
    * @throws IllegalStateException if it must not start

@@ -15,13 +15,15 @@ public enum InboxVerdict {
   /** The handler failed: throw its exception. */
   THROW;
 
-  /** How many transactions are begun for one call of the handler. */
+  /**
+   * The maximum number of transactions that an inbox tries for one delivery attempt of a message.
+   */
   public static final int MAX_ATTEMPTS = 5;
 
   /** How long after the first attempt another one may begin: 5 s. */
   public static final Duration RETRY_WINDOW = Duration.ofSeconds(5);
 
-  /** When the transaction failed. */
+  /** The step of an inbox's transaction in which it failed. */
   public enum Phase {
     /** No database connection could be obtained. */
     CONNECT,

@@ -144,7 +144,7 @@ public final class LateStart<T extends AutoCloseable> implements AutoCloseable {
     }
   }
 
-  /** Ends the tries, and closes what was started. */
+  /** Stops retrying the start, and closes the resource if it has started. */
   @Override
   public void close() {
     closing = true;

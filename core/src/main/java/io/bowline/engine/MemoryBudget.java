@@ -74,8 +74,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * The current limit of this share. Computing it reads all other shares, so do not call it for
-     * each message.
+     * The current memory limit of this quota. Computing it reads all other quotas, so do not call
+     * it for each message.
      */
     public long currentLimitBytes() {
       if (guaranteedBytes == maxBytes) {
@@ -101,7 +101,8 @@ public final class MemoryBudget {
     }
 
     /**
-     * Counts what this member holds against the others, until it is closed.
+     * Counts the memory that this quota's owner holds against the shared budget, until the quota is
+     * closed.
      *
      * @param heldBytes called by any thread; it must not wait, and may be slightly out of date
      */
@@ -110,7 +111,7 @@ public final class MemoryBudget {
     }
 
     /**
-     * Counts this share's memory against the budget. While busy, its owner needs {@code
+     * Counts this quota's memory against the budget. While busy, its owner needs {@code
      * overheadBytes} beyond its guaranteed minimum.
      */
     public void trackUsage(LongSupplier heldBytes, long overheadBytes) {
@@ -157,7 +158,7 @@ public final class MemoryBudget {
   }
 
   /**
-   * Divides the guaranteed memory equally among the shares of a kind. What exceeds a share's
+   * Divides the guaranteed memory equally among the quotas of a kind. What exceeds a quota's
    * maximum goes to the others.
    */
   private void distributeGuaranteedBytes(Kind kind, long bytes) {

@@ -10,7 +10,7 @@ import io.bowline.sequence.KeySequences;
 public final class NumberUsedException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
-  /** Made by a producer, and by tests of code that handles it. */
+  /** Creates the exception for a key number that the store has returned twice. */
   public NumberUsedException(long number) {
     super(
         "the store of key sequences returned "

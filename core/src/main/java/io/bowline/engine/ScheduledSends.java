@@ -10,7 +10,10 @@ public final class ScheduledSends {
   /** The most bytes of the body and characters of the headers, together: 4 MiB. */
   public static final int MAX_MESSAGE_BYTES = 4 << 20;
 
-  /** A time from here on is a mistake, such as milliseconds that were taken for seconds. */
+  /**
+   * Due times from the year 3000 on are refused as mistakes, such as milliseconds that were taken
+   * for seconds.
+   */
   private static final Instant DUE_TIME_LIMIT = Instant.parse("3000-01-01T00:00:00Z");
 
   private ScheduledSends() {}

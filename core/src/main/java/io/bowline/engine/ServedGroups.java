@@ -40,7 +40,10 @@ public final class ServedGroups {
     this.configuredGroup = configuredGroup;
   }
 
-  /** See {@link DeduplicatingHandler#registerConsumer}. */
+  /**
+   * Registers a starting consumer, and refuses it if another group of its topic uses the same inbox
+   * or guard; see {@link DeduplicatingHandler#registerConsumer}.
+   */
   public synchronized Runnable registerConsumer(String topic, String group) {
     for (Served other : runningConsumers) {
       if (other.topic.equals(topic) && !other.group.equals(group)) {

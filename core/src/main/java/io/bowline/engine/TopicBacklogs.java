@@ -27,7 +27,8 @@ public record TopicBacklogs(List<String> excludedTopics, int releasableCount) {
   }
 
   /**
-   * Leaves out the topics with the most messages, until the others have less than half their share.
+   * Chooses the topics whose scheduled messages are held back: those with the most pending
+   * messages, until the others have less than half of {@code maxOtherPending}.
    *
    * @param pendingByTopic the number of messages by topic, except those of parked keys
    * @param maxOtherPending how many messages of the other topics may wait

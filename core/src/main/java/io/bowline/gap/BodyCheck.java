@@ -17,7 +17,7 @@ public final class BodyCheck {
   private long lastDigestDifference = Stamp.NO_DIGEST;
 
   /**
-   * The result of a check.
+   * The result of comparing a message's body with the digest in its stamp.
    *
    * @hidden
    */

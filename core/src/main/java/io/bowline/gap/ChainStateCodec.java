@@ -103,7 +103,7 @@ public final class ChainStateCodec {
     }
   }
 
-  /** The values read so far. */
+  /** Parses the bytes of a chain's state, and holds the values read so far. */
   private static final class Fields {
     private String source = "";
     private long epoch;

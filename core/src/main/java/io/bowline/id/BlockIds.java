@@ -64,7 +64,7 @@ public final class BlockIds implements MessageIds {
     }
   }
 
-  /** A reservation, in progress or completed. */
+  /** The reservation of a block of numbers in the store, in progress or completed. */
   private static final class Fetch extends CompletableFuture<Block> {
     private volatile boolean failedPermanently;
     private volatile long failedAtNanos;

@@ -33,7 +33,10 @@ public final class TracingAgent {
 
   private TracingAgent() {}
 
-  /** Whether the agent runs, and OpenTelemetry's API leads to it. */
+  /**
+   * Whether the OpenTelemetry Java agent is attached, and can be reached through OpenTelemetry's
+   * API.
+   */
   public static boolean isActive() {
     return AGENT_CONTEXTS != null;
   }
@@ -86,7 +89,10 @@ public final class TracingAgent {
     }
   }
 
-  /** Loaded only under the agent, since OpenTelemetry's API is optional. */
+  /**
+   * Switches the thread's OpenTelemetry context. The class is loaded only under the agent, since
+   * OpenTelemetry's API is optional.
+   */
   private static final class Contexts {
     private final Context suppressingContext;
 

@@ -89,7 +89,10 @@ public record LaneNumber(
     return List.copyOf(ranges);
   }
 
-  /** A number whose predecessors are all settled. */
+  /**
+   * Creates a number that declares that the sends of all earlier numbers in the lane have an
+   * outcome.
+   */
   public static LaneNumber of(int lane, long sequence) {
     return new LaneNumber(lane, sequence, 0, List.of(), 0, NOT_KNOWN);
   }
@@ -103,8 +106,8 @@ public record LaneNumber(
   }
 
   /**
-   * The last number such that it and all earlier ones are settled: if they do not arrive, they are
-   * lost.
+   * The highest number up to which all sends of the lane have an outcome. If such a message does
+   * not arrive and was not voided, it is lost.
    */
   public long promised() {
     return sequence - 1 - open;

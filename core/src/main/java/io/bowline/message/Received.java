@@ -64,7 +64,10 @@ public final class Received {
    */
   public record Origin(String topic, int lane, String position, String nativeId) {}
 
-  /** Creates rarely needed values on demand: always the same, for any thread. */
+  /**
+   * Supplies the position and the raw form of a received message on demand. It must always return
+   * the same values, on any thread.
+   */
   public interface Source {
     /** The position of the message. */
     Origin origin();
@@ -198,7 +201,8 @@ public final class Received {
       known =
           switch (digestMatch()) {
             case AS_SENT -> stamp.orElseThrow().id();
-            // In a mirror, duplicates share one id, but copies under other keys get their own.
+            // In a mirrored topic, duplicates share one id, but copies under other keys get
+            // their own.
             case MIRRORED -> DerivedId.of(stamp.orElseThrow().id(), 0, "", key, headers, body);
             case UNSTAMPED, NONE -> idWithoutMatchingStamp();
           };

@@ -167,7 +167,10 @@ public final class StampCodec {
     return parseFields(value, StampFields::toStamp);
   }
 
-  /** Converts the fields; empty if this version cannot read them. */
+  /**
+   * Parses the fields of a stamp or watermark header and passes them to the converter; empty if
+   * this version cannot read them.
+   */
   static <T> Optional<T> parseFields(String value, Function<StampFields, Optional<T>> converter) {
     if (!value.startsWith(VERSION + ";")) {
       return Optional.empty();

@@ -15,7 +15,7 @@ import java.util.Map;
  * @param most the most rows to return, at least 1
  */
 public record LaneRead(LaneLease lease, Map<Long, String> known, long knownBytes, int most) {
-  /** Whether the relay knows this row, with the same message. */
+  /** Whether the relay already has this row in memory, with the same message id. */
   public boolean knows(OutboxRow row) {
     return row.message().id().orElseThrow().equals(known.get(row.id()));
   }

@@ -50,14 +50,17 @@ public record LaneSeek(LaneRead read, long from, Set<SequenceKey> except, Sum su
     return read.lease();
   }
 
-  /** The ids of the known rows below {@link #from}, in ascending order. */
+  /**
+   * The ids of the rows below {@link #from} that the relay already has in memory, in ascending
+   * order.
+   */
   public List<Long> knownBefore() {
     return read.known().keySet().stream().filter(id -> id < from).sorted().toList();
   }
 
   /**
-   * The request without the known rows below {@link #from}, which a read from that id never
-   * reaches.
+   * The read request without the relay's in-memory rows below {@link #from}, which a read from that
+   * id never reaches.
    */
   public LaneRead remainder() {
     if (from == 0) {

@@ -44,8 +44,9 @@ public interface OutboxStore {
   Standing beat(String relay, Duration lease);
 
   /**
-   * Whether {@link #beat} would return this standing again. It changes nothing, and should cost
-   * less: an idle relay asks this between its renewals, to notice when another one joins or stops.
+   * Whether {@link #beat} would return the same distribution of lanes among relays again. It
+   * changes nothing, and should cost less: an idle relay asks this between its renewals, to notice
+   * when another one joins or stops.
    *
    * @return false in doubt, which is the default; the relay then renews its leases
    */

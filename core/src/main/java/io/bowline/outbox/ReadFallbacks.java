@@ -86,7 +86,8 @@ final class ReadFallbacks {
     List<OutboxRow> page = fetchRows(lane, most, Math.max(maxBytes, maxBytes + read.knownBytes()));
     int asked = 0;
     while (page.size() >= Math.max(1, asked) && page.stream().allMatch(read::knows)) {
-      asked = page.size() + 1; // known rows may have used up the bytes
+      // Rows that the relay already has may have used up the byte limit.
+      asked = page.size() + 1;
       page = fetchRows(lane, asked, Long.MAX_VALUE);
     }
     return page.stream().filter(row -> !read.knows(row)).limit(read.most()).toList();

@@ -14,7 +14,7 @@ public record ReplayProgress(Step step, long done, long total) {
   public enum Step {
     /** A first pass, which finds out which dead letters are left. */
     SEARCHING,
-    /** A pass that changes nothing. */
+    /** A pass that reads the dead letters and changes nothing. */
     READING,
     /** A pass that replays or discards. */
     CHANGING

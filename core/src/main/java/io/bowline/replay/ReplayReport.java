@@ -122,7 +122,7 @@ public record ReplayReport(
   public enum End {
     /** All dead letters were seen. */
     DONE,
-    /** The limit was reached. */
+    /** The replay has processed as many dead letters as its limit allows. */
     LIMIT,
     /** The run's timeout has passed. */
     TIMEOUT,

@@ -93,7 +93,7 @@ public interface RetryQueues {
   Optional<Set<String>> append(int lane, OptionalLong claim, List<Append> appends);
 
   /**
-   * How much to lease.
+   * The limits on the queues, messages and bytes that one call leases from the retry store.
    *
    * @param queues the most queues
    * @param messagesOfQueue the most messages of each; only the first one if the queue has a reason
@@ -119,7 +119,7 @@ public interface RetryQueues {
   List<Leased> lease(long token, Duration leaseDuration, Limits limits);
 
   /**
-   * The counts of a message that stays.
+   * The new counts of failed attempts and deferrals of a message that stays in the retry store.
    *
    * @param row of the {@link StoredMessage}
    */

@@ -15,7 +15,7 @@ import java.util.Optional;
 public interface StoredKeys {
 
   /**
-   * What is stored.
+   * The counts and ages of the keys and messages that a group has in the retry store.
    *
    * @param keys how many keys, including the parked ones; a message without a key counts as one
    * @param parked how many keys are parked

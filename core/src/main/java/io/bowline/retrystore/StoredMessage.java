@@ -33,7 +33,7 @@ public record StoredMessage(
   @SuppressWarnings("ArrayRecordComponent") // bodies are not copied, and not compared
   public record Content(String id, byte[] envelope, byte[] body, int attempts, int deferrals) {
 
-    /** A copy with these counts. */
+    /** Returns a copy with these counts of failed attempts and deferrals. */
     public Content tried(int attempts, int deferrals) {
       return new Content(id, envelope, body, attempts, deferrals);
     }

@@ -49,7 +49,7 @@ final class AddressMistakes {
         && !FREE_TEXT_SETTING_NAME.matcher(name).find();
   }
 
-  /** Why a text does not begin with a scheme, as a clause. */
+  /** Explains, as a clause for an error message, why an address does not begin with a scheme. */
   static String describeMissingScheme(String text) {
     return findFirstMistake(SCHEME_MISTAKES, text).orElse("it has no scheme that ends with ://");
   }

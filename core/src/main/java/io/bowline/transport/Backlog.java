@@ -33,7 +33,7 @@ public record Backlog(
     Optional<Duration> age,
     String heldBack) {
 
-  /** A backlog of which nothing is held back. */
+  /** Creates a backlog all of whose messages the broker is ready to deliver. */
   public Backlog(
       String topic,
       String group,
@@ -55,7 +55,7 @@ public record Backlog(
     AT_MOST,
     /** At least this many: the broker does not count messages that members hold at the moment. */
     AT_LEAST,
-    /** An estimate in either direction. */
+    /** The number of messages is an estimate, which may be too high or too low. */
     ESTIMATE,
     /** Unknown. Brokers never answer this: what cannot be counted is an exception instead. */
     UNKNOWN

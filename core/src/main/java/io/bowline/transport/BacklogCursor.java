@@ -51,7 +51,10 @@ public interface BacklogCursor extends AutoCloseable {
    */
   List<Delivery> next(Duration maxWait);
 
-  /** Whether all messages were returned, by the broker's own positions and never by silence. */
+  /**
+   * Whether all messages were returned. That is decided by the broker's positions, and never by a
+   * poll that returned nothing.
+   */
   boolean isAtEnd();
 
   /** The messages that the broker removed before the group had acknowledged them. */

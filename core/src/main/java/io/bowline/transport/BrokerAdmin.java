@@ -108,7 +108,10 @@ public interface BrokerAdmin {
         .orElse(mainTopicResult);
   }
 
-  /** The dead-letter topic may exist with another number of lanes. */
+  /**
+   * Creates or compares a topic, and accepts an existing one with any number of lanes, as is
+   * allowed for a dead-letter topic.
+   */
   private Provisioning provisionWithAnyLaneCount(TopicSpec topic, TopicStorage storage, Mode mode) {
     Provisioning found = provide(topic, storage, mode);
     return found.lanes() == topic.lanes()
@@ -193,8 +196,8 @@ public interface BrokerAdmin {
   }
 
   /**
-   * For transports: the {@linkplain Transport#capability capability} of the transport. Empty by
-   * default.
+   * For transports: the {@linkplain Transport#capability capability} to add lanes to a topic that
+   * is in use. Empty by default.
    */
   default Optional<Growable> growable() {
     return Optional.empty();

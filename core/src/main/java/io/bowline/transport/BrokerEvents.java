@@ -40,6 +40,9 @@ public interface BrokerEvents {
    */
   void blocked(String cause, String why);
 
-  /** This cause has ended; ignored if it was not reported. */
+  /**
+   * Reports that this cause no longer keeps the broker from accepting messages; ignored if the
+   * cause was not reported.
+   */
   void unblocked(String cause);
 }

@@ -85,7 +85,7 @@ public final class BrokerState implements BrokerEvents {
     return blocked;
   }
 
-  /** The causes and their reasons in a clause, for people; empty if the broker is not blocked. */
+  /** Why the broker accepts no messages, as a clause for people; empty if it is not blocked. */
   public Optional<String> why() {
     List<Blocked> now = causes();
     return now.isEmpty()
@@ -107,7 +107,8 @@ public final class BrokerState implements BrokerEvents {
   }
 
   /**
-   * Waits until no cause remains, at most this long; returns at once if there is none.
+   * Waits at most this long until the broker accepts messages again; returns at once if it is not
+   * blocked.
    *
    * @return whether the broker accepted messages again within that time
    */

@@ -85,7 +85,10 @@ final class DeprecatedMethods {
     return type.isInstance(candidate) ? Optional.of(type.cast(candidate)) : Optional.empty();
   }
 
-  /** The capability behind a deprecated method; empty if it would call that method again. */
+  /**
+   * The capability to which a deprecated method delegates; empty if the transport overrides such a
+   * method, since the two would then call each other.
+   */
   static <C> Optional<C> capabilityUnlessOverridden(Transport transport, Class<C> type) {
     return overridesDeprecatedMethod(transport, type)
         ? Optional.empty()

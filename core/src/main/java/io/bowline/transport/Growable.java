@@ -17,8 +17,9 @@ public interface Growable {
   Duration checkInterval();
 
   /**
-   * How long a growth waits for producers by default: several times the longest {@link
-   * #checkInterval} that any client can have. Does not wait.
+   * How long an increase of a topic's lanes waits by default for producers to switch to the new
+   * lanes: several times the longest {@link #checkInterval} that any client can have. This call
+   * does not wait.
    */
   Duration settleTime();
 

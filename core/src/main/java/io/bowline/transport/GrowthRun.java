@@ -15,7 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The steps by which one topic grows; {@code docs/internals/decisions/growing.md} has the reasons.
+ * Plans and runs the steps that give one topic more lanes; {@code
+ * docs/internals/decisions/growing.md} has the reasons.
  */
 final class GrowthRun {
   private static final Logger log = LoggerFactory.getLogger(BrokerAdmin.class);

@@ -39,7 +39,10 @@ final class SuppliedCredentials {
     this.brokerDescription = brokerDescription;
   }
 
-  /** The supplier's answer or, if it gives none, its last one. */
+  /**
+   * Asks the user's supplier for credentials, and returns the previous ones if it fails or is too
+   * slow.
+   */
   Credentials fetchOrReuseLast(Duration connectTimeout) {
     Duration longest = lastCredentials == null ? connectTimeout : MAX_WAIT_BEFORE_FALLBACK;
     Call running = joinOrStartCall();

@@ -89,7 +89,10 @@ public final class TagFilter {
     return text.split("\\.", -1);
   }
 
-  /** This filter for a group that must be delivered every message, in order to detect losses. */
+  /**
+   * A copy that only the consumer applies, and not the broker, since a group must receive every
+   * message in order to detect losses.
+   */
   public TagFilter inConsumer() {
     return new TagFilter(patterns, false);
   }

@@ -35,7 +35,7 @@ final class TradeService implements Runnable {
    * Creates the service without starting it.
    *
    * @param database for its trades and its outbox
-   * @param topic the topic of the orders
+   * @param topic the topic of the orders, and their number
    */
   TradeService(Bowline bowline, ShopData database, Orders topic, Ledger ledger) {
     this.bowline = bowline;

@@ -230,8 +230,9 @@ public final class BowlineListenerAutoConfiguration {
       BowlineProperties settings,
       Environment environment,
       ConfigurableListableBeanFactory beans) {
-    // The numbers of an outbox's keys belong to its source across all producers: a version guard
-    // would take a message that is counted in memory for one of them.
+    // With an outbox, direct sends use a source name of their own. A version guard would
+    // otherwise mistake their key numbers, which are counted in memory, for those of the
+    // outbox.
     boolean outbox =
         beans.getBeanNamesForType(DatabaseOutbox.Factory.class, true, false).length > 0
             || beans.getBeanNamesForType(OutboxStore.class, true, false).length > 0;
@@ -251,7 +252,10 @@ public final class BowlineListenerAutoConfiguration {
     return new BowlineSender(producer, values);
   }
 
-  /** Explains the lack of an outbox to a bean that needs it, which is created before the check. */
+  /**
+   * Fails with an explanation when a bean injects the outbox and none could be created. Such a bean
+   * is created before the start-up check that reports the same problem.
+   */
   @Bean
   @Lazy
   @ConditionalOnProperty("bowline.outbox.name")

@@ -80,7 +80,10 @@ public class TransactionalOutbox {
     this.writer = writer;
   }
 
-  /** Gives a bean that the application has created the placeholders and topics of the starter. */
+  /**
+   * Lets an outbox bean that the application has created itself resolve placeholders in events'
+   * topics and create those topics, as the starter's own bean does.
+   */
   void useEventClasses(EventClasses events) {
     messageConverter = messageConverter.withEventClasses(events);
   }

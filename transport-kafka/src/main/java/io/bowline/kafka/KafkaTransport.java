@@ -102,7 +102,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   private final ConsumingConnection consumingConnection;
 
   /**
-   * The last result of {@link #lanes} for each topic, valid as long as sends find these partitions.
+   * The cached number of partitions of each topic. An entry is removed when a send does not find
+   * its partition.
    */
   private final Map<String, Integer> laneCountsByTopic = new ConcurrentHashMap<>();
 
@@ -140,9 +141,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
         new KafkaSenders(
             events -> createSenderPair(producers, limits, events),
             events -> createSenderPair(ofRelays, limits, events),
-            // The senders of runs (an outbox relay's messages of one key that are sent back to
-            // back) report no events: their failures must not stop the connection's other
-            // producers.
+            // The senders that pipeline an outbox relay's messages of one key report no events:
+            // their failures must not stop the connection's other producers.
             new RunSenders(
                 (number, large) ->
                     createSender(
@@ -204,7 +204,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
       LOG.info("Opened {}", config.address());
       return opened;
     } catch (RuntimeException e) {
-      // There is nothing to wait for, and close would wait for requests without an answer.
+      // The admin client is closed without a timeout, since it would otherwise wait for its
+      // unanswered requests.
       client.close(Duration.ZERO);
       throw e;
     }

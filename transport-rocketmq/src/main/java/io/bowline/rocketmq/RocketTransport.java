@@ -226,7 +226,10 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     return new ReleasingSubscription(subscription, subscription::isUnsettled, spec);
   }
 
-  /** Prepares the group of a member again, in the background and once at a time. */
+  /**
+   * Repeats the setup of a member's group at the brokers, in the background and one setup at a
+   * time.
+   */
   private final class Preparation implements Supplier<CompletableFuture<Predicate<String>>> {
     private final String topic;
     private final String group;

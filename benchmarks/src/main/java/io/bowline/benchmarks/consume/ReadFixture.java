@@ -23,7 +23,7 @@ interface ReadFixture extends AutoCloseable {
   void close() throws IOException;
 
   /**
-   * One comparison.
+   * One comparison of consumers under the same workload, which is printed as one table.
    *
    * @param name the title of the table
    * @param messagesPerTurnSecond the number of messages for each second of a measurement

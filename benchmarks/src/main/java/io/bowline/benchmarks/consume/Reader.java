@@ -14,7 +14,7 @@ interface Reader extends AutoCloseable {
   @Override
   void close() throws IOException;
 
-  /** Opens a reader. */
+  /** Starts a consumer for one measurement. */
   @FunctionalInterface
   interface Opener {
     Reader open(Task task) throws Exception;

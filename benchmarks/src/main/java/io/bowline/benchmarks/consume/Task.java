@@ -7,7 +7,10 @@ import io.bowline.benchmarks.measure.Waits;
 import java.time.Duration;
 import java.util.concurrent.atomic.LongAdder;
 
-/** The task of a reader: read a topic as a group. Thread-safe. */
+/**
+ * The work of one consumer measurement: handle a number of messages of a topic as a group.
+ * Thread-safe.
+ */
 final class Task {
   /**
    * How often progress is checked. The interval is short compared with a measurement, but long
@@ -23,11 +26,11 @@ final class Task {
   private final long handlerDurationNanos;
   private final LongAdder handledCount = new LongAdder();
 
-  /** The topic, which the group has not read yet. */
+  /** A topic, and a group that has not read it yet. */
   record Source(String topic, String group) {}
 
   /**
-   * A task.
+   * Creates the task of handling this many messages.
    *
    * @param handlerDuration how long a handler waits, as for a database; zero for none
    */

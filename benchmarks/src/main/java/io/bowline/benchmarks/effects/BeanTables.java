@@ -12,7 +12,9 @@ import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
 
-/** The tables of a bean service, accounts and deductions, in a new database. Thread-safe. */
+/**
+ * The business tables of the benchmarks, accounts and deductions, in a new database. Thread-safe.
+ */
 public final class BeanTables {
   static final int ACCOUNTS = 10_000;
   private static final byte[] BODY = new byte[100];
@@ -49,7 +51,7 @@ public final class BeanTables {
     }
   }
 
-  /** A name that is unique to this run. */
+  /** A group name that is unique to this benchmark run. */
   public String group() {
     return "bench-" + runId;
   }
@@ -82,7 +84,7 @@ public final class BeanTables {
     }
   }
 
-  /** The business part for a message of {@link #message}. */
+  /** Runs the business statements for a message that {@link #message} has created. */
   void deduct(Received message, Connection connection) throws SQLException {
     deduct(connection, Long.parseLong(message.origin().position()));
   }

@@ -42,7 +42,10 @@ public final class Effects {
     }
   }
 
-  /** The number of old rows of a busy service, reduced for short runs. */
+  /**
+   * The number of expired inbox rows to purge: as many as a busy service has, or fewer for short
+   * measurements.
+   */
   private static int rowsToPurge(Options options) {
     return options.turnDuration().compareTo(Duration.ofSeconds(1)) < 0 ? 10_000 : 1_000_000;
   }

@@ -40,13 +40,13 @@ final class InboxScenario implements Scenario {
     this.inbox = JdbcInbox.in(database.dataSource(), tables.group()).purgeByHand().open();
   }
 
-  /** Uses a server that waits for its disk at each commit. */
+  /** Creates the scenario on a PostgreSQL that flushes to disk at each commit. */
   static InboxScenario onPostgres(int selectsPerTransaction) throws SQLException {
     return new InboxScenario(
         "PostgreSQL", LocalPostgres.startNew("fsync=on"), selectsPerTransaction);
   }
 
-  /** Uses a server that waits for its disk at each commit. */
+  /** Creates the scenario on a MariaDB that flushes to disk at each commit. */
   static InboxScenario onMariaDb(int selectsPerTransaction) throws SQLException {
     String durably = "--innodb-flush-log-at-trx-commit=1";
     return new InboxScenario("MariaDB", LocalMariaDb.startNew(durably), selectsPerTransaction);
@@ -91,7 +91,8 @@ final class InboxScenario implements Scenario {
       public void processItem(long number) throws Exception {
         handler.handle(
             LongStream.range(
-                    -(number + 1) * BATCH_SIZE, -number * BATCH_SIZE) // used by no other worker
+                    // No other worker uses these numbers.
+                    -(number + 1) * BATCH_SIZE, -number * BATCH_SIZE)
                 .boxed()
                 .sorted(Comparator.comparing(BeanTables::accountOfMessage))
                 .map(tables::message)

@@ -63,12 +63,15 @@ final class KafkaInboxScenario implements Scenario {
   private final LongAdder committedCount = new LongAdder();
   private int nextGroupNumber;
 
-  /** Starts a contestant as this group. */
+  /** Starts one of the compared consumers as a member of the given group. */
   private interface Reader {
     AutoCloseable open(String group);
   }
 
-  /** Applies the messages of a poll, given as their numbers by their ids. */
+  /**
+   * Applies the messages of one poll to the database. The map has the numeric key of each message,
+   * by its id.
+   */
   private interface Poll {
     void apply(Map<String, Long> numbers) throws SQLException;
   }

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.harness;
 
-/** One way to process an item. Thread-safe. */
+/**
+ * The operation that a benchmark repeats on its worker threads, once for each item. Thread-safe.
+ */
 public interface Operation extends AutoCloseable {
 
   /** Processes an item, for example applies the effect of a message; each number is used once. */
   void processItem(long number) throws Exception;
 
-  /** How many messages an item is. */
+  /** How many messages one call of {@code processItem} counts for. */
   default int messagesPerItem() {
     return 1;
   }

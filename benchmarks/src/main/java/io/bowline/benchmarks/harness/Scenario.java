@@ -6,7 +6,7 @@ import io.bowline.benchmarks.measure.Turn;
 import java.time.Duration;
 import java.util.List;
 
-/** An environment and the contestants that are measured in it. */
+/** A benchmark's servers and workload, with the implementations that are compared on them. */
 public interface Scenario extends AutoCloseable {
 
   /** The title of the scenario's table of results. */
@@ -23,7 +23,7 @@ public interface Scenario extends AutoCloseable {
   @Override
   void close();
 
-  /** Runs the turns, that is the timed measurements, of one of the compared implementations. */
+  /** Takes timed measurements of one of the compared implementations. */
   @FunctionalInterface
   interface Turner {
     /**

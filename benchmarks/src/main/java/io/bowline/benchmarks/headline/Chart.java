@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Draws figures as bars in SVG, on a background of its own, so that it suits light and dark pages.
+ * Draws throughput ratios as bars in SVG, on a background of its own, so that it suits light and
+ * dark pages.
  */
 @SuppressWarnings("InlineFormatString") // the templates are easier to read apart
 final class Chart {

@@ -8,13 +8,16 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 
 /**
- * The median rate of a row, divided by that of its baseline.
+ * Bowline's median rate divided by that of the baseline, for one bar of the chart.
  *
  * @param peerRatioLabels each as its name and its ratio, for readers
  */
 record Figure(Row row, double ratio, List<String> peerRatioLabels) {
 
-  /** The figure in the output of a benchmark; empty if a line is missing there. */
+  /**
+   * Computes the ratio from the printed output of a benchmark; empty if a needed table row is
+   * missing.
+   */
   static Optional<Figure> parseFromOutput(Row row, String output) {
     ResultTable table = ResultTable.findInOutput(output, row.tableTitlePrefix());
     OptionalDouble own = table.findNumber(row.bowlineLinePrefix(), 0);

@@ -18,7 +18,10 @@ import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
-/** Measures the headline figures, and writes them into the results, their chart and the README. */
+/**
+ * Runs the published benchmarks, and writes their numbers into RESULTS.md, its chart and the
+ * README.
+ */
 public final class Headline {
   private static final String RESULTS_PATH = "benchmarks/RESULTS.md";
 
@@ -39,10 +42,7 @@ public final class Headline {
     this.runner = runner;
   }
 
-  /**
-   * Creates the tool that measures the headline figures by running this main class for each
-   * benchmark.
-   */
+  /** Creates an updater that runs each benchmark in a new JVM with this main class. */
   public static Headline of(Class<?> program) {
     return new Headline(
         Path.of(System.getProperty("bowline.root", ".")),

@@ -3,7 +3,7 @@ package io.bowline.benchmarks.headline;
 
 import java.util.Locale;
 
-/** The README's answers to a user's questions, from the text of the results. */
+/** Builds the README's table of performance questions and answers from the text of RESULTS.md. */
 record ReadmeTable(String results) {
   static final String TABLE_HEADER =
       """

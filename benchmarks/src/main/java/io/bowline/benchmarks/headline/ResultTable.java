@@ -20,7 +20,10 @@ record ResultTable(String title, List<String> lines) {
     return new ResultTable(title, table.lines().toList());
   }
 
-  /** A number of a line, whose columns are counted from 0 after the cells that name it. */
+  /**
+   * Returns the number in one cell of the row with this label. Columns are counted from 0 after the
+   * label.
+   */
   OptionalDouble findNumber(String rowLabel, int column) {
     String start = "| " + rowLabel + " | ";
     return lines.stream()

@@ -165,7 +165,9 @@ record Run(String name, String options, String contestantPattern, List<Row> char
     return Stream.concat(Stream.of(options.split(" ")), selection).toList();
   }
 
-  /** Finds this run's section in the text of the results. Group 1 of the match is its content. */
+  /**
+   * Finds this benchmark's section in the text of RESULTS.md. Group 1 of the match is its content.
+   */
   Matcher findResultsSection(String results) {
     Matcher part =
         Pattern.compile("(?s)<!-- measured: " + name + " -->\n(.*?)<!-- end -->").matcher(results);

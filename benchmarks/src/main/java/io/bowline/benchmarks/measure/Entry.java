@@ -2,7 +2,7 @@
 package io.bowline.benchmarks.measure;
 
 /**
- * A named contestant.
+ * One of the implementations that a benchmark compares, with its name.
  *
  * @param name its name in the table
  * @param baselineName the name of the contestant to which it is compared; its own if it is a

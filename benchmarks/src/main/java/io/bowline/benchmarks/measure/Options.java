@@ -13,14 +13,14 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * The options of the command line.
+ * The options of the benchmarks' command line.
  *
  * @param brokers the brokers, of {@code kafka}, {@code rabbitmq}, {@code rocketmq}, {@code none}
  * @param bodySizes bytes of a body
- * @param turnDuration the length of a turn, which is one timed measurement of one contestant
- * @param rounds the number of measured turns for each contestant
- * @param warmUps the number of turns before them
- * @param contestantPattern selects contestants whose {@code discipline: name} matches this pattern
+ * @param turnDuration the length of one timed measurement of one contestant
+ * @param rounds the number of measurements that count for each contestant
+ * @param warmUps the number of discarded measurements before them
+ * @param contestantPattern selects contestants whose {@code comparison: name} matches this pattern
  * @param printsThreadCosts whether to print the cost of threads
  * @param benchmarkKinds what is measured
  */
@@ -42,11 +42,11 @@ public record Options(
     CONSUME,
     /** Measures uneven load: long sequences of one key, hot keys, a failing key and a slow link. */
     UNEVEN,
-    /** Idle consumers, and bursts after a rest. */
+    /** Measures idle consumers, and bursts of sends after an idle period. */
     QUIET,
     /** Consumers with a retry store. */
     RETRIES,
-    /** Mechanisms for exactly-once effects, without a broker. */
+    /** Measures the inbox and the dedupe store, which make effects happen exactly once. */
     EFFECTS,
     /** A database's outbox, and its delivery to Kafka. */
     OUTBOX,

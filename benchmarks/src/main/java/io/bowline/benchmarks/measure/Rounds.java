@@ -20,7 +20,10 @@ public final class Rounds {
     T measureTurn(C contestant, int round) throws Exception;
   }
 
-  /** The results after the warm-ups, by the name of the contestant. */
+  /**
+   * Measures each contestant in every round, and returns the results without the warm-ups, by the
+   * contestant's name.
+   */
   public static <C, T> Map<String, List<T>> measureAll(
       Options options, List<C> contestants, Function<C, String> name, Play<C, T> play)
       throws Exception {

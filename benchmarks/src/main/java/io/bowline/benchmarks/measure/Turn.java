@@ -2,7 +2,7 @@
 package io.bowline.benchmarks.measure;
 
 /**
- * The result of a turn: one timed measurement of one of the compared implementations.
+ * The result of one timed measurement of one of the compared implementations.
  *
  * @param messages the number of messages, all successful
  */

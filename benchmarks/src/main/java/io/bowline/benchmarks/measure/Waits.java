@@ -5,7 +5,10 @@ import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Waits with a finer resolution than those of tests, since their ends are measured. */
+/**
+ * Sleeps and polls with a finer resolution than the tests do, since the end of a wait is part of a
+ * measurement.
+ */
 public final class Waits {
   private Waits() {}
 

@@ -47,7 +47,10 @@ public class LossDetectionBenchmark extends MicroBenchmark {
   private byte[] bodyContent = {};
   private long sentCount;
 
-  /** Prepares the shared objects, and enables saving. */
+  /**
+   * Prepares the body, keys and origins, and restores each lane, so that the gap detector collects
+   * state to save.
+   */
   @Setup
   public void prepare() {
     bodyContent = new byte[body];

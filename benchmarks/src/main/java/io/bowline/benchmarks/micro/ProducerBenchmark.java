@@ -36,7 +36,7 @@ public class ProducerBenchmark extends MicroBenchmark {
   private Bowline bowline = Bowline.connect("none://at-once");
   private ReliableProducer producer = bowline.producer("benchmark").open();
 
-  /** Generates keys. */
+  /** The state of one sending thread: its source of random keys. */
   @State(Scope.Thread)
   public static class Caller {
     private final SplittableRandom random = new SplittableRandom(1);

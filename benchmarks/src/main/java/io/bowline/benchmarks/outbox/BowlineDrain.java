@@ -55,13 +55,13 @@ final class BowlineDrain implements Drain {
     return (fixture, topic) -> new BowlineDrain(fixture, topic, outbox);
   }
 
-  /** Makes this drain append its messages within traces. */
+  /** Makes this outbox append its messages within traces. */
   BowlineDrain withTracing() {
     traced = true;
     return this;
   }
 
-  /** Makes this drain close its connection to the broker when it is closed. */
+  /** Makes {@code close} also close the connection to the broker. */
   BowlineDrain closingBowline() {
     closesBowline = true;
     return this;
@@ -70,7 +70,8 @@ final class BowlineDrain implements Drain {
   @Override
   public void fill(int messages) throws Exception {
     JdbcOutbox near = JdbcOutbox.in(fixture.database.dataSource(), outbox.name());
-    near.beat("earlier", Duration.ofSeconds(1)); // only the very first relay creates the lanes
+    // Creates the outbox lanes before the measurement.
+    near.beat("earlier", Duration.ofSeconds(1));
     near.leave("earlier");
     JdbcOutbox writer =
         outbox.numbered() ? outbox : traced ? near.observations(Traces.REGISTRY) : near;

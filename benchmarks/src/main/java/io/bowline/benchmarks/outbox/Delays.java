@@ -91,7 +91,10 @@ final class Delays {
     return all;
   }
 
-  /** Median, 95 %, 99 % and the greatest, in milliseconds. */
+  /**
+   * Formats the median, the 95th and 99th percentile and the maximum of the delays, in
+   * milliseconds.
+   */
   static String formatPercentiles(List<Delays> rounds, Delay from) {
     long[] all = sortedDelaysNanos(rounds, from);
     return String.format(

@@ -39,8 +39,8 @@ record DueScenario(Options options, PrintStream out) {
   private static final long SINGLES_APART_MILLIS = 370;
 
   /**
-   * The outbox's limit is below the number that is due at once, so that releasing all would fail
-   * the appends.
+   * The outbox's limit on pending messages. It is below the number that is due at once, so appends
+   * would fail if the relay released them all together.
    */
   private static final int MAX_PENDING = 50_000;
 

@@ -10,7 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** One relay drains few or many keys, at a distance from its database and its broker. */
+/**
+ * One relay drains an outbox with few or many keys, with added network latency to its database and
+ * its broker.
+ */
 final class FarDrainScenario implements Scenario {
   private static final String POLLER_LABEL = "poller";
 

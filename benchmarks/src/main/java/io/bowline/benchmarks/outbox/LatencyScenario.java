@@ -51,7 +51,7 @@ record LatencyScenario(Options options, PrintStream out) {
     }
   }
 
-  /** The delays of all messages in all rounds of one contestant. */
+  /** Measures all rounds of one outbox configuration, and prints the percentiles of its delays. */
   private void measureAndPrintRows(OutboxFixture fixture, Entry entry) throws Exception {
     List<Delays> rounds = new ArrayList<>();
     for (int number = -options.warmUps(); number < options.rounds(); number++) {

@@ -4,7 +4,7 @@ package io.bowline.benchmarks.outbox;
 import io.bowline.benchmarks.harness.Messages;
 import io.bowline.message.Message;
 
-/** The messages: 1 KiB of random bytes under 10,000 keys, the same for all. */
+/** The messages of all outbox benchmarks: 1 KiB of random bytes under 10,000 keys. */
 final class Load {
   static final int KEY_COUNT = 10_000;
   static final int BODY_BYTES = 1_024;

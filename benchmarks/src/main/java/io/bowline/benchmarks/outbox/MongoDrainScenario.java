@@ -130,7 +130,8 @@ final class MongoDrainScenario implements Scenario {
     @Override
     public void fill(int messages) throws Exception {
       MongoSchema.create(client, DATABASE);
-      outbox.beat("earlier", Duration.ofSeconds(1)); // only the very first relay creates the lanes
+      // Creates the outbox lanes before the measurement.
+      outbox.beat("earlier", Duration.ofSeconds(1));
       outbox.leave("earlier");
       for (int from = 0; from < messages; from += BATCH_SIZE) {
         List<Message> some =

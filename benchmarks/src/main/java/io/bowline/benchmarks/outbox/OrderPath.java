@@ -13,8 +13,8 @@ interface OrderPath extends AutoCloseable {
   void close();
 
   /**
-   * The topic, and the separate routes by which the relay and the consumer reach the database and
-   * the broker.
+   * The topic, and the separate connections by which the relay and the consumer reach the database
+   * and the broker.
    *
    * @param billing is called in the transaction of the inbox
    */

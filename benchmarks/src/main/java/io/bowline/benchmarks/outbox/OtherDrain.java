@@ -7,7 +7,10 @@ import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Map;
 
-/** An outbox of another library, by its class in the separate module. */
+/**
+ * Calls the outbox of another library by reflection, since it is in a module with its own class
+ * loader.
+ */
 final class OtherDrain implements Drain {
   private final ModuleApart module;
   private final Object outbox;

@@ -17,7 +17,7 @@ public final class OutboxScenarios {
 
   /**
    * Measures the cost of appending, the throughput of one relay, its delay, scheduled sends, the
-   * effect of distance, the whole path of an order, and a durable producer.
+   * effect of network latency, the whole path of an order, and a durable producer.
    */
   public static void run(Options options, PrintStream out) throws Exception {
     out.printf("%n## The outbox%n");

@@ -17,7 +17,7 @@ final class Route implements AutoCloseable {
   final HikariDataSource pool = new HikariDataSource();
   final Bowline bowline;
 
-  /** A connection over the same route that traces its sends. */
+  /** A connection to the broker with the same added latency, which traces its sends. */
   final Bowline tracedBowline;
 
   final String bootstrapServers;

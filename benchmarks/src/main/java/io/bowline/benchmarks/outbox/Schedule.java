@@ -37,13 +37,16 @@ final class Schedule implements AutoCloseable {
     return new Schedule(perSecond, true);
   }
 
-  /** A piece of work. */
+  /** Commits the transaction that appends the message with the given number. */
   @FunctionalInterface
   interface Work {
     void work(int number) throws Exception;
   }
 
-  /** Runs all the work, and records the times. */
+  /**
+   * Runs one transaction for each message at the fixed rate, and records when it was due and when
+   * it was committed.
+   */
   void run(Delays delays, Work work) throws Exception {
     AtomicInteger next = new AtomicInteger();
     long begin = System.nanoTime();

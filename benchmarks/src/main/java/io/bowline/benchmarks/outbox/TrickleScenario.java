@@ -59,7 +59,8 @@ record TrickleScenario(Options options, PrintStream out) {
   private String measureOverRoute(OutboxFixture fixture, Route route, String topic, int instances)
       throws Exception {
     List<JdbcOutbox> outboxes = new ArrayList<>();
-    List<OutboxRelay> relays = new ArrayList<>(); // Closing the route closes these relays.
+    // These relays close with their connections.
+    List<OutboxRelay> relays = new ArrayList<>();
     for (int i = 0; i < instances; i++) {
       outboxes.add(JdbcOutbox.in(route.pool, topic));
       relays.add(OutboxRelay.of(outboxes.get(i), route.bowline.producer(topic + i)).start());

@@ -38,7 +38,10 @@ public record QuietConsumers(Options options, PrintStream out) {
     AutoCloseable start(String address, List<String> topics, Consumer<byte[]> handler);
   }
 
-  /** Prints a table. Each part of it lasts as long as all rounds together. */
+  /**
+   * Measures the consumers and prints their table. The phase with messages and the idle phase each
+   * last as long as all configured rounds together.
+   */
   public void run() throws Exception {
     List<Entry<Service>> services =
         options.selectContestants(

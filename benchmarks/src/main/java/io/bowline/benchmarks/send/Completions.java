@@ -52,8 +52,8 @@ final class Completions implements AutoCloseable {
       if (completeAll() > 0) {
         LockSupport.parkNanos(LINGER_NANOS);
       } else {
-        // Set before the last check of the queue; add() does the reverse, so no wake-up is
-        // lost.
+        // The flag asleep is set before the last check of the queue. Since add() enqueues first
+        // and then reads the flag, no wake-up is lost.
         asleep = true;
         if (pendingCompletions.isEmpty()) {
           LockSupport.park();

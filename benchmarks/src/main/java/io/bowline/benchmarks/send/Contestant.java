@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
-/** One way to send. Used by one thread at a time; reports every outcome to its tally. */
+/**
+ * A producer that a benchmark measures. Used by one thread at a time; reports every outcome to its
+ * outcome counter.
+ */
 interface Contestant extends AutoCloseable {
 
   /** Sends a message without waiting for its confirm; waits while the window is full. */
@@ -10,13 +13,13 @@ interface Contestant extends AutoCloseable {
   /** Sends the messages that {@link #send} has only collected. */
   default void sendCollected() {}
 
-  /** Sends a message and waits for its confirm; does not use the tally. */
+  /** Sends a message and waits for its confirm, without counting the outcome. */
   void sendAndWait(String topic, String key, byte[] body) throws Exception;
 
   @Override
   void close();
 
-  /** Opens a contestant. */
+  /** Opens a producer for one measurement. */
   @FunctionalInterface
   interface Opener {
     Contestant open(Tally tally) throws Exception;

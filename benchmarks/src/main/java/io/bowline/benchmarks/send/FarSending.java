@@ -17,7 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Measures bursts to a distant broker after a rest, with one key, a few and many. */
+/**
+ * Measures bursts of sends to a broker 20 ms away after an idle period, with one key, a few and
+ * many.
+ */
 public record FarSending(Options options, PrintStream out) {
   private static final Duration ROUND_TRIP = Duration.ofMillis(20);
   private static final int BODY_BYTES = 300;

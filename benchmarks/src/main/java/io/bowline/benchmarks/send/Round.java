@@ -8,9 +8,12 @@ import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.Arrays;
 
-/** One timed measurement of one way to send. */
+/** One timed measurement of one producer. */
 final class Round {
-  /** The limits of a round, which also limit the disk space. */
+  /**
+   * The most messages of one measurement. Together with the limit on bytes, it bounds the broker's
+   * disk space.
+   */
   private static final long MAX_MESSAGES = 20_000_000;
 
   private static final long MAX_BYTES = 2L << 30;

@@ -20,7 +20,7 @@ interface SendFixture extends AutoCloseable {
   void close();
 
   /**
-   * One comparison.
+   * One comparison of producers under the same workload, which is printed as one table.
    *
    * @param name the title of the table
    * @param awaitsEachConfirm whether the sender waits for each confirm

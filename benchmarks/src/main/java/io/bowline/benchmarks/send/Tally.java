@@ -42,7 +42,7 @@ final class Tally {
   }
 
   /**
-   * Waits until this many outcomes were recorded since the tally was created.
+   * Waits until this many outcomes were recorded since this counter was created.
    *
    * @throws IllegalStateException if that takes too long, or if a send failed, since results with
    *     failures are meaningless

@@ -18,7 +18,10 @@ public final class Database implements AutoCloseable {
   private final BrokerServer server;
   private final HikariDataSource pool;
 
-  /** Takes over a started server. */
+  /**
+   * Opens a pool to a started server and creates Bowline's tables. Closing this object stops the
+   * server.
+   */
   public Database(BrokerServer server, int connections) {
     this.server = server;
     HikariConfig config = new HikariConfig();

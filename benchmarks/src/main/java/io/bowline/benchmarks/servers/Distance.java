@@ -23,9 +23,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A proxy that puts a local server at a distance: it adds a round trip, and counts requests. Unlike
- * the testkit's {@code FaultProxy}, it has many packets on their way at once, as a network has.
- * Thread-safe.
+ * A proxy that adds network latency to a local server, and counts requests. Unlike the testkit's
+ * {@code FaultProxy}, it has many packets on their way at once, as a network has. Thread-safe.
  */
 public final class Distance implements AutoCloseable {
   /** The name of the proxy's threads, by which measurements leave them out. */
@@ -36,7 +35,10 @@ public final class Distance implements AutoCloseable {
   private static final int PACKET_BYTES = 256 << 10;
   private static final int MAX_PACKETS = 4_096;
 
-  /** Kafka names its own address within so many bytes of a response. */
+  /**
+   * How many bytes at the start of a Kafka response are searched for the broker's advertised
+   * address.
+   */
   private static final int ADDRESS_SEARCH_BYTES = 8 << 10;
 
   private record Packet(long dueAtNanos, byte[] bytes) {}
@@ -67,7 +69,7 @@ public final class Distance implements AutoCloseable {
     startDaemonThread(this::acceptAll);
   }
 
-  /** Whether a server is on this machine, so that it can be put at a distance. */
+  /** Whether a server is on this machine, which this proxy requires. */
   public static boolean isLocal(String server) {
     return LOCAL_HOST_AND_PORT.matcher(server).find();
   }
@@ -139,7 +141,10 @@ public final class Distance implements AutoCloseable {
     }
   }
 
-  /** Replaces the port that follows the broker's host, or clients would bypass the proxy. */
+  /**
+   * Replaces the broker's advertised port in a Kafka response by the proxy's, or clients would
+   * bypass the proxy.
+   */
   private void advertiseProxy(byte[] bytes) {
     ByteBuffer response = ByteBuffer.wrap(bytes);
     for (int at = 4; at + 4 <= Math.min(response.limit(), ADDRESS_SEARCH_BYTES); at++) {

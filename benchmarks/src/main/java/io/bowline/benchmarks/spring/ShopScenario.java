@@ -25,8 +25,8 @@ import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 
 /**
- * Spring Boot services take turns at the same work. Each starts before its first turn and then
- * keeps running, so that it is as warm as a service in production.
+ * Compares Spring Boot services under the same workload, one at a time. Each starts before its
+ * first measurement and then keeps running, so that it is as warm as a service in production.
  */
 public final class ShopScenario implements Scenario {
   private static final String HAND_WRITTEN_KIND = "hand-written";

@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  * the end of its handler, in the lanes that the failing key does not have.
  */
 final class LiveTurn {
-  /** The traffic with the failing key, in messages per second. */
+  /** The send rate in messages per second, including the messages of the failing key. */
   static final int MESSAGES_PER_SECOND = 1_500;
 
   private static final Duration WARM_UP_TIME = Duration.ofSeconds(2);

@@ -192,7 +192,7 @@ final class RetryStoreReading {
     return fixture.bowline().admin().backlog(source.topic(), source.group()).messages();
   }
 
-  /** A handler that fails for one key while its partner is down. */
+  /** A handler that fails for one key while a simulated dependency is down. */
   private static final class Partner {
     final AtomicBoolean down = new AtomicBoolean(true);
     final LongAdder handledOfOtherKeys = new LongAdder();

@@ -90,7 +90,7 @@ final class SlowSending {
     return sends.stream().map(CompletableFuture::join).toList();
   }
 
-  /** Reads the topic to its end. */
+  /** Reads the topic to its end, and returns how many deliveries were duplicates. */
   private long consumeAndCountDuplicates(Bowline direct, int confirmed) {
     Set<String> ids = ConcurrentHashMap.newKeySet();
     LongAdder again = new LongAdder();

@@ -55,7 +55,10 @@ record Traffic(String name, List<String> keys, int bodyBytes) {
     return new Traffic("runs", keys.stream().map(String::intern).toList(), bodyBytes);
   }
 
-  /** Of 10,000 keys, the n-th has 1/n of the messages of the first, which has a tenth of all. */
+  /**
+   * Creates traffic with 10,000 Zipf-distributed keys: the hottest gets a tenth of all messages,
+   * and the n-th gets 1/n as many.
+   */
   static Traffic zipf(int messages, int bodyBytes) {
     double[] upTo = IntStream.rangeClosed(1, KEY_COUNT).mapToDouble(rank -> 1.0 / rank).toArray();
     Arrays.parallelPrefix(upTo, Double::sum);
@@ -80,7 +83,8 @@ record Traffic(String name, List<String> keys, int bodyBytes) {
   }
 
   /**
-   * This many messages of the failing key, and after every tenth one of another key of its lane.
+   * Creates traffic with this many messages of the failing key. Every tenth is followed by a
+   * message of another key in the same lane.
    */
   static Traffic failingLane(int messages, int bodyBytes) {
     List<String> neighbours =

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Connects to a broker. */
+/** The command-line options that say how to connect to a broker. */
 public final class Access {
 
   @Parameters(
@@ -61,7 +61,7 @@ public final class Access {
     this.terminal = terminal;
   }
 
-  /** Creates the access for a command that declares its own options for the connection. */
+  /** Takes the connection settings from a command that declares its own options for them. */
   Access(
       Terminal terminal,
       String address,
@@ -77,7 +77,7 @@ public final class Access {
     this.timeout = timeout;
   }
 
-  /** The address as it was given; it may contain secrets. */
+  /** The broker's address as the user typed it; it may contain secrets. */
   public String address() {
     return address;
   }

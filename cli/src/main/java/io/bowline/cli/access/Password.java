@@ -34,7 +34,7 @@ public record Password(String text, boolean givenByArgument) {
         .map(text -> new Password(text, false));
   }
 
-  /** Reads the password for a command, whose terminal then hides it. */
+  /** Reads the password, and registers it as a secret, so that it is masked in all output. */
   static Optional<Password> readAndRegisterSecret(
       @Nullable Path file, String variableName, Terminal terminal) {
     if (file != null && !Files.exists(file)) {

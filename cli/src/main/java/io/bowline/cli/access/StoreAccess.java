@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Connects to a store. */
+/** The command-line options that say how to connect to one store. */
 public final class StoreAccess implements StoreUser {
 
   @Parameters(
@@ -71,7 +71,7 @@ public final class StoreAccess implements StoreUser {
     return login().database(featureNameForError);
   }
 
-  /** Returns the login of a second store, which is not sent the credentials of the first. */
+  /** Returns a connector for a second store, which is not sent the credentials of the first. */
   public StoreLogin loginForOtherStore(String url, @Nullable Path otherPasswordFile) {
     return new StoreLogin(
         url,

@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class StoreLogin implements Store {
-  /** Options for certificates that mongosh and the drivers of other languages have. */
+  /**
+   * Matches the certificate options that mongosh and the drivers of other languages support, but
+   * MongoDB's Java driver ignores.
+   */
   private static final Pattern UNSUPPORTED_MONGO_TLS_OPTION =
       Pattern.compile("(?i)[?&;]((?:tls|ssl)\\w*(?:File|Password|Certificates|Selector))=");
 
@@ -144,7 +147,7 @@ public final class StoreLogin implements Store {
 
   /**
    * Returns the shared MongoDB client, which connects in the background and is closed with this
-   * login.
+   * connector.
    */
   public synchronized MongoClient mongoClient() {
     if (mongoClient == null) {
@@ -186,8 +189,8 @@ public final class StoreLogin implements Store {
   }
 
   /**
-   * Opens the store that records which broker the services use. It stays open until this login is
-   * closed.
+   * Opens the store that records which broker the services use. It stays open until this connector
+   * is closed.
    */
   public synchronized PlacementStore openPlacementStore() {
     if (kind() == Kind.REDIS && redisConnection == null) {

@@ -38,7 +38,10 @@ public final class StoreOptions implements StoreUser {
     return storeAddresses.isEmpty();
   }
 
-  /** Checks the addresses, without connecting. The login of one store is never sent to another. */
+  /**
+   * Creates a connector for each store and checks its address, without connecting. The credentials
+   * of one store are never sent to another.
+   */
   public List<StoreLogin> logins(Terminal terminal, Duration timeout) {
     if (Math.max(users.size(), passwordFiles.size()) > storeAddresses.size()) {
       throw new WrongUsage("Each --store-user and --store-password-file needs its --store");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.access;
 
-/** Arguments of a command that open stores. They are closed when the command has ended. */
+/** Command-line options that open stores, which must be closed when the command has ended. */
 public interface StoreUser {
   void close();
 }

@@ -72,7 +72,8 @@ public final class UrlDatabase implements DataSource {
       // PostgreSQL's driver ignores the general setting, and would wait for a silent server for
       // ever.
       connectionProperties.setProperty("loginTimeout", String.valueOf(seconds));
-      // Prepared statements would stay in a session that a pooler shares with other clients.
+      // Turns off server-side prepared statements, which would stay in a session that a pooler
+      // shares with other clients.
       connectionProperties.setProperty("prepareThreshold", "0");
     }
   }

@@ -16,7 +16,7 @@ public final class CommandGroup implements Runnable {
 
   private CommandGroup() {}
 
-  /** A group of at least two commands. */
+  /** Creates a parent command for two or more subcommands. */
   public static CommandLine of(
       String name, String description, List<Subcommand> commands, String... footer) {
     CommandLine group = new CommandLine(new CommandGroup()).setCommandName(name);

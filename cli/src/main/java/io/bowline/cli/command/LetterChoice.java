@@ -51,12 +51,15 @@ public final class LetterChoice {
   @Option(names = "--topic", paramLabel = "TOPIC", description = "Selects this original topic.")
   private @Nullable String topic;
 
-  /** A time with its offset, or a duration before now. */
+  /**
+   * Parses a timestamp with a UTC offset, or a duration such as {@code 2h} that means so long ago.
+   */
   public static final class Time implements ITypeConverter<Instant> {
     @Override
     public Instant convert(String text) {
       try {
-        // A number without a unit may be a year, or seconds since 1970.
+        // A duration needs its unit here, because a bare number could mean a year, or seconds
+        // since 1970.
         return text.matches("[0-9]+[a-z]+")
             ? Instant.now().minus(Spans.parse(text))
             : OffsetDateTime.parse(text).toInstant();

@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** The audit of the shown topics. Thread-safe. */
+/** The console page that audits the broker's settings for the displayed topics. Thread-safe. */
 final class AuditPage {
   private static final Duration TILE_CACHE_TIME = Duration.ofMinutes(1);
 

@@ -32,7 +32,10 @@ final class Backend implements AutoCloseable {
 
   /** The result of a query. Exactly one of value and failure is set. */
   record Answer<T>(@Nullable T value, @Nullable Throwable failure, Instant answeredAt) {
-    /** Runs the work, and then releases a permit that the caller has acquired. Never fails. */
+    /**
+     * Runs the work in the background, and then releases a permit that the caller has acquired. The
+     * future never fails: an exception becomes part of the answer.
+     */
     static <T> CompletableFuture<Answer<T>> computeAsync(
         Supplier<T> work, Executor threads, Semaphore permits) {
       return CompletableFuture.supplyAsync(work, threads)
@@ -59,7 +62,7 @@ final class Backend implements AutoCloseable {
     this.displayAddress = displayAddress;
   }
 
-  /** The address, without secrets. */
+  /** The address of the queried broker or store, without secrets. */
   String displayAddress() {
     return displayAddress;
   }
@@ -67,12 +70,12 @@ final class Backend implements AutoCloseable {
   /**
    * Starts a query, unless it is already running or its last answer has not expired.
    *
-   * @param cacheKey equal for equal questions, and for no others
+   * @param cacheKey equal for equal queries, and for no others
    * @param cacheTime how long an answer is reused at least
    */
   synchronized <T> Question<T> queryUnlessCached(
       Object cacheKey, Duration cacheTime, Supplier<T> query) {
-    @SuppressWarnings("unchecked") // equal questions have equal types
+    @SuppressWarnings("unchecked") // equal cache keys have equal result types
     Question<T> known = (Question<T>) cachedQueriesByKey.get(cacheKey);
     Instant now = Instant.now();
     Answer<T> last = known == null ? null : known.newestAnswer.getNow(null);

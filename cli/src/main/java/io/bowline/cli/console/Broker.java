@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The connection to the broker, which may be away when the console starts. Thread-safe. */
+/** The connection to the broker, which may be unreachable when the console starts. Thread-safe. */
 final class Broker implements AutoCloseable {
   final Backend queryCache;
 

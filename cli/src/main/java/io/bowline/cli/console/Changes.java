@@ -30,7 +30,7 @@ final class Changes implements AutoCloseable {
   /** How long a dry run can be confirmed: 10 min. */
   private static final Duration DRY_RUN_VALIDITY = Duration.ofMinutes(10);
 
-  /** How long an interrupted change may take to end in order: 1 min. */
+  /** How long closing waits for an interrupted change to stop cleanly: 1 min. */
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(1);
 
   private final Runnable afterChange;
@@ -63,7 +63,10 @@ final class Changes implements AutoCloseable {
     return linkToChange(id);
   }
 
-  /** Starts the change unless that was done before, and returns its page. */
+  /**
+   * Starts the confirmed change unless it has already been started, and returns the link to its
+   * page.
+   */
   synchronized Link startConfirmedChange(Parameters parameters, String operatorName) {
     String id = parameters.required("change");
     Change change = requireChange(id);

@@ -46,7 +46,10 @@ public final class Chart {
         "line", line, "area", area, "top", Shown.formatNumber(top), "from", Shown.timeModel(from));
   }
 
-  /** The next of 10, 20, 50, 100, 200 … that is at least this number. */
+  /**
+   * Returns the top of a chart's axis: the first of 10, 20, 50, 100, 200 … that is at least the
+   * highest value.
+   */
   public static long roundUpAxisMaximum(long highestValue) {
     long power = 10;
     while (power < highestValue / 10.0) {

@@ -70,7 +70,10 @@ public final class Console implements AutoCloseable {
     return console;
   }
 
-  /** The address to open. It may contain a token, which admits every browser that has it. */
+  /**
+   * The URL at which a user opens the console. It may contain a token, which admits every browser
+   * that has it.
+   */
   public String link() {
     return guard.consoleUrl();
   }
@@ -98,7 +101,7 @@ public final class Console implements AutoCloseable {
     }
   }
 
-  /** Stops serving, lets running changes end in order, and disconnects. */
+  /** Stops serving, lets running changes stop cleanly, and disconnects. */
   @Override
   public void close() {
     server.stop(0);

@@ -115,7 +115,8 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       if (output.isJson()) {
         output.printJsonLine(Output.fields("link", console.link()));
       } else {
-        // Not masked: a password that equals a part of the link would make it unusable.
+        // The link is printed without masking secrets: a password that equals a part of it
+        // would make it unusable.
         terminal.out().println(console.link());
       }
       terminal.out().flush();

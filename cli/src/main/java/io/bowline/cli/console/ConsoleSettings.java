@@ -32,7 +32,8 @@ public record ConsoleSettings(
     UnaryOperator<String> withoutSecrets) {
 
   /**
-   * Names for what a broker or store cannot list.
+   * The topics, groups and source that the operator has named, since a broker or store cannot
+   * always list them.
    *
    * @param topics the topics to show; all if empty
    * @param groups groups to show besides the listed ones

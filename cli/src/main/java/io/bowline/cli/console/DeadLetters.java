@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
  * other. Thread-safe.
  */
 final class DeadLetters {
-  /** The longest read or change, as for the commands: 5 min. */
+  /**
+   * The time limit for one read or change of dead letters, the same as on the command line: 5 min.
+   */
   static final Duration OPERATION_TIMEOUT = Duration.ofMinutes(5);
 
   private static final int LOCK_STRIPES = 64;
@@ -29,7 +31,7 @@ final class DeadLetters {
 
   private final List<Object> groupLocks = Stream.generate(Object::new).limit(LOCK_STRIPES).toList();
 
-  /** Dead letters of a group. All conditions that are not null must match. */
+  /** Selects dead letters of a group. All conditions that are not null must match. */
   record Choice(Group group, @Nullable String cause, @Nullable String key, @Nullable String id) {
     static Choice of(Parameters parameters) {
       return new Choice(
@@ -75,7 +77,7 @@ final class DeadLetters {
 
   /**
    * Explains why not all dead letters were read. If all were, or the limit was reached, it returns
-   * only the given trouble, if any.
+   * only the given error text, if any.
    */
   static Optional<String> describeIncompleteRead(
       ReplayReport.End end, boolean complete, @Nullable String trouble) {

@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The page and the changes of gaps. Thread-safe. */
+/** The console page that lists gaps, with its actions to resend or dismiss them. Thread-safe. */
 final class GapPages {
   private static final int MAX_GAPS_SHOWN = 100;
 

@@ -36,7 +36,10 @@ final class GroupSearch {
   private final Broker broker;
   private final List<String> namedDeadLetterTopics;
 
-  /** Topics that begin with another message than a dead letter. */
+  /**
+   * The topics whose first message is not a dead letter, and which are therefore not searched
+   * again.
+   */
   private final Map<String, Boolean> nonDeadLetterTopics = new BoundedMap<>(Topology.MAX_ENTRIES);
 
   /** The size and the oldest messages that each topic had when it was last searched to its end. */
@@ -128,8 +131,8 @@ final class GroupSearch {
       Received message = record.asReceived();
       extent.oldestByLane.putIfAbsent(record.lane(), message.origin());
       if (Watermark.is(message)) {
-        // This also skips the record that marks a dead letter as settled, whose group does not
-        // exist.
+        // Skips watermarks, and also the marker of a settled dead letter, which names a group
+        // that does not exist.
         return true;
       }
       String group = record.headers().get(DeadLetterHeaders.GROUP);

@@ -14,7 +14,7 @@ abstract class Guard {
   private static final int SECRET_BYTES = 32;
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** The address that a user opens. */
+  /** The URL at which a user opens the console. */
   abstract String consoleUrl();
 
   /** The prefix of the path of every page; it does not end with a slash. */
@@ -31,7 +31,7 @@ abstract class Guard {
   /** The name of an admitted request's user, for the log of changes. */
   abstract String userName(HttpExchange exchange);
 
-  /** A value that cannot be guessed. */
+  /** Generates a random secret that cannot be guessed, in hexadecimal. */
   static String randomSecret() {
     byte[] bytes = new byte[SECRET_BYTES];
     RANDOM.nextBytes(bytes);

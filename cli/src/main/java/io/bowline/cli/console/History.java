@@ -47,7 +47,10 @@ record History(List<Sample> samples, @Nullable Backlog lastKnownBacklog, String 
     return !samples.isEmpty() && !samples.get(samples.size() - 1).isFailure();
   }
 
-  /** The change per second over the last twelve counts, or those since a failure. */
+  /**
+   * The growth of the backlog in messages per second, over the last twelve counts or over those
+   * since the last failed count.
+   */
   double growthPerSecond() {
     int last = samples.size() - 1;
     int first = last;

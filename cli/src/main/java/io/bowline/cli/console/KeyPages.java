@@ -19,9 +19,12 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** The pages and changes of the keys in retry stores. Thread-safe. */
+/**
+ * The console pages for the keys in retry stores, with their actions to retry, skip or edit.
+ * Thread-safe.
+ */
 final class KeyPages {
-  /** The most parked keys, and the most waiting ones, that a group lists. */
+  /** The most parked keys, and the most waiting keys, that the page lists for one group. */
   private static final int MAX_KEYS_SHOWN = 100;
 
   private static final int MAX_MESSAGES_SHOWN = 5;

@@ -26,7 +26,9 @@ import org.jspecify.annotations.Nullable;
  * seen, so those that arrive or fail again meanwhile stay. Thread-safe.
  */
 final class LetterChanges {
-  /** The most letters of one confirmation, since their ids are kept in memory. */
+  /**
+   * The most dead letters that one confirmed change may affect, since their ids are kept in memory.
+   */
   static final int MAX_LETTERS_PER_CHANGE = 25_000;
 
   private static final Map<Fate, String> SKIP_REASONS_BY_FATE =

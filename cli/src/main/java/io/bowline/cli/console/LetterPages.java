@@ -77,7 +77,10 @@ final class LetterPages {
     read.losses().forEach(loss -> page.reportLoss(DeadLetters.describeLoss(loss)));
   }
 
-  /** The broker's count, which delivers nothing but includes the letters of other groups. */
+  /**
+   * Asks the broker how many dead letters are queued. This delivers none of them, but the count
+   * includes those of other groups.
+   */
   private Optional<Long> countQueuedLetters(Page page, Group group) {
     return page.queryWithCache(
         broker,

@@ -6,10 +6,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.net.URLEncoder;
 import org.jspecify.annotations.Nullable;
 
-/** An address within the console. Values may be any text, so they are never part of the path. */
+/**
+ * A URL within the console. Values may be any text, so they go into the query and never into the
+ * path.
+ */
 record Link(String target) {
 
-  /** A copy with this parameter, unless its value is null. */
+  /** Returns this link with one more query parameter, or unchanged if the value is null. */
   Link withParameter(String name, @Nullable Object value) {
     if (value == null) {
       return this;

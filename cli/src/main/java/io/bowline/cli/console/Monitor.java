@@ -95,7 +95,10 @@ final class Monitor implements AutoCloseable {
     }
   }
 
-  /** The topics and groups as they were last seen. The page says if some may be missing. */
+  /**
+   * Returns the topics and groups as they were last listed, and adds a notice to the page if some
+   * may be missing.
+   */
   Topology awaitTopology(Page page) {
     if (page.awaitUntilDeadline(firstBacklogPollDone).isEmpty()) {
       page.markLoading();
@@ -112,7 +115,7 @@ final class Monitor implements AutoCloseable {
 
   /**
    * Adds a notice to the page if the broker did not answer the last count. Returns the state of the
-   * connection, for the page's frame.
+   * connection, for the page's layout.
    */
   String reportConnectionState(Page page) {
     String failure = lastBrokerFailure;

@@ -21,7 +21,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The pages and changes of outboxes. Thread-safe. */
+/**
+ * The console pages for outboxes, with their actions to retry a parked key and to correct or drop
+ * its message. Thread-safe.
+ */
 final class OutboxPages {
   private static final int MAX_OUTBOXES_SHOWN = 50;
   private static final int MAX_PARKED_KEYS_SHOWN = 200;

@@ -22,7 +22,10 @@ import java.util.function.Supplier;
  * answer off as complete. Confined to one thread.
  */
 final class Page {
-  /** How long an answer is reused by default: 3 s, so that a loading page finds it. */
+  /**
+   * How long a query's answer is cached by default: 3 s, so that a page that was still loading
+   * finds it when it refreshes.
+   */
   static final Duration DEFAULT_CACHE_TIME = Duration.ofSeconds(3);
 
   /** How long a page waits for all its answers together: 1 s. Then it is sent as loading. */
@@ -53,7 +56,8 @@ final class Page {
   }
 
   /**
-   * The answer of a backend; empty, with a notice on the page, if there is none yet or it failed.
+   * Queries a broker or store through its cache. Returns empty, with a notice on the page, if the
+   * query failed or has no answer yet.
    */
   <T> Optional<T> queryWithCache(
       Backend backend, Object cacheKey, Duration cacheTime, Supplier<T> query) {
@@ -127,7 +131,7 @@ final class Page {
     loading = true;
   }
 
-  /** Says why the page may lack something. */
+  /** Adds a warning to the page that says why its data may be incomplete. */
   void reportIncomplete(String reason) {
     incompleteAnswerCount++;
     addNotice(reason, "warn", "Incomplete", formatter.formatLine(reason));
@@ -147,7 +151,7 @@ final class Page {
     return incompleteAnswerCount;
   }
 
-  /** The values for the frame of every page. */
+  /** The template values for the layout that all pages share. */
   Map<String, Object> layoutModel() {
     return View.model(
         "notices",

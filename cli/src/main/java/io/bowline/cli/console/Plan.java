@@ -23,7 +23,7 @@ record Plan(
     boolean irreversible,
     @Nullable Supplier<Result> change) {
 
-  /** What a change did. Without warnings it is complete. */
+  /** The outcome of an applied change. If it has no warnings, the change was applied completely. */
   record Result(String summary, List<String> warnings) {
     static Result of(String summary) {
       return new Result(summary, List.of());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
-/** A request that is not answered, with its HTTP status and a text for the operator. */
+/** Rejects an HTTP request to the console, with a status code and a text for the operator. */
 final class Refusal extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

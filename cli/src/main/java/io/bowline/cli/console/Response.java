@@ -7,7 +7,7 @@ import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
 import java.util.Map;
 
-/** An answer of the console. */
+/** An HTTP response of the console. */
 record Response(int status, Map<String, String> headers, byte[] body) {
   private static final Map<String, String> SECURITY_HEADERS =
       Map.of(

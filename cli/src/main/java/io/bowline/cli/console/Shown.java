@@ -68,7 +68,7 @@ final class Shown {
     return text == null ? "" : UserText.truncateAndEscape(secretMasker.apply(text), MAX_TEXT_CHARS);
   }
 
-  /** A text that may have several lines, such as a stack trace. */
+  /** Masks, shortens and escapes a text that may have several lines, such as a stack trace. */
   String formatMultiline(String text) {
     String masked = secretMasker.apply(text);
     String cut =
@@ -86,7 +86,7 @@ final class Shown {
     return formatLine(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
   }
 
-  /** An address without its login and its settings. */
+  /** Formats the address of a broker or store without its credentials and settings. */
   String formatAddress(String address) {
     return formatLine(
         secretMasker.apply(address).replaceFirst("//.*@", "//").replaceFirst("[?;].*", ""));

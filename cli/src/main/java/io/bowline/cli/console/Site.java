@@ -8,7 +8,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The pages and changes of a console by their paths, in a common frame. Thread-safe. */
+/**
+ * Routes each request to the page or action of its path, and renders pages in the shared layout.
+ * Thread-safe.
+ */
 final class Site implements AutoCloseable {
   private static final List<Map.Entry<String, String>> NAVIGATION_LINKS =
       List.of(
@@ -101,7 +104,7 @@ final class Site implements AutoCloseable {
     return changes;
   }
 
-  /** Answers an admitted request. */
+  /** Answers an HTTP request that has passed the access check. */
   Response answer(String method, String path, Parameters parameters, String user) {
     Page page = new Page(parameters, formatter);
     String state = monitor.reportConnectionState(page);

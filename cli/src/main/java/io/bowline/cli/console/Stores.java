@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 final class Stores implements AutoCloseable {
   private final List<Opened> all;
 
-  /** A store with the threads that ask it. */
+  /** A store, with the cache that runs its queries in the background. */
   record Opened(int index, Store store, Backend backend) {
     boolean isSql() {
       return store.kind() == Store.Kind.SQL;

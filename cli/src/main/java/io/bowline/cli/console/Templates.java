@@ -28,7 +28,8 @@ public final class Templates {
           name -> new StringReader(readResource(name.replace(".css.mustache", ".css"))));
 
   public Templates() {
-    templates.setObjectHandler(new MapObjectHandler()); // reads maps, and calls no methods
+    // Templates read only maps, and call no methods.
+    templates.setObjectHandler(new MapObjectHandler());
   }
 
   Optional<Response> serveStaticFile(String path) {
@@ -36,7 +37,7 @@ public final class Templates {
         .map(type -> Response.of(200, type, readResource(path.substring(1))));
   }
 
-  /** Renders a template within the frame that every page has. */
+  /** Renders a template within the layout that every page has. */
   String render(String name, Map<String, Object> model) {
     StringWriter page = new StringWriter();
     for (String part : List.of("top", name, "bottom")) {
@@ -45,7 +46,7 @@ public final class Templates {
     return page.toString();
   }
 
-  /** Renders a template that is a whole page, without the frame. */
+  /** Renders a template that is a whole page, without the shared layout. */
   public String renderWithoutLayout(String name, Map<String, ?> model) {
     return templates.compile(name + ".mustache").execute(new StringWriter(), model).toString();
   }

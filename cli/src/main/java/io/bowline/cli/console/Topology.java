@@ -23,7 +23,10 @@ record Topology(
     List<Group> groups,
     List<Group> deadLetterGroups,
     List<String> omissionWarnings) {
-  /** The most topics, the most groups, and the most groups with dead letters. */
+  /**
+   * The most entries that the console shows in each of its lists: topics, groups, and groups with
+   * dead letters.
+   */
   static final int MAX_ENTRIES = 100;
 
   private static final String REPLAY_GROUP_SUFFIX = ReplayBuilder.reader("");

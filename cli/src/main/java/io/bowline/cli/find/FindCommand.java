@@ -32,8 +32,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code bowline find}. It looks in the order in which messages travel, so that one which moves on
- * meanwhile is seen in two places rather than in none.
+ * {@code bowline find} shows where a message is now. It searches in the order in which messages
+ * travel, so that one which moves on meanwhile is seen in two places rather than in none.
  */
 @Command(
     name = "find",

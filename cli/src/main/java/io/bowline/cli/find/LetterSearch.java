@@ -166,7 +166,9 @@ final class LetterSearch {
     return Optional.of(failure);
   }
 
-  /** Reports the letters, after the original topic was read. */
+  /**
+   * Adds the matching dead letters to the findings. The original topic must have been read first.
+   */
   void reportLetters(TopicSearch topic) {
     matchingLetters.forEach(
         (letter, place) -> {

@@ -45,7 +45,7 @@ final class TopicSearch {
   private boolean topicFullyRead;
 
   /**
-   * A message without its body.
+   * A message of the topic that matches the search, kept without its body.
    *
    * @param matchIndex counts the matches as they are read
    * @param replays how often it was replayed

@@ -45,7 +45,7 @@ final class Whereabouts {
   }
 
   /**
-   * A message in one place.
+   * One location at which a message was found, and its state there.
    *
    * @param group null before it has reached a group
    * @param at when it is due, if it is scheduled or retrying; otherwise when it came there
@@ -62,7 +62,7 @@ final class Whereabouts {
       return new Place(state, id, Optional.ofNullable(messageKey), group, at, location, reason);
     }
 
-    /** The message in a later state, which it entered at an unknown time. */
+    /** Returns this location with a later state, which the message entered at an unknown time. */
     Place withState(State newState) {
       return new Place(newState, id, key, group, null, location, reason);
     }
@@ -72,7 +72,7 @@ final class Whereabouts {
   final @Nullable String searchedId;
   final @Nullable String searchedKey;
 
-  /** The most messages that are kept of one topic or table. */
+  /** The most matching messages that are kept from one topic or table. */
   final int maxMatchesPerLocation;
 
   private final List<Place> foundLocations = new ArrayList<>();
@@ -211,7 +211,10 @@ final class Whereabouts {
     return ids;
   }
 
-  /** The id that is searched for, or else those that were found so far. */
+  /**
+   * Returns the message id that is searched for, or in a search by key the ids that were found so
+   * far.
+   */
   private Set<String> messageIds() {
     Set<String> ids = new LinkedHashSet<>();
     foundLocations.forEach(place -> ids.add(place.id));

@@ -49,7 +49,7 @@ abstract class GapCommand extends Subcommand.OnStore {
     private List<String> ids = new ArrayList<>();
   }
 
-  /** What became of a gap. */
+  /** The result of resending or dismissing one gap. */
   record Outcome(boolean done, String detail) {}
 
   GapCommand(Terminal terminal) {

@@ -30,7 +30,7 @@ abstract class LetterChangeCommand<R> extends Subcommand {
     letters = new Letters(terminal, output);
   }
 
-  /** Makes the change, and passes the id of each selected letter to a listener. */
+  /** Replays or discards the selected dead letters, and passes the id of each to a listener. */
   abstract R applyChange(ReplayBuilder selected, Consumer<String> onLetterId);
 
   abstract boolean isComplete(R report);

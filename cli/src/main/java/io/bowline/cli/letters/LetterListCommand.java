@@ -26,10 +26,13 @@ import picocli.CommandLine.Option;
     description = "Lists the dead letters of a group. Acknowledges nothing.",
     footer = {"", "  bowline dead-letters list kafka://localhost:9092 beans.dead bean-service"})
 public final class LetterListCommand extends Subcommand {
-  /** A table is printed, and the next begun, at about so many characters. */
+  /** The number of buffered characters at which the table is printed and a new one is begun. */
   private static final int TABLE_FLUSH_THRESHOLD_CHARS = 256 << 10;
 
-  /** A longer key or reason is cut in the table, since it would widen all rows. */
+  /**
+   * The most characters of a key or reason in the table. A longer one is cut, since it would widen
+   * all rows.
+   */
   private static final int MAX_CELL_CHARS = 200;
 
   @Mixin private final Letters letters;

@@ -143,7 +143,7 @@ final class Letters {
     }
   }
 
-  /** Whether no dead letter is known to be lost or out of order; otherwise that is printed. */
+  /** Prints a warning and returns false if dead letters were lost or replayed out of order. */
   boolean checkIntactOrWarn(ReplayReport report) {
     boolean intact = checkNoLossOrWarn(report.losses());
     if (report.outOfOrder() > 0) {
@@ -183,7 +183,7 @@ final class Letters {
         .toList();
   }
 
-  /** Whether all that was asked for was read, and nothing is lost; otherwise that is printed. */
+  /** Prints a warning and returns false if the read was incomplete or dead letters were lost. */
   boolean checkDoneAndIntactOrWarn(DeadLetterSummary read) {
     boolean intact = checkNoLossOrWarn(read.losses());
     return checkDoneOrWarn(read.end(), read.complete(), read.trouble()) && intact;
@@ -205,7 +205,10 @@ final class Letters {
     return complete || end == End.LIMIT;
   }
 
-  /** The field {@code unchecked} of a result: why its numbers may not be those of all letters. */
+  /**
+   * Builds the JSON field {@code unchecked}, which says why a result may not cover all dead
+   * letters.
+   */
   List<Map<String, @Nullable Object>> uncheckedToJson(
       End end, boolean complete, @Nullable String trouble) {
     String why = trouble != null ? trouble : "reading ended by " + end;
@@ -216,14 +219,14 @@ final class Letters {
                 new Unchecked("the dead letters of " + group + " in " + deadLetterTopic, why)));
   }
 
-  /** The last line of a list or summary. */
+  /** Formats the number of dead letters, as the last line of a list or summary. */
   String describeCount(long letters, boolean complete) {
     return "%s%s of %s in %s"
         .formatted(
             complete ? "" : "at least ", Plural.of(letters, "dead letter"), group, deadLetterTopic);
   }
 
-  /** The numbers of letters in a report, by the name of their fate. */
+  /** Counts the dead letters of a replay report by their outcome, such as REPLAYED. */
   static Map<String, Long> countsByFate(ReplayReport report) {
     Map<String, Long> counts = new TreeMap<>();
     report.counts().forEach((fate, count) -> counts.put(fate.name(), count));

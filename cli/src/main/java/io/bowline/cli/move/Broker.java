@@ -16,9 +16,12 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** The old or the new broker of a move. */
+/** The connection to the old or the new broker of {@code bowline move}. */
 record Broker(Bowline bowline, Transport transport, BrokerIdentity identity) {
-  /** The source of the command's own messages, and the beginning of its groups' names. */
+  /**
+   * The source name of the messages that {@code bowline move} sends, and the prefix of the groups
+   * that it creates.
+   */
   static final String MOVE_PRODUCER_SOURCE = "bowline.move";
 
   static Broker of(Bowline bowline) {
@@ -37,7 +40,10 @@ record Broker(Bowline bowline, Transport transport, BrokerIdentity identity) {
     return transport.admin();
   }
 
-  /** Whether all groups read one log, instead of queues of their own. */
+  /**
+   * Whether all groups read one shared log, as on Kafka, instead of queues of their own, as on
+   * RabbitMQ.
+   */
   boolean hasSharedLog() {
     return transport.capability(LetterQueues.class).isEmpty();
   }

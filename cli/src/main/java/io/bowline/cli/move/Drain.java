@@ -17,7 +17,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Holds the relays, and waits until the old broker has had nothing for any group for a while. */
+/**
+ * Pauses the outbox relays, and waits until every group's backlog on the old broker has stayed
+ * empty for a while.
+ */
 final class Drain {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(500);
 
@@ -59,8 +62,8 @@ final class Drain {
   }
 
   /**
-   * Waits until no group has messages but lacks a consumer. It does not hold the relays, which a
-   * stopped group would keep held for nothing.
+   * Waits until no group has messages but lacks a consumer. The relays are not paused yet, since a
+   * stopped group would keep them paused for nothing.
    *
    * @throws IllegalStateException as {@link #awaitDrained}
    */
@@ -111,8 +114,8 @@ final class Drain {
   }
 
   /**
-   * Returns what the move still waits for. It holds the relays again each time, since a service may
-   * have only just recorded in its store which broker it uses.
+   * Returns what the move still waits for. It pauses the relays again each time, since a service
+   * may have only just recorded in its store which broker it uses.
    */
   private List<Obstacle> holdRelaysAndFindObstacles() {
     services.holdRelays();

@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Finds out whether the groups of a topic have everything that the old broker holds, and whether
- * more arrives. Watermarks do not count, since idle producers keep writing them.
+ * Checks whether the groups of a topic have finished all messages on the old broker, and whether
+ * more arrive. Watermarks do not count, since idle producers keep writing them.
  */
 final class DrainProof {
   private static final Duration READ_WAIT = Duration.ofMillis(200);

@@ -17,7 +17,10 @@ final class Leftovers {
 
   private Leftovers() {}
 
-  /** How many messages a group has at most. On queues, watermarks are among them. */
+  /**
+   * An upper bound of the messages that still wait for a group. On a broker with queues, it
+   * includes watermarks.
+   */
   private record Left(String topic, String group, long messages) {
     String describeLocation(Broker broker) {
       return "group %s of %s on %s".formatted(group, topic, broker);
@@ -71,7 +74,7 @@ final class Leftovers {
             "Run a consumer with the old address, or give the group up with --skip-group"));
   }
 
-  /** What has arrived on the old broker since a move. */
+  /** Reports the messages that have arrived on the old broker since the move was finished. */
   static List<Finding> checkAfterMove(Broker oldBroker, MovePlan plan) {
     return findLeftovers(oldBroker, plan.topics()).stream()
         .map(

@@ -36,7 +36,7 @@ final class LetterTransfer {
   /** The most letters that are recognised as copied; further ones may be copied twice. */
   private static final int MAX_FINGERPRINTS = 1_000_000;
 
-  /** The most topics that are named because their letters stay. */
+  /** The most topics that are listed as keeping their dead letters on the old broker. */
   private static final int MAX_UNMOVED_TOPICS_LISTED = 100;
 
   /** A header that is left out of copies, since it refers to a queue of the old broker. */
@@ -99,7 +99,8 @@ final class LetterTransfer {
   }
 
   /**
-   * Reads letters, and rethrows a failure of the reader, which the replay would turn into a remark.
+   * Reads dead letters, and rethrows an exception of the reader, which the replay would only note
+   * in its summary.
    */
   private static DeadLetterSummary readOrRethrow(ReplayBuilder letters, Consumer<Received> reader) {
     List<RuntimeException> failures = new ArrayList<>();

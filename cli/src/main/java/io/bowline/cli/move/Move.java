@@ -20,7 +20,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** The steps of a move, each of which can be repeated. */
+/** Moves topics from an old broker to a new one, in steps that can each be repeated. */
 final class Move {
   private final Broker oldBroker;
   private final Broker newBroker;
@@ -63,12 +63,15 @@ final class Move {
     return plan;
   }
 
-  /** Whether an earlier run has moved everything, so that this one checks what is left. */
+  /**
+   * Whether an earlier {@code bowline move} has moved everything, so that this one only checks what
+   * is left on the old broker.
+   */
   boolean wasAlreadyMoved() {
     return alreadyMoved;
   }
 
-  /** What is wrong or could not be checked, as of now. */
+  /** Returns the problems that the move has found so far, and what it could not check. */
   List<Finding> findings() {
     return List.copyOf(findings);
   }

@@ -76,7 +76,7 @@ record MovePlan(
     return plan;
   }
 
-  /** A plan for which the old broker is not asked. */
+  /** Builds the plan from the stores' records, without asking the old broker. */
   static MovePlan fromStoresOnly(Request request, Broker to, Services services) {
     List<Placement> readers = groupPlacements(request, services);
     Map<String, TopicSpec> topics = new TreeMap<>();

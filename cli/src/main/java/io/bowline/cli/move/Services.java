@@ -21,8 +21,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The groups and outboxes that a move concerns, as their stores record them. These records are all
- * the state that a move has, so each method reads them again and can be repeated.
+ * Reads and changes the placements that a move concerns. A placement is a store's record of which
+ * broker a group or outbox uses for a topic. These records are all the state that a move has, so
+ * each method reads them again and can be repeated.
  */
 final class Services {
   private final List<PlacementStore> stores;
@@ -42,8 +43,8 @@ final class Services {
   }
 
   /**
-   * Returns the placements (records of which broker a group or outbox uses) of the moving topics,
-   * on either broker.
+   * Returns the records of which broker each group or outbox uses for the moving topics, whether
+   * the old or the new one.
    */
   List<Placement> placementsOfMovingTopics() {
     return readAllPlacements()
@@ -52,23 +53,23 @@ final class Services {
         .toList();
   }
 
-  /**
-   * Returns the placements (records of which broker a group or outbox uses) that name the old
-   * broker, for any topic.
-   */
+  /** Returns the records of all groups and outboxes that use the old broker, for any topic. */
   List<Placement> placementsOnOldBroker() {
     return readAllPlacements().filter(this::isOnOldBroker).toList();
   }
 
   /**
-   * Returns the placements (records of which broker a group or outbox uses) of the moving topics
-   * that still name the old broker.
+   * Returns the records of the groups and outboxes that still use the old broker for a moving
+   * topic.
    */
   List<Placement> placementsToMove() {
     return readAllPlacements().filter(this::isToMove).toList();
   }
 
-  /** The numbers of the stores, from 1, that have nothing to do with this move. */
+  /**
+   * Returns the positions, from 1, of the {@code --store} arguments whose stores this move does not
+   * affect.
+   */
   List<Integer> unaffectedStoreNumbers(Set<String> namedOutboxes) {
     return IntStream.rangeClosed(1, stores.size())
         .filter(
@@ -180,8 +181,8 @@ final class Services {
   }
 
   /**
-   * Gives the affected outboxes a placement (a record of the broker in use) for each moving topic,
-   * through which their relays can be held.
+   * Records that the affected outboxes use the old broker for the moving topics, since relays can
+   * be paused only through such a record.
    */
   void addOutboxPlacements(Set<String> namedOutboxes, ToIntFunction<String> lanes) {
     for (PlacementStore store : stores) {
@@ -206,9 +207,8 @@ final class Services {
   }
 
   /**
-   * Points the affected outboxes' placements (records of the broker in use) to the new broker also
-   * for other topics, which the caller has found deleted. Otherwise relays on the old broker would
-   * still get outbox lanes.
+   * Records the new broker also for the affected outboxes' other topics, which the caller has found
+   * deleted. Otherwise relays on the old broker would still get outbox lanes.
    */
   void movePlacementsOfDeletedTopics(Set<String> namedOutboxes) {
     for (PlacementStore store : stores) {
@@ -222,8 +222,8 @@ final class Services {
   }
 
   /**
-   * Lets the services use the topics on any broker, and returns the placements (records of the
-   * broker in use) that this changes.
+   * Lets the services use the topics on any broker, and returns the stored records that this
+   * changes.
    *
    * @param groups further groups to allow, which need not have a placement yet
    */
@@ -253,7 +253,7 @@ final class Services {
         one -> one.state() == State.MOVING ? one : one.withState(State.MOVING, newBroker));
   }
 
-  /** The held outboxes that still have a relay at work. */
+  /** Returns the outboxes that were asked to pause, but still have a running relay. */
   List<String> outboxesStillSending() {
     List<String> names = new ArrayList<>();
     for (PlacementStore store : stores) {
@@ -287,8 +287,7 @@ final class Services {
   }
 
   /**
-   * Returns the placements (records of the broker in use) that {@link #changePlacements} would
-   * change.
+   * Returns the stored records that {@link #changePlacements} would change, without changing them.
    */
   List<Placement> placementsChangedBy(UnaryOperator<Placement> update) {
     return readAllPlacements()
@@ -297,8 +296,8 @@ final class Services {
   }
 
   /**
-   * Changes the placements (records of the broker in use) of the moving topics on the old broker,
-   * and returns their earlier values.
+   * Updates the stored records that still name the old broker for a moving topic, and returns their
+   * earlier values.
    */
   List<Placement> changePlacements(UnaryOperator<Placement> update) {
     List<Placement> changed = new ArrayList<>();

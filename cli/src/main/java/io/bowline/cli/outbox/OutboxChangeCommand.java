@@ -50,7 +50,10 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
     super(terminal);
   }
 
-  /** Fails unless the key is parked for the message. */
+  /**
+   * Returns the parked key, and fails unless it is parked because of the message that the operator
+   * has named.
+   */
   Parked requireParkedKey() {
     return openRepair().refused(parseParkedKeyToken(parkedKeyToken), refusedMessageId);
   }
@@ -80,7 +83,10 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
     return Exit.FINE;
   }
 
-  /** {@code bowline outbox drop}. */
+  /**
+   * {@code bowline outbox drop} deletes the refused message of a parked key, so that the later ones
+   * are sent.
+   */
   @Command(
       name = "drop",
       description = "Deletes the refused message of a parked key, and sends the later ones.",
@@ -108,7 +114,10 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
     }
   }
 
-  /** {@code bowline outbox correct}. */
+  /**
+   * {@code bowline outbox correct} changes the body or headers of a parked key's refused message,
+   * and releases the key.
+   */
   @Command(
       name = "correct",
       description = "Changes body or headers of the refused message of a parked key, and sends it.",

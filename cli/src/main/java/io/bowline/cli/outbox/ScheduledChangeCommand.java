@@ -83,7 +83,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
     }
   }
 
-  /** {@code bowline outbox cancel}. */
+  /** {@code bowline outbox cancel} deletes a scheduled message, so that it is never sent. */
   @Command(
       name = "cancel",
       description = "Deletes a scheduled message, so that it is never sent.",
@@ -105,7 +105,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
     }
   }
 
-  /** {@code bowline outbox reschedule}. */
+  /** {@code bowline outbox reschedule} changes the due time of a scheduled message. */
   @Command(
       name = "reschedule",
       description = "Changes the due time of a scheduled message.",

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the senders and members, and restarts those that end, as a scheduler would. Confined to one
- * thread.
+ * Runs the sender and consumer processes of {@code bowline prove}, and restarts those that exit.
+ * Confined to one thread.
  */
 final class Processes {
   private static final Logger log = LoggerFactory.getLogger(Processes.class);
@@ -127,8 +127,8 @@ final class Processes {
   }
 
   /**
-   * Restarts what has ended; throws if a process could not start at all, or could not write the
-   * ledger.
+   * Restarts the child processes that have exited; throws if one could not start at all, or could
+   * not write to the ledger file.
    */
   void restartEndedProcesses(Consumer<String> events) throws IOException {
     for (int at = 0; at < children.size(); at++) {
@@ -170,7 +170,9 @@ final class Processes {
     children.forEach(child -> writeToStdin(child.process, out -> out.write(0)));
   }
 
-  /** Returns when these processes have ended; kills those that take too long. */
+  /**
+   * Stops the selected child processes and waits for their exit; kills those that take too long.
+   */
   void stopAndAwaitExit(Predicate<Role> roleFilter, Consumer<String> events) {
     List<Child> ending = children.stream().filter(child -> roleFilter.test(child.role)).toList();
     children.removeAll(ending);

@@ -12,7 +12,10 @@ import java.nio.file.Files;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Shows how a run goes, and takes the operator's notes into the report. Confined to one thread. */
+/**
+ * Prints the progress of {@code bowline prove}, and copies the operator's notes into the report.
+ * Confined to one thread.
+ */
 final class Progress {
   /** How often the progress is printed when the output cannot redraw a line. */
   private static final Duration PRINT_INTERVAL = Duration.ofSeconds(10);

@@ -34,7 +34,10 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** {@code bowline prove}: checks the promises on the user's own broker and database. */
+/**
+ * {@code bowline prove} sends test messages to check Bowline's guarantees on the user's own broker
+ * and database.
+ */
 @Command(
     name = "prove",
     description = {

@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 record Role(String runId, boolean isSender, int index, long firstMessageNumber) {
   static final String ROLE_OPTION_NAME = "--role";
 
-  /** The longest time that a child process gets to shut down in order. */
+  /** The longest time that a child process gets to shut down cleanly. */
   static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(45);
 
   static Role parse(String text) {

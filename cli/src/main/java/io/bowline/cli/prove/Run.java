@@ -12,7 +12,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The steps of a proof: create, send, drain, collect the evidence, remove. Confined to one thread.
+ * Runs the steps of {@code bowline prove}: creates topics and stores, sends, drains the backlog,
+ * reads what the servers hold, and cleans up. Confined to one thread.
  */
 final class Run {
   private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
@@ -64,7 +65,8 @@ final class Run {
               ? "Sending was stopped; finishing the backlog"
               : "Sending has ended; finishing the backlog");
       if (awaitEmptyBacklog()) {
-        // The senders' last sends are confirmed only now.
+        // Stops the senders first, since their last sends are confirmed only when they shut
+        // down.
         processes.stopAndAwaitExit(Role::isSender, progress::recordEvent);
         awaitEmptyBacklog();
       }

@@ -76,7 +76,7 @@ record RunFolder(Path path) {
     }
   }
 
-  /** The error with which a process ended, or else its last line. */
+  /** Returns the error with which a child process ended, or else the last line of its log. */
   String errorOrLastLogLine(String process) throws IOException {
     AtomicReference<String> last = new AtomicReference<>("it logged nothing");
     new GrowingFile(logFile(process))

@@ -47,7 +47,10 @@ final class Site implements AutoCloseable {
     void run() throws SQLException;
   }
 
-  /** Connects; throws only if the address is invalid. */
+  /**
+   * Connects to the broker. An unreachable broker is noted in the report; only an invalid address
+   * throws.
+   */
   Site(Access access, Workload workload, Optional<RunStores> stores, Report report) {
     this.workload = workload;
     this.stores = stores;
@@ -173,8 +176,8 @@ final class Site implements AutoCloseable {
   }
 
   /**
-   * Gives the checker what the servers hold. No process may run, so that no message moves
-   * meanwhile.
+   * Passes the final contents of the broker and the database to the checker. All child processes
+   * must have stopped, so that no message moves meanwhile.
    */
   void collectEvidence(Checker checker, Duration timeout) {
     retryTimeLeft = timeout;

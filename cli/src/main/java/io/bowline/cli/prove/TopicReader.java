@@ -42,7 +42,10 @@ final class TopicReader {
     this.stallTimeout = Collections.max(List.of(stallTimeout, MIN_STALL_TIMEOUT));
   }
 
-  /** Passes on the numbers of the messages, one at a time and perhaps repeatedly. */
+  /**
+   * Passes the number of each test message that the topic still holds for the group to the
+   * callback, one at a time and perhaps repeatedly.
+   */
   void read(String topic, String group, LongConsumer onMessageNumber) {
     lastProgressNanos = System.nanoTime();
     Optional<BacklogCursor> browsed = bowline.admin().browse(topic, group);

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * What a gap store has of one group.
+ * The gaps and chains that a gap store has saved for one group.
  *
  * @param chainsByLane the progress of each producer's run, by lane
  * @param openGaps reported gaps before suspected ones

@@ -32,7 +32,7 @@ public final class OutboxRepair {
 
   private static final long MAX_SEARCHED_BYTES = 16 << 20;
 
-  /** The most sent messages that are compared with an inbox. */
+  /** The most sent messages that a resend by time range looks up in the group's inbox. */
   private static final int MAX_RESEND_CANDIDATES = 100_000;
 
   private final Outboxes outboxes;
@@ -225,7 +225,7 @@ public final class OutboxRepair {
   /**
    * The {@link #store} of an outbox in a SQL database.
    *
-   * @deprecated use that method, which serves every database
+   * @deprecated use {@code store}, which serves every database
    */
   @Deprecated
   public JdbcOutbox outbox() {
@@ -235,7 +235,7 @@ public final class OutboxRepair {
   /**
    * The {@link #numberedStore} of an outbox in a SQL database.
    *
-   * @deprecated use that method, which serves every database
+   * @deprecated use {@code numberedStore}, which serves every database
    */
   @Deprecated
   public JdbcOutbox numbered(Parked key, @Nullable String source) {

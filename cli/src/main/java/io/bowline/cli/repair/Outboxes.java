@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public interface Outboxes {
-  /** The first names of the outboxes that {@linkplain #has exist}, sorted. */
+  /** Returns the sorted names of the outboxes that {@linkplain #has exist}, up to the limit. */
   List<String> names(int limit);
 
   /** Whether an outbox has a message or a parked key, or a relay has used it. */

@@ -10,9 +10,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.zip.CRC32;
 
-/** Names the gaps of a group, and finds them by these names. */
+/** Gives the gaps of a group short ids, and finds gaps by these ids. */
 public final class ReportedGaps {
-  /** What an operator must know of a gap that does not {@linkplain #namesAll name all} messages. */
+  /**
+   * The advice for an operator about a gap whose known keys do not {@linkplain #namesAll cover all}
+   * its lost messages.
+   */
   public static final String UNNAMED =
       "a lost key is known only if one member received an earlier and a later message of it,"
           + " without a restart. An outbox with keepSent finds the messages by their numbers;"
@@ -40,7 +43,7 @@ public final class ReportedGaps {
   }
 
   /**
-   * The reported gaps with these ids; all for no id.
+   * Returns the reported gaps with these ids, or all if no id is given.
    *
    * @throws IllegalStateException if a name or an id is unknown
    */

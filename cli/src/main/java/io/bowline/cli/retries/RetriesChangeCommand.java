@@ -29,7 +29,7 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
     return new KeyRepair(keys, topic, group, options.operator(), this::describeAbsentKey);
   }
 
-  /** Prints a refusal, or else the effect unless the output is JSON. */
+  /** Prints why a key was not changed, or else, unless the output is JSON, how it was changed. */
   Outcome printOutcome(Outcome outcome) {
     if (outcome.refusal() != null) {
       output.printToStderr(outcome.refusal());

@@ -82,7 +82,7 @@ abstract class RetriesCommand extends Subcommand.OnStore {
     return key.isParked() ? "PARKED" : key.running() ? "RUNNING" : "WAITING";
   }
 
-  /** When a waiting key is tried next; null for the others. */
+  /** Formats the time of a waiting key's next attempt; null for a parked or running key. */
   static @Nullable String formatDueTime(StoredKey key) {
     return key.due()
         .filter(at -> !key.running())

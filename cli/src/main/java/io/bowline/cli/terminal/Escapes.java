@@ -23,7 +23,7 @@ public final class Escapes {
     return enabled;
   }
 
-  /** The text that an argument stands for. */
+  /** Decodes the hexadecimal escapes in an argument, if {@code --escaped} was given. */
   public String unescape(String typed) {
     return enabled
         ? ESCAPE.matcher(typed).replaceAll(one -> hexToReplacement(one.group(1)))

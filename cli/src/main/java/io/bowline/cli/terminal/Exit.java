@@ -27,7 +27,10 @@ public final class Exit {
   /** The broker or store was unavailable, refused the login or did not answer. */
   public static final int UNREACHABLE = 3;
 
-  /** A proof found no contradiction, but could not check everything. */
+  /**
+   * {@code bowline prove} found no broken guarantee, or {@code bowline move} no failed check, but
+   * not everything could be checked.
+   */
   public static final int INCONCLUSIVE = 4;
 
   private Exit() {}

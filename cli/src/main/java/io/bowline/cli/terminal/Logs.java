@@ -11,14 +11,17 @@ import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.slf4j.LoggerFactory;
 
-/** What libraries log and print in this process: by slf4j, by java.util.logging, or directly. */
+/**
+ * Controls what libraries log and print in this process: by slf4j, by java.util.logging, or
+ * directly.
+ */
 public final class Logs {
   private Logs() {}
 
   /**
-   * Sends all that libraries log and print to the diagnostics of a terminal, and so also uncaught
-   * exceptions. Must be called before anything is logged, since log handlers keep the stream that
-   * they find.
+   * Sends all that libraries log and print to standard error with secrets masked, including
+   * uncaught exceptions. Must be called before anything is logged, since log handlers keep the
+   * stream that they find.
    */
   public static void redirect(Terminal terminal) {
     PrintStream diagnostics =

@@ -21,7 +21,7 @@ public final class MessageView {
   private final String topic;
   private final Map<String, String> headers;
 
-  /** Where the message is, as fields of JSON and as lines of a page. */
+  /** The message's location, such as its lane and position, as fields of the JSON output. */
   private final Map<String, @Nullable Object> locationFields = new LinkedHashMap<>();
 
   private final Map<String, String> locationLines = new LinkedHashMap<>();

@@ -65,7 +65,10 @@ public final class Output {
     return terminal.interactive() && !json;
   }
 
-  /** Prints the only result: as JSON if that was asked for, otherwise by {@code text}. */
+  /**
+   * Prints a command's single result: as JSON if that was asked for, otherwise by running {@code
+   * printAsText}.
+   */
   public void printResult(Map<String, ?> fields, Runnable printAsText) {
     if (json) {
       printJsonDocument(fields);
@@ -79,7 +82,7 @@ public final class Output {
     printVerbatim(toJsonText(withoutSecrets(fields), true));
   }
 
-  /** Prints one of several results. */
+  /** Prints one of several results as one line of JSON. */
   public void printJsonLine(Map<String, ?> fields) {
     printVerbatim(toJsonText(withoutSecrets(fields), false));
   }
@@ -89,7 +92,10 @@ public final class Output {
     return toJsonText(withoutSecrets(value), false);
   }
 
-  /** Prints a message as it is, whatever it contains: as the only result, or as one of several. */
+  /**
+   * Prints a message as JSON without masking secrets: indented if it is the only result, otherwise
+   * on one line.
+   */
   public void printMessageJson(MessageView message, boolean isOnlyResult) {
     printVerbatim(toJsonText(message.toJson(), isOnlyResult));
   }
@@ -160,12 +166,14 @@ public final class Output {
     return escapeControls(terminal.secrets().hideInAddresses(text));
   }
 
-  /** Whether output was lost, as in a closed pipe. A command without an end must stop then. */
+  /**
+   * Whether output was lost, as in a closed pipe. A command that runs until Ctrl-C must stop then.
+   */
   public boolean hasWriteFailed() {
     return terminal.out().checkError();
   }
 
-  /** Prints the text of a message as it is, whatever it contains. */
+  /** Prints text without masking secrets or escaping control characters. */
   public void printVerbatim(String text) {
     terminal.out().println(text);
     terminal.out().flush();
@@ -177,12 +185,12 @@ public final class Output {
     terminal.err().flush();
   }
 
-  /** Prints what a result does not cover. */
+  /** Prints to standard error what the command could not check. */
   public void printUnchecked(List<Unchecked> all) {
     all.forEach(one -> printToStderr("NOT CHECKED: " + one));
   }
 
-  /** The field {@code unchecked} of a result. */
+  /** Builds the JSON field {@code unchecked}, which lists what the command could not check. */
   public List<Map<String, @Nullable Object>> uncheckedToJson(List<Unchecked> all) {
     return all.stream()
         .map(one -> fields("what", one.what(), "why", hideSecrets(one.why())))
@@ -193,7 +201,7 @@ public final class Output {
     return isInteractiveText() ? "\u001b[" + colour.code + "m" + text + "\u001b[0m" : text;
   }
 
-  /** Creates fields in this order from alternating names and values. */
+  /** Creates an ordered map of JSON fields from alternating names and values. */
   public static Map<String, @Nullable Object> fields(@Nullable Object... namesAndValues) {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     for (int i = 0; i + 1 < namesAndValues.length; i += 2) {

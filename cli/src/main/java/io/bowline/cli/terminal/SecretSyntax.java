@@ -52,7 +52,10 @@ final class SecretSyntax {
 
   private static final String HOSTS = "(?:[\\w.,-]|\\[[\\w:.%]*+\\]|:\\d++(?![\\w.-]))++";
 
-  /** An address up to its first setting, after which an {@code @} ends no password. */
+  /**
+   * Matches an address up to its first setting. A later {@code @} does not mark the end of a
+   * password.
+   */
   private static final Pattern ADDRESS_BEFORE_SETTINGS =
       Pattern.compile("(?:[^/?@]*@)?" + HOSTS + "(?:/[^?;@]*)?(?=[?;&][\\w.-]+=)");
 
@@ -60,7 +63,10 @@ final class SecretSyntax {
       Pattern.compile("(?s)" + HOSTS + "(?:[/?;&#].*)?");
   private static final Pattern QUERY = Pattern.compile("(?s)[?;&]([\\w.-]+=.+)");
 
-  /** Where a parser may cut a secret, to quote only a part of it. */
+  /**
+   * Matches the characters at which a parser may split a secret, so that its error quotes only a
+   * part of it.
+   */
   private static final Pattern DELIMITERS = Pattern.compile("[:/?#@&;,=|()\\[\\]\"'\\\\\\s]+");
 
   private final List<String> foundSecrets = new ArrayList<>();

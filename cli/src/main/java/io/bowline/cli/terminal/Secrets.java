@@ -75,14 +75,14 @@ public final class Secrets {
     }
   }
 
-  /** An error, a remark or a log line without any secret. */
+  /** Masks every known secret in an error, a remark or a log line. */
   public String hideIn(String diagnostic) {
     return maskMatches(diagnostic, (text, found) -> true);
   }
 
   /**
-   * A result without the secrets of the addresses in it. A topic or a key that equals a password
-   * stays, since scripts read it.
+   * Masks the secrets of the addresses in a command's result. A topic or a key that equals a
+   * password stays, since scripts read it.
    */
   String hideInAddresses(String result) {
     return ADDRESS_INDICATOR.matcher(result).find()

@@ -31,14 +31,14 @@ public final class Stop implements AutoCloseable {
     return listenForCtrlC(Duration.ZERO);
   }
 
-  /** Creates a stop that reacts to Ctrl-C, for a command that may need this long to end. */
+  /** Creates a signal that reacts to Ctrl-C, for a command that may need this long to end. */
   public static Stop listenForCtrlC(Duration extraShutdownTime) {
     return new Stop(() -> {}, BASE_SHUTDOWN_TIMEOUT.plus(extraShutdownTime)).registerShutdownHook();
   }
 
   /**
-   * Creates a stop that interrupts the command's thread on Ctrl-C, for a command that may need this
-   * long to end.
+   * Creates a signal that interrupts the command's thread on Ctrl-C, for a command that may need
+   * this long to end.
    */
   public static Stop interruptOnCtrlC(Thread command, Duration extraShutdownTime) {
     return new Stop(command::interrupt, BASE_SHUTDOWN_TIMEOUT.plus(extraShutdownTime))

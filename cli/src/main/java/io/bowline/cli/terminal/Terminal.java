@@ -33,7 +33,10 @@ public record Terminal(
 
   public static final String STORE_PASSWORD_VARIABLE = "BOWLINE_STORE_PASSWORD";
 
-  /** A terminal that knows the secrets of the environment, and hides all that it learns. */
+  /**
+   * Creates a terminal whose standard error masks the passwords of the environment, and all secrets
+   * that are added later.
+   */
   public static Terminal of(
       PrintWriter out,
       PrintWriter err,

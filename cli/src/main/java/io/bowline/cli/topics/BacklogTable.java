@@ -67,7 +67,10 @@ final class BacklogTable {
     }
   }
 
-  /** Notes that other text was written below, so that the next output follows it. */
+  /**
+   * Records that other text was printed below the table, so that the next table is printed anew
+   * instead of redrawn in place.
+   */
   void onOtherOutput() {
     drawnLines = 0;
   }

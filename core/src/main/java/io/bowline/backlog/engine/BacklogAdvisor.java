@@ -16,7 +16,10 @@ import java.util.OptionalInt;
  * message). Gives no number if something else limits the throughput. Pure.
  */
 public final class BacklogAdvisor {
-  /** The average share of busy workers from which all count as busy. */
+  /**
+   * Handlers or a rate limit count as saturated when at least this fraction of their capacity is
+   * used on average.
+   */
   static final double BUSY_FRACTION = 0.75;
 
   /**

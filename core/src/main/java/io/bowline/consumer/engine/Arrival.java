@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The first stage of a message: checks its number, counts it as held, and passes it to the
- * handlers. What no handler should see is finished here. Confined to the polling thread.
+ * Receives polled messages: checks their sequence numbers for gaps, counts them as in memory, and
+ * passes them to the handlers. Control records and filtered messages are finished here. Confined to
+ * the polling thread.
  */
 final class Arrival {
   private static final Logger log = LoggerFactory.getLogger(Arrival.class);
@@ -104,7 +105,7 @@ final class Arrival {
         handleControlRecord(delivery, message, deliveries);
         continue;
       }
-      // The number of an unwanted message counts too, so that no gap is reported.
+      // The sequence number of a filtered message is tracked too, so that no gap is reported.
       gapTracker.onMessageArrived(
           delivery, message, deliveries); // must run before the message is held
       InFlightMessage inFlight = addToHeldMessages(delivery, message);

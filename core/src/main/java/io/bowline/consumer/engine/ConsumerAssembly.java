@@ -384,7 +384,10 @@ public final class ConsumerAssembly {
     return new BacklogMonitor(asked, broker.machine(), notifying, shedder);
   }
 
-  /** Estimates the members of the group from the lanes that only this one has, if it has any. */
+  /**
+   * Estimates the group's capacity to work off a backlog. The number of members is derived from the
+   * fraction of the topic's lanes that this member owns.
+   */
   private Team estimateGroupCapacity(Gate gate, int ownedLaneCount, int topicLaneCount) {
     Gate.State state = gate.state();
     String heldBack =

@@ -87,7 +87,10 @@ final class Departure implements LaneAssignments.Leaving {
     this.clock = machine.clock();
   }
 
-  /** A store that this member is cut off from, if it should leave its lanes to others. */
+  /**
+   * Returns the unreachable store because of which this member should leave the group, if there is
+   * one.
+   */
   Optional<NeededStore> findStoreForcingLeave() {
     return storeWatch
         .findUnreachableStore(this::currentStandstill)
@@ -188,9 +191,9 @@ final class Departure implements LaneAssignments.Leaving {
   }
 
   /**
-   * Finishes what the broker has sent ahead, or what many handled messages wait behind. Then starts
-   * no more handlers, acknowledges what finishes in time and leaves the group; reports what was not
-   * finished.
+   * Drains the subscription. First finishes prefetched messages, and those whose return would cause
+   * many redeliveries. Then starts no more handlers, acknowledges what finishes in time and leaves
+   * the group; reports what was not finished.
    *
    * @param settledEarlier how many messages earlier loops acknowledged
    */

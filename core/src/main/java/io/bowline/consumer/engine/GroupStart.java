@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public record GroupStart(Optional<Instant> time) {
   private static final Logger log = LoggerFactory.getLogger(GroupStart.class);
 
-  /** How far the clock that chose the time may be ahead. */
+  /** How far the start time may lie in the future, to allow for clock skew. */
   private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(1);
 
   /**

@@ -210,9 +210,9 @@ final class KeyQueueRunner {
   }
 
   /**
-   * Whether the key keeps its handler although others wait: its messages take longer than all the
-   * others together, so each of its pauses would delay its lane. That is so for at most half of the
-   * handlers.
+   * Whether a key has so many queued messages that it keeps its handler thread although other keys
+   * wait. Each pause of such a key would delay its lane. At most half of the handlers serve such
+   * keys.
    */
   private boolean isHotKey(KeyQueue queue) {
     return (long) queue.lengthAtLastTake * concurrency > 2L * heldMessageCount;

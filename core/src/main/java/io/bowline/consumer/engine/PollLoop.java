@@ -24,14 +24,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One subscription: polls as many messages as there is room for, and passes them to their {@link
- * Arrival}. Before each poll, the {@link Settlement} acknowledges what is finished. Its {@link
- * Departure} ends it. Confined to the polling thread, which runs no user code.
+ * Polls one subscription for as many messages as fit in memory, and passes them to the {@link
+ * Arrival}. Before each poll, the {@link Settlement} acknowledges finished messages. The {@link
+ * Departure} ends the subscription. Confined to the polling thread, which runs no user code.
  */
 final class PollLoop {
   private static final Logger log = LoggerFactory.getLogger(PollLoop.class);
 
-  /** How often a subscription that prefetches learns what the handlers need. */
+  /**
+   * How often a prefetching subscription is notified whether handlers are idle and which lanes need
+   * more messages.
+   */
   private static final Duration DEMAND_REPORT_INTERVAL = Duration.ofMillis(50);
 
   private final ConsumerSettings settings;

@@ -28,7 +28,10 @@ import org.slf4j.LoggerFactory;
 final class Settlement {
   private static final Logger log = LoggerFactory.getLogger(Settlement.class);
 
-  /** With so many messages in memory, polls do not wait for the gap store. */
+  /**
+   * From this many messages in memory on, progress is saved in the gap store in the background, so
+   * that polls do not wait for it.
+   */
   private static final int BACKGROUND_SAVE_MIN_MESSAGES = 1_000;
 
   private final SubscriptionSpec spec;
@@ -53,11 +56,17 @@ final class Settlement {
 
   /** When finished messages are saved in the gap store, and so acknowledged. */
   private enum Saving {
-    /** The polling thread saves, and waits for the store. */
+    /** The polling thread saves the progress in the gap store at once, and waits for the store. */
     NOW,
-    /** Another thread saves while polls go on, and a later call acknowledges the messages. */
+    /**
+     * Another thread saves the progress in the gap store while polls go on, and a later call
+     * acknowledges the messages.
+     */
     IN_BACKGROUND,
-    /** No save begins, because the last one was recent and more messages can share the next. */
+    /**
+     * Nothing is saved in the gap store yet, because the last save was recent and more messages can
+     * share the next.
+     */
     LATER
   }
 
@@ -78,7 +87,7 @@ final class Settlement {
     this.gapTracker = subscribed.gapTracker();
   }
 
-  /** Takes a message that has its {@link Ending}, on any thread. */
+  /** Queues a finished message for acknowledgement. Any thread may call this. */
   void onMessageFinished(InFlightMessage message) {
     finishedMessages.add(message);
   }

@@ -25,7 +25,10 @@ import org.slf4j.LoggerFactory;
 final class StoreWatch {
   private static final Logger log = LoggerFactory.getLogger(StoreWatch.class);
 
-  /** Stores are probed after a standstill of this length, and then at this interval. */
+  /**
+   * Stores are probed once the member has finished no message for this long, and then at this
+   * interval.
+   */
   private static final long PROBE_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
   /** The pause after a probe that has failed, and while the member waits for the store. */
@@ -134,7 +137,10 @@ final class StoreWatch {
     watchedStores.forEach(store -> store.probeIfDue(now));
   }
 
-  /** The member has finished a message, or has none to finish. */
+  /**
+   * Records that the member has finished a message or has none to finish, so that its stores need
+   * no probe.
+   */
   void recordProgress() {
     lastProgressNanos = clock.nanos();
   }
@@ -180,7 +186,7 @@ final class StoreWatch {
     return watchedStores.stream().filter(one -> one.store.equals(store)).findAny().orElseThrow();
   }
 
-  /** Whether the member must not take messages yet. */
+  /** Whether the member still waits for an unreachable store, and so must not take messages yet. */
   boolean checkStillWaiting() {
     recordProgress();
     Watched lost = awaitedStore;

@@ -11,7 +11,8 @@ import io.bowline.transport.engine.Capabilities;
 import java.util.Optional;
 
 /**
- * A subscription, and what the member holds of it. Confined to the polling thread.
+ * A subscription with its assigned lanes and its messages in memory. Confined to the polling
+ * thread.
  *
  * @param prefetching present if the broker sends messages ahead of the polls
  * @param holdsLanesAlone whether no other member gets messages of this member's lanes

@@ -7,7 +7,7 @@ public enum ArrivalKind {
   UNNUMBERED,
   /** The message has the next expected number. */
   IN_ORDER,
-  /** Earlier numbers have not arrived. */
+  /** The message's sequence number is higher than expected: earlier numbers have not arrived. */
   AHEAD,
   /** The message arrives for the first time, after later ones; it is no duplicate. */
   LATE,

@@ -84,7 +84,8 @@ public final class GapDetector {
   }
 
   /**
-   * Adds a message; returns what its number shows.
+   * Records an arriving message, and returns how its sequence number compares with the expected
+   * one.
    *
    * @param redelivered whether the broker says that it was delivered before, to this member or
    *     another

@@ -5,7 +5,7 @@ import io.bowline.gap.Gap;
 
 /** What a detector has to report. */
 public sealed interface GapNews {
-  /** Messages are lost. */
+  /** A new gap was found: its messages are lost. */
   record Found(Gap gap) implements GapNews {}
 
   /** A gap that was found before has another state, or names a further key. */

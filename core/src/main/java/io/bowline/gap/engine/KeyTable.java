@@ -39,7 +39,10 @@ final class KeyTable {
     return mixed ^ (mixed >>> 32);
   }
 
-  /** Finds a key; the following methods then refer to it. */
+  /**
+   * Looks up a key by its hash. If it is found, its entry is selected for the methods that read and
+   * update its numbers.
+   */
   boolean findAndSelectEntry(long hash) {
     int bucket = bucketOffset(hash);
     for (int at = bucket;

@@ -14,7 +14,10 @@ final class LaneKeys {
     this.keys = keys;
   }
 
-  /** Handles a message with this number in its lane. */
+  /**
+   * Records a message's key number. If numbers of its key were skipped, the key is added to the
+   * lane's missing ranges.
+   */
   void onMessageArrived(
       Received message, @Nullable KeyNumber number, long laneSequence, LaneTrack chain) {
     String key = message.key().orElse(null);

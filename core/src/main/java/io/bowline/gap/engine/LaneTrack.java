@@ -56,7 +56,7 @@ final class LaneTrack {
   interface Observer {
     void onRangeReported(LaneTrack chain, Missing range, State state);
 
-    /** A key was added to a range. */
+    /** A further key is now known to have lost messages in this missing range. */
     void onKeyAdded(LaneTrack chain, Missing range);
 
     /** Checking begins, and so many numbers between the first arrivals have not arrived. */
@@ -93,7 +93,10 @@ final class LaneTrack {
     baselineSearch = null;
   }
 
-  /** Handles the number of a message that has arrived, and returns what it shows. */
+  /**
+   * Records the sequence number of an arriving message, and returns how it compares with the
+   * expected one.
+   */
   ArrivalKind onMessageArrived(LaneNumber number, boolean redelivered, long nowMillis) {
     lastArrivalMillis = nowMillis;
     long sequence = number.sequence();

@@ -14,7 +14,10 @@ public final class SnowflakeBits {
   /** The first millisecond whose ids would not fit into 63 bits. */
   public static final long TIMESTAMP_LIMIT_MILLIS = 1L << 41;
 
-  /** The tick before the first one. */
+  /**
+   * The value of the last tick, which is a millisecond with a count within it, before any id was
+   * generated.
+   */
   public static final long NO_TICK = -1;
 
   /** The result of {@link #nextTick} if the clock must advance first. */
@@ -26,7 +29,10 @@ public final class SnowflakeBits {
 
   private SnowflakeBits() {}
 
-  /** The id of a worker at a tick. */
+  /**
+   * Builds a Snowflake id from a worker id and a tick, which is a millisecond with a count within
+   * it.
+   */
   public static long composeId(long tick, int worker) {
     long millis = tick >>> COUNT_BITS;
     return (millis << (WORKER_BITS + COUNT_BITS))

@@ -175,7 +175,10 @@ public final class DeclaredEvent {
     }
   }
 
-  /** Whether a mapper would force any JSON object into this type. */
+  /**
+   * Whether the type is or contains a concrete class of the application, into which a JSON mapper
+   * would read any object.
+   */
   private static boolean isConcreteApplicationType(Type content) {
     if (content instanceof ParameterizedType generic) {
       return isConcreteApplicationType(generic.getRawType())
@@ -326,7 +329,7 @@ public final class DeclaredEvent {
   }
 
   /**
-   * Refuses a value that was read from the body of something else, as its missing key shows.
+   * Refuses a decoded event whose key is missing, which shows that the body was of another type.
    *
    * @param isKeyExpected whether a correct body would have given the value the key of this name
    * @throws Undecodable if the value is such a declared event

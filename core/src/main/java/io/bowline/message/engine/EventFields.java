@@ -41,7 +41,7 @@ public record EventFields(
   }
 
   /**
-   * Whether a missing key shows that an event was read from the body of something else. If the
+   * Whether the missing key of a decoded event shows that the body was of another type. If the
    * message names its type, or bodies never have the key, all other fields must be missing too.
    */
   public boolean isMissingKeyAnError(Received message, Object event, String keyProperty) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param idHeader the header that holds the sender's own id; null for none
  */
 public record MessageIdentity(@Nullable String idHeader) {
-  /** The id of the message itself. */
+  /** Identifies duplicates by the message id, and not by a header. */
   public static final MessageIdentity BY_MESSAGE_ID = new MessageIdentity(null);
 
   private static final int REPLACEMENT_CHARACTER = 0xfffd;

@@ -18,7 +18,10 @@ public abstract class MessageScope {
 
   protected MessageScope() {}
 
-  /** Runs work on a message of the call, which then counts as handled and not as skipped. */
+  /**
+   * Runs work for one message of a shared transaction, which then counts as handled and not as
+   * skipped.
+   */
   public abstract void run(Received message, Work work) throws Exception;
 
   /** Marks the start of a handler call on this thread, or its end if the argument is null. */

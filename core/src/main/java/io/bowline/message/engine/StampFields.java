@@ -24,8 +24,8 @@ public final class StampFields {
   private static final int MAX_SAFE_DIGITS = 18;
 
   /**
-   * The highest number of a lane or a key. No producer gets that far, and consumers can add to it
-   * without an overflow.
+   * The highest sequence number that is accepted for a lane or a key. No producer gets that far,
+   * and consumers can add to it without an overflow.
    */
   private static final long MAX_SEQUENCE = 1L << 62;
 

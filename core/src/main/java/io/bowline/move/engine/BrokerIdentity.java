@@ -25,8 +25,8 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
   private static final Pattern LOOPBACK = Pattern.compile("(localhost|127\\.0\\.0\\.1):(\\d+)");
 
   /**
-   * The systems on which another namespace is no proof of other topics. Their records still have
-   * the namespace, because instances of version 1.0.0 compare it.
+   * The kinds of broker on which two namespaces may lead to the same topics. The namespace is still
+   * stored for them, because instances of version 1.0.0 compare it.
    */
   private static final Set<String> SYSTEMS_THAT_MAY_IGNORE_NAMESPACES = Set.of("rocketmq");
 
@@ -34,7 +34,10 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
   public enum Match {
     DIFFERENT,
     UNKNOWN,
-    /** The broker does not say whether it is still the same cluster. */
+    /**
+     * Both identities have the same address, but the broker does not say whether it is still the
+     * same cluster.
+     */
     SAME_ADDRESS,
     SAME_CLUSTER;
 

@@ -16,7 +16,10 @@ import org.slf4j.LoggerFactory;
 final class ClusterWatch {
   private static final Logger log = LoggerFactory.getLogger(ClusterWatch.class);
 
-  /** How often the broker is asked in any case, since a client may reconnect without a report. */
+  /**
+   * How often the broker's identity is fetched even if no reconnect was reported, since a client
+   * may reconnect silently.
+   */
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(30);
 
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(5);

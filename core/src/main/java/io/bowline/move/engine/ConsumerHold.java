@@ -30,7 +30,10 @@ public final class ConsumerHold {
    */
   private static final int BACKLOG_CHECKS_TO_REJOIN = 3;
 
-  /** The checks of this process's consumers whose only store is an inbox or a version guard. */
+  /**
+   * The checks of the recorded broker for all consumers in this process whose only store is an
+   * inbox or a version guard.
+   */
   private static final Set<PlacementCheck> CHECKS_OF_INBOX_ONLY_CONSUMERS =
       ConcurrentHashMap.newKeySet();
 
@@ -119,7 +122,10 @@ public final class ConsumerHold {
     return clock.nanos() - nextCheckNanos >= 0;
   }
 
-  /** The consumer has ended, or has failed to start. */
+  /**
+   * Unregisters the consumer's check of its broker, after the consumer has ended or has failed to
+   * start.
+   */
   public void close() {
     if (placementCheck != null) {
       CHECKS_OF_INBOX_ONLY_CONSUMERS.remove(placementCheck);

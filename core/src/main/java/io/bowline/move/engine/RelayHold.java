@@ -51,7 +51,8 @@ public final class RelayHold {
   }
 
   /**
-   * Must return before the first message of a topic is sent. Waits for the store and the broker.
+   * Checks that the store records the topic on this broker, before its first message is sent. Waits
+   * for the store and the broker.
    *
    * @throws RuntimeException if the topic may not be sent to this broker now
    */

@@ -16,7 +16,9 @@ import java.util.function.LongSupplier;
  * #refreshCount}.
  */
 final class PendingCounts {
-  /** How many rows are counted between two counts of a long backlog. */
+  /**
+   * The row limit of the cheap partial counts that run between two full counts of a long backlog.
+   */
   static final int PARTIAL_COUNT_LIMIT = 1_000;
 
   /** A count that is older than this is reported in the relay's health: 1 minute. */

@@ -65,13 +65,16 @@ import org.slf4j.LoggerFactory;
 public final class RelayEngine implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
 
-  /** The most threads that block for a destination; further destinations wait for a thread. */
+  /**
+   * The most threads that may block in sends, one for each lane of a topic; further lanes wait for
+   * a thread.
+   */
   private static final int MAX_SENDER_THREADS = 512;
 
   /** How often per lease duration the relay checks whether its leases have expired. */
   private static final int EXPIRY_CHECKS_PER_LEASE = 10;
 
-  /** How long the thread of a periodic call of the store outlives that call. */
+  /** How long the thread of a periodic store call stays alive after that call has returned. */
   private static final long PERIODIC_THREAD_KEEP_ALIVE_MILLIS = 20;
 
   private final OutboxStore store;

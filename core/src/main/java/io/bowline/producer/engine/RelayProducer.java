@@ -47,8 +47,8 @@ public interface RelayProducer {
   SentChain chainIdOf(String topic, int lane);
 
   /**
-   * Prepares a lane for runs, which are several messages of one key in flight together. Called
-   * before the lane's first run; may wait for the broker.
+   * Prepares a lane for several messages of one key to be in flight together. Called before the
+   * lane's first such send; may wait for the broker.
    */
   void prepareRuns(String topic, int lane);
 

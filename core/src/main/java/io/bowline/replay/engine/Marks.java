@@ -23,15 +23,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The dead letters of a group that were replayed or discarded where they are. A broker with one
- * position for each lane cannot remove a letter from its middle, so a small record, the tombstone
- * or mark, is appended for it. Confined to one thread.
+ * position for each lane cannot remove a letter from its middle, so a small record, the tombstone,
+ * is appended for it. Confined to one thread.
  *
- * <p>A mark is in the lane of its letter and after it. So neither the group's position nor
- * retention removes it first, and a lost mark shows a letter again, but never hides another. It has
- * the form of a watermark, which consumers skip, and names a group that does not exist, so that
- * released versions do not list or replay it.
+ * <p>A tombstone is in the lane of its letter and after it. So neither the group's position nor
+ * retention removes it first, and a lost tombstone shows a letter again, but never hides another.
+ * It has the form of a watermark, which consumers skip, and names a group that does not exist, so
+ * that released versions do not list or replay it.
  *
- * <p>A {@linkplain PositionMarks position mark} settles all letters of its lane before a position.
+ * <p>A {@linkplain PositionMarks position tombstone} settles all letters of its lane before a
+ * position.
  */
 final class Marks {
   /**

@@ -36,7 +36,10 @@ final class MemberCursor implements BacklogCursor, LaneListener {
   private final List<Loss> losses = new ArrayList<>();
   private final Set<Integer> lanes = new HashSet<>();
 
-  /** How often each letter was returned, and how often the broker will deliver it again. */
+  /**
+   * How often this cursor has returned each dead letter, so that redeliveries after a lost lane can
+   * be skipped.
+   */
   private final Map<InLane, Integer> readCountByLetter = new HashMap<>();
 
   private final Map<InLane, Integer> expectedRedeliveries = new HashMap<>();

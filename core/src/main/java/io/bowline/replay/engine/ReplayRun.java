@@ -89,7 +89,7 @@ final class ReplayRun implements LaneListener {
       Letter letter, boolean toOrigin, @Nullable Receipt receipt, @Nullable Throwable failure) {}
 
   /**
-   * What was found out before the run.
+   * What is known about the dead-letter topic before the replay begins.
    *
    * @param brokerLostLetters whether the broker has removed letters. The run then stays for the
    *     quiet time, so that its position passes the loss, which is not reported again

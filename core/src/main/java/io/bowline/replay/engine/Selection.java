@@ -35,7 +35,7 @@ public record Selection(
    */
   public record Change(boolean discards, boolean onlyToGroup, byte @Nullable [] correctedBody) {}
 
-  /** The group that reads the letters. */
+  /** The consumer group under which replays read the dead-letter topic. */
   String readingGroup() {
     return TopicSpec.replayGroup(group);
   }

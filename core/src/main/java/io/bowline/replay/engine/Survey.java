@@ -6,7 +6,10 @@ import io.bowline.transport.Delivery;
 import java.util.HashMap;
 import java.util.Map;
 
-/** What a first pass finds out, to decide how dead letters are changed. Pure. */
+/**
+ * Counts dead letters in a first pass, to choose between appending tombstones for the selected ones
+ * and writing all others back to their topic. Pure.
+ */
 final class Survey {
   /**
    * If at most this many dead letters are not selected, they are always written back to their

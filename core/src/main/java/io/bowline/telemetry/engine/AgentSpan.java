@@ -77,7 +77,10 @@ final class AgentSpan {
     span.addEvent(event.getContextualName());
   }
 
-  /** Called after the observation has stopped, when its name and attributes are final. */
+  /**
+   * Ends the span. It is called after the observation has stopped, when its name and attributes are
+   * final.
+   */
   void end(@Nullable Throwable failure) {
     if (span.isRecording()) {
       span.updateName(spanName());

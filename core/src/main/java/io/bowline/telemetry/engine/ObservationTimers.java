@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * the registry are logged as by {@link Watched}. Thread-safe.
  */
 public final class ObservationTimers {
-  /** The most topics of one name whose meters are kept at hand; others are looked up each time. */
+  /**
+   * The most topics whose meters are cached for one observation name; those of further topics are
+   * looked up each time.
+   */
   private static final int MAX_CACHED_TOPICS = 1_024;
 
   /**
@@ -63,7 +66,10 @@ public final class ObservationTimers {
     return stock == null ? null : new ObservationTimers(stock);
   }
 
-  /** False once the registry has got another handler, predicate, filter or convention. */
+  /**
+   * Whether timers can still replace real observations: false once the registry has got another
+   * handler, predicate, filter or convention.
+   */
   public boolean canReplaceObservations() {
     return metersOnlyConfig.isRegistryUnchanged();
   }

@@ -56,7 +56,10 @@ final class StockMetering {
   private final Parts registryComponents;
   private final int initialComponentCount;
 
-  /** The registry's own lists, which can only grow. */
+  /**
+   * The observation registry's own lists of handlers, conventions, predicates and filters, which
+   * can only grow.
+   */
   private record Parts(
       Collection<?> handlers,
       Collection<?> conventions,

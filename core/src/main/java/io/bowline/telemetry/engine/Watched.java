@@ -20,7 +20,10 @@ public final class Watched {
   private static final Logger log = LoggerFactory.getLogger(Watched.class);
   private static final AtomicBoolean FIRST_FAILURE_LOGGED = new AtomicBoolean();
 
-  /** Takes the place of the user's registry if there is none; null unless the agent needs spans. */
+  /**
+   * The observation registry that is used if the user has none; null unless the OpenTelemetry Java
+   * agent is active.
+   */
   public static final @Nullable ObservationRegistry AGENT_FALLBACK_REGISTRY =
       TracingAgent.isActive() ? newFallbackRegistry() : null;
 

@@ -53,7 +53,7 @@ public final class Auditor {
   }
 
   /**
-   * What the broker says of a topic, and what follows for its use.
+   * Audits the broker's settings for a topic, and checks that they fit how the service uses it.
    *
    * @throws TransportException REFUSED if there is no such topic; UNKNOWN if no answer came
    */

@@ -20,7 +20,10 @@ import java.util.concurrent.TimeUnit;
  * by a {@link BrokerState}.
  */
 public final class BrokerMeters implements BrokerEvents, AutoCloseable {
-  /** The most connections, and the most causes, with a tag of their own. */
+  /**
+   * The most connection names, and the most causes of a blocked broker, that get a metric tag value
+   * of their own.
+   */
   public static final int MAX_DISTINCT_TAG_VALUES = 32;
 
   /** The tag that connections and causes beyond the limit share. */

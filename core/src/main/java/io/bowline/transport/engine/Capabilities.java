@@ -11,7 +11,10 @@ import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.nio.charset.StandardCharsets;
 
-/** Returns a capability, or what applies to a transport without it. */
+/**
+ * Looks up an optional capability of a transport or subscription, and returns a fallback if it has
+ * none.
+ */
 public final class Capabilities {
   /** Stands in for a subscription that cannot pause lanes, and so reports a lane count of 0. */
   public static final LanePausing NO_PAUSING = () -> 0;

@@ -61,7 +61,8 @@ public final class OtherBroker {
     if (kafka.remaining() == RESPONSE_PREFIX_BYTES && kafka.getInt(4) == CORRELATION_ID) {
       return "kafka";
     }
-    // To AMQP's eight bytes a RocketMQ proxy says nothing: it waits for more.
+    // A RocketMQ proxy does not answer the eight bytes of the AMQP probe, so it is recognised
+    // by its HTTP/2 answer to the Kafka probe.
     boolean http2 =
         kafka.remaining() > 3 && kafka.get(0) == 0 && kafka.get(3) == HTTP2_SETTINGS_FRAME_TYPE;
     return http2 ? "rocketmq" : "";

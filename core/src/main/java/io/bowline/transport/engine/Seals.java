@@ -78,7 +78,8 @@ public final class Seals {
   }
 
   /**
-   * Makes the new lanes wait for everything that is stored in their parents now.
+   * Writes marker records that make consumers of the new lanes wait for all messages that are now
+   * in the lanes that had their keys before.
    *
    * @param earlierLaneCounts the numbers of lanes by which keys may have been sent, each a divisor
    *     of {@code lanes}

@@ -132,7 +132,8 @@ public final class FaultDemo {
       proof.waitWhileRunning(length);
       fault.end().run();
     }
-    // A proof is clean only if its last sends worked, so it must not end right after a fault.
+    // bowline prove reports a clean run only if its last sends worked, so it must not end right
+    // after a fault.
     return proof.awaitTraffic(options.messages)
         && proof.waitWhileRunning(RUN_TIME_AFTER_FAULTS)
         && proof.awaitTraffic(options.messages);

@@ -22,7 +22,10 @@ final class Proof {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
   private static final Duration MAX_WAIT_FOR_TRAFFIC = Duration.ofMinutes(5);
 
-  /** The entries of the ledger that show traffic on each path. */
+  /**
+   * The entries in the ledger file of {@code bowline prove} that show that both senders and a
+   * consumer work.
+   */
   private static final Set<String> LEDGER_ENTRIES_SHOWING_TRAFFIC =
       Set.of(" sender-1 CONFIRMED ", " sender-2 CONFIRMED ", " HANDLED ");
 

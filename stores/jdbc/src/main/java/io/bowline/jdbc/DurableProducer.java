@@ -98,7 +98,10 @@ public final class DurableProducer implements AutoCloseable {
     return outbox.pending();
   }
 
-  /** The outbox in the file: to list and unpark refused messages, and to send messages again. */
+  /**
+   * Returns the outbox that is stored in this producer's file. Use it to list and unpark refused
+   * messages, and to send messages again.
+   */
   public JdbcOutbox outbox() {
     return outbox;
   }

@@ -34,7 +34,7 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
   /** How long a count is kept after its last change: 7 days. */
   public static final Duration KEPT = Duration.ofDays(7);
 
-  /** The most counts that are deleted in one transaction: 100. */
+  /** The most expired attempt counts that are deleted in one transaction: 100. */
   public static final int DROPPED_AT_ONCE = 100;
 
   private static final String TABLE = "bowline_attempt";

@@ -64,7 +64,9 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
   private final Duration lease;
   private final Duration retention;
 
-  /** The sweeps that delete expired rows, one for each topic and group that has used this store. */
+  /**
+   * The sweepers that delete expired rows, one for each topic and group that has used this store.
+   */
   private final Map<Group, Sweep> sweepsByGroup = new ConcurrentHashMap<>();
 
   private final Sweep abandonedAndLegacyRowSweep;
@@ -155,7 +157,10 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
         });
   }
 
-  /** The valid row that an earlier version wrote for a message with a derived id. */
+  /**
+   * Finds the row that an earlier version of Bowline wrote under the base id of a message with a
+   * derived id, if that row still applies.
+   */
   private static Optional<Found> findLegacyRow(DedupeRows rows, DedupeKey message)
       throws SQLException {
     DerivedId id = DerivedId.parse(message.messageId()).orElse(null);
@@ -219,7 +224,10 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
         });
   }
 
-  /** The purge covers the group of this message from now on. */
+  /**
+   * Makes the background purge delete the expired rows of this message's topic and group from now
+   * on.
+   */
   private void addGroupToPurge(DedupeKey message) {
     sweepsByGroup.computeIfAbsent(
         new Group(message.topic(), message.group()),

@@ -30,10 +30,10 @@ import java.util.Set;
 import javax.sql.DataSource;
 
 /**
- * Stores what a group has completed of its chains in the tables {@code bowline_gap_lane} and {@code
- * bowline_gap_chain} ({@link JdbcSchema}). It keeps all chains of a lane that have missing numbers,
- * and about {@value #MAX_CHAINS_OF_LANE} others. A save of up to 512 lanes is one transaction of
- * two round trips and a commit. Thread-safe.
+ * Stores which sequence numbers of each chain a group has completed, in the tables {@code
+ * bowline_gap_lane} and {@code bowline_gap_chain} ({@link JdbcSchema}). It keeps all chains of a
+ * lane that have missing numbers, and about {@value #MAX_CHAINS_OF_LANE} others. A save of up to
+ * 512 lanes is one transaction of two round trips and a commit. Thread-safe.
  *
  * <p>Each method throws a {@link JdbcStoreException} if the database fails; if a table is missing,
  * an IllegalStateException names the statements to run. A statement may take 5 s. The data source

@@ -114,7 +114,10 @@ public final class JdbcInbox implements AutoCloseable {
     return new JdbcInboxBuilder(database, group);
   }
 
-  /** A consumer's handler of single messages, for {@code start}. */
+  /**
+   * Wraps work in a handler that processes each message once, in a transaction of this inbox. Pass
+   * the handler to a consumer's {@code start}.
+   */
   public Handler handler(InboxHandler work) {
     Objects.requireNonNull(work);
     return new Single(this, work);
@@ -159,13 +162,18 @@ public final class JdbcInbox implements AutoCloseable {
         .sum();
   }
 
-  /** Ends the background work. Handlers continue: close their consumer first. */
+  /**
+   * Stops the background purge. The inbox's handlers keep working, so close their consumer first.
+   */
   @Override
   public void close() {
     purge.close();
   }
 
-  /** Provides a consumer with the time for which messages are remembered. */
+  /**
+   * The common part of the inbox's single and batch handlers. It gives the consumer the inbox's
+   * retention, database and purge lag.
+   */
   private abstract static sealed class Memory
       implements Remembers, DeduplicatingHandler, Purging, PlacementStore.Source
       permits Single, Several {

@@ -37,7 +37,7 @@ public final class JdbcMessageSearch {
   private final DataSource database;
   private final String topic;
 
-  /** Where a message is. */
+  /** The table and state in which a search has found a message. */
   public enum Place {
     /** The message is scheduled in an outbox. */
     SCHEDULED,

@@ -291,8 +291,8 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   /**
-   * The sent messages that are kept, to send them again; independent of this object's {@link
-   * #keepSent}.
+   * Returns the ledger of sent messages, from which they can be sent again. The ledger works
+   * whether or not this object has {@link #keepSent}.
    */
   public OutboxLedger sent() {
     return newSentMessageLedger();

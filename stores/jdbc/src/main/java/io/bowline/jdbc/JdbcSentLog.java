@@ -45,13 +45,10 @@ public final class JdbcSentLog implements SentLog, Purging {
    */
   public static final Duration KEPT = Duration.ofDays(30);
 
-  /**
-   * The most marks (records of how much was sent at a time) that are deleted in one transaction:
-   * 500.
-   */
+  /** The most expired records of sent counts that are deleted in one transaction: 500. */
   public static final int DROPPED_AT_ONCE = 500;
 
-  /** The most marks (records of how much was sent at a time) that are read at once: 1,000,000. */
+  /** The most records of sent counts that one read may return: 1,000,000. */
   public static final int MOST_READ = 1_000_000;
 
   private static final String CHAIN_TABLE = "bowline_sent_chain";

@@ -122,7 +122,10 @@ public final class JdbcVersionGuard {
     return new JdbcVersionGuardBuilder(database, group);
   }
 
-  /** A consumer's handler of single messages, for {@code start}. */
+  /**
+   * Wraps work in a handler that processes each key's messages once and in order, in a transaction
+   * of this guard. Pass the handler to a consumer's {@code start}.
+   */
   public Handler handler(InboxHandler work) {
     Objects.requireNonNull(work);
     return new Guarded(work);

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * apply again what it had processed. See {@code docs/guides/outbox.md}. Thread-safe.
  */
 public final class OutboxLedger {
-  /** The most messages, or numbers, in one call: 10,000. */
+  /** The most message ids or key numbers that one call may resend: 10,000. */
   public static final int MOST_AT_ONCE = 10_000;
 
   /** How many messages are resent in one transaction. */

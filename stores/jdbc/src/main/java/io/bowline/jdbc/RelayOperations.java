@@ -71,8 +71,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   }
 
   /**
-   * Runs a transaction on the waiting rows. Their table is nearly always analyzed while it is
-   * almost empty, and plans for such a table would scan all of a backlog for each lane.
+   * Runs a transaction that makes the database use indexes. The outbox table is nearly always
+   * analyzed while it is almost empty, and query plans for such a table would scan the whole
+   * backlog for each lane.
    */
   final <T> T runUsingIndexes(String description, Transactions.Work<T> work) {
     return transactions.run(
@@ -114,7 +115,10 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
     return new RelayPurges(purges, () -> relayWakeCallbacks.remove(own));
   }
 
-  /** The purges that run as long as a relay listens. */
+  /**
+   * A relay's registration with the outbox, together with the background purges that run until the
+   * relay closes it.
+   */
   private record RelayPurges(List<Purge> purges, Runnable removeListener)
       implements Listening, Purging {
     @Override

@@ -119,7 +119,10 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     return Objects.requireNonNull(claimed).getLong("claim");
   }
 
-  /** Deletes the old chains of a lane whose document is written, and returns the others. */
+  /**
+   * Deletes the old chains of a lane, and returns the others. The transaction must have written the
+   * lane's document, which locks the lane.
+   */
   private List<ChainState> deleteOldChainsAndReturnRest(ClientSession session, GroupLane lane) {
     List<ChainState> all =
         chains

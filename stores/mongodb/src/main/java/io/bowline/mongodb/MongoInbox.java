@@ -169,7 +169,10 @@ public final class MongoInbox {
     return new MongoInbox(mongo, group, retention, timeout, Objects.requireNonNull(newManager));
   }
 
-  /** A consumer's handler of single messages, for {@code start}. */
+  /**
+   * Wraps work in a handler that processes each message once, in a transaction of this inbox. Pass
+   * the handler to a consumer's {@code start}.
+   */
   public Handler handler(MessageWork work) {
     return new Single(Objects.requireNonNull(work));
   }
@@ -187,7 +190,10 @@ public final class MongoInbox {
     return transactionRunner.duplicateCount();
   }
 
-  /** What a consumer needs to know of the inbox. */
+  /**
+   * The common part of the inbox's single and batch handlers. It gives the consumer the inbox's
+   * retention and database.
+   */
   private abstract class Memory implements Remembers, DeduplicatingHandler, PlacementStore.Source {
     final void processOnce(List<Received> messages, InboxRun.Work work) throws Exception {
       CurrentCall.registerDeduplicatingHandler(this, MongoInbox.this);

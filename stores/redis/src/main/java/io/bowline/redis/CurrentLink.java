@@ -22,7 +22,10 @@ final class CurrentLink<C extends StatefulConnection<String, byte[]>> {
     this.connector = connector;
   }
 
-  /** The connection for one call, which closes it afterwards. */
+  /**
+   * Returns the shared connection for one call, and connects if necessary. The caller releases it
+   * by closing the result.
+   */
   Link<C> acquire() {
     Link<C> open = connectOrAwait();
     while (!open.tryAcquire()) { // the connection was replaced meanwhile

@@ -36,7 +36,10 @@ final class Link<C extends StatefulConnection<String, byte[]>> implements AutoCl
     this.scriptCommands = scriptCommands;
   }
 
-  /** Begins a use, which {@link #close} ends; false if the connection has been closed. */
+  /**
+   * Registers one more call that uses this connection, until {@link #close}. Returns false if the
+   * connection has been closed.
+   */
   boolean tryAcquire() {
     return referenceCount.getAndUpdate(count -> count > 0 ? count + 1 : count) > 0;
   }

@@ -196,8 +196,8 @@ public final class RedisDedupeStore implements DedupeStore {
   }
 
   /**
-   * What an earlier version recorded for a message with a derived id, as {@link #CLAIM_MESSAGE}
-   * says it.
+   * Reads what an earlier version of Bowline recorded under the base id of a message with a derived
+   * id. The result has the same meaning as that of {@link #CLAIM_MESSAGE}.
    */
   private long readLegacyClaimResult(DedupeKey message, DerivedId id) {
     DedupeKey base = new DedupeKey(message.topic(), message.group(), id.baseId());

@@ -40,8 +40,9 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CHAINS_WITHOUT_GAPS;
 
   /**
-   * The score of a chain with missing numbers, which is above every age. Such chains are found by
-   * this score, and earlier versions, which remove the lowest scores, keep them too.
+   * The sorted-set score of a chain with missing numbers, which is above the age scores of all
+   * other chains. Such chains are found by this score, and earlier versions, which remove the
+   * lowest scores, keep them too.
    */
   private static final long SORT_SCORE_OF_CHAIN_WITH_GAPS = 1L << 52;
 

@@ -62,7 +62,7 @@ final class SinglePrimary implements Deployment {
           return runAndDiscardLinkIfSilent(link, script, keys, values);
         }
       } catch (RedisCommandExecutionException refused) {
-        // The wrong server has written nothing, so the command can be repeated.
+        // A server that is not the primary has written nothing, so the command can be repeated.
         if (!isNotPrimaryError(refused) || !tryDiscardLink(link, "its server is not the primary")) {
           throw refused;
         }
@@ -78,7 +78,8 @@ final class SinglePrimary implements Deployment {
       currentLink.discardIfCurrent(link);
       return false;
     }
-    // Lettuce waits up to 30 s between its own attempts, and a caller's client may make none.
+    // A closed connection is replaced here, since Lettuce waits up to 30 s between its own
+    // attempts to reconnect, and a caller's client may make none.
     return link.connection.isOpen() || !tryDiscardLink(link, "the connection was closed");
   }
 

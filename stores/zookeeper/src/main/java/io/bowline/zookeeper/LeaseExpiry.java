@@ -33,7 +33,10 @@ final class LeaseExpiry {
     this.nodes = nodes;
   }
 
-  /** Deletes the expired nodes of a name, and returns whether it has no others. */
+  /**
+   * Deletes the expired nodes of a lock, and returns whether the lock has no other nodes and so is
+   * free.
+   */
   boolean deleteExpiredAndCheckLockFree(String operation, String lockPath) {
     boolean free = true;
     for (String node : nodes.listChildren(operation, lockPath)) {

@@ -28,7 +28,8 @@ final class LockNodes {
   private static final int MAX_LOCK_NAME_CHARS_IN_DATA = 200;
 
   /**
-   * Ends the name of a node whose data begins with its lease. Other nodes last for their session.
+   * The suffix in the name of a lock node whose data begins with its lease duration. Nodes without
+   * it last as long as their ZooKeeper session.
    */
   static final String LEASED_NODE_SUFFIX = "-leased";
 
@@ -153,7 +154,7 @@ final class LockNodes {
         .isPresent();
   }
 
-  /** Writes a node; empty if it does not exist. */
+  /** Renews a lease by rewriting the data of its lock node; empty if the node does not exist. */
   Optional<Stat> writeRenewal(
       String operation, String path, String lockName, Duration lease, Duration timeout) {
     return sendAndAwaitAnswer(

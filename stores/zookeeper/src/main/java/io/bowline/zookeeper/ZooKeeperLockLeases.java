@@ -62,7 +62,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
   private final Map<String, Granted> leasesByOwner = new ConcurrentHashMap<>();
 
   /**
-   * A lease.
+   * The lease of a lock that this process has acquired.
    *
    * @param path its node
    * @param session the session of the node: each handle has only one session

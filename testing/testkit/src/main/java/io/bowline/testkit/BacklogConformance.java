@@ -29,7 +29,10 @@ abstract class BacklogConformance extends SharingConformance {
     return env().transport().admin().backlog(place.topic(), place.group());
   }
 
-  /** Waits until the backlog has this size, since a broker may count with a delay. */
+  /**
+   * Waits until the group's backlog has the expected number of messages, since a broker may count
+   * with a delay.
+   */
   private void awaitBacklog(Place place, long expectedMessageCount) {
     env()
         .await(

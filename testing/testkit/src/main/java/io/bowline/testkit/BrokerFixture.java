@@ -16,7 +16,8 @@ import java.util.Optional;
 public interface BrokerFixture {
 
   /**
-   * A fixture for a running server. {@link ServerFixture} is the same, with methods to override.
+   * Creates a fixture for a running server. To override some of its methods, extend {@link
+   * ServerFixture} instead.
    */
   static BrokerFixture of(BrokerServer server) {
     return new ServerFixture(server);
@@ -34,8 +35,8 @@ public interface BrokerFixture {
   }
 
   /**
-   * Starts another member, which accepts this many deliveries and holds the others. Returns once it
-   * has subscribed.
+   * Starts another member of the group, which acknowledges the given number of deliveries and
+   * leaves later ones unacknowledged. Returns once the member has subscribed.
    */
   OtherMember startMember(SubscriptionSpec spec, int deliveriesToAccept);
 
@@ -74,8 +75,9 @@ public interface BrokerFixture {
   }
 
   /**
-   * A fault of this kind; if it is empty, tests that need it are skipped. By default what {@link
-   * #breakable} and {@link #proxied} support; override it for others.
+   * Returns a way to cause the given kind of fault; if the result is empty, tests that need the
+   * fault are skipped. By default the faults are those that {@link #breakable} and {@link #proxied}
+   * support; override this method for others.
    */
   default Optional<BrokerFault> fault(FaultKind kind) {
     return BrokerFault.of(kind, this);

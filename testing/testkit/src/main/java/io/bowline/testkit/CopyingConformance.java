@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that copies, such as dead letters and replays, keep everything that another client wrote,
- * and that such headers can be sent.
+ * Tests that copies of messages, such as dead letters and replays, keep everything that a plain
+ * client wrote, and that binary, null and repeated headers can be sent.
  */
 abstract class CopyingConformance extends BacklogConformance {
   private void assertCopyKeeps(Feature feature) {

@@ -76,8 +76,8 @@ public abstract class DeadLetterConformance extends Conformance {
   private static final int LETTERS_IN_UNEVEN_LANES = MIDWAY_LETTER_NUMBER + 200;
 
   /**
-   * A number of dead letters above the limit up to which a replay writes unselected letters back to
-   * their topic, instead of leaving them in place.
+   * So many dead letters that a replay leaves the unselected ones in place. With few dead letters,
+   * it writes the unselected ones to their topic again.
    */
   private static final int LETTERS_ABOVE_REWRITE_LIMIT = 1_100;
 
@@ -113,7 +113,10 @@ public abstract class DeadLetterConformance extends Conformance {
     return replay.run(fixture().patience());
   }
 
-  /** Sends five messages for each of six keys, which all fail: "0" to "29", key i mod 6. */
+  /**
+   * Creates topics, sends five messages for each of six keys, and lets a consumer dead-letter them
+   * all. The texts are "0" to "29", and message i has the key number i mod 6.
+   */
   private Setup produceDeadLetters() {
     Setup setup = createTopics();
     env()

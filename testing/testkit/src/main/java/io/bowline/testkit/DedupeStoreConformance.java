@@ -101,7 +101,7 @@ public abstract class DedupeStoreConformance {
   }
 
   /**
-   * Waits until all short leases on messages that were taken before this call have expired by the
+   * Waits until every claim that was made with the short lease before this call has expired by the
    * store's clock.
    */
   private void awaitShortLeaseExpiry() {

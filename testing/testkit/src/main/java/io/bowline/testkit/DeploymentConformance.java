@@ -15,10 +15,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests a rolling deployment: the three members of a group are replaced one after another, under
- * traffic, and a round trip of 20 ms away from the broker. No message may be lost or out of order,
- * and none may be repeated that its member could have acknowledged. It needs {@link
- * BrokerFixture#proxied}, and prints its counts.
+ * Tests a rolling deployment: the three members of a group are replaced one after another under
+ * traffic, with a simulated round trip of 20 ms to the broker. No message may be lost or out of
+ * order, and none may be repeated that its member could have acknowledged. The tests need {@link
+ * BrokerFixture#proxied}, and print their counts.
  */
 public abstract class DeploymentConformance extends Conformance {
   private static final Duration SIMULATED_ROUND_TRIP = Duration.ofMillis(20);

@@ -74,7 +74,10 @@ public abstract class EffectsOnceConformance<T> {
     void apply(Received message, T transaction) throws Exception;
   }
 
-  /** Creates a handler. Each call returns a new one on the same data. */
+  /**
+   * Creates a handler that runs the work through the inbox under test. Each call returns a new
+   * handler on the same data.
+   */
   protected abstract Handler inboxHandler(String group, InTransaction<T> work);
 
   /** Adds a row or document with this name in the transaction, also if there is one already. */
@@ -274,7 +277,10 @@ public abstract class EffectsOnceConformance<T> {
     return true;
   }
 
-  /** Whether the handler returned; an inbox may also throw, so that the message is redelivered. */
+  /**
+   * Waits for a handler call, and returns whether it ended without an exception. An inbox may throw
+   * so that the message is redelivered.
+   */
   private static boolean awaitNormalReturn(Future<?> call) throws InterruptedException {
     try {
       call.get();

@@ -56,7 +56,10 @@ public abstract class FlowConformance extends Conformance {
   private static final int FAILURES_TO_OPEN_CIRCUIT = 5;
   private static final Numbered NUMBERED_MESSAGES = new Numbered(KEYS);
 
-  /** The backlog counts as high above 10 messages, and as low again at none. */
+  /**
+   * The backlog policy of the tests: a backlog is high above 10 messages, and low again once it is
+   * empty.
+   */
   private static final BacklogPolicy BACKLOG_POLICY = BacklogPolicy.above(10).below(0);
 
   /** Lets a subclass run these tests against its broker. */
@@ -102,7 +105,9 @@ public abstract class FlowConformance extends Conformance {
       return registry.get("bowline.consumer.shed").counter().count();
     }
 
-    /** The messages that were acknowledged: handled or shed. */
+    /**
+     * Counts the messages that the consumer acknowledged, after either handling or shedding them.
+     */
     double handledOrShedCount() {
       return registry.get("bowline.consumer.acknowledged").counter().count() + shedCount();
     }

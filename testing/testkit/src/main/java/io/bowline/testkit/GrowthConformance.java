@@ -44,7 +44,7 @@ public abstract class GrowthConformance extends Conformance {
     return env().transport().admin();
   }
 
-  /** Grows a topic, and runs something once when the growth is in this state. */
+  /** Adds lanes to a topic, and runs the action once, when the growth reaches the given state. */
   private void growAndRunInState(
       GrowingTopic topic, int targetLaneCount, Growth.State state, Runnable action) {
     AtomicBoolean ran = new AtomicBoolean();

@@ -48,8 +48,8 @@ public abstract class HandlerFaults extends Conformance {
   private static final int KEYS = 8;
 
   /**
-   * The messages of one key: few enough that all messages of a lane are delivered at once, even by
-   * a broker that waits for the end of a batch.
+   * The number of messages per key. It is small enough that all messages of a lane are delivered at
+   * once, even by a broker that waits for the end of a batch.
    */
   private static final int MESSAGES_PER_KEY = 3;
 
@@ -79,7 +79,7 @@ public abstract class HandlerFaults extends Conformance {
         .retry(FAST_RETRY);
   }
 
-  /** Starts a consumer, which is closed at the end. */
+  /** Starts a consumer, which is closed at the end of the test. */
   private ReliableConsumer startConsumer(ConsumerBuilder builder, Handler handler) {
     ReliableConsumer consumer = builder.start(handler);
     env().addCleanup(consumer::close);

@@ -50,12 +50,12 @@ public abstract class IdsAcrossProcesses {
   private @TempDir Path idFilesFolder;
 
   /**
-   * Creates the ids in another process. The class is public and has a constructor without
-   * parameters.
+   * Opens the id generator in a child process. The implementing class must be public and have a
+   * constructor without parameters.
    */
   public interface Opener {
     /**
-     * Creates the ids of this process.
+     * Opens the id generator of this process.
      *
      * @param address the store's address
      * @param name a name that all processes share
@@ -68,7 +68,7 @@ public abstract class IdsAcrossProcesses {
   /** Lets a subclass run these tests against its id generator. */
   protected IdsAcrossProcesses() {}
 
-  /** The class that creates the ids in each process. */
+  /** The class that opens the id generator in each child process. */
   protected abstract Class<? extends Opener> opener();
 
   /** The store's address. */

@@ -177,7 +177,7 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
     }
   }
 
-  /** A forbidden call of a handler on its connection. */
+  /** A call that a handler makes on its JDBC connection, and that is expected to fail. */
   private interface Trick {
     void applyTo(Connection connection) throws Exception;
   }
@@ -224,7 +224,8 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
     try {
       connectionCall.applyTo(connection);
     } catch (Exception refused) {
-      // The refusal is expected, and a careless handler continues.
+      // The call on the connection is expected to fail. This simulates a handler that ignores
+      // the failure.
       assertTrue(refused.getMessage() != null, "it says why");
     }
   }

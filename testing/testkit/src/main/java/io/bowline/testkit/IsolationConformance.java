@@ -57,8 +57,8 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   protected IsolationConformance() {}
 
   /**
-   * A number of consecutive messages of one key that exceeds the initial prefetch, and fits into
-   * the largest.
+   * Returns how many messages of one key the tests send in a row: more than a consumer prefetches
+   * at first, but within its largest prefetch.
    */
   private int consecutiveMessagesPerKey() {
     return usesDefaultConsumerLimits() ? 1_500 : 60;

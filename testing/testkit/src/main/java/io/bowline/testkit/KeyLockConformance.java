@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests for implementations of {@link KeyLock}. Each test uses its own realm of names.
+ * Tests for implementations of {@link KeyLock}. Each test uses its own namespace of lock names.
  *
  * <pre>{@code
  * final class MyLockIT extends KeyLockConformance {
@@ -66,7 +66,7 @@ public abstract class KeyLockConformance {
   /**
    * Opens the locks of another process, on the same data.
    *
-   * @param realm separates the names from others; new to the store
+   * @param realm the namespace of the lock names, which is new to the store
    * @param lease how long a name stays locked, approximately, after its holder has failed
    */
   protected abstract Opened open(String realm, Duration lease);

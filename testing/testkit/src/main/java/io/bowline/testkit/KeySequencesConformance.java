@@ -202,7 +202,10 @@ public abstract class KeySequencesConformance {
         nextNumbers(open(), keys));
   }
 
-  /** Draws numbers on all threads at once, half of them in one process and half in another. */
+  /**
+   * Requests key numbers on all threads at once. The threads are split between two store instances,
+   * which simulate two processes.
+   */
   private List<List<Long>> drawNumbersConcurrently(Function<KeySequences, List<Long>> drawNumbers)
       throws Exception {
     List<KeySequences> stores = List.of(open(), open());

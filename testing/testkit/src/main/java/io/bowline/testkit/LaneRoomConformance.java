@@ -28,7 +28,10 @@ import java.util.function.IntUnaryOperator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests what a subscription does for the flow control of a consumer. */
+/**
+ * Tests a subscription's part in flow control: it respects the consumer's free capacity for each
+ * lane, serves all lanes, and reports the size of each delivery.
+ */
 abstract class LaneRoomConformance extends FaultConformance {
   private static final Duration POLL_WAIT = Duration.ofMillis(50);
   private static final int MAX_DELIVERIES_PER_POLL = 50;
@@ -42,7 +45,10 @@ abstract class LaneRoomConformance extends FaultConformance {
     return usesDefaultConsumerLimits() ? ConsumerBuilder.DEFAULT_MAX_MESSAGES / 4 * 5 : 200;
   }
 
-  /** Whether the tests use the default limits: in a long run, except in the tests of the kit. */
+  /**
+   * Whether consumers run with the product's default limits instead of small ones. They do with
+   * {@code -Dbowline.long=true}, except where the kit itself is tested.
+   */
   boolean usesDefaultConsumerLimits() {
     return isLongRun();
   }
@@ -71,7 +77,10 @@ abstract class LaneRoomConformance extends FaultConformance {
     return env().transport().subscribe(spec, new IgnoringListener());
   }
 
-  /** Polls once, checks the limits, and handles and accepts what arrived. */
+  /**
+   * Polls once, checks that neither the total limit nor a lane's limit is exceeded, and records and
+   * acknowledges each delivery.
+   */
   private static List<Delivery> pollAndAccept(
       Subscription subscription,
       int maxDeliveries,
@@ -112,7 +121,8 @@ abstract class LaneRoomConformance extends FaultConformance {
     Traffic traffic = newTraffic();
     traffic.sendAcrossKeysOfLane(0, backlog());
     try (Subscription subscription = subscribe(traffic.place())) {
-      // Lane 0 is paused in the middle of what was fetched for it.
+      // The test takes only a few messages of lane 0, so that the lane is then paused while the
+      // transport still has prefetched messages of it.
       env()
           .await(
               "a first delivery",

@@ -74,7 +74,9 @@ public abstract class LongRetryConformance extends Conformance {
 
   private RetryStore store = new InMemoryRetryStore();
 
-  /** How far the clock of the store is ahead. */
+  /**
+   * How far the retry store's clock is ahead of real time. Tests increase this to skip back-offs.
+   */
   private volatile Duration storeClockOffset = Duration.ZERO;
 
   /** Lets a subclass run these tests against its broker. */
@@ -143,7 +145,7 @@ public abstract class LongRetryConformance extends Conformance {
 
   /** Closes the last member, and checks that it has left nothing at the broker. */
   private void closeAndAssertAllAcknowledged(Place place, ReliableConsumer lastMember) {
-    awaitNoBacklog(place); // on some brokers the backlog omits what a member holds
+    awaitNoBacklog(place); // some brokers omit delivered messages from the backlog
     assertEquals(0, lastMember.close(fixture().patience()).returned(), "returned to the broker");
   }
 
@@ -447,7 +449,8 @@ public abstract class LongRetryConformance extends Conformance {
     // the topic had another number of lanes.
     int inherited = count.applyAsInt("claim");
     assertTrue(count.applyAsInt("entered") <= polls + inherited, calls::toString);
-    // Due keys are searched and counted each second, with or without messages.
+    // A consumer queries the retry store for due keys and for counts once per second, even
+    // without messages.
     assertTrue(
         count.applyAsInt("lease") + count.applyAsInt("summary") <= 2 * seconds + 3,
         calls::toString);

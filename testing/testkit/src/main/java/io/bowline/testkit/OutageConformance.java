@@ -47,10 +47,16 @@ import org.junit.jupiter.api.Test;
 public abstract class OutageConformance extends FaultConformance {
   private static final Duration BACKOFF = Duration.ofMillis(100);
 
-  /** More rows than a relay holds of one lane of its outbox (4,000). */
+  /**
+   * The number of outbox rows for the offline topic: more than the 4,000 that a relay keeps in
+   * memory for one outbox lane.
+   */
   private static final int OFFLINE_TOPIC_OUTBOX_ROWS = 4_500;
 
-  /** More keys than a relay has in flight for one lane of its outbox (256). */
+  /**
+   * The number of keys in the tests: more than the 256 that a relay has in flight for one outbox
+   * lane.
+   */
   private static final int KEYS = 300;
 
   /** Lets a subclass run these tests against its broker. */
@@ -203,7 +209,10 @@ public abstract class OutageConformance extends FaultConformance {
     return Stream.iterate(0, i -> i + 1).map(i -> "key-" + i);
   }
 
-  /** Messages with these keys in turn. Each has its own text, which begins with its key. */
+  /**
+   * Builds messages that cycle through the given keys. Each has a unique text, which begins with
+   * its key.
+   */
   private static List<Message> messagesWithKeys(Place place, List<String> keys, int count) {
     List<Message> messages = new ArrayList<>();
     for (int i = 0; i < count; i++) {

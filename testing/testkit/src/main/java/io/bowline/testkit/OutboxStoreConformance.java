@@ -189,7 +189,10 @@ public abstract class OutboxStoreConformance {
         .toList();
   }
 
-  /** The lease of the lane with messages; there must be exactly one. */
+  /**
+   * Returns the lease of the only outbox lane that contains messages, and fails unless there is
+   * exactly one.
+   */
   private static LaneLease onlyLaneWithMessages(OutboxStore store, List<LaneLease> leases) {
     List<LaneLease> full =
         leases.stream().filter(lease -> !readAllRows(store, lease).isEmpty()).toList();

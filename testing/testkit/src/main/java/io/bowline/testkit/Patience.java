@@ -16,8 +16,8 @@ import java.util.function.Supplier;
  */
 public final class Patience {
   /**
-   * The limit of a wait before it is multiplied. Mutation testing shortens it, because there a test
-   * that hangs is the usual result.
+   * The time limit of one wait, before {@code bowline.patience} multiplies it. Mutation testing
+   * shortens it, because there a test that hangs is the usual result.
    */
   private static final Duration UNSCALED_WAIT_LIMIT =
       Duration.ofSeconds(Long.getLong("bowline.patience.seconds", 120));
@@ -88,7 +88,7 @@ public final class Patience {
     }
   }
 
-  /** Whether the condition became true within this time. */
+  /** Waits up to the time limit for the condition, and returns whether it became true. */
   public static boolean holdsWithin(Duration limit, BooleanSupplier condition) {
     long end = System.nanoTime() + limit.toNanos();
     for (long begun = System.nanoTime(); !condition.getAsBoolean(); begun = System.nanoTime()) {

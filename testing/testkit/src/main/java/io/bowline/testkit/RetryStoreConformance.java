@@ -79,7 +79,10 @@ public abstract class RetryStoreConformance {
 
   private static final int RACE_ROUNDS = 20;
 
-  /** Texts that some collation, character set or column takes for one another, or refuses. */
+  /**
+   * Texts that a database may wrongly treat as equal, or refuse, because of its collation,
+   * character set or column length.
+   */
   private static final List<String> CONFUSABLE_TEXTS =
       List.of(
           "",
@@ -853,7 +856,10 @@ public abstract class RetryStoreConformance {
     return keys.find(key).orElseThrow();
   }
 
-  /** The attempts and deferrals of each message of a key. */
+  /**
+   * Returns two counts for each stored message of a key: its attempts, and how often it was
+   * deferred.
+   */
   private List<List<Integer>> attemptsAndDeferrals(String key) {
     return keys.messages(key, 9).stream()
         .map(one -> List.of(one.content().attempts(), one.content().deferrals()))
@@ -888,8 +894,8 @@ public abstract class RetryStoreConformance {
   }
 
   /**
-   * Checks that a key's wait has this length, and began between the storing of its first message
-   * and now.
+   * Checks that a key becomes due the given delay after some moment between the storing of its
+   * first message and now.
    */
   private void assertDueIn(Duration delay, StoredKey key) {
     Instant begun = key.due().orElseThrow().minus(delay);

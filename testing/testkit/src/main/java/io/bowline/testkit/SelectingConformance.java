@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests which messages a group gets. */
+/** Tests which messages a group receives with tag filters, and where a new group starts to read. */
 abstract class SelectingConformance extends CopyingConformance {
   /**
    * How many consecutive messages a test filters out: more than a broker scans for one request, and
@@ -61,7 +61,10 @@ abstract class SelectingConformance extends CopyingConformance {
     return message.tag().orElse("");
   }
 
-  /** Sends messages of one key; an empty tag stands for none. */
+  /**
+   * Sends one message for each tag, all with the same key. An empty tag stands for a message
+   * without a tag.
+   */
   private void sendWithTags(Place place, List<String> tags) {
     Message plain = Message.to(place.topic()).key("k");
     env()
@@ -80,8 +83,8 @@ abstract class SelectingConformance extends CopyingConformance {
   }
 
   /**
-   * Checks that the store records no missing number. Unlike a consumer's list of gaps, the store
-   * also has the suspected ones, as soon as the consumer is closed.
+   * Checks that the gap store records no missing sequence number. Once the consumer is closed, the
+   * store also has the gaps that were only suspected, which the consumer's own list omits.
    */
   private static void assertNoGapStored(GapStore store, Place place) {
     List<ChainState> chains =
@@ -185,7 +188,10 @@ abstract class SelectingConformance extends CopyingConformance {
     awaitExactlyTheseTags(startReader(consumerBuilder(place).tags("user.new")), "order.paid");
   }
 
-  /** Lets a consumer with this filter fail on messages of these tags; returns their replay. */
+  /**
+   * Sends messages with the given tags, lets a consumer with the given filter dead-letter them, and
+   * returns a builder for their replay.
+   */
   private ReplayBuilder deadLetterAndPrepareReplay(
       Place place, String tagFilter, List<String> tags) {
     String dead = place.topic() + "-dead";
@@ -217,7 +223,10 @@ abstract class SelectingConformance extends CopyingConformance {
     return place.withGroup(place.group() + "-new");
   }
 
-  /** Skips the test of a transport that inherits the optional {@code startGroup}. */
+  /**
+   * Runs a call that sets where a new group starts to read, and skips the test if the transport
+   * does not support that.
+   */
   private static <T> T startOrSkipIfUnsupported(Supplier<T> start) {
     try {
       return start.get();

@@ -72,7 +72,10 @@ public abstract class SendFaults extends FaultConformance {
   /** Lets a subclass run these tests against its broker. */
   protected SendFaults() {}
 
-  /** For the tests of this kit: replaces the producer by a faulty one. */
+  /**
+   * Returns the producer unchanged. The kit's own tests override this method to substitute a faulty
+   * producer.
+   */
   ReliableProducer decorateProducer(ReliableProducer healthy) {
     return healthy;
   }

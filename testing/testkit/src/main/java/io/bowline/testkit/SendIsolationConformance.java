@@ -45,7 +45,9 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
 
   private static final Duration SHORT_CONFIRM_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Makes the link to the broker slow; empty if there is no proxy. */
+  /**
+   * Returns a fault that limits the bandwidth to the broker, or empty if the fixture has no proxy.
+   */
   Optional<BrokerFault> bandwidthLimitFault() {
     long rate = (long) SLOW_LINK_BODIES_PER_SECOND * BODY_BYTES;
     return proxy().map(proxy -> BrokerFault.of(() -> proxy.bandwidth(rate), proxy::forward));

@@ -208,7 +208,7 @@ public final class SendLedger {
     return duplicateArrivalCount;
   }
 
-  /** The ids of confirmed messages that have not been found yet. */
+  /** The ids of confirmed messages that have not been found in the topic yet. */
   public synchronized List<String> missing() {
     return entriesById.entrySet().stream()
         .filter(each -> each.getValue().outcome == Outcome.CONFIRMED)

@@ -45,7 +45,8 @@ abstract class SettlingConformance extends SendingConformance {
   static final Duration REBALANCE_TIMEOUT = Duration.ofSeconds(10);
 
   static {
-    // If core is a module, initializing Transports exports its engines to the class path.
+    // If Bowline's core runs as a Java module, initializing Transports exports its internal
+    // engine packages to the class path, where these tests use them.
     try {
       MethodHandles.lookup().ensureInitialized(Transports.class);
     } catch (IllegalAccessException impossible) {

@@ -194,8 +194,9 @@ abstract class SharingConformance extends SettlingConformance {
   }
 
   /**
-   * On brokers that do not assign lanes to members, a subscription's maximum lateness must exceed
-   * the time until the messages of a crashed member are redelivered.
+   * Checks the maximum lateness that a subscription reports, which is how long a message may arrive
+   * after later ones. On brokers that do not assign lanes to members, it must exceed the time until
+   * the messages of a crashed member are redelivered.
    */
   @Test
   final void latenessIsPositiveBoundedAndNeverChanges() {

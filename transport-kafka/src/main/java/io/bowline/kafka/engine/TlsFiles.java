@@ -35,7 +35,7 @@ public final class TlsFiles {
   private static final List<String> STORE_LOCATION_SETTINGS =
       List.of(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG);
 
-  /** Everything that a TLS context is made from. */
+  /** The settings and the contents of the store files from which a TLS context is built. */
   private record Source(Map<String, Object> settings, List<ByteBuffer> contents) {}
 
   private final OncePerMinute warningThrottle = new OncePerMinute();

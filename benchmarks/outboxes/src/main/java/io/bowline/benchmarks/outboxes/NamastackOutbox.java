@@ -79,7 +79,10 @@ public final class NamastackOutbox implements AutoCloseable {
     sendAndAwaitStartProbe();
   }
 
-  /** Waits until the instance has its partitions, which is not measured. */
+  /**
+   * Sends a probe message and waits for it, so that the time until Namastack has its partitions is
+   * not measured.
+   */
   private void sendAndAwaitStartProbe() {
     application.getBean(Outbox.class).schedule(new Payload(START_PROBE_KEY, ""), START_PROBE_KEY);
     try {

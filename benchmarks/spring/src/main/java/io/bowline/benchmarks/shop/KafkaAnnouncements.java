@@ -6,7 +6,7 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.kafka.core.KafkaTemplate;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Sends by Spring Kafka. */
+/** Sends orders to the topic with Spring Kafka's template. */
 final class KafkaAnnouncements implements Announcements {
   private final KafkaTemplate<String, byte[]> kafka;
   private final JsonMapper json;

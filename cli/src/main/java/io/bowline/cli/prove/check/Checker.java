@@ -50,7 +50,7 @@ public final class Checker {
   private long backlog;
 
   /**
-   * Starts with an empty ledger.
+   * Creates a checker for a ledger file, to which no process has logged an event yet.
    *
    * @param usesInbox whether effects are rows of a database, and not entries of the ledger
    */
@@ -61,7 +61,7 @@ public final class Checker {
     this.usesInbox = usesInbox;
   }
 
-  /** Reads the new entries of the ledger. */
+  /** Reads the events that the child processes have logged since the last call. */
   public void readNewEntries() throws IOException {
     reader.readNewEntries(this::applyEntry);
   }
@@ -160,7 +160,7 @@ public final class Checker {
     trySetFlag(message, Mark.DEAD);
   }
 
-  /** Records that the group will still get a message. */
+  /** Records that a message still waits in the broker, the outbox or the retry store. */
   public void recordWaiting(long message) {
     trySetFlag(message, Mark.ARRIVED);
     trySetFlag(message, Mark.WAITS);
@@ -197,7 +197,7 @@ public final class Checker {
 
   /**
    * Describes what still did not work at the end of the proof. It is known only after {@code
-   * findContradictionsAndCount}.
+   * findViolationsAndCount}.
    */
   public List<String> recoveryProblems() {
     return recoveryProblems;
@@ -205,20 +205,20 @@ public final class Checker {
 
   /**
    * Returns how many reported gaps include a message that a member had received. It is known only
-   * after {@code findContradictionsAndCount}.
+   * after {@code findViolationsAndCount}.
    */
   public long gapsWithReceivedMessages() {
     return uncheckedReasons.containsKey(Promise.GAPS_REAL) ? 0 : gaps.countWithReceivedMessages();
   }
 
-  /** Notes that evidence for these promises is missing. */
+  /** Records that these guarantees cannot be checked, and why. */
   public void recordMissingEvidence(String reason, Promise... promises) {
     for (Promise promise : promises) {
       uncheckedReasons.putIfAbsent(promise, reason);
     }
   }
 
-  /** The promises that lack evidence, with the reasons. */
+  /** The guarantees that could not be checked, with the reasons. */
   public Map<Promise, String> uncheckedReasons() {
     return uncheckedReasons;
   }
@@ -227,7 +227,7 @@ public final class Checker {
     return readyProcesses.contains(process);
   }
 
-  /** A number above those of all messages so far. */
+  /** One more than the highest number of any test message so far. */
   public long nextMessageNumber() {
     return messages.nextMessageNumber();
   }

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.prove.check;
 
-/** What a proof checks. Scripts rely on the order, so a new promise goes last. */
+/**
+ * The guarantees that {@code bowline prove} checks. Scripts rely on their order, so a new one goes
+ * last.
+ */
 public enum Promise {
   NOT_LOST("Every confirmed message took effect, is a dead letter or still waits"),
   REJECTED_ABSENT("No rejected message arrived"),

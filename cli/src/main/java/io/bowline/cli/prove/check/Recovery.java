@@ -62,7 +62,10 @@ final class Recovery {
     restartingProcesses.remove(process);
   }
 
-  /** Returns what did not work at the end, and leaves the outage of a failing sender open. */
+  /**
+   * Describes what still did not work at the end of the run. For a sender that still failed, it
+   * adds an outage without recovery to the timeline.
+   */
   List<String> findProblems(long waitingMessageCount, Timeline timeline) {
     List<String> seen = new ArrayList<>();
     if (waitingMessageCount > 0) {

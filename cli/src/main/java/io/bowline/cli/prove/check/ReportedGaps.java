@@ -54,8 +54,8 @@ final class ReportedGaps {
   }
 
   /**
-   * Passes on the false gaps, and returns how many they are. It reads the ledger again, since
-   * numbers arrive before and after their report.
+   * Passes a violation to the callback for each gap that was a false alarm, and returns their
+   * number. It reads the ledger again, since numbers arrive before and after their report.
    *
    * @param isStillStored whether the broker still has a message
    * @param anyLost whether the run has lost a message, which a number that never arrived can be

@@ -22,7 +22,7 @@ public final class Timeline {
 
   private static final int LATENCY_BUCKETS = 240;
 
-  /** Outages that are at most this far apart are one. */
+  /** Outages that are at most this many milliseconds apart are merged into one. */
   static final long OUTAGE_MERGE_MILLIS = 1_000;
 
   private final TreeMap<Long, Outage> outagesByStartMillis = new TreeMap<>();

@@ -10,9 +10,12 @@ import java.util.Arrays;
  * @param values as many as the kind has
  */
 public record Entry(long epochMillis, String process, Kind kind, long... values) {
-  /** What happened. The first value is the number of a message, unless stated otherwise. */
+  /**
+   * The kind of logged event. An entry's first value is the number of a test message, unless stated
+   * otherwise.
+   */
   public enum Kind {
-    /** The process has connected. No values. */
+    /** The child process has connected. This kind of entry has no values. */
     READY(0),
     /** The message is about to be sent. The second value is the number of its key. */
     INTENDED(2),
@@ -35,7 +38,10 @@ public record Entry(long epochMillis, String process, Kind kind, long... values)
      * The handler, and the inbox if there is one, returned. Without an inbox this is the effect.
      */
     HANDLED(1),
-    /** The handler failed for good, as planned. */
+    /**
+     * The handler failed permanently on a message that the workload has chosen to become a dead
+     * letter.
+     */
     POISON(1),
     /** A gap was reported. The values are its chain, lane, first number and last number. */
     GAP(4);

@@ -6,7 +6,10 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 
-/** Follows the ledger while it is written. Confined to one thread. */
+/**
+ * Reads the ledger, the event log of {@code bowline prove}, while its processes append to it.
+ * Confined to one thread.
+ */
 public final class LedgerReader {
   private final GrowingFile file;
   private long damagedLines;

@@ -29,8 +29,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects what a run has seen, and gives the verdict. Texts lose their secrets as they enter.
- * Confined to one thread.
+ * Collects the results of {@code bowline prove}, and gives the verdict. Secrets are masked in each
+ * text as it is added. Confined to one thread.
  */
 public final class Report {
   private static final int MAX_LISTED_CONTRADICTIONS_PER_PROMISE = 100;
@@ -49,7 +49,7 @@ public final class Report {
     UNCHECKED
   }
 
-  /** The result for one promise; {@code first} names the first of its contradictions. */
+  /** The result for one guarantee; {@code first} describes its first violations. */
   record Check(
       Promise promise, String text, State state, long contradictions, List<String> first) {}
 
@@ -124,7 +124,7 @@ public final class Report {
     incompleteReasons.add(secrets.hideIn(reason));
   }
 
-  /** Notes something that could not be read, and on which no promise depends. */
+  /** Records a setting that could not be read, and on which no guarantee depends. */
   public void addUnreadableSetting(String setting, String reason) {
     unreadableSettings.add(new Unchecked(setting, secrets.hideIn(reason)));
   }
@@ -252,7 +252,10 @@ public final class Report {
         .filter(one -> one.severity == Finding.Severity.CRITICAL && one.status == status);
   }
 
-  /** What was not checked besides the promises, whose reasons are in {@link #incompleteReasons}. */
+  /**
+   * Returns the broker settings that could not be checked. The reasons for unchecked guarantees are
+   * in {@link #incompleteReasons}.
+   */
   List<Unchecked> uncheckedSettings() {
     Map<String, List<String>> byCause = new LinkedHashMap<>();
     criticalFindings(Finding.Status.UNVERIFIABLE)

@@ -56,7 +56,8 @@ final class RenamedTables {
           try {
             Object result = method.invoke(target, arguments);
             Class<?> kind = method.getReturnType();
-            // A query of the catalogue has the table's name as a parameter.
+            // A prepared statement that names no table is wrapped too, since a query of the
+            // database's catalogue passes the table name as a parameter.
             boolean getsNames =
                 kind == Connection.class
                     || kind == Statement.class

@@ -14,8 +14,8 @@ import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 
 /**
- * What one run has in a database: Bowline's stores, apart from those of any service, and a record
- * of each effect. Thread-safe.
+ * The stores that one run of {@code bowline prove} creates in a database, separate from those of
+ * any service, with a record of each handler's effect. Thread-safe.
  */
 public abstract class RunStores {
   static final String OUTBOX_NAME = "prove";
@@ -54,7 +54,10 @@ public abstract class RunStores {
       BatchHandler afterEffects,
       BiConsumer<Handler, BatchHandler> member);
 
-  /** Passes on the effects after a position, in their order, and advances that position. */
+  /**
+   * Passes the message number of each effect recorded after a position to the callback, in order,
+   * and advances that position.
+   */
   public abstract void readEffects(AtomicLong lastReadPosition, LongConsumer messages)
       throws SQLException;
 

@@ -172,7 +172,7 @@ public final class RunTables extends RunStores {
   private void forEachRow(String query, RowReader reader) throws SQLException {
     try (Connection connection = connect();
         Statement statement = connection.createStatement()) {
-      // Otherwise PostgreSQL's driver loads all rows at once.
+      // Turns auto-commit off, since PostgreSQL's driver would otherwise load all rows at once.
       connection.setAutoCommit(false);
       statement.setFetchSize(FETCH_SIZE);
       try (ResultSet rows = statement.executeQuery(query)) {

@@ -22,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends its share of the messages. With a database, both senders run a relay, and the second sends
- * by the outbox.
+ * One of the two processes that send the test messages of {@code bowline prove}. With a database,
+ * both run a relay, and the second sends through the outbox.
  */
 public final class Sender {
   private static final Logger log = LoggerFactory.getLogger(Sender.class);

@@ -34,7 +34,10 @@ import tools.jackson.databind.ser.impl.UnknownSerializer;
 final class EventCheck {
   private final JsonMapper mapper;
 
-  /** The fields of each event class of which a value was read without its key. */
+  /**
+   * Caches the fields of event classes. A class is added when one of its events is decoded with a
+   * missing key.
+   */
   private final Map<Class<?>, EventFields> fieldsByClass = new ConcurrentHashMap<>();
 
   EventCheck(JsonMapper mapper) {
@@ -106,7 +109,10 @@ final class EventCheck {
   private static final class Writing extends ValueSerializerModifier {
     private static final long serialVersionUID = 1;
 
-    /** Whether every value is an event or a part of one. */
+    /**
+     * Whether the codec's type is a declared event, so that every class that it writes is checked
+     * for data loss.
+     */
     private final boolean isEventCodec;
 
     Writing(boolean isEventCodec) {

@@ -139,7 +139,10 @@ final class Faults {
     return path.isEmpty() ? "" : ", in " + path;
   }
 
-  /** Whether the name is a property of the class; otherwise it comes from the body. */
+  /**
+   * Whether a step of an error's JSON path names a property of the Java class. Other names come
+   * from the body, and must not be shown.
+   */
   private boolean isDeclaredProperty(JacksonException.Reference pathStep) {
     Object from = pathStep.from();
     if (from == null || from instanceof Map || pathStep.getPropertyName() == null) {

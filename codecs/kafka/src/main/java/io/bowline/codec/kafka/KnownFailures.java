@@ -53,11 +53,17 @@ final class KnownFailures {
           APICURIO_EXCEPTION_PACKAGE + "ContentNotFoundException",
           APICURIO_EXCEPTION_PACKAGE + "VersionNotFoundException");
 
-  /** Apicurio's messages for a body without an id, if it reads headers and if it does not. */
+  /**
+   * The error messages of Apicurio's deserializer for a body without a schema id, with and without
+   * its use of headers.
+   */
   private static final Set<String> MISSING_SCHEMA_ID_MESSAGES =
       Set.of("artifactId cannot be null", "artifact reference cannot be null");
 
-  /** How Confluent's client ends a message: an HTTP status, perhaps with two more digits. */
+  /**
+   * Matches the error code at the end of an exception message of Confluent's client: an HTTP
+   * status, perhaps with two more digits.
+   */
   private static final Pattern CONFLUENT_ERROR_CODE =
       Pattern.compile("; error code: (\\d{3})(\\d{2})?$");
 

@@ -36,7 +36,7 @@ public final class Circuit {
     PROBING
   }
 
-  /** A wait without a known end. */
+  /** The waiting time that is returned when it is unknown when the next call may start. */
   static final long UNKNOWN_WAIT = Long.MAX_VALUE;
 
   private static final long NEVER = Long.MIN_VALUE;
@@ -90,7 +90,10 @@ public final class Circuit {
   /** The time from which the limit of an outage is measured. */
   private long outageStartNanos;
 
-  /** The highest place in the gate's wait queue that a message used as a probe has had. */
+  /**
+   * The highest position in the admission wait queue of any message that has probed the open
+   * circuit. It shows whether a later probe uses a newer message.
+   */
   private long newestProbeWaitPosition;
 
   /** When the circuit opened or its last probe failed. */

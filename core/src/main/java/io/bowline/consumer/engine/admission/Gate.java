@@ -193,7 +193,8 @@ public final class Gate {
   }
 
   /**
-   * Takes the first waiting queue whose front can share a call that was admitted.
+   * Removes and returns the first waiting key queue whose next message can join the batch of an
+   * admitted call.
    *
    * @return null if there is none
    */
@@ -388,7 +389,10 @@ public final class Gate {
     return counts;
   }
 
-  /** Releases what an admitted call holds, when it will have no result. */
+  /**
+   * Releases the permit of an admitted handler call that will have no result, and ends its circuit
+   * probe if it was one.
+   */
   public void cancelCall(Call call) {
     releaseSharedConcurrencyPermit(call);
     boolean probed;
@@ -420,7 +424,10 @@ public final class Gate {
     }
   }
 
-  /** The consumer has stopped, so calls that still run will not report their ends. */
+  /**
+   * Releases all shared concurrency permits when the consumer has stopped, since calls that still
+   * run will not report their ends.
+   */
   public void close() {
     if (sharedConcurrency != null) {
       sharedConcurrency.releaseAllAndLeave();
@@ -516,7 +523,7 @@ public final class Gate {
     }
   }
 
-  /** The state for health checks. */
+  /** Whether a pause or an open circuit blocks handler calls, for health checks. */
   public State state() {
     return state;
   }

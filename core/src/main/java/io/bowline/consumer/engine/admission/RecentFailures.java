@@ -42,8 +42,8 @@ final class RecentFailures {
   }
 
   /**
-   * Whether a call has succeeded and no message is suspect, so that another success would change
-   * nothing.
+   * Whether a handler call has succeeded since every remembered failure, so that another success
+   * would change nothing.
    */
   boolean hasSucceededSinceAllFailures() {
     return hasAnySucceeded && failedMessagesById.isEmpty();

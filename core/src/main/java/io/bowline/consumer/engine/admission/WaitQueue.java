@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitQueue {
   /**
-   * A call that waits at the gate.
+   * A handler call that waits to be admitted.
    *
-   * @param countsAsGatedKey whether it is among the {@code keyCountAtGate} of its lane
+   * @param countsAsGatedKey whether it is counted in the {@code keysAwaitingAdmission} of its lane
    */
   record Waiting(
       Call call, Consumer<KeyQueue> wakeAction, boolean isUntried, boolean countsAsGatedKey) {
@@ -32,7 +32,10 @@ final class WaitQueue {
   private final NavigableMap<Long, Waiting> retriedCallsByPosition = new TreeMap<>();
   private long lastAssignedPosition;
 
-  /** Adds the queue of a call: at the end, or where it stood before it was woken. */
+  /**
+   * Adds a handler call that waits for admission: at the end, or at the position that its key queue
+   * had before it was woken.
+   */
   Waiting add(Call call, Consumer<KeyQueue> wake, boolean isUntried) {
     if (call.queue.gateWaitPosition == 0) {
       call.queue.gateWaitPosition = ++lastAssignedPosition;

@@ -64,7 +64,7 @@ public final class BacklogMonitor {
     return backlogMessages;
   }
 
-  /** The result of the last check. */
+  /** The group's backlog as of the last check. */
   public BacklogView latestView() {
     return latestView;
   }
@@ -79,7 +79,10 @@ public final class BacklogMonitor {
     return alarm != null || loadShedder != null;
   }
 
-  /** Starts the checks, until the latch opens; the second call does nothing. */
+  /**
+   * Starts to measure the backlog at intervals, until the consumer closes. A second call does
+   * nothing.
+   */
   public void startChecks(CountDownLatch closing) {
     if (closing.getCount() > 0 && started.compareAndSet(false, true)) {
       Runnable watch = () -> checkUntilClosed(closing);
@@ -87,7 +90,7 @@ public final class BacklogMonitor {
     }
   }
 
-  /** Checks at each interval, until the latch opens. */
+  /** Measures the backlog at each interval, until the consumer closes. */
   void checkUntilClosed(CountDownLatch closing) {
     try {
       do {

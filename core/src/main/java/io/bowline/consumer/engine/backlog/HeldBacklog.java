@@ -23,7 +23,7 @@ public final class HeldBacklog {
   private long previousSettledCount;
 
   /**
-   * The state at one check.
+   * The messages in memory and the handlers' load at one sample.
    *
    * @param lanes what is held, by lane
    * @param ownedLaneCount how many lanes only this member has; 0 if unknown
@@ -37,7 +37,7 @@ public final class HeldBacklog {
   }
 
   /**
-   * Starts with nothing held.
+   * Creates a sampler whose first snapshot has no messages.
    *
    * @param samplesHandlerLoad whether running handlers and keys are counted
    */

@@ -109,7 +109,10 @@ public final class BatchesAcrossKeys implements Batching {
     }
   }
 
-  /** Adds the queue to the call, or passes it on; returns whether to look for further ones. */
+  /**
+   * Adds a key queue's messages to the batch, or puts the queue back or aside if they must not
+   * join. Returns whether to look for further queues.
+   */
   private boolean offerQueueToCall(
       Call call, KeyQueue next, int batchLimit, boolean fromGate, List<KeyQueue> queuesToDivert) {
     try {

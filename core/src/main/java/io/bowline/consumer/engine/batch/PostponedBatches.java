@@ -51,7 +51,10 @@ final class PostponedBatches {
     this.backOff = backOff;
   }
 
-  /** Notes that a batch was postponed, and returns whether it should wait here. */
+  /**
+   * Counts a postponed batch, and returns whether so many were postponed that it should wait for
+   * the shared back-off.
+   */
   synchronized boolean countAndCheckForOutage() {
     if (toleratedPostponementsLeft == 0) {
       return true;

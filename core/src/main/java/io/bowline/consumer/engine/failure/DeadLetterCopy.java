@@ -28,7 +28,10 @@ import java.util.Objects;
  * size that say why it failed and where it was. Pure.
  */
 final class DeadLetterCopy {
-  /** The most bytes of a reason, not counting its last character. */
+  /**
+   * The most bytes of the exception message in a dead letter's header, not counting the ellipsis of
+   * a truncated one.
+   */
   static final int MAX_REASON_BYTES = 1_000;
 
   private static final int MAX_SHORT_REASON_BYTES = 100;

@@ -130,7 +130,7 @@ public final class DeadLetterSender {
     return topic;
   }
 
-  /** The purpose of the topic, for error messages. */
+  /** Whether the target is a dead-letter or a parking topic, as a word for error messages. */
   public String topicPurpose() {
     return copySettings.topicPurpose;
   }

@@ -63,7 +63,10 @@ public final class DeadLettering {
     }
   }
 
-  /** Takes over a queue whose front becomes a dead letter without a call of the handler. */
+  /**
+   * Dead-letters the first message of a key queue without calling the handler, and takes over the
+   * queue.
+   */
   public void deadLetterWithoutCall(KeyQueue queue, InFlightMessage front, Throwable reason) {
     if (front.tryBeginWork()) {
       front.attempts.blockKey();
@@ -200,7 +203,7 @@ public final class DeadLettering {
     private @Nullable String deadLetteredPredecessorId(InFlightMessage inFlight) {
       String key = inFlight.delivery.key();
       String first = key == null ? null : parkedKeys.causingMessageId(key);
-      // Not parked behind itself.
+      // The message that caused its key to be parked is not diverted because of that parking.
       return inFlight.message.id().equals(first) ? null : first;
     }
 

@@ -20,7 +20,8 @@ sealed interface Disposition {
   record LetPass() implements Disposition {}
 
   /**
-   * The circuit breaker suspects an outage. The message has used no attempt, and waits at the gate.
+   * The circuit breaker suspects an outage. The message has used no attempt, and waits until calls
+   * are admitted again.
    */
   record AwaitCircuit() implements Disposition {}
 

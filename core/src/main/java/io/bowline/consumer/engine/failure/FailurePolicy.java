@@ -57,7 +57,7 @@ public final class FailurePolicy {
   }
 
   /**
-   * Decides between a retry, a dead letter and holding the message, after this many failed calls.
+   * Decides between a retry, a dead letter and retrying indefinitely, after this many failed calls.
    */
   Disposition dispositionAfterFailures(int failedCalls, Throwable failure, RandomGenerator random) {
     if (canRetry(failedCalls, failure)) {

@@ -5,7 +5,10 @@ import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import java.time.Duration;
 
-/** A place outside the memory and the broker where failed messages can wait. Thread-safe. */
+/**
+ * Moves failed messages into the retry store, where they wait outside the memory and the broker.
+ * Thread-safe.
+ */
 public interface LongWaits {
   /** Whether the message would spend this delay in the store instead of in memory. */
   boolean wouldStore(InFlightMessage front, Duration delay, Throwable failure);

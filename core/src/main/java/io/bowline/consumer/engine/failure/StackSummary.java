@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 final class StackSummary {
-  /** The most bytes of a summary in UTF-8, not counting its last character. */
+  /** The most bytes of a summary in UTF-8, not counting the ellipsis of a truncated one. */
   static final int MAX_BYTES = 2_000;
 
   private static final int MAX_FRAMES = 6;

@@ -132,7 +132,7 @@ final class BrokerLosses {
     needsRefresh = true;
   }
 
-  /** Exchanges losses with the store, if that is due. */
+  /** Saves new losses in the gap store and reads those of other members, if that is due. */
   void syncIfDue() {
     if (needsRefresh && store != null && clock.nanos() - nextStoreSyncNanos >= 0) {
       syncStoreAndView();
@@ -184,7 +184,7 @@ final class BrokerLosses {
   }
 
   /**
-   * Closes a loss.
+   * Dismisses a loss, so that it is no longer listed as an open gap.
    *
    * @throws RuntimeException if the store fails: it stays open
    */

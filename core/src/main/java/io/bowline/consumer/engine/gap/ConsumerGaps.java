@@ -29,7 +29,10 @@ public final class ConsumerGaps {
     return view;
   }
 
-  /** The consumer has left its group, and its handler threads are about to be stopped. */
+  /**
+   * Saves the remaining losses and finishes the gap listener's calls, before the consumer's handler
+   * threads are stopped.
+   */
   public void close() {
     losses.close();
     view.close();

@@ -100,7 +100,7 @@ public final class GapMeters {
     garbledStamps.increment();
   }
 
-  /** A message with the stamp of another one arrived. */
+  /** Counts a message whose stamp was written for another body or topic. */
   void countMismatchedStamp() {
     mismatchedStamps.increment();
   }

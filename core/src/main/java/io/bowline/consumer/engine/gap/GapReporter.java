@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 final class GapReporter {
   private static final Logger log = LoggerFactory.getLogger(GapReporter.class);
 
-  /** How often the view is updated: 100 ms. */
+  /** How often the list of open gaps that other threads read is updated: 100 ms. */
   private static final long VIEW_UPDATE_INTERVAL_MILLIS = 100;
 
   /** How long a closing consumer waits for its listener: 5 s. */
@@ -119,7 +119,7 @@ final class GapReporter {
     }
   }
 
-  /** Reports a gap that was logged already. */
+  /** Counts a gap in the metrics and notifies the gap listener, without logging it. */
   void countAndNotifyListener(Gap gap) {
     meters.countGap(gap);
     GapListener to = listener;

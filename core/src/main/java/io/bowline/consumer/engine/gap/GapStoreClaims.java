@@ -30,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The lanes that this member has claimed in the gap store, and what of them is not saved yet.
- * Confined to the polling thread.
+ * Registers this member in the gap store as the owner of its lanes, which is called claiming them,
+ * and saves their progress there. Confined to the polling thread.
  */
 public final class GapStoreClaims implements SavedChains {
   private static final Logger log = LoggerFactory.getLogger(GapStoreClaims.class);
@@ -103,7 +103,10 @@ public final class GapStoreClaims implements SavedChains {
     this.clock = clock;
   }
 
-  /** A call of the store that has returned; times are in nanoseconds. */
+  /**
+   * The result of one save in the gap store: what was written, which lanes were refused, and when
+   * it began and ended.
+   */
   private record Saved(
       List<GapStore.Change> changes, Set<GroupLane> refusedLanes, long startNanos, long endNanos) {}
 
@@ -119,7 +122,8 @@ public final class GapStoreClaims implements SavedChains {
   }
 
   /**
-   * Claims a lane. What was not saved of it is dropped.
+   * Registers this member in the gap store as the owner of a lane. The lane's unsaved progress is
+   * dropped.
    *
    * @throws RuntimeException if the store fails
    */
@@ -140,7 +144,10 @@ public final class GapStoreClaims implements SavedChains {
     return lanesWithManyChains.contains(lane);
   }
 
-  /** Claims a lane like {@link #claimLane}, with only the open chains and those of these stamps. */
+  /**
+   * Claims a lane in the gap store like {@link #claimLane}, but loads only the chains with open
+   * gaps and those of these stamps.
+   */
   Claim claimLanePartially(int lane, Stream<Stamp> stamps) {
     Set<Gap.Chain> wanted =
         stamps
@@ -153,7 +160,7 @@ public final class GapStoreClaims implements SavedChains {
   private Claim rememberClaim(int lane, Claim claim) {
     laneOfFailedRequest = null;
     claimsByLane.put(
-        // Without the many chains.
+        // The claim is remembered without its chains, which can be many.
         lane, new Claim(claim.lane(), claim.number(), List.of()));
     unsavedChainsByLane.remove(lane);
     lanesClaimedByOthers.remove(lane);

@@ -41,7 +41,7 @@ public final class GapView {
 
   private List<Gap> brokerLosses = List.of();
 
-  /** One state of the view. Its time is in milliseconds since 1970. */
+  /** The open gaps and their totals at one moment. The time is in milliseconds since 1970. */
   private record Shown(
       List<Gap> gaps, long suspectedCount, long missingCount, long oldestSinceMillis) {}
 

@@ -60,7 +60,10 @@ final class LossesAwaitingNumbers {
     }
   }
 
-  /** Withdraws the losses that the detector has found whole, and publishes overdue ones. */
+  /**
+   * Withdraws each broker loss that gaps in the sequence numbers already cover, and reports the
+   * losses that have waited long enough.
+   */
   void withdrawOrPublish(GapDetector detector, long nowMillis) {
     if (waitingLosses.isEmpty()) {
       return;

@@ -27,7 +27,7 @@ public final class RotatingLanes {
   private final GapStoreClaims claims;
   private final HeldMessages heldMessages;
 
-  /** The lanes of the current batch. */
+  /** The lanes from which the current poll has delivered messages. */
   private final Set<Integer> lanesOfCurrentBatch = new HashSet<>();
 
   /** Lanes that were claimed only to save something, and belong to another member or to none. */
@@ -56,7 +56,7 @@ public final class RotatingLanes {
     return kept;
   }
 
-  /** A message of the batch arrived. */
+  /** Takes over a lane's state in the gap store when the lane's first message of a poll arrives. */
   public void onMessageArrived(
       int lane, List<Delivery> batch, List<InFlightMessage> processedUnsaved, long nowMillis) {
     if (lanesOfCurrentBatch.add(lane)) {
@@ -139,7 +139,10 @@ public final class RotatingLanes {
     }
   }
 
-  /** A message was processed; its lane may have moved on. */
+  /**
+   * Prepares to save a processed message in the gap store, claiming its lane temporarily if that
+   * has moved to another member.
+   */
   public void onMessageProcessed(
       InFlightMessage inFlight, List<InFlightMessage> processedUnsaved, long nowMillis) {
     int lane = inFlight.lane.lane;
@@ -170,7 +173,10 @@ public final class RotatingLanes {
     return ours;
   }
 
-  /** Other members have claimed lanes that were to be saved. */
+  /**
+   * Gives up the lanes whose progress the gap store refused because other members have claimed
+   * them.
+   */
   public void onSavesRefused(List<InFlightMessage> processedUnsaved, long nowMillis) {
     for (Integer lane = claims.anyLaneClaimedByOthers();
         lane != null;

@@ -6,7 +6,10 @@ import io.bowline.consumer.engine.held.KeyQueue;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The diversions that a consumer has, in the order in which they are asked. Thread-safe. */
+/**
+ * The features that can take a message away before its handler, such as shedding or the retry
+ * store, in the order in which they are asked. Thread-safe.
+ */
 public final class Diversions {
   private final Diversion[] diversions;
 

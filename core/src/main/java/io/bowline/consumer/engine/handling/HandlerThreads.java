@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 public final class HandlerThreads {
   private static final Logger log = LoggerFactory.getLogger(HandlerThreads.class);
 
-  /** How long to wait for memory before a retry. */
+  /** How long a thread sleeps after running out of memory, before it tries again. */
   private static final long OUT_OF_MEMORY_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** The instance to which the current thread belongs, if it is a handler thread. */

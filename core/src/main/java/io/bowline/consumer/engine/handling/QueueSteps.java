@@ -16,13 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The ways in which the current owner of a key's queue passes it on. No thread waits with a queue.
- * Thread-safe.
+ * Schedules, pauses and resumes key queues for the thread that currently owns one. No thread blocks
+ * while a queue waits. Thread-safe.
  */
 public record QueueSteps(KeyScheduler scheduler, ReadyKeys readyKeys, HandlerThreads threads) {
   private static final Logger log = LoggerFactory.getLogger(QueueSteps.class);
 
-  /** Creates the steps with an empty scheduler that suits this handler. */
+  /** Creates the operations with an empty key scheduler that suits this handler. */
   public static QueueSteps of(HandlerCall handler, int concurrency, HandlerThreads threads) {
     return new QueueSteps(
         new KeyScheduler(handler.isAcrossKeys() ? 1 : handler.maxBatchSize()),

@@ -35,7 +35,7 @@ public record HealthSnapshot(
    *
    * @param waitingLanes the lanes that wait for a key
    * @param readFailure why the transport cannot read, and since when; null if it can
-   * @param fencedLanes the lanes that wait at a fence, by their numbers
+   * @param fencedLanes the newly added lanes that wait for their parent lanes, by their numbers
    */
   record Flow(
       List<WaitingLane> waitingLanes,
@@ -114,7 +114,7 @@ public record HealthSnapshot(
       String failureText) {}
 
   /**
-   * What is in memory.
+   * A summary of the messages that the consumer has in memory.
    *
    * @param messages how many messages
    * @param nonEmptySinceNanos since when there are any

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * cause and the remedy. Pure.
  */
 final class WaitingLaneText {
-  /** The most lanes with a reason of their own. */
+  /** The most blocked lanes that health describes one by one; further ones are only counted. */
   private static final int MAX_LISTED_LANES = 5;
 
   /** The most characters of a key or an id. */
@@ -20,7 +20,7 @@ final class WaitingLaneText {
 
   private WaitingLaneText() {}
 
-  /** Adds the reasons for these lanes. */
+  /** Adds a health reason for each lane that one key blocks. */
   static void addHealthReasons(List<WaitingLane> lanes, long nowNanos, List<String> reasons) {
     lanes.stream()
         .limit(MAX_LISTED_LANES)

@@ -78,7 +78,7 @@ final class WaitingLanes {
   }
 
   /**
-   * The lanes that wait, in order.
+   * Returns the lanes that one key blocks, sorted by their numbers.
    *
    * @param reachedLimitOfLane the transport's limit that a lane has reached
    * @param prefetches whether the broker sends only as much ahead as the handlers finish, so that a

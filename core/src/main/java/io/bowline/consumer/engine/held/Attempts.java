@@ -171,7 +171,7 @@ public final class Attempts {
     return lastFailureClass == null && failedCalls == 0 && consecutiveDeferrals == 0;
   }
 
-  /** The failed calls that count for the limit. */
+  /** How many failed handler calls count against the message's limit of attempts. */
   public int usedAttempts() {
     return Math.max(failedCalls - uncountedBatchFailures, storedAttempts);
   }

@@ -77,7 +77,8 @@ public final class Call {
   }
 
   /**
-   * The other queues with messages in the call. Whoever passes one on removes it from this list.
+   * The other key queues that have messages in this batch. Code that schedules one of them again
+   * removes it from this list.
    */
   public List<KeyQueue> joinedQueues() {
     return joinedQueues;

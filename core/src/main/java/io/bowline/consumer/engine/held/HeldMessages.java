@@ -158,7 +158,7 @@ public final class HeldMessages {
         .toList();
   }
 
-  /** The messages that are still work for handlers. */
+  /** How many messages in memory are not finished yet. */
   public int unfinishedCount() {
     return messageCount - awaitingGapStoreCount;
   }

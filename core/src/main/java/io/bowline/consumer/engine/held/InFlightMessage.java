@@ -19,7 +19,7 @@ public final class InFlightMessage {
 
   /** Where a message comes from, and so who settles it: a subscription, or a lease of a store. */
   public interface Source {
-    /** The message has its {@link Ending}. Called once, on any thread. */
+    /** Reports that the message is finished and can be settled. Called once, on any thread. */
     void onFinished(InFlightMessage message);
 
     /** Whether a broker delivers the message again if it is not acknowledged. */
@@ -45,7 +45,9 @@ public final class InFlightMessage {
   /** The decision of the load shedder. */
   public Shedding shedDecision = Shedding.NOT_YET;
 
-  /** Whether a message is diverted. */
+  /**
+   * Whether load shedding diverts a message to the parking topic, keeps it, or has not decided yet.
+   */
   public enum Shedding {
     NOT_YET,
     KEPT,
@@ -213,7 +215,7 @@ public final class InFlightMessage {
     return sizeBytes;
   }
 
-  /** The message with its place, for logs. */
+  /** Describes the message for logs by its id, topic, lane, position and group. */
   public String describeForLog() {
     return "Message "
         + UserText.escape(message.id())

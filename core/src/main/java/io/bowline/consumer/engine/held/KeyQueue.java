@@ -76,12 +76,15 @@ public final class KeyQueue {
     this.lane = lane;
   }
 
-  /** A call for this key has ended, here or before its messages were stored. */
+  /**
+   * Records whether the last handler call for this key succeeded. For a key from the retry store,
+   * that call may have preceded its storing.
+   */
   public void onCallEnded(boolean succeeded) {
     lastCallFailed = !succeeded;
   }
 
-  /** The message that failed has left this queue. */
+  /** Stops treating this key as failing, because the message that failed has left its queue. */
   public void clearFailure() {
     lastCallFailed = false;
   }

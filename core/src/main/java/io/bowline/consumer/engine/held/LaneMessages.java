@@ -226,7 +226,7 @@ public final class LaneMessages {
     return arrivalsBeforeSeal > 0 && inFlight.arrivalNumber <= arrivalsBeforeSeal;
   }
 
-  /** Starts no more messages. */
+  /** Closes this assignment of the lane, so that no more of its messages are started. */
   public void close() {
     open = false;
   }
@@ -240,8 +240,8 @@ public final class LaneMessages {
   }
 
   /**
-   * How many of its keys wait for a handler or at the gate. Failing keys are no work that others
-   * should wait behind, and are not counted.
+   * How many keys of the lane wait for a handler or for admission. Failing keys are not counted,
+   * since other keys should not wait behind them.
    */
   public int waitingKeyCount() {
     return readyQueueCount.get() + keyCountAtGate.get();

@@ -30,7 +30,7 @@ public final class LaneRooms implements IntUnaryOperator {
   /** All lanes as one, for a transport that cannot pause a lane alone. */
   private final LaneMessages allLanesCombined = new LaneMessages(0);
 
-  /** Stands for every lane by which nothing has arrived yet. */
+  /** A placeholder whose capacity applies to every lane from which no message has arrived yet. */
   private final LaneMessages laneWithoutArrivals = new LaneMessages(0);
 
   private long maxBytes;

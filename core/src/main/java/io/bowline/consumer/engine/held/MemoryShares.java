@@ -26,7 +26,7 @@ final class MemoryShares {
     nonEmptyLaneCount = 0;
   }
 
-  /** Counts what a lane holds. */
+  /** Counts the messages or bytes that one lane has in memory. */
   void addLaneUsage(long laneUsage) {
     remainingPool -= Math.max(0, laneUsage - reservePerLane);
     nonEmptyLaneCount += laneUsage > 0 ? 1 : 0;

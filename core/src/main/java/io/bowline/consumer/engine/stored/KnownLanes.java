@@ -64,7 +64,10 @@ final class KnownLanes {
     return outdated;
   }
 
-  /** The known keys of a lane; null if it was revoked. For any thread. */
+  /**
+   * The cached keys that a lane has in the retry store; null if the lane was revoked. Any thread
+   * may call this.
+   */
   @Nullable KnownKeys storedKeysOf(LaneMessages lane) {
     return storedKeysByLane.get(lane);
   }
@@ -80,7 +83,7 @@ final class KnownLanes {
     laneKeys.reclaimAfterArrivalNumber = laneKeys.newestArrivalNumber;
   }
 
-  /** The known keys of all assigned lanes. For any thread. */
+  /** The cached retry store keys of all assigned lanes. Any thread may call this. */
   List<KnownKeys> keysOfAllLanes() {
     return List.copyOf(storedKeysByLane.values());
   }

@@ -37,7 +37,7 @@ final class LeasedKey implements InFlightMessage.Source {
   final long leasedBytes;
   final long leasedAtNanos;
 
-  /** The most messages that were asked for. */
+  /** The most messages of the key that this lease requested from the retry store. */
   final int maxMessages;
 
   /** The message that was last about to be handled. */

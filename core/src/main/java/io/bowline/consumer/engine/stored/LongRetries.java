@@ -105,7 +105,10 @@ public final class LongRetries implements ArrivalListener, Diversion, LongWaits 
     }
   }
 
-  /** Whether the message must follow stored ones, or that is not known yet. */
+  /**
+   * Whether the message must be queued behind messages of its key in the retry store, or it is not
+   * known yet whether there are any.
+   */
   @Override
   public boolean shouldDivert(InFlightMessage message) {
     if (message.deliverySource instanceof LeasedKey lease) {

@@ -43,7 +43,9 @@ public final class StoreState {
   private final SteadyClock clock;
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
-  /** The last count, with what this member has added since. */
+  /**
+   * The last counts of keys and messages in the retry store, plus what this member has added since.
+   */
   private volatile Summary summary;
 
   private volatile long unansweredSinceNanos = NO_PENDING_CALL;
@@ -54,7 +56,7 @@ public final class StoreState {
   private record Failure(String description, long atNanos) {}
 
   /**
-   * Counts what is stored.
+   * Creates the monitor, and reads the first counts of keys and messages from the retry store.
    *
    * @throws RuntimeException of the store, if it cannot be used
    */
@@ -67,7 +69,7 @@ public final class StoreState {
     this.summary = keys.summary();
   }
 
-  /** What is stored, as far as it is known. */
+  /** The last known counts of keys and messages in the retry store. */
   public Summary summary() {
     return summary;
   }
@@ -111,7 +113,10 @@ public final class StoreState {
     unansweredSinceNanos = NO_PENDING_CALL;
   }
 
-  /** Counts again if that is due, or the store was away; returns when it is due next. */
+  /**
+   * Reads the retry store's counts again if that is due or the store was unreachable. Returns when
+   * that is next due.
+   */
   long refreshSummaryIfDue() {
     if (outage != null || clock.nanos() >= nextSummaryRefreshNanos) {
       refreshSummary();

@@ -107,7 +107,10 @@ final class StoreWriter {
     this.steps = steps;
   }
 
-  /** Takes a queue whose key is stored, or may be; for any thread. */
+  /**
+   * Takes over a key queue whose messages must be appended behind those that its key has, or may
+   * have, in the retry store. Any thread may call this.
+   */
   void enqueueBehindStoredMessages(KeyQueue queue, InFlightMessage front, KnownKeys laneKeys) {
     front.awaitsRetryStore = true;
     incomingRequests.add(new Request(queue, front, laneKeys, null, 0));

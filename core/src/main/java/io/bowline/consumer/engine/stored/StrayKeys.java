@@ -26,7 +26,7 @@ final class StrayKeys {
   }
 
   /**
-   * Asks the store what has changed.
+   * Loads the keys that the retry store has under another lane than their hash gives now.
    *
    * @param laneCount the lanes of the topic; 0 if unknown, so that any key may be astray
    * @return by the lanes that have their queues

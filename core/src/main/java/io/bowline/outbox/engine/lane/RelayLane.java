@@ -55,8 +55,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
   private final AtomicLong confirmCount = new AtomicLong();
   private final CompletableFuture<Boolean> releasedForClose = new CompletableFuture<>();
 
-  // The following fields are confined to the lane's tasks, except volatile ones and the
-  // reader's calls of LaneReads.
+  // Only this lane's tasks, which run one at a time, use the following fields. The exceptions
+  // are volatile fields, and the reader thread's calls of the read planner.
   private final LaneQueue queue;
 
   private final LaneReads reads;
@@ -142,7 +142,10 @@ public final class RelayLane implements ReadingLane, SendingLane {
     return confirmCount.get();
   }
 
-  /** Assigns queued keys to their destinations, after a topic was looked up. */
+  /**
+   * Assigns the queued keys to the lanes of their topics, after the lane count of a topic was
+   * looked up.
+   */
   public void assignDestinations() {
     postQueueUpdate(LaneQueue::assignDestinations);
   }

@@ -169,7 +169,8 @@ public final class RowAttempts {
       if (isCancelled() || (positionInPipeline != null && isCausedByMessage(failure))) {
         returnUnsent(); // a key is parked only if its first row is refused when sent alone
       } else if (!lane.isRelayClosing() && sending.isKeyNumberReuse(failure)) {
-        // A failed attempt or a restore reused the number. An unchanged retry would block the key.
+        // The key number was already used, by a failed attempt or before a restore of the
+        // database. An unchanged retry would fail again and block the key.
         destination.releaseInFlight(key, nowNanos);
         log.warnOfUnexpectedNumberReuse(row);
         lane.postQueueUpdate(queue -> queue.retryWithReusedKeyNumber(row.id(), nowNanos));

@@ -5,7 +5,10 @@ import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.engine.sending.LaneQueue;
 import java.util.function.Consumer;
 
-/** A lane as the attempts to send its rows see it. Thread-safe. */
+/**
+ * The methods of a relay's lane that a send attempt calls to check the lease and to report its
+ * result. Thread-safe.
+ */
 interface SendingLane {
   /** Whether rows that were read under this lease may be passed to the producer. */
   boolean canSend(LaneLease readLease);

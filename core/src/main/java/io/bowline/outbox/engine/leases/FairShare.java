@@ -12,7 +12,7 @@ import io.bowline.outbox.Standing;
 public record FairShare(int lanesToTake, int lanesToRelease) {
 
   /**
-   * The share of one relay.
+   * Computes how many lanes one relay must take or release to have an equal share.
    *
    * @param lanes the number of lanes
    * @param heldLanes how many lanes this relay has and is not releasing

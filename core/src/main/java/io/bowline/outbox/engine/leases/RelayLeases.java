@@ -50,7 +50,10 @@ public final class RelayLeases {
    */
   private static final int SHORTFALLS_BEFORE_LOCK_CHECK = 3;
 
-  /** A registration just long enough to read the lanes' owners; other relays do not count it. */
+  /**
+   * The very short lease with which a relay registers only to see whether other relays run. It
+   * expires before they count it.
+   */
   private static final Duration PEER_CHECK_LEASE = Duration.ofMillis(1);
 
   /** Renewal counts as hung if no iteration has ended for the lease duration plus 10 s. */

@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class LaneBypass {
   /**
-   * For each skipped row that has to be read again, no further group is skipped for 1 ms: a slow
-   * broker would otherwise cause one scan of the lane after the other.
+   * The cooldown for each skipped row that has to be read again: 1 ms. During it no further stalled
+   * key or destination is skipped, or a slow broker would cause one scan of the lane after the
+   * other.
    */
   private static final long SKIP_COOLDOWN_PER_REREAD_ROW_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -48,8 +49,8 @@ final class LaneBypass {
   private long noNewSkipsUntilNanos;
 
   /**
-   * By how many rewind points the read position goes back after a wrong sum of row ids. The number
-   * grows until a sum matches.
+   * By how many saved positions the read goes back when the store's checksum of the skipped row ids
+   * does not match. The number grows until a checksum matches.
    */
   private int nextRewindSteps = 1;
 
@@ -90,7 +91,8 @@ final class LaneBypass {
   }
 
   /**
-   * Skips the groups that are stalled, if their rows are in the way, and resumes the others.
+   * Starts to skip the rows of stalled keys and destinations if they delay other rows, and stops
+   * skipping those that have recovered.
    *
    * @param memoryFull whether the relay has no memory left
    * @return whether an open request is no longer valid
@@ -138,7 +140,10 @@ final class LaneBypass {
     return pace.isIdSumCheckDue(idSumCheckedAtNanos, nowNanos) ? Sum.ALWAYS : Sum.WITH_ROWS;
   }
 
-  /** When a request may be served: at {@code notBefore}, or later if it needs a sum of ids. */
+  /**
+   * The earliest time of the lane's next read: {@code notBefore}, or later if the read needs a
+   * checksum of the skipped row ids.
+   */
   long earliestReadNanos(long notBefore, Sum sum) {
     return sum == Sum.NEVER
         ? notBefore
@@ -156,7 +161,8 @@ final class LaneBypass {
   }
 
   /**
-   * Adds the rows that are not skipped to the queue. A search leaves the position where it is.
+   * Adds the rows that are not skipped to the queue. A read that excludes busy keys does not
+   * advance the read position.
    *
    * @return whether the lane has to be read again, since its position moved or needs a sum
    */

@@ -130,7 +130,8 @@ public final class LaneReader {
         readAtNanosByLane[seeks.get(0).lease().lane()] =
             nanoClock.getAsLong() + ReadPace.MAX_POLL_PAUSE_NANOS;
       }
-      for (Request search : searches) { // an open search would block the lane's ordinary reads
+      // An unanswered request that excludes busy keys would block the lane's other reads.
+      for (Request search : searches) {
         deliverToLane(
             search,
             new Answer(
@@ -206,7 +207,7 @@ public final class LaneReader {
         rows +=
             request.excludesBusyKeys()
                 ? LaneReads.MAX_READ_ROWS
-                : most; // a search may scan its whole lane
+                : most; // a read that excludes busy keys may scan its whole lane
         bytes += most * request.expectedBodyBytes();
       } else {
         selected.addFirst(request);

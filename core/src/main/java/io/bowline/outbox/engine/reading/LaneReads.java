@@ -154,7 +154,8 @@ public final class LaneReads {
   }
 
   /**
-   * Opens a request, or replaces an outdated one, whose answer is still accepted.
+   * Requests more rows from the reader thread, or replaces an outdated request, whose result is
+   * still accepted.
    *
    * @param memoryFull whether the relay has no memory left; then only an empty lane has room
    * @return whether the reader should be woken for the request

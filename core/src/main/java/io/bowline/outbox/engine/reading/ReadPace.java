@@ -17,7 +17,10 @@ public final class ReadPace {
   /** The pause after a read that found rows: 10 ms. It doubles with each empty read. */
   static final long MIN_POLL_PAUSE_NANOS = 10 * NANOS_PER_MILLI;
 
-  /** The pause after a read that added no new rows, and between searches of a lane: 100 ms. */
+  /**
+   * The pause after a read that added no new rows, and between a lane's reads that exclude busy
+   * keys: 100 ms.
+   */
   static final long NO_PROGRESS_PAUSE_NANOS = 100 * NANOS_PER_MILLI;
 
   /** The longest poll pause of a single relay, and the pause of an unreadable lane: 1 s. */
@@ -44,7 +47,7 @@ public final class ReadPace {
   private static final long READ_TIME_ALLOWANCE_PER_ROW_NANOS = NANOS_PER_MILLI / 2;
 
   /**
-   * The pause between two polls of a lane for each known row, whose id the store must look at.
+   * The pause between two polls of a lane for each row in memory, whose id the store must look at.
    * Without it, one stalled lane would make every read expensive, and all lanes would wait for the
    * resulting cooldowns.
    */
@@ -87,7 +90,10 @@ public final class ReadPace {
    */
   private final long[] recentReadDurationsNanos = new long[3];
 
-  /** The durations of the last deletions. The longest counts, since waits for a pool vary. */
+  /**
+   * The durations of the last deletions, as a baseline for the cost of reads. The longest is used,
+   * since waits for a pooled connection vary.
+   */
   private final long[] recentDeletionDurationsNanos = new long[3];
 
   private long pollPauseNanos = MIN_POLL_PAUSE_NANOS;

@@ -3,7 +3,10 @@ package io.bowline.outbox.engine.reading;
 
 import org.jspecify.annotations.Nullable;
 
-/** What the reader needs of a lane. Thread-safe. */
+/**
+ * The methods of a relay's lane that the reader thread calls to get its read request and to deliver
+ * rows. Thread-safe.
+ */
 public interface ReadingLane {
   /** The lane's request for the next read; null if there is none. */
   @Nullable Request pendingRequest();

@@ -26,7 +26,7 @@ public record Request(
    * @param mayHaveMore whether the store may have further rows
    * @param sumOfIds the sum of the row ids up to the read position; null if the store was not asked
    *     for it
-   * @param nextSearchNanos after a search, when the lane may search again
+   * @param nextSearchNanos after a read that excluded busy keys, when the next such read may begin
    */
   public record Answer(
       List<OutboxRow> rows, boolean mayHaveMore, @Nullable Long sumOfIds, long nextSearchNanos) {}

@@ -31,7 +31,10 @@ final class SkippedRows {
 
   private final Deque<Mark> rewindPoints = new ArrayDeque<>();
 
-  /** Skipped row ids under which the lane still held other messages, as after a restore. */
+  /**
+   * The ids of skipped rows that the store has reused, as after a restore, while the relay still
+   * had another message in memory under them.
+   */
   private final TreeSet<Long> reusedRowIds = new TreeSet<>();
 
   private Mark lastSkipped = LANE_START;
@@ -102,7 +105,10 @@ final class SkippedRows {
     return lastSkipped.sumOfIds;
   }
 
-  /** Adds the last skipped row to the known rows of a read, and removes the reused ids. */
+  /**
+   * Adds the last skipped row to the rows that a read leaves out, and removes from them the ids
+   * that the store has reused.
+   */
   void adjustRowsExcludedFromRead(Map<Long, String> messageIdsByRow) {
     reusedRowIds.forEach(messageIdsByRow::remove);
     if (lastSkipped.rowId > 0) {

@@ -42,7 +42,7 @@ public final class BrokerContact {
   private final Executor pingExecutor;
   private final long baseTimeoutNanos;
 
-  /** The topic of the stall that is examined; null if there is none. */
+  /** The topic with stalled sends for which the broker is being pinged; null if there is none. */
   private @Nullable String stalledTopic;
 
   /**

@@ -25,7 +25,10 @@ public final class Destination implements RowGroup {
   /** The lane number for messages whose topic was not looked up yet, which are not sent. */
   static final int UNKNOWN_LANE = -2;
 
-  /** From this many unanswered messages on, the destination is blamed instead of their keys. */
+  /**
+   * With this many unanswered messages, the whole destination is paused, instead of treating their
+   * keys as stalled one by one.
+   */
   private static final int MIN_UNANSWERED_TO_PAUSE = 64;
 
   private final String topic;

@@ -84,7 +84,10 @@ public final class Destinations {
     }
   }
 
-  /** Looks up a grown topic in the background. After a failure, a later confirm retries. */
+  /**
+   * Fetches the lane count of a topic that has gained lanes, in the background. If that fails, a
+   * later confirm triggers it again.
+   */
   public void recountLanesInBackground(String topicName) {
     Topic topic = getOrCreateTopic(topicName);
     if (topic.recountingLanes.compareAndSet(false, true)) {

@@ -35,7 +35,7 @@ public final class HandOvers {
     default void returnUnsent() {}
   }
 
-  /** The hand-over of one outbox row, which may be sent in a batch with others. */
+  /** The queued send of one outbox row, which may be sent in a batch with others. */
   public interface OfRow extends HandOver {
     OutboxRow row();
 
@@ -49,7 +49,7 @@ public final class HandOvers {
     void watchResult(Sending sending);
   }
 
-  /** The batch path of the producer. */
+  /** Passes several rows to the producer at once, without blocking. */
   public interface Batches {
     /** Sends as many of the first rows as the producer accepts without waiting. Never throws. */
     List<Sending> sendWithoutBlocking(List<OfRow> rows);
@@ -107,7 +107,10 @@ public final class HandOvers {
     }
   }
 
-  /** Sends a batch, and returns how many tasks were left over and requeued, still withdrawable. */
+  /**
+   * Sends a batch without blocking. Returns how many sends the producer did not accept; they are
+   * queued again, and can still be cancelled.
+   */
   private int sendBatch() {
     List<HandOver> batch = new ArrayList<>();
     for (HandOver one = pollNextSendable(); one != null; ) {

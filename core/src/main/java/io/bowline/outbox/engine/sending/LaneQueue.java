@@ -42,8 +42,8 @@ public final class LaneQueue {
   private static final long MAX_PIPELINED_BYTES_PER_KEY = 256 << 10;
 
   /**
-   * From this many rows on, or {@link #MAX_PIPELINED_BYTES_PER_KEY}, a group of rows can delay
-   * other rows.
+   * The number of rows from which a key or destination can delay the other rows of its lane. So can
+   * fewer rows that have {@link #MAX_PIPELINED_BYTES_PER_KEY}.
    */
   private static final int MIN_ROWS_TO_DELAY_OTHERS = 16;
 
@@ -81,7 +81,7 @@ public final class LaneQueue {
    */
   public record Stalls(Map<RowGroup, Stall> groups, int rows, long bytes) {}
 
-  /** The rows that an eviction left in memory. */
+  /** The number and size of the stalled rows that stay in memory after the others were evicted. */
   public record Kept(int rows, long bytes) {}
 
   /** The keys with many rows in memory, and the number of all other rows in memory. */

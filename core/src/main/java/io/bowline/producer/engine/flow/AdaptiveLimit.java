@@ -57,13 +57,16 @@ final class AdaptiveLimit {
     return Load.messages(inFlightLoad) < limitMessages && Load.bytes(inFlightLoad) < limitBytes;
   }
 
-  /** Whether one more message may join; reads the confirming threads' count only near the limit. */
+  /**
+   * Whether one more message may be in flight. The exact count, which confirming threads write, is
+   * read only near the limit.
+   */
   boolean allowsOneMore(LoadCounter inFlight) {
     return allowsOneMore(inFlight.upperBound()) || allowsOneMore(inFlight.get());
   }
 
   /**
-   * Adapts to a confirm.
+   * Raises or lowers the in-flight limit according to how long a confirm took.
    *
    * @param inFlightLoad the {@link Load} before the confirm
    * @param messagesWait whether messages wait: a limit that is not used proves nothing, and does

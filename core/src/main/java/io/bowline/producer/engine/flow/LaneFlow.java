@@ -25,7 +25,7 @@ public final class LaneFlow {
   private boolean awaitsSendPermit;
   private boolean hasSendPermit;
 
-  /** The lane, as its flow calls it on the progress thread. */
+  /** A lane that the limiter resumes on the progress thread when it may send again. */
   public interface Sender {
     /** Locks the lane, runs this, and hands over waiting messages as far as they may go. */
     void resume(Runnable actionUnderLock);
@@ -37,7 +37,7 @@ public final class LaneFlow {
     this.sender = sender;
   }
 
-  /** Whether a message may be handed over now. */
+  /** Whether the in-flight limits allow one more message to be passed to the transport now. */
   public boolean canHandOver() {
     return limit.allowsOneMore(inFlight)
         && (producerFlow.canSendWithoutPermit() || inFlight.get() == 0);

@@ -24,7 +24,7 @@ final class LoadCounter {
     sums.addAndGet(SUBTRACTED_INDEX, load);
   }
 
-  /** The load now. */
+  /** The current count of messages and bytes, packed into one number. */
   long get() {
     long subtracted = sums.get(SUBTRACTED_INDEX); // first, so that the difference is never negative
     sums.lazySet(CACHED_SUBTRACTED_INDEX, subtracted);

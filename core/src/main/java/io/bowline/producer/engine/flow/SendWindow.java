@@ -65,7 +65,9 @@ public final class SendWindow {
   /** The result of asking for room. */
   public enum Entry {
     ENTERED,
-    /** The message has entered the reserve. */
+    /**
+     * The message was admitted to the part of the window that is reserved for lanes with few sends.
+     */
     RESERVED,
     /** Only the reserve has room, and not for this lane. */
     SHARE_FULL,
@@ -81,7 +83,7 @@ public final class SendWindow {
     }
   }
 
-  /** A message that asks for a place. */
+  /** A send as the window sees it: its size, and the lane that it counts against. */
   public interface Entrant {
     WindowShare share();
 
@@ -323,7 +325,7 @@ public final class SendWindow {
     return Load.bytes(inFlightLoad());
   }
 
-  /** About what the sends take, with their objects. */
+  /** Estimates the heap memory of the sends in the window, including their objects. */
   public long heapBytes() {
     long load = Math.max(0, inFlightLoad());
     return Load.bytes(load) + Load.messages(load) * MemoryBudget.MESSAGE_OVERHEAD_BYTES;

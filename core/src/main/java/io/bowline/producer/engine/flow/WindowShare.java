@@ -21,12 +21,15 @@ public final class WindowShare {
     this.topicLoadInReserve = topicLoadInReserve;
   }
 
-  /** The share of lane 0 of a new topic, which has one lane until {@link #setTopicLaneCount}. */
+  /**
+   * Creates the window usage of lane 0 of a new topic, which has one lane until {@link
+   * #setTopicLaneCount}.
+   */
   public static WindowShare ofFirstLane() {
     return new WindowShare(0, 1, new AtomicLong());
   }
 
-  /** The share of another lane of this topic. */
+  /** Creates the window usage of another lane of the same topic. */
   public WindowShare ofLane(int otherLane) {
     return new WindowShare(otherLane, topicLaneCount, topicLoadInReserve);
   }

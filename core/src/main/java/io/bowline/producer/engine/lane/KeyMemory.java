@@ -37,7 +37,7 @@ public final class KeyMemory {
     laneEvictors.add(evictor);
   }
 
-  /** What the remembered keys take. */
+  /** The estimated bytes of the keys that the producer remembers. */
   public long bytes() {
     return bytes.get();
   }

@@ -52,7 +52,10 @@ public final class SendProgress {
     }
   }
 
-  /** Writes the last reports, once; waits at most this long for each. */
+  /**
+   * Writes the final watermarks and the last entry of the sent log, once. Waits at most this long
+   * for each.
+   */
   public void writeLastReports(Duration timeout) {
     if (ended.getAndSet(true)) {
       return; // the producer's threads may have ended as well

@@ -43,10 +43,13 @@ public final class TopicLanes {
   private final KeyMemory keyMemory;
   private final LaneCounts laneCounts;
 
-  /** The topics that have lanes. */
+  /** The producer's state for each topic whose number of lanes is known or being looked up. */
   private final Map<String, TopicRoute> routesByTopic = new ConcurrentHashMap<>();
 
-  /** The lookups that messages need, running or ended. */
+  /**
+   * The lookup of each topic's number of lanes, running or ended. Messages wait for it before they
+   * get a lane.
+   */
   private final Map<String, CompletableFuture<TopicRoute>> lookups = new ConcurrentHashMap<>();
 
   /** Topics whose lanes are being asked for again, or were a moment ago. */

@@ -39,14 +39,17 @@ final class UnconfirmedNumbers {
 
   /** Applies confirms, in the order of the numbers. */
   interface Settling {
-    /** An ordinary message of this key was confirmed. */
+    /**
+     * Applies the confirm of a message to its key's queue, in the usual case in which nothing else
+     * needs updating.
+     */
     void applyConfirmToKeyQueue(KeySendQueue queue, long keyNumber);
 
     /** A message was confirmed that failed before, or whose header names other numbers. */
     void applyConfirmToSend(LaneSend send);
   }
 
-  /** Adds the next number. */
+  /** Adds the lane's next sequence number, together with its send. */
   void add(long number, LaneSend send, boolean announcesVoidsOrStart) {
     if (number - confirmsAppliedUpTo > queueOrSendByNumber.length) {
       growRing(number);

@@ -52,7 +52,7 @@ final class WatermarkSchedule {
   }
 
   /**
-   * The intervals, in nanoseconds.
+   * The timing of a lane's watermarks, in nanoseconds.
    *
    * @param intervalNanos between two checks of a lane
    * @param overdueAfterNanos how long the broker has for its answer

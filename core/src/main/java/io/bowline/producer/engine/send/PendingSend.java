@@ -36,8 +36,8 @@ public class PendingSend implements SendWindow.Entrant {
   public final int bodyBytes;
 
   /**
-   * The message's place in a run, which is several messages of one key that a relay has in flight
-   * together; null unless it is part of one. Written before it enters the window.
+   * The message's position among several messages of one key that a relay has in flight together;
+   * null if it is sent alone. Written before it enters the window.
    */
   public @Nullable RunPlace placeInRun;
 
@@ -62,8 +62,8 @@ public class PendingSend implements SendWindow.Entrant {
   private final @Nullable SendBatch batch;
 
   /**
-   * The window share of this send's lane; null until the lane is known. Like the next field, it is
-   * written before the send becomes unresolved.
+   * What this send's lane uses of the window; null until the lane is known. Like the next field, it
+   * is written before the send becomes unresolved.
    */
   protected @Nullable WindowShare share;
 
@@ -103,7 +103,7 @@ public class PendingSend implements SendWindow.Entrant {
     this.bodyBytes = message.body().length;
   }
 
-  /** The share of the window in which this send has, or asks for, its place. */
+  /** The window usage of the lane against which this send counts. */
   @Override
   public WindowShare share() {
     return Objects.requireNonNull(share);
@@ -125,7 +125,8 @@ public class PendingSend implements SendWindow.Entrant {
   }
 
   /**
-   * Counts an ended send in its batch if it needs no {@link #complete}, and returns whether it did.
+   * Counts an ended send in its batch, unless it is observed or is the batch's last, which both
+   * need {@link #complete}. Returns whether it was counted.
    */
   boolean tryCountAsEndedInBatch() {
     return batch != null && observation == null && batch.countEndedUnlessLast();

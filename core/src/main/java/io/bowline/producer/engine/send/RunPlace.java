@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The place of a message in a run: messages of one key that are in flight together, and of which
- * none may be stored unless all earlier ones are. Their sender keeps those that are not confirmed,
- * and sends them again under the same numbers. Thread-safe.
+ * The position of a message among several messages of one key that are in flight together, and of
+ * which none may be stored unless all earlier ones are. Their sender keeps those that are not
+ * confirmed, and sends them again under the same numbers. Thread-safe.
  */
 public final class RunPlace {
   private final AtomicInteger firstFailedIndex;
@@ -19,7 +19,7 @@ public final class RunPlace {
     this.index = index;
   }
 
-  /** The places of a new run, in order. */
+  /** Creates the positions for this many messages of one key that are sent together, in order. */
   public static List<RunPlace> ofRun(int length) {
     AtomicInteger firstFailed = new AtomicInteger(length);
     List<RunPlace> places = new ArrayList<>(length);

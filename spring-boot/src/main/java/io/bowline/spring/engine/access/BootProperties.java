@@ -111,7 +111,10 @@ public final class BootProperties {
     }
   }
 
-  /** One key for all spellings of a name, and for all elements of a list. */
+  /**
+   * Normalizes a property name, so that all its spellings, and all elements of a list, give the
+   * same text.
+   */
   public static String normalizeName(String name) {
     return name.toLowerCase(Locale.ROOT).replaceAll("\\[\\d+]|[^a-z0-9]", "");
   }

@@ -147,7 +147,9 @@ final class KafkaAccess {
     return settingsNamed(BOOTSTRAP_SERVERS).findAny().isPresent();
   }
 
-  /** The cluster that Boot's properties name. */
+  /**
+   * Builds the address, login and TLS settings for the cluster that {@code spring.kafka.*} names.
+   */
   BrokerAccess fromBootProperties(Map<String, String> bowlineSettings) {
     String servers =
         hasBootstrapServers()
@@ -194,7 +196,10 @@ final class KafkaAccess {
     return bowlineAccess;
   }
 
-  /** The cluster of a service connection, in place of an address. */
+  /**
+   * Builds the address, login and TLS settings for the cluster of a Spring Boot service connection,
+   * which replaces any configured address.
+   */
   BrokerAccess fromServiceConnection(
       ServiceConnections.Kafka service,
       @Nullable BrokerAccess bowlineAccess,

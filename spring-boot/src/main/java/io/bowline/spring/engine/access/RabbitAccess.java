@@ -65,7 +65,9 @@ final class RabbitAccess {
         || bootProperties.readText("port").isPresent();
   }
 
-  /** The broker that Boot's properties name. */
+  /**
+   * Builds the address, login and TLS settings for the broker that {@code spring.rabbitmq.*} names.
+   */
   BrokerAccess fromBootProperties(Map<String, String> bowlineSettings) {
     Optional<String> asking = findPropertyRequiringTls();
     if (asking.isPresent() && anyAddressHasScheme("amqp")) {
@@ -113,7 +115,10 @@ final class RabbitAccess {
         Optional.empty());
   }
 
-  /** The broker of a service connection, in place of an address. */
+  /**
+   * Builds the address, login and TLS settings for the broker of a Spring Boot service connection,
+   * which replaces any configured address.
+   */
   BrokerAccess fromServiceConnection(
       Rabbit service, @Nullable BrokerAccess bowlineAccess, Map<String, String> bowlineSettings) {
     boolean tls = service.bundle().isPresent() || findPropertyRequiringTls().isPresent();

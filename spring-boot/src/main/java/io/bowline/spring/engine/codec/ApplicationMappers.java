@@ -9,7 +9,10 @@ import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
 
-/** Rules for both generations of Jackson, so that no mapper or setting is passed over silently. */
+/**
+ * Chooses the application's JSON mapper for Jackson 2 or 3, and fails instead of ignoring a mapper
+ * or a setting.
+ */
 public final class ApplicationMappers {
   private ApplicationMappers() {}
 

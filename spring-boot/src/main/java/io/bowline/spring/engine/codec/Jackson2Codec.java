@@ -170,7 +170,8 @@ public final class Jackson2Codec implements Codec<Object> {
     boolean ours = failure instanceof Jackson2TimeUnitCheck.WrongUnit;
     if (failure instanceof MismatchedInputException mismatched
         && String.valueOf(failure.getOriginalMessage()).contains("FAIL_ON_NULL_FOR_PRIMITIVES")) {
-      // The last step to a primitive property is one of the class, and no text of the body.
+      // The last element of the JSON path to a primitive is a property name of the class, so
+      // showing it reveals nothing of the body.
       String property =
           mismatched.getPath().stream()
               .reduce((first, last) -> last)

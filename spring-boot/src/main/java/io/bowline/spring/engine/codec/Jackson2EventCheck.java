@@ -34,7 +34,10 @@ import java.util.stream.Collectors;
 final class Jackson2EventCheck {
   private final ObjectMapper mapper;
 
-  /** The fields of each event class of which a value was read without its key. */
+  /**
+   * Caches the fields of event classes. A class is added when one of its events is decoded with a
+   * missing key.
+   */
   private final Map<Class<?>, EventFields> fieldsByClass = new ConcurrentHashMap<>();
 
   Jackson2EventCheck(ObjectMapper mapper) {
@@ -106,7 +109,10 @@ final class Jackson2EventCheck {
   private static final class Writing extends BeanSerializerModifier {
     private static final long serialVersionUID = 1;
 
-    /** Whether every value is an event or a part of one. */
+    /**
+     * Whether the codec's type is a declared event, so that every class that it writes is checked
+     * for data loss.
+     */
     private final boolean isEventCodec;
 
     Writing(boolean isEventCodec) {

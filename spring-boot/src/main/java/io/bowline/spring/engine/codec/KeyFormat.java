@@ -18,7 +18,7 @@ import org.springframework.util.ClassUtils;
 
 /** Writes and reads keys: by Kafka's serializers if they are named, else as text. Thread-safe. */
 public final class KeyFormat implements AutoCloseable {
-  /** The format without serializers, in which keys are text. */
+  /** The converter without serializers, which treats keys as text. */
   static final KeyFormat TEXT =
       new KeyFormat(new KeyProperties(null, null, Map.of()), Map.of(), Map.of());
 

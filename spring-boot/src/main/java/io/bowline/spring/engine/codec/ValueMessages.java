@@ -147,7 +147,10 @@ public final class ValueMessages {
     return named.equals(typeNameInHeaders(written.headers())) ? written : written.type(named.get());
   }
 
-  /** The value of a message; empty if its type names a written class that is not of this type. */
+  /**
+   * Decodes the value of a message; empty if its type name belongs to another class that the
+   * application has sent, or is not one that a declared event accepts.
+   */
   public <T> Optional<T> readValue(Received message, Class<T> type) {
     if ((type == String.class || type == byte[].class) && !codecsHandleTextAndBytes.get()) {
       return Optional.of(type.cast(type == String.class ? message.text() : message.body()));

@@ -165,7 +165,8 @@ public final class ServedDatabases implements InitializingBean, SmartLifecycle, 
     listed.forEach((key, pool) -> pools.put(String.valueOf(key), pool));
     for (ServedDatabase database : all()) {
       DataSource pool = pools.get(database.name());
-      // Spring empties its map for a moment when targets change, so one listing removes nothing.
+      // Spring's routing data source empties its map for a moment when its targets change, so a
+      // database is removed only if two listings in a row lack it.
       if (pool == null
           ? !namesInPreviousListing.contains(database.name())
           : !pool.equals(database.pool())) {

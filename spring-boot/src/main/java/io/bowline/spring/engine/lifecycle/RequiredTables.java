@@ -27,11 +27,11 @@ import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 
 /**
- * Names missing tables at the start, and holds the parts that need them. A migration may still run
- * during the start, as in a runner, so the start fails only at its end, and only without the
- * outbox's table, for lack of which every append would fail. A service that may wait for a later
- * migration is not ready instead. If the database does not answer, no table counts as missing.
- * Thread-safe.
+ * Reports missing tables at the start, and keeps the relay and the listeners that need them from
+ * starting. A migration may still run during the start, as in a runner, so the start fails only at
+ * its end, and only without the outbox's table, for lack of which every append would fail. A
+ * service that may wait for a later migration is not ready instead. If the database does not
+ * answer, no table counts as missing. Thread-safe.
  */
 public final class RequiredTables
     implements SmartInitializingSingleton,
@@ -45,7 +45,10 @@ public final class RequiredTables
 
   private static final Logger log = LoggerFactory.getLogger(RequiredTables.class);
 
-  /** How long a check waits for the database: 5 s, or enough to refuse a slow middleware. */
+  /**
+   * How long a check waits for the database: 5 s, or 60 s if a database middleware may connect
+   * slowly, so that there is time to recognise and refuse it.
+   */
   private static final Duration CHECK_TIMEOUT =
       Duration.ofSeconds(Middleware.mayConnectSlowly() ? 60 : 5);
 

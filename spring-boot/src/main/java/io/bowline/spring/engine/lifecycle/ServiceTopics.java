@@ -203,7 +203,7 @@ public final class ServiceTopics {
     return createsTopicsOnAnyBroker() && !use.mayChooseStartPosition();
   }
 
-  /** The names of the brokers on which something may be missing. */
+  /** The bean names of the brokers on which topics or groups may still have to be created. */
   List<String> brokersWithUncreatedTopics() {
     return uncreatedTopicUses().map(TopicUse::brokerBeanName).distinct().toList();
   }

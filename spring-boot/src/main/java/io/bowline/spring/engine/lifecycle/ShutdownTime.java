@@ -30,8 +30,8 @@ public final class ShutdownTime {
   private static final Duration LEAVE_GROUP_TIMEOUT = Duration.ofSeconds(3);
 
   /**
-   * The time that all parts share for a shutdown: 26 s. Listeners use at most their default times
-   * of it.
+   * The time that listeners, relay, producer and connection share for a shutdown: 26 s. At most the
+   * listeners' default timeouts count against it, even if they take longer.
    */
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(26);
 

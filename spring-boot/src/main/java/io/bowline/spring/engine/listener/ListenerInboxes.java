@@ -25,7 +25,7 @@ public interface ListenerInboxes {
   }
 
   /**
-   * Takes listeners with an inbox, before any of them starts.
+   * Validates and registers the listeners that have an inbox, before any of them starts.
    *
    * @throws IllegalStateException if the inbox of one cannot work as it is declared
    */

@@ -22,7 +22,10 @@ public final class ListenerRetryStore {
   private final Level perListenerProperties;
   private final Level allListenersProperties;
 
-  /** The properties below one prefix. */
+  /**
+   * The retry-store properties under one prefix: that of a single listener, or that of all
+   * listeners.
+   */
   private record Level(String prefix, StoreUse use) {
     static Level of(String id, @Nullable StoreUse use) {
       String listener = id.contains(".") ? "[" + id + "]" : "." + id;
@@ -31,7 +34,10 @@ public final class ListenerRetryStore {
           use == null ? new StoreUse(null, null, null, null) : use);
     }
 
-    /** The mode that these properties set or imply; empty if they leave it to another level. */
+    /**
+     * The retry store's mode that the properties under this prefix set or imply; empty if they do
+     * neither.
+     */
     Optional<StoreMode> mode() {
       return Optional.ofNullable(
           use.mode() == null && use.after() != null ? StoreMode.ON : use.mode());

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Whether one listener runs, is paused or is stopped. Thread-safe. */
+/** Starts, pauses, resumes and stops one listener. Thread-safe. */
 public final class ListenerRun {
   public final Listener listener;
   private final Supplier<LateStart<RunningListener>> starter;

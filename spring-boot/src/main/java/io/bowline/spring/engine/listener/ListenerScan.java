@@ -96,8 +96,9 @@ public final class ListenerScan implements BeanPostProcessor {
   }
 
   /**
-   * Whether a {@code @Bean} method of the application declares less than the class of its bean, and
-   * is lazy only because {@code spring.main.lazy-initialization} makes all beans so.
+   * Whether a bean that is not created yet may have listener methods that its declared type hides:
+   * its {@code @Bean} method returns Object or an abstract type, and it is lazy only because of
+   * {@code spring.main.lazy-initialization}.
    */
   private boolean mayBeUndetectedLazyListener(String name, Class<?> type) {
     if (beans.containsSingleton(name)

@@ -169,7 +169,11 @@ public final class ListenerSettings {
     return messagesPerTransaction() > 1;
   }
 
-  /** Whether a lane runs one call at a time. Several threads of Spring AMQP share one queue. */
+  /**
+   * Whether the messages of a lane are handled one at a time. That is the default after a port from
+   * Spring Kafka, and from Spring AMQP only with a concurrency of 1, since its threads share a
+   * queue.
+   */
   boolean keepsOrderPerLane() {
     return resolveSetting(
             one -> one.orderPerLane(), annotationValues.orderPerLane ? Boolean.TRUE : null)

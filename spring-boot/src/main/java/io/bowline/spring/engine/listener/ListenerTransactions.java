@@ -30,7 +30,8 @@ public final class ListenerTransactions {
   private final TransactionAttributeSource attributes;
 
   /**
-   * The attributes that an inbox takes over.
+   * The attributes of a listener's {@code @Transactional} that apply to the transaction of its
+   * inbox.
    *
    * @param timeoutSeconds in seconds; negative for that of the manager
    */
@@ -66,7 +67,7 @@ public final class ListenerTransactions {
   }
 
   /**
-   * What the methods of a listener ask for.
+   * The isolation and timeout that the {@code @Transactional} of a listener's methods requests.
    *
    * @throws IllegalStateException if an inbox cannot do that
    */

@@ -35,7 +35,7 @@ public final class RunningListener implements AutoCloseable {
   private volatile boolean closed;
   private boolean paused;
 
-  /** The topics of a listener on its broker. */
+  /** Lists the topics of a listener, and starts a consumer for one of them. */
   interface Topics {
     List<String> listTopics();
 

@@ -110,8 +110,8 @@ public final class SpringMongo {
   }
 
   /**
-   * New transactions with this timeout, for an inbox, whatever the client prefers. Every exception
-   * rolls them back.
+   * New transactions with this timeout, for an inbox. They read from the primary and write to a
+   * majority, whatever the client's settings. Every exception rolls them back.
    */
   MongoTransactions inboxTransactions(Duration timeout) {
     DefaultTransactionAttribute definition =

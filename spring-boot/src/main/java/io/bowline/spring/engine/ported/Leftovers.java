@@ -25,7 +25,10 @@ public final class Leftovers {
   private static final String ERROR_HANDLER_REPLACEMENT_ADVICE =
       "bowline.listener.retry and deadLetters";
 
-  /** What takes the place of each type of bean. */
+  /**
+   * For each type of Spring Kafka or Spring AMQP bean that Bowline cannot honour, what to use
+   * instead.
+   */
   private static final Map<String, String> REPLACEMENTS_BY_BEAN_TYPE =
       Map.ofEntries(
           entry("kafka.core.ConsumerFactory", "spring.kafka.consumer"),

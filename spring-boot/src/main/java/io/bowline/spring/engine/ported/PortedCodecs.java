@@ -23,8 +23,8 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * Writes and reads values as the service did before. What its serializers or converters do not
- * cover is JSON, by the application's mapper. Thread-safe.
+ * Writes and reads values as the service did with Spring Kafka or Spring AMQP. What its serializers
+ * or converters do not cover is JSON, by the application's mapper. Thread-safe.
  */
 public final class PortedCodecs implements ConvertsText, AutoCloseable {
   private final ValueFormat legacyValueFormat;

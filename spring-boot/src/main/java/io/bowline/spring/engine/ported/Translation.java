@@ -26,7 +26,10 @@ import org.springframework.core.env.Environment;
  * Not changed after it was returned.
  */
 public final class Translation {
-  /** Relaxed names of what the connection and the annotation read for themselves. */
+  /**
+   * Matches the normalized names of Boot's properties that need no translation, since the
+   * connection setup or the listener annotation reads them directly.
+   */
   private static final Pattern PROPERTIES_READ_ELSEWHERE =
       Pattern.compile(
           "springkafka(producer|consumer|admin)?(properties)?"
@@ -113,7 +116,9 @@ public final class Translation {
     return unusedProperties;
   }
 
-  /** The format of keys, with Bowline's own properties above those of Boot. */
+  /**
+   * Creates the converter for message keys. Bowline's own properties take precedence over Boot's.
+   */
   public KeyFormat createKeyFormat(KeyProperties keyProperties) {
     return new KeyFormat(keyProperties, producerSettings, consumerSettings);
   }
@@ -122,7 +127,7 @@ public final class Translation {
     return Map.copyOf(transportSettings);
   }
 
-  /** Bowline's properties with the translated defaults below them. */
+  /** Binds Bowline's properties, with the values translated from Boot's properties as defaults. */
   public <T extends Record> T bindWithDefaults(
       String prefix, Class<T> type, T boundWithoutDefaults) {
     if (portedFrom == null) {

@@ -73,7 +73,10 @@ public final class AppendedMessages implements TransactionSynchronization, Outbo
     this.connection = connection;
   }
 
-  /** The appends to this outbox in the current transaction, which has this connection. */
+  /**
+   * The verifier of the writes to this outbox in the current transaction, which has this
+   * connection. It is registered at the first call.
+   */
   public static AppendedMessages ofCurrentTransaction(JdbcOutbox outbox, Connection connection) {
     return LateAppends.current()
         .map(

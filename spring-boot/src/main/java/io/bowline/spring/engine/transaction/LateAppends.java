@@ -27,8 +27,8 @@ final class LateAppends implements TransactionSynchronization {
   final TransactionExecution transaction;
 
   /**
-   * The appends of each outbox are kept here, since Spring copies and sorts all of its callbacks
-   * for each search.
+   * Caches the write verifier of each outbox, since Spring copies and sorts all of a transaction's
+   * callbacks for each search.
    */
   final Map<JdbcOutbox, AppendedMessages> appendedByOutbox = new HashMap<>();
 
@@ -74,7 +74,10 @@ final class LateAppends implements TransactionSynchronization {
     return found;
   }
 
-  /** Whether a transaction of something else has begun inside the open one of this database. */
+  /**
+   * Whether a transaction of another resource has begun inside the open transaction of this
+   * database.
+   */
   static boolean isInsideOtherTransaction(DataSource database) {
     ConnectionHandle bound = threadBoundConnectionHandle(database);
     for (LateAppends one = findInnermostOpen();

@@ -111,7 +111,10 @@ public final class PlatformTransactions implements ManagedTransactions {
         .isPresent();
   }
 
-  /** Returns the refusal of a transaction that does not include the data source. */
+  /**
+   * Runs a trial transaction, and returns the error that shows that it does not include the data
+   * source; empty if it does.
+   */
   private Optional<SpringConnections.OtherTransaction> runTrialTransaction() {
     TransactionStatus status = manager.getTransaction(null);
     try {

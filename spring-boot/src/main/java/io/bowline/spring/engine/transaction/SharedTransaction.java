@@ -45,7 +45,7 @@ public final class SharedTransaction {
   private final TransactionStatus status = PlatformTransactions.currentInboxTransactionStatus();
   private final MessageScope messageScope = MessageScope.current();
 
-  /** The callbacks that the current message has not registered. */
+  /** The transaction callbacks that were registered before the current message was handled. */
   private final Set<TransactionSynchronization> callbacksBeforeCurrentMessage =
       Collections.newSetFromMap(new IdentityHashMap<>());
 
@@ -144,7 +144,8 @@ public final class SharedTransaction {
     }
     if (CURRENT.get() != null
         && all.stream().anyMatch(TransactionalCaches::isCacheProxyOrCallback)) {
-      throw new IllegalStateException( // the start missed this cache's manager
+      // The start-up check did not find this cache's manager.
+      throw new IllegalStateException(
           "A listener with messages-per-transaction has changed a transaction-aware cache, from"
               + " which later messages would read old values. Remove the property");
     }

@@ -85,7 +85,8 @@ public final class SpringConnections {
         .noneMatch(SpringConnections::isLocalTransactionConnection)) {
       Connection connection = DataSourceUtils.getConnection(database);
       try {
-        // That the pool has enlisted before says nothing in the transaction of another manager.
+        // The cached result that the pool enlists its connections holds only in a known JTA
+        // transaction, so any other transaction is checked anew.
         if ((inJta.getAsBoolean() ? jtaEnlistmentCheck : new Enlistment()).isEnlisted(connection)) {
           return connection;
         }

@@ -31,7 +31,9 @@ public final class Mutations {
           "9223372036854775808");
   private static final String SEPARATORS = ";=,-%:/?@[]& \"'#\n";
 
-  /** The largest numbers as an int, and as a variable-length long. */
+  /**
+   * Byte sequences that encode extreme numbers, as a four-byte int or as a variable-length long.
+   */
   private static final List<String> EXTREME_BINARY_NUMBERS =
       List.of(
           "\177\377\377\377",

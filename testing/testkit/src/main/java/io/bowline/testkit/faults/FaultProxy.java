@@ -105,7 +105,7 @@ public final class FaultProxy implements AutoCloseable {
     ProxyLink link = new ProxyLink(client, target, faultsAndCounters, openLinks::remove);
     openLinks.add(link);
     link.start();
-    if (listener.isClosed()) { // a concurrent close may have missed this link
+    if (listener.isClosed()) { // a concurrent close may have missed this connection
       link.cut();
     }
   }

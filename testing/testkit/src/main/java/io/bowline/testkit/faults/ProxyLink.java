@@ -29,7 +29,7 @@ final class ProxyLink {
   private final AtomicInteger runningForwarderThreads = new AtomicInteger(2);
   private volatile boolean frozen;
 
-  /** Opens when the link is cut, which stops the forwarding. */
+  /** Counted down when the connection is cut, which stops the forwarding. */
   private final CountDownLatch cutSignal = new CountDownLatch(1);
 
   ProxyLink(
@@ -146,7 +146,7 @@ final class ProxyLink {
     return cutSignal.getCount() == 0;
   }
 
-  /** Sleeps for the given time, or until this link is cut. */
+  /** Sleeps for the given time, or until this connection is cut. */
   void sleepUnlessCut(long sleepNanos) throws InterruptedException {
     var unused = cutSignal.await(sleepNanos, TimeUnit.NANOSECONDS);
   }

@@ -10,7 +10,10 @@ import java.util.function.BooleanSupplier;
 
 /** The present faults of a proxy, and its counts. Thread-safe. */
 final class ProxyState {
-  /** A thread that wakes late by up to this time does not lower the bandwidth: 20 ms. */
+  /**
+   * How late a forwarding thread may wake up and still catch up, so that the throughput does not
+   * fall below the bandwidth limit: 20 ms.
+   */
   private static final long LATE_WAKEUP_TOLERANCE_NANOS = 20_000_000;
 
   private boolean frozen;
@@ -63,7 +66,10 @@ final class ProxyState {
     notifyAll();
   }
 
-  /** The most bytes of one read, so that a limited link carries them evenly. */
+  /**
+   * Returns how many bytes to read at once. Under a bandwidth limit reads are small, so that the
+   * data flows evenly.
+   */
   synchronized int maxReadBytes(int bufferBytes) {
     long limit = maxBytesPerSecond;
     return limit == 0 ? bufferBytes : (int) Math.max(1, Math.min(bufferBytes, limit / 50));
@@ -102,11 +108,14 @@ final class ProxyState {
     return refusingConnections;
   }
 
-  /** Waits while this link is frozen, and for the latency; false if the data has to be dropped. */
+  /**
+   * Waits for the simulated latency, and for as long as the connection is frozen. Returns false if
+   * the data has to be dropped.
+   */
   boolean awaitPermissionToForward(ProxyLink link, Direction direction)
       throws InterruptedException {
-    // The delay does not wait on this monitor: each write of any link would wake all the others
-    // that are delayed.
+    // The simulated latency does not wait on this object's monitor, since each write of any
+    // connection would then wake all delayed threads.
     link.sleepUnlessCut(latencyNanos);
     return awaitThawAndPermission(link, direction);
   }
@@ -119,7 +128,7 @@ final class ProxyState {
     return !link.isCut() && !(direction == Direction.TO_CLIENT && dropsAnswers);
   }
 
-  /** Notifies waiting threads that a link has changed. */
+  /** Notifies waiting threads that a connection was frozen, thawed, cut or closed. */
   synchronized void onLinkChanged() {
     notifyAll();
   }

@@ -79,7 +79,7 @@ public final class Containers {
   }
 
   /**
-   * Starts a container, if that is possible. Callers pass the recipe as a lambda, which keeps
+   * Starts a container, if that is possible. Callers pass its factory as a lambda, which keeps
    * Testcontainers' classes from being loaded before they are needed.
    */
   private static Optional<BrokerServer> tryStartContainer(

@@ -43,7 +43,10 @@ public final class ListeningSockets {
     assertLoopbackOnly(server.address(), ProcessHandle.current().descendants());
   }
 
-  /** Checks these processes, and the port in this address, which must be listening. */
+  /**
+   * Checks that the given processes, and whatever listens on the port of the address, listen only
+   * on loopback addresses. Fails too if nothing listens on that port.
+   */
   static void assertLoopbackOnly(String address, Stream<ProcessHandle> processes) {
     assumeTrue(Files.isDirectory(SOCKET_TABLES), "only Linux has " + SOCKET_TABLES);
     Matcher found = PORT_IN_ADDRESS.matcher(address);

@@ -8,11 +8,17 @@ import io.bowline.testkit.engine.servers.ServerRoot;
 import java.util.ArrayList;
 import java.util.List;
 
-/** MySQL in a Debian folder, started by {@link LocalMariaDb} instead of a MariaDB. */
+/**
+ * Runs MySQL from a Debian chroot. {@link LocalMariaDb} starts it instead of MariaDB if the
+ * environment names such a folder.
+ */
 final class LocalMySql {
   private static final String SERVER_EXECUTABLE = "/usr/sbin/mysqld";
 
-  /** With this option, data survives a kill but not a power failure. */
+  /**
+   * The option that turns off InnoDB's syncing to disk, so that data survives a kill but not a
+   * power failure.
+   */
   private static final String NO_FSYNC_OPTION = "--innodb-flush-method=nosync";
 
   private LocalMySql() {}

@@ -63,7 +63,10 @@ final class LocalRabbitNode {
   private final ServerProcess server;
   private final ServerProcess erlangPortMapper;
 
-  /** Identifies the nodes of a cluster: each has its own name, and all use one epmd. */
+  /**
+   * The name of a RabbitMQ node and the port of its Erlang port mapper (epmd). The nodes of a
+   * cluster have different names and share one epmd.
+   */
   record Peer(String name, int epmdPort) {
     /** The Erlang name of the node. */
     String erlangNodeName() {
@@ -171,7 +174,8 @@ final class LocalRabbitNode {
 
   private Map<String, String> nodeEnvironment() {
     Map<String, String> all = new HashMap<>(shellEnvironment());
-    // Exec instead of fork: the process we started is then the server itself.
+    // This variable makes the start script use exec instead of fork, so that the started
+    // process is the server itself.
     all.put("RUNNING_UNDER_SYSTEMD", "true");
     all.put("RABBITMQ_NODENAME", erlangIdentity.erlangNodeName());
     all.put("RABBITMQ_BASE", pathSeenByServer("."));

@@ -14,7 +14,10 @@ import java.util.TreeSet;
  * contains names of settings, never their values.
  */
 public final class LocalRocketSetup {
-  /** The parts that run in addition to the broker, or separately. */
+  /**
+   * Options for how RocketMQ is deployed: with its proxy in cluster mode, with a controller, or
+   * with the proxy in a separate process.
+   */
   private enum Part {
     CLUSTER,
     CONTROLLER,

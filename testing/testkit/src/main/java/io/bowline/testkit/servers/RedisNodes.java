@@ -16,7 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** The processes of a Redis set-up, and the commands that join them. Not thread-safe. */
+/**
+ * Starts and closes the Redis processes of a cluster or sentinel set-up, and sends them
+ * administrative commands. Not thread-safe.
+ */
 final class RedisNodes implements AutoCloseable {
   private final List<BrokerServer> startedNodes = new ArrayList<>();
 

@@ -3,7 +3,10 @@ package io.bowline.testkit.simulation;
 
 import java.time.Duration;
 
-/** The probabilities of faults in a simulation, until they end. */
+/**
+ * Decides how often the sends of a simulation fail and how slow they are, until the simulation ends
+ * its faults.
+ */
 final class FaultRates {
   private static final int SLOWDOWN_FACTOR = 30;
 
@@ -14,7 +17,7 @@ final class FaultRates {
   private long slowUntilNanos;
   private boolean faultsEnded;
 
-  /** The result of one send. */
+  /** What the simulated network and broker do with one send. */
   enum Fate {
     STORED,
     LOST,

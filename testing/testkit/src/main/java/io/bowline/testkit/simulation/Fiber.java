@@ -33,7 +33,7 @@ final class Fiber {
   private long currentWaitId;
   private boolean wakeScheduled;
 
-  /** Ends the thread of a crashed machine. */
+  /** Thrown inside a simulated thread to end it when its simulated process has crashed. */
   static final class Crash extends Error {
     private static final long serialVersionUID = 1;
 

@@ -2,9 +2,9 @@
 package io.bowline.testkit.simulation;
 
 /**
- * Deliberate faults of the simulated transport, which prove that a simulation's closing scenarios
- * (a failing key, a slow broker) detect them. They are no {@link BrokerFlaw}s, because a new
- * constant of a public enum breaks its users' switches.
+ * Deliberate faults of the simulated transport, which prove that a simulation's final scenarios (a
+ * failing key, a slow broker) detect them. They are not {@link BrokerFlaw}s, because a new constant
+ * of a public enum breaks its users' switches.
  */
 enum IsolationFlaw {
   NONE,

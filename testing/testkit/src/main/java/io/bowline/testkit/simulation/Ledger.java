@@ -69,8 +69,7 @@ final class Ledger {
   }
 
   /**
-   * Records the start of a closing scenario of the simulation, such as a failing key or a slow
-   * broker.
+   * Records the start of the simulation's final scenario, such as a failing key or a slow broker.
    */
   void recordEpisode(String kind) {
     logEvent("the simulation", "continues with one of the " + kind);

@@ -55,7 +55,10 @@ final class SimulatedBroker {
     final Outgoing message;
     int deliveryCount;
 
-    /** The member that holds this message; null if none does. */
+    /**
+     * The member to which this message is currently delivered and not yet acknowledged; null if
+     * there is none.
+     */
     @Nullable SimulatedSubscription holder;
 
     Kept(long offset, Outgoing message) {
@@ -127,7 +130,7 @@ final class SimulatedBroker {
     return flaw;
   }
 
-  /** Gives the broker this flaw from now on. */
+  /** Makes the simulated transports show this deliberate fault from now on. */
   void setIsolationFlaw(IsolationFlaw newFlaw) {
     isolationFlaw = newFlaw;
   }
@@ -164,7 +167,10 @@ final class SimulatedBroker {
     }
   }
 
-  /** The group has accepted a message. */
+  /**
+   * Removes a message that the group has acknowledged, and has the ledger check that it was
+   * processed.
+   */
   void onAccepted(Lane lane, Kept storedMessage, SimulatedMachine memberMachine) {
     lane.unacceptedByOffset.remove(storedMessage.offset);
     // Watermarks reach no handler, so the ledger does not check that they were processed.

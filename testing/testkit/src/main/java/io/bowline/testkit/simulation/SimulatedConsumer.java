@@ -12,7 +12,10 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A member of the group; after a crash or restart the next process continues. */
+/**
+ * A simulated service that consumes as a member of the group. After a crash or restart, a new
+ * simulated process replaces it.
+ */
 final class SimulatedConsumer {
   private final String name;
   private final SimulatedSystem system;

@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A service that sends its messages; after a crash the next process continues. */
+/**
+ * A simulated service that sends a fixed number of messages. After a crash, a new simulated process
+ * sends the rest.
+ */
 final class SimulatedProducer {
   private final String name;
   private final SimulatedSystem system;
@@ -84,7 +87,8 @@ final class SimulatedProducer {
       } else {
         sendOne(process.name, sender);
       }
-      int most = windowMessages + SimulatedSystem.LANES; // with a watermark for each lane
+      // Each lane may also have a watermark in flight.
+      int most = windowMessages + SimulatedSystem.LANES;
       system.broker.recordViolationIfAbove(
           process.name + " has sends in flight", client.inFlightCount(), most);
       if (system.time.chance(0.7)) {

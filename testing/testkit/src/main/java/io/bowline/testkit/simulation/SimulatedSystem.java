@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Producers, a group, a broker and their faults. First all messages are sent while faults occur;
  * then the faults end, and all confirmed messages must be processed. Some simulations continue with
- * a closing scenario that has a single fault: a failing key or a slow broker.
+ * a final scenario that has a single fault: a failing key or a slow broker.
  */
 final class SimulatedSystem {
   static final int LANES = 3;
@@ -74,7 +74,7 @@ final class SimulatedSystem {
     return new Connected(transport, CONFIG, opened -> {}).machine(machine);
   }
 
-  /** Runs a task that does not belong to a machine. */
+  /** Schedules a task of the simulation itself, which runs even if producers or consumers crash. */
   void schedule(Duration delay, Runnable task) {
     time.schedule(simulatorMachine, delay, task);
   }
@@ -84,8 +84,8 @@ final class SimulatedSystem {
   }
 
   /**
-   * Runs the simulation, and gives the transport this deliberate fault during the closing scenario
-   * (a failing key or a slow broker).
+   * Runs the simulation, and gives the transport this deliberate fault during the final scenario (a
+   * failing key or a slow broker).
    */
   SimulationResult run(IsolationFlaw flaw) {
     producers.forEach(one -> schedule(time.randomDurationUpTo(100), one::start));

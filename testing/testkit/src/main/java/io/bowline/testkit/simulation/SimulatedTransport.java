@@ -103,8 +103,9 @@ final class SimulatedTransport implements Transport {
   }
 
   /**
-   * Makes this transport keep the strictest order and refuse some sends, provided that sends
-   * otherwise fail only with their connection.
+   * Makes this transport refuse some sends at random, and then fail the later sends of their lane
+   * so that order is kept. It has no effect in simulations where sends also fail individually for
+   * other reasons.
    */
   void enableOrderPreservingRefusals() {
     refusesSomeSends = faultRates.sendsFailOnlyByDisconnect();

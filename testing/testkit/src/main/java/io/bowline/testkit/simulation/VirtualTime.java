@@ -119,7 +119,10 @@ final class VirtualTime {
     runningFiber = before;
   }
 
-  /** Crashes a machine at its present point. */
+  /**
+   * Crashes a simulated process at once: its threads end where they wait, and its scheduled tasks
+   * never run.
+   */
   void crash(SimulatedMachine machine) {
     machine.alive = false;
     for (Fiber fiber : List.copyOf(waitingFibers)) {
@@ -152,8 +155,8 @@ final class VirtualTime {
   }
 
   /**
-   * Continues until the condition is true, at most this long; returns whether it is. Not called on
-   * a fiber.
+   * Runs scheduled events until the condition is true or the timeout has passed in virtual time,
+   * and returns whether it is true. A simulated thread must not call this.
    */
   boolean runUntil(BooleanSupplier condition, Duration timeout) {
     long end = nowNanos + timeout.toNanos();

@@ -83,7 +83,7 @@ enum BrokerLimits {
   private static final int KIB = 1 << 10;
   private static final int MIB = 1 << 20;
 
-  /** About what a batch and its only record add, in bytes. */
+  /** The approximate overhead of a Kafka batch with one record, in bytes. */
   private static final int KAFKA_FRAMING_BYTES = 100;
 
   private final String brokerName;

@@ -99,7 +99,10 @@ final class Intake {
     answer.run();
   }
 
-  /** Stores a message or not, under the broker's lock; the result is delivered outside it. */
+  /**
+   * Stores a message unless a fault or a limit prevents that, and returns the action that completes
+   * its send. The caller holds the broker's lock, and runs that action after releasing it.
+   */
   private Runnable tryStoreAndPrepareAnswer(Sending sending) {
     awaitResume(sending);
     if (sending.connectionGeneration() != connectionGeneration || sending.sender().isCrashed()) {

@@ -271,7 +271,7 @@ final class MemoryTransport implements Transport, GroupStarting {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException ended) {
-      // The future of each send has its result.
+      // The failure is ignored here, since each send reports its result through its own future.
     }
     removeMembersOfThisClient();
   }

@@ -44,7 +44,9 @@ import org.jspecify.annotations.Nullable;
  * request.
  */
 final class GroupBacklog {
-  /** Stands for a reader without commits, about which the broker is not asked. */
+  /**
+   * The group name that stands for a reader without a group, for which no commits are looked up.
+   */
   static final String NO_GROUP = "";
 
   private final Supplier<Admin> admin;
@@ -119,7 +121,10 @@ final class GroupBacklog {
     return allCommits;
   }
 
-  /** The commits, except those for a deleted topic of the same name, which members ignore. */
+  /**
+   * Fetches the group's committed offsets, except those for a deleted topic of the same name, which
+   * members ignore too.
+   */
   private Map<TopicPartition, OffsetAndMetadata> fetchValidCommits(TopicDescription description) {
     Future<String> asked = lookups.clusterId();
     Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>(fetchCommits());
@@ -143,7 +148,10 @@ final class GroupBacklog {
                     StartPositions.isCommitAheadOfLog(commit, end.leaderEpoch()) ? null : commit));
   }
 
-  /** The offsets that a member would read now, and the losses that it would report. */
+  /**
+   * Fetches the offset ranges that the group has not read, and the message losses that a member
+   * would report now.
+   */
   KafkaCursor.Unread fetchUnreadRanges(TopicDescription description) {
     int partitions = description.partitions().size();
     Set<TopicPartition> everCommitted = fetchCommits().keySet();

@@ -121,7 +121,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     return provision.provide(topic, storage, mode);
   }
 
-  /** Implements {@link io.bowline.transport.TopicDeleting}. */
+  /** Deletes a topic and its consumer groups, for {@link io.bowline.transport.TopicDeleting}. */
   public void delete(TopicSpec topic) {
     awaitDeletion(admin.get().deleteTopics(List.of(topic.topic())).all(), "topic " + topic.topic());
     for (String group : topic.groups()) {
@@ -164,7 +164,10 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     backlogLookups = new Lookups(background, requestTimeout, Pace.BACKGROUND);
   }
 
-  /** The backlog after the group's commits; the group needs no member. */
+  /**
+   * Returns a group's backlog, counted from its committed offsets. The group needs no running
+   * member.
+   */
   @Override
   public Backlog backlog(String topic, String group) {
     Duration wait = requestTimeout.plus(Pace.BACKGROUND.maxInterval);
@@ -192,7 +195,9 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
           ? backlog
           : backlog.age(
               Duration.ofMillis(Math.max(0, System.currentTimeMillis() - first.getAsLong())));
-    } catch (TransportException unreadable) { // counting needs fewer permissions than reading
+    } catch (TransportException unreadable) {
+      // The age is left out, since a user who may count the backlog may lack the permission to
+      // read it.
       return backlog;
     }
   }

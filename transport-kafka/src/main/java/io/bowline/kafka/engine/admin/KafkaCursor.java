@@ -40,7 +40,7 @@ final class KafkaCursor implements BacklogCursor {
    * @param end the offset after the last
    */
   record Range(TopicPartition partition, long oldest, long firstUnread, long end) {
-    /** The last offsets that the group has read. */
+    /** Returns the range of the last offsets that the group has read, up to the given number. */
     Range lastReadRange(int maxOffsets) {
       return new Range(partition, oldest, Math.max(oldest, firstUnread - maxOffsets), firstUnread);
     }
@@ -96,7 +96,8 @@ final class KafkaCursor implements BacklogCursor {
       return;
     }
     Set<Integer> lanes = new HashSet<>();
-    // The topic may have had fewer partitions.
+    // The key's partition is computed for every smaller partition count too, since the topic
+    // may have grown.
     for (int count = 1; count <= all.size(); count++) {
       lanes.add(Lanes.of(key, count));
     }

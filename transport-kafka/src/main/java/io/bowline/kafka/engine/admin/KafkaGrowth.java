@@ -57,7 +57,7 @@ public final class KafkaGrowth implements Growable {
   private final Supplier<Admin> admin;
   private final Transport transport;
 
-  /** Receives each count of the partitions of a topic. */
+  /** Is called with a topic and its number of partitions after each look-up of that number. */
   private final ObjIntConsumer<String> partitionCountListener;
 
   private final TopicProvision provision;

@@ -58,7 +58,7 @@ public final class TopicProvision {
   private final Duration requestTimeout;
   private final Function<String, Fact<KafkaSettings>> settingsLookup;
 
-  /** For a dead-letter topic, the topic whose messages it takes. */
+  /** Maps each dead-letter topic to the topic whose failed messages it stores. */
   private final Map<String, String> originalByDeadLetterTopic;
 
   /**
@@ -94,7 +94,10 @@ public final class TopicProvision {
   private record Safe(
       TopicSpec spec, TopicStorage storage, int replicas, Map<String, String> settings) {
 
-    /** The settings of new topics; {@code min.insync.replicas} only if one broker may fail. */
+    /**
+     * Defines a new topic with safe settings. {@code min.insync.replicas} is set only if there are
+     * enough replicas for one broker to fail.
+     */
     static Safe of(TopicSpec spec, TopicStorage storage, int replicas) {
       Map<String, String> settings = new TreeMap<>(Map.of(UNCLEAN_ELECTION_SETTING, "false"));
       if (replicas >= TopicFindings.RECOMMENDED_REPLICAS) {

@@ -77,7 +77,7 @@ public final class BatchedRequest<K, V> {
   private boolean timerScheduled;
 
   /**
-   * Batches the look-ups that this request answers.
+   * Creates a batcher for one kind of look-up.
    *
    * @param batchSender asks for these keys without waiting; each answer arrives or fails by itself
    * @param nanoClock as {@link System#nanoTime}

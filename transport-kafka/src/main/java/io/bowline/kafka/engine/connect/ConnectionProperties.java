@@ -13,8 +13,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * The properties for hosts, TLS and login, as providers hand them out and people edit them. Errors
- * are {@link IllegalArgumentException}s with the reason as a clause.
+ * Normalizes and validates the user's properties for hosts, TLS and login, which are often pasted
+ * from a provider's page. Errors are {@link IllegalArgumentException}s with the reason as a clause.
  */
 final class ConnectionProperties {
   static final String SECURITY_PROTOCOL = "security.protocol";

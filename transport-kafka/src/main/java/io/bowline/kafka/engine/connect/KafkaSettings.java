@@ -52,7 +52,7 @@ public final class KafkaSettings {
                     "ask the operator of the broker for the value"));
   }
 
-  /** The finalized feature levels. */
+  /** Returns the finalized version level of each feature of the cluster, by the feature's name. */
   public static Map<String, Short> featureLevels(FeatureMetadata features) {
     Map<String, Short> levels = new HashMap<>();
     features

@@ -16,10 +16,10 @@ import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an exception of the Kafka client proves: the table to read when something fails. The first
- * matching row decides. If none matches, the verdict is UNKNOWN, because the client's own retries
- * may have stored the message. The rows about sends are also listed in {@code
- * docs/reference/brokers.md}, which a test compares with this.
+ * Classifies the exceptions of the Kafka client by a table of rules. The first matching rule
+ * decides. If none matches, the verdict is UNKNOWN, because the client's own retries may have
+ * stored the message. The rules about sends are also listed in {@code docs/reference/brokers.md},
+ * which a test compares with this table.
  */
 public final class KafkaVerdicts {
   public static final String MAY_BE_STORED_ADVICE =
@@ -27,8 +27,8 @@ public final class KafkaVerdicts {
           + " duplicate";
 
   /**
-   * When the exception was thrown: before a message was sent, the same class proves more than
-   * afterwards.
+   * The step at which an exception was thrown. The same exception may prove that nothing was stored
+   * before a message was sent, but not afterwards.
    */
   public enum Moment {
     /**
@@ -49,8 +49,8 @@ public final class KafkaVerdicts {
     /** The exception came from an admin request. */
     ASKED("question"),
     /**
-     * The exception came from a subscription's poll or commit. Each such row of the table ends the
-     * subscription.
+     * The exception came from a subscription's poll or commit. If a rule matches it, the
+     * subscription ends.
      */
     POLLED("poll");
 
@@ -66,11 +66,11 @@ public final class KafkaVerdicts {
   }
 
   /**
-   * One row of the table of verdicts.
+   * A rule that maps one kind of exception to a verdict.
    *
    * @param messagePart part of the message, if the class alone is not specific enough; then it must
    *     be exactly this class
-   * @param evidence the evidence
+   * @param evidence why the verdict holds
    * @param advice what to do
    * @param isMessageFault whether it is a refusal for a fault of the message itself
    */
@@ -102,12 +102,15 @@ public final class KafkaVerdicts {
               && String.valueOf(failure.getMessage()).contains(messagePart));
     }
 
-    /** This row, only for an exception whose message contains these words. */
+    /**
+     * Returns a copy of this rule that matches only an exception whose message contains the given
+     * text.
+     */
     Row withMessagePart(String text) {
       return new Row(moment, exceptionType, text, verdict, evidence, advice, isMessageFault);
     }
 
-    /** Returns a copy of this row that blames the message itself for the refusal. */
+    /** Returns a copy of this rule that blames the message itself for the refusal. */
     Row asMessageFault() {
       return new Row(moment, exceptionType, messagePart, verdict, evidence, advice, true);
     }
@@ -138,7 +141,10 @@ public final class KafkaVerdicts {
 
   private KafkaVerdicts() {}
 
-  /** The exception to throw: the operation, the failure, what to do, and the verdict. */
+  /**
+   * Converts a failure of Kafka's client to Bowline's exception, with the operation, the failure,
+   * advice and the verdict.
+   */
   public static TransportException toTransportException(
       Moment moment, String operation, Throwable failure) {
     Row row = findRow(moment, failure);
@@ -201,7 +207,7 @@ public final class KafkaVerdicts {
 
   private static String describeFailure(Throwable failure) {
     Throwable root = failure instanceof AuthenticationException ? Causes.root(failure) : failure;
-    // The client's own message is only "SSL handshake failed".
+    // The root cause is added, since the client's own message is only "SSL handshake failed".
     return root == failure
         ? formatException(failure)
         : formatException(failure) + " (" + formatException(root) + ")";

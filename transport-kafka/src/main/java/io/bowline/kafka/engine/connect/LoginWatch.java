@@ -17,7 +17,7 @@ import org.apache.kafka.common.KafkaFuture;
  * that its login is refused now, and retries until its messages expire. Used by one thread.
  */
 public final class LoginWatch {
-  /** A watch that never queries the broker. */
+  /** A detector that never queries the broker. */
   public static final LoginWatch NONE = new LoginWatch(() -> KafkaFuture.completedFuture(null));
 
   /**
@@ -35,7 +35,7 @@ public final class LoginWatch {
   private long lastQueryNanos = System.nanoTime() - QUERY_INTERVAL_NANOS;
 
   /**
-   * Creates a watch that checks the login with this request.
+   * Creates a detector that checks the login with this request.
    *
    * @param brokerQuery a short request to the broker, over another connection with the same login
    */

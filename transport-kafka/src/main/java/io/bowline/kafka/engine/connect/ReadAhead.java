@@ -4,9 +4,10 @@ package io.bowline.kafka.engine.connect;
 import java.time.Duration;
 
 /**
- * The memory that a subscription uses for records that it has not handed out. The client fixes the
- * size of its requests when it is created, so they fit the least memory that the subscription can
- * have. The other bounds grow with what it has now. Confined to the polling thread.
+ * The memory limits for records that a subscription has fetched but not yet delivered. Kafka's
+ * client fixes its fetch size when it is created, so that size fits the subscription's guaranteed
+ * memory. The other limits grow with the memory that is available now. Confined to the polling
+ * thread.
  */
 public final class ReadAhead {
   /**
@@ -128,8 +129,8 @@ public final class ReadAhead {
   }
 
   /**
-   * The memory limit for responses that the client keeps for paused lanes, besides the one that
-   * paused them. Negative if there is no room even for that.
+   * The memory limit for fetch responses that Kafka's client buffers for paused lanes, not counting
+   * the response that caused the pause. Negative if even that response does not fit.
    */
   public long maxClientBufferBytes() {
     return 3 * budgetUnitBytes < fetchBytes ? -1 : 3 * budgetUnitBytes;

@@ -17,7 +17,7 @@ import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
-/** The verdicts for admin requests and subscriptions. */
+/** The rules that classify the exceptions of admin requests and of subscriptions. */
 final class RequestVerdicts {
   private static final String BROKER_EVIDENCE = "the broker said so";
   private static final String CLIENT_STATE_EVIDENCE = "the client's own state";

@@ -66,15 +66,18 @@ public final class SafeSettings {
    */
   private static final int CURSOR_POLL_RECORDS = 8;
 
-  /** The fetch wait of readers whose next records often queue behind a fetch that finds nothing. */
+  /**
+   * A short {@code fetch.max.wait.ms}, for consumers whose next fetch often has to wait for an
+   * earlier one that finds no records.
+   */
   private static final Duration SHORT_FETCH_WAIT = Duration.ofMillis(50);
 
   /** The {@code batch.size} of lanes that allow large batches; the client's default is 16 KiB. */
   public static final int LARGE_BATCH_BYTES = 128 << 10;
 
   /**
-   * The {@code batch.size} that holds a whole run (the messages of one key that an outbox relay
-   * sends back to back), with their headers.
+   * The {@code batch.size} that holds all messages of one key that an outbox relay sends back to
+   * back, with their headers.
    */
   public static final int RELAY_RUN_BATCH_BYTES = 384 << 10;
 
@@ -88,7 +91,8 @@ public final class SafeSettings {
   public static final int MAX_UNCOMPRESSED_COPY_BYTES = 64 << 20;
 
   /**
-   * Room for what a copy of a message, such as a dead letter, has besides the body of its original.
+   * The extra bytes that a copy of a message, such as a dead letter, may need beyond the body of
+   * its original.
    */
   public static final int MESSAGE_COPY_HEADROOM_BYTES = 64 << 10;
 
@@ -218,7 +222,10 @@ public final class SafeSettings {
     return settings;
   }
 
-  /** Whether the user has left the size of batches, and what bounds it, to Bowline. */
+  /**
+   * Whether Bowline may raise {@code batch.size} to this size: the user has set neither it nor
+   * {@code buffer.memory}, and such a batch fits into a request.
+   */
   public boolean allowsBatchesOf(int bytes) {
     return !userProperties.containsKey("batch.size")
         && !userProperties.containsKey("buffer.memory")
@@ -226,8 +233,8 @@ public final class SafeSettings {
   }
 
   /**
-   * The settings for one of the numbered producers that send runs, which are messages of one key
-   * that an outbox relay sends back to back.
+   * The settings for one of the numbered producers through which an outbox relay sends the messages
+   * of one key back to back.
    */
   public Map<String, Object> forRelayRunProducer(int producerNumber) {
     Map<String, Object> settings = forProducer();
@@ -324,7 +331,8 @@ public final class SafeSettings {
     settings.putIfAbsent("receive.buffer.bytes", -1);
     int records = hasInterceptors() ? bounds.maxLargeRecordsPerPoll() : MAX_POLL_RECORDS;
     settings.putIfAbsent("max.poll.records", Math.min(records, spec.maxUnsettled()));
-    // For their sender, messages of an aborted transaction were never sent.
+    // Only committed records are read by default, since the sender of an aborted transaction
+    // regards its messages as never sent.
     settings.putIfAbsent("isolation.level", "read_committed");
     Object protocol = settings.getOrDefault("group.protocol", "classic");
     if (!"consumer".equalsIgnoreCase(protocol.toString())) {

@@ -38,7 +38,10 @@ import org.apache.kafka.common.errors.UnsupportedCompressionTypeException;
 import org.apache.kafka.common.errors.UnsupportedForMessageFormatException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 
-/** The verdicts for sends. The evidence is the source of kafka-clients 4.3.1. */
+/**
+ * The rules that classify the exceptions of sends. They were derived from the source of
+ * kafka-clients 4.3.1.
+ */
 final class SendVerdicts {
   static final String PERMISSION_ADVICE = "Give this user the right, or use another user";
   static final String LOGIN_ADVICE = "Check user and password, the sasl.* and the ssl.* properties";
@@ -55,8 +58,8 @@ final class SendVerdicts {
       "The broker or the topic's format is too old: upgrade it";
 
   /**
-   * The verdicts for exceptions from inside {@code producer.send}, whose last step but one appends
-   * to a batch.
+   * The rules for exceptions from inside {@code producer.send}. Most of them are thrown before the
+   * record is appended to a batch.
    */
   static final List<Row> HAND_OVER_ROWS =
       List.of(
@@ -109,8 +112,8 @@ final class SendVerdicts {
               .withMessagePart("in an error state"));
 
   /**
-   * The verdicts for exceptions from a send's callback. The broker checks a batch as a whole before
-   * it appends any of it.
+   * The rules for exceptions from a send's callback. The broker checks a batch as a whole before it
+   * appends any of it.
    */
   static final List<Row> CALLBACK_ROWS =
       List.of(

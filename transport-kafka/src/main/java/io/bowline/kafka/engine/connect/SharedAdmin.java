@@ -70,7 +70,10 @@ public final class SharedAdmin implements Supplier<Admin> {
     var unused = Threads.repeat(timer, HEALTH_CHECK_INTERVAL, this::replaceClientIfBroken);
   }
 
-  /** The present client, for one call. */
+  /**
+   * Returns the current admin client. Callers must use it for one call only, since it may be
+   * replaced.
+   */
   @Override
   public Admin get() {
     calledSinceResponse = true;

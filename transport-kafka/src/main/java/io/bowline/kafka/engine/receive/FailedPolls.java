@@ -18,10 +18,10 @@ import org.apache.kafka.common.errors.CorruptRecordException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The exceptions of the client's polls that a subscription survives. The client throws that of one
- * partition in each poll and returns nothing of the others, so such a lane backs off between
- * attempts. If it does not name the partition, the lanes are read one at a time until it is thrown
- * again. Times are those of {@code System.nanoTime}. Pure; confined to the polling thread.
+ * Tracks the poll failures that do not end a subscription. While one partition fails, Kafka's
+ * client throws in each poll and returns no records of the others, so that lane backs off between
+ * attempts. If the exception names no partition, the lanes are read one at a time until it is
+ * thrown again. Times are those of {@code System.nanoTime}. Pure; confined to the polling thread.
  */
 final class FailedPolls {
   /** How long a lane is paused after its first failed poll. The pause doubles with each failure. */
@@ -121,7 +121,10 @@ final class FailedPolls {
     return thrown instanceof Error || thrown instanceof CorruptRecordException;
   }
 
-  /** Begins to read these lanes one at a time, except those that are known to fail. */
+  /**
+   * Starts the search for the lane that makes polls fail: the given lanes are read one at a time,
+   * except those already known to fail.
+   */
   void startFailingLaneSearch(List<Integer> candidateLanes, long now) {
     suspectLanes =
         candidateLanes.stream().filter(lane -> !failuresByLane.containsKey(lane)).toList();
@@ -204,7 +207,7 @@ final class FailedPolls {
   }
 
   /**
-   * Why single lanes fail.
+   * Returns the reason for each lane whose polls currently fail.
    *
    * @param isFetching whether the client fetches a lane at present
    */

@@ -74,9 +74,8 @@ public final class Fences {
   private final Map<Integer, Next> fencesByLane = new HashMap<>();
 
   /**
-   * The group's last known offset in each lane from which keys moved to new lanes. It is cached
-   * because every producer writes fence records that wait for such an offset, and most then need no
-   * request.
+   * The group's last known offset in each old lane from which keys moved to new lanes. It is
+   * cached, so that most fence records can be passed without a request.
    */
   private final Map<Integer, Long> finishedOffsetsByParent = new HashMap<>();
 

@@ -80,7 +80,8 @@ final class FetchedLane {
   }
 
   /**
-   * Whether the lane's records would be handed out before the broker answers a fetch of idle lanes.
+   * Whether the lane's buffered records will be delivered, at the present rate, within the default
+   * time for which a broker holds back an empty fetch.
    */
   boolean isDrainingQuickly(long now) {
     return drainRate.canDrainWithin(bufferedBytes, ReadAhead.FETCH_WAIT.toNanos(), now);

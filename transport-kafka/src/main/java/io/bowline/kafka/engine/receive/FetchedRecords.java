@@ -27,7 +27,7 @@ final class FetchedRecords {
   private final ReadAhead bounds;
   private final Fences fences;
 
-  /** The lanes that have a position. */
+  /** The record buffer of each lane whose fetch position is known. */
   private final Map<Integer, FetchedLane> lanes = new HashMap<>();
 
   /** The lanes that have records, in the order in which they are served. */
@@ -41,7 +41,7 @@ final class FetchedRecords {
     this.bounds = bounds;
   }
 
-  /** Sets the position of a lane, after all added records. */
+  /** Sets the next offset to fetch for a lane, which follows all of its buffered records. */
   void setNextFetchPosition(int lane, OffsetAndMetadata position) {
     FetchedLane fetched = lanes.computeIfAbsent(lane, number -> new FetchedLane(number, position));
     fetched.setNextFetchPosition(position);
@@ -105,7 +105,7 @@ final class FetchedRecords {
     return free;
   }
 
-  /** How many records {@link #handOut} could find. */
+  /** Counts the buffered records that {@link #handOut} could deliver now. */
   long countReady(IntUnaryOperator capacityOfLane) {
     long ready = 0;
     for (FetchedLane fetched : laneQueue) {

@@ -69,7 +69,9 @@ public final class FirstCommits {
    */
   public boolean commitStartIfNewGroup(int partitions, Optional<Instant> startTime) {
     if (hasCommits()) {
-      return false; // an existing group needs no answer of each partition's leader
+      // Checked first, so that an existing group does not depend on every partition's leader
+      // answering.
+      return false;
     }
     Map<TopicPartition, OffsetAndMetadata> start = fetchOffsets(partitions, OffsetSpec.latest());
     startTime.ifPresent(

@@ -174,8 +174,8 @@ final class HeldLanes {
   }
 
   /**
-   * What to run when these offsets of {@link #committableOffsets} are committed. It has no effect
-   * on a later assignment of a lane, whose offsets may belong to other messages.
+   * Returns the callback that marks these {@link #committableOffsets} as committed. It has no
+   * effect on a later assignment of a lane, whose offsets may belong to other messages.
    */
   Runnable createCommitCallback(Map<TopicPartition, OffsetAndMetadata> offsets) {
     Map<PartitionProgress, Long> reached = new HashMap<>();

@@ -15,7 +15,10 @@ public final class KafkaLosses {
 
   private KafkaLosses() {}
 
-  /** The loss when the log begins after the next offset to read. */
+  /**
+   * Describes the messages that retention deleted before the group read them: the log begins after
+   * the next offset to read.
+   */
   public static Loss byRetention(Uuid topic, int lane, long position, LaneLookup.Log log) {
     return new Loss(
         lane,
@@ -48,8 +51,8 @@ public final class KafkaLosses {
   }
 
   /**
-   * The loss when the group read an earlier topic of this name. Even a member without a backlog
-   * cannot know what was written after its last fetch.
+   * Describes the possible loss of messages after the topic was deleted and created again. Even a
+   * member without a backlog cannot know what was written after its last fetch.
    */
   public static Loss byDeletion(Uuid topic, int lane, LaneLookup.Log log) {
     return new Loss(

@@ -60,10 +60,16 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   /** The pause after an exception from which the client may recover. */
   private static final long FAILURE_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The longest poll of the client, which does not return when lanes are assigned. */
+  /**
+   * The longest timeout of one poll of Kafka's client. It is short, because a poll does not return
+   * early when lanes are assigned.
+   */
   private static final long MAX_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** The longest poll while a lane waits for its position, or a quickly drained lane for memory. */
+  /**
+   * The poll timeout while a lane's start offset is being looked up, or while fetching waits for
+   * buffer memory.
+   */
   private static final long SHORT_POLL_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
@@ -326,8 +332,9 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   }
 
   /**
-   * Takes all that the client has, as far as it fits. The client sends no further fetch until then,
-   * so this lets the next round trip overlap with the work of the handlers.
+   * Polls Kafka's client until it has no more buffered records, or the memory limit is reached. The
+   * client sends no further fetch until its buffer is empty, so this lets the next round trip
+   * overlap with the work of the handlers.
    */
   private void drainClientBuffer(IntPredicate shouldFetchLane, long waitNanos) {
     long wait = waitNanos;

@@ -6,7 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 
 /**
- * The answers that decide where a lane is read. Each arrives or fails by itself, in bounded time.
+ * The look-ups that decide at which offset reading of a lane starts. Each arrives or fails by
+ * itself, in bounded time.
  *
  * @param commit of the group; empty if it has none
  */

@@ -66,7 +66,7 @@ final class OffsetCommits {
   private @Nullable RuntimeException fatalFailure;
 
   /**
-   * Commits for these lanes.
+   * Creates the committer for the given assigned lanes.
    *
    * @param topicAndGroup topic and group, for the log
    * @param commitInterval between periodic commits

@@ -16,7 +16,7 @@ final class OpenOffsets {
   /** The most capacity that an empty ring keeps. */
   private static final int MAX_IDLE_CAPACITY = 4_096;
 
-  /** Marks an entry that is no longer open. */
+  /** The attempt number that marks an offset in the ring buffer as removed. */
   private static final int REMOVED_ENTRY_MARKER = 0;
 
   private long[] offsets = new long[INITIAL_CAPACITY];
@@ -25,7 +25,7 @@ final class OpenOffsets {
   private int usedSlotCount;
 
   boolean isEmpty() {
-    return usedSlotCount == 0; // the entry at the head is always open
+    return usedSlotCount == 0; // the entry at the head is never a removed one
   }
 
   long lowestOffset() {

@@ -43,7 +43,10 @@ final class PausedLanes {
   private final Set<Integer> paused = new HashSet<>();
   private final Set<Integer> lanesInBufferEviction = new HashSet<>();
 
-  /** Lanes for which the client may keep a response, with the bytes received at their pause. */
+  /**
+   * For each lane of which Kafka's client may still buffer records, the client's total of received
+   * bytes when the lane was paused.
+   */
   private final Map<Integer, Long> receivedBytesAtPause = new HashMap<>();
 
   private Set<TopicPartition> lastPolledPartitions = Set.of();
@@ -66,7 +69,8 @@ final class PausedLanes {
   }
 
   /**
-   * Pauses and resumes lanes, and evicts those that are due.
+   * Pauses and resumes lanes, and makes Kafka's client drop a paused lane's buffered records once
+   * they exceed the memory limit.
    *
    * @param lacksPosition whether a lane has no position, and must be paused
    * @param shouldPause whether nothing should be fetched for a lane that has one
@@ -101,7 +105,10 @@ final class PausedLanes {
     }
   }
 
-  /** Forgets the pauses of lanes for which this poll shows that the client has nothing left. */
+  /**
+   * Stops tracking the client's buffer for resumed lanes, once a poll shows that none of their
+   * records is left in it.
+   */
   void onPolled(ConsumerRecords<byte[], byte[]> records) {
     Set<TopicPartition> returned = records.partitions();
     receivedBytesAtPause

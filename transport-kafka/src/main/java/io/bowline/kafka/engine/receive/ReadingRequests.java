@@ -52,14 +52,14 @@ public final class ReadingRequests {
   private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * What the subscriptions of a transport share.
+   * The admin clients and batched look-ups that the subscriptions of a transport share.
    *
-   * @param foregroundAdmin the client for what a thread waits for
+   * @param foregroundAdmin the client for requests that block a thread
    * @param backgroundAdmin the client for all other look-ups
    * @param topicLookups for the periodic check of topics
-   * @param silentLaneLookups for the periodic check of silent lanes
-   * @param positionLookups for what a lane waits for, while other lanes are read
-   * @param blockingLookups for what the polling thread waits for
+   * @param silentLaneLookups for the periodic check of lanes that deliver nothing
+   * @param positionLookups for the offsets that one lane waits for, while other lanes are read
+   * @param blockingLookups for requests that block the polling thread
    */
   public record Shared(
       SharedAdmin foregroundAdmin,
@@ -95,7 +95,10 @@ public final class ReadingRequests {
     this.group = spec.group();
   }
 
-  /** Sends what the start of a subscription waits for; returns the look-up of a commit. */
+  /**
+   * Starts the look-ups that a new subscription needs. Returns the look-up of a committed offset,
+   * which shows whether the group may be read.
+   */
   public Future<?> startInitialLookups() {
     prefetchedSettings.set(sharedLookups.blockingLookups.settings(topic));
     return sharedLookups
@@ -122,7 +125,10 @@ public final class ReadingRequests {
     }
   }
 
-  /** The topic, for a {@link TopicWatch}. A cluster that is slow but answers gets more time. */
+  /**
+   * Looks up the topic's id and partition count, for a {@link TopicWatch}. A cluster that is slow
+   * but answers gets more time.
+   */
   public CompletableFuture<TopicWatch.Seen> lookUpTopic() {
     return lookUpTopic(sharedLookups.topicLookups)
         .exceptionallyCompose(
@@ -139,7 +145,7 @@ public final class ReadingRequests {
         .thenApply(found -> new TopicWatch.Seen(found.topicId(), found.partitions().size()));
   }
 
-  /** The ends of lanes without their open transactions, for {@link SilentLanes}. */
+  /** Looks up the end offset of each lane, excluding open transactions, for {@link SilentLanes}. */
   public Map<Integer, CompletableFuture<Long>> lookUpEndOffsets(Set<Integer> lanes) {
     CompletableFuture<Map<Integer, CompletableFuture<Long>>> asked =
         sharedLookups
@@ -198,8 +204,9 @@ public final class ReadingRequests {
   }
 
   /**
-   * Looks up lanes. The consumer must not read the commits: it would adopt their leader epochs, and
-   * then ignore the metadata of a topic that was created again, whose epochs are lower.
+   * Looks up the committed and the oldest offset of each lane through the admin client. The
+   * consumer must not read the commits: it would adopt their leader epochs, and then ignore the
+   * metadata of a topic that was created again, whose epochs are lower.
    */
   public Map<Integer, LaneLookup> lookUpLanes(Set<Integer> lanes) {
     List<TopicPartition> partitions = lanes.stream().map(this::toPartition).toList();

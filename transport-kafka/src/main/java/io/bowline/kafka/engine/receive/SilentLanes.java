@@ -19,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  * System.nanoTime}. Confined to the polling thread, which never waits here.
  */
 public final class SilentLanes {
-  /** How long a lane is silent before the first request, and the interval of requests. */
+  /**
+   * How long a lane may deliver nothing before its end offset is looked up, and the interval of
+   * further look-ups.
+   */
   static final long CHECK_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** How long stored messages may take to arrive: the client's request timeout. */
@@ -53,7 +56,7 @@ public final class SilentLanes {
   private final Map<Integer, Silence> silenceByLane = new HashMap<>();
 
   /**
-   * Checks silent lanes through this look-up.
+   * Creates a detector that compares the position of each idle lane with its end offset.
    *
    * @param endOffsetLookup the offset up to which each lane can be read, or a failure whose message
    *     says why that is not known

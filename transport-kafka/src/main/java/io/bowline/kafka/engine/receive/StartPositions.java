@@ -52,7 +52,10 @@ public final class StartPositions {
     BACK
   }
 
-  /** Where a lane continues, and what the group misses by that. */
+  /**
+   * The offset at which reading of a lane starts or continues, and the messages that the group has
+   * lost, if any.
+   */
   record Start(int lane, OffsetAndMetadata position, Kind kind, @Nullable Loss loss) {}
 
   private static final class Waiting {
@@ -61,7 +64,10 @@ public final class StartPositions {
     long nextLookupNanos;
     @Nullable LaneLookup lookup;
 
-    /** How many look-ups in a row have shown that the commit belongs to another log. */
+    /**
+     * How many look-ups in a row have shown that the group's committed offset belongs to an earlier
+     * topic or log.
+     */
     int commitMismatches;
 
     /** Why the look-ups fail, and what to do. */
@@ -229,7 +235,8 @@ public final class StartPositions {
       state.scheduleRetry(now); // the broker that answered may lag behind the commit
       return Optional.empty();
     }
-    // Kafka deletes the commits of a topic with it.
+    // Kafka deletes a topic's committed offsets with it, so a lane without a commit may also
+    // belong to a recreated topic.
     boolean deleted = commit != null || topicWatch.sawDeletionOf(lane);
     Loss loss = deleted ? KafkaLosses.byDeletion(topicWatch.confirmedTopicId(), lane, log) : null;
     return Optional.of(startAtOldest(lane, log, Kind.FIRST, loss));

@@ -24,7 +24,10 @@ public final class TopicWatch {
   /** How many answers in a row must show another id before the topic counts as recreated. */
   static final int ANSWERS_TO_CONFIRM_NEW_ID = 3;
 
-  /** The answers in a row that prove a return to the previous id, which lagging brokers report. */
+  /**
+   * How many answers in a row must show the topic's previous id before that is accepted. The number
+   * is high, since lagging brokers still report that id.
+   */
   static final int ANSWERS_TO_CONFIRM_OLD_ID = 20;
 
   /** The interval of look-ups while the topic's id is in doubt. */
@@ -81,7 +84,7 @@ public final class TopicWatch {
     this.connection = connection;
   }
 
-  /** Sends the request if the last one was long enough ago. Does not wait. */
+  /** Starts a look-up of the topic if the last one was long enough ago. Does not wait. */
   void checkIfDue() {
     long now = System.nanoTime();
     long period =
@@ -102,7 +105,10 @@ public final class TopicWatch {
                 });
   }
 
-  /** Records an answer, or why there is none. */
+  /**
+   * Records the result or the failure of a look-up of the topic, and reports whether the cluster is
+   * reachable.
+   */
   synchronized void onLookupCompleted(@Nullable Seen seen, @Nullable Throwable failure) {
     if (closed) {
       return;
@@ -216,7 +222,9 @@ public final class TopicWatch {
         && !id.equals(Uuid.ZERO_UUID);
   }
 
-  /** Ends all requests and reports. */
+  /**
+   * Stops the look-ups of the topic, and withdraws this monitor's report of an unreachable cluster.
+   */
   synchronized void close() {
     closed = true;
     connection.answered(this);

@@ -11,9 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which topics take large batches. It remembers their limits, because a lane keeps its batch size,
- * and the first backlog of an outbox often begins while Kafka cannot be asked. The methods wait for
- * the broker. Thread-safe.
+ * Checks whether a topic's size limit allows large producer batches. The limits are cached, because
+ * a lane keeps its batch size, and the first backlog of an outbox often begins while Kafka is
+ * unreachable. The methods wait for the broker. Thread-safe.
  */
 public final class BatchLimits {
   private static final Logger LOG = LoggerFactory.getLogger(BatchLimits.class);

@@ -41,7 +41,10 @@ public final class CompressedCopies implements AutoCloseable {
     this.senderFactory = senderFactory;
   }
 
-  /** Whether a copy was refused for its size, so that compression may help. */
+  /**
+   * Whether a copy of a message, such as a dead letter, was refused for its size, so that
+   * compression may help.
+   */
   static boolean mayCompressionHelp(Outgoing message, TransportException failure) {
     return message.raw().isPresent()
         && failure.isOfMessage()

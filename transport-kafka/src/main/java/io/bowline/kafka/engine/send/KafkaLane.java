@@ -49,7 +49,10 @@ final class KafkaLane {
   /** How many bytes are handed over between two checks of the client's buffer. */
   private static final int BYTES_BETWEEN_BUFFER_CHECKS = 32 << 10;
 
-  /** How many bytes may wait in each lane, however many wait in the others. */
+  /**
+   * How many bytes of unsent messages each lane may always queue, even if all lanes together exceed
+   * their limit.
+   */
   private static final int GUARANTEED_WAITING_BYTES = 1 << 20;
 
   /**
@@ -105,7 +108,9 @@ final class KafkaLane {
 
   private @Nullable TransportException currentFailure;
 
-  /** When the send that was answered last had been requested. */
+  /**
+   * The start time of the send that the broker answered most recently, by {@code System.nanoTime}.
+   */
   private final AtomicLong lastAnsweredSendNanos = new AtomicLong();
 
   // The following fields are written by the periodic check of deadlines.
@@ -144,7 +149,10 @@ final class KafkaLane {
     return lookup;
   }
 
-  /** Passes a message to the client, or keeps it until it may follow. */
+  /**
+   * Passes a message to Kafka's producer, or queues it until it can safely follow the earlier
+   * messages of its lane.
+   */
   void handOverOrQueue(Outgoing message, ProducerRecord<byte[], byte[]> record, KafkaSend send) {
     boolean idle = send.sentAtNanos() - lastSentNanos > PRODUCER_FORGOTTEN_AFTER_NANOS;
     lastSentNanos = send.sentAtNanos();
@@ -168,7 +176,8 @@ final class KafkaLane {
 
   /** Admits, queues or rejects a message, and returns the action to run outside the lock. */
   private synchronized Runnable admitOrQueue(Waiting next, boolean wasLaneIdle) {
-    lockFreeSendAllowed = false; // cleared first, so that later answers take the lock
+    // The lock-free path is disabled first, so that answers from now on take the lock.
+    lockFreeSendAllowed = false;
     try {
       if (closed) {
         return () -> next.send.failAsNotStored(PRODUCER_FAILED_REASON);
@@ -250,7 +259,10 @@ final class KafkaLane {
     return soleSendInFlight == send;
   }
 
-  /** The broker has answered a send that was requested at this time. */
+  /**
+   * Records, as progress of the lane, that the broker has answered a send that was started at the
+   * given time.
+   */
   void onAnswered(long sentAtNanos) {
     lastAnsweredSendNanos.lazySet(sentAtNanos);
   }
@@ -423,9 +435,9 @@ final class KafkaLane {
   }
 
   /**
-   * Notes the answers since the last call.
+   * Records progress if the broker has answered a send of this lane since the last call.
    *
-   * @return when the send that was answered last had been requested; null without an answer
+   * @return the start time of the most recently answered send; null without a new answer
    */
   @Nullable Long takeLastAnsweredSendNanos(long now) {
     long seen = lastAnsweredSendNanos.get();
@@ -473,7 +485,7 @@ final class KafkaLane {
     }
     synchronized (this) {
       lateReceipts.clearIfOlderThan(now - timeoutNanos);
-      resumeHandOver(); // other lanes may have freed room
+      resumeHandOver(); // other lanes may have freed room in the producer's buffer
       return overdueSendsInClient > 0 ? now - lastProgressNanos : waited;
     }
   }

@@ -35,10 +35,16 @@ final class KafkaSend implements Callback {
   private final long sentAtNanos;
   private final boolean inRelayRun;
 
-  /** The receiver of the result or, after the end, how the send ended. */
+  /**
+   * The callback that receives the send's result. Once the send has ended, this holds a marker of
+   * how it ended.
+   */
   private volatile SendCallback result;
 
-  /** How a send ended; ignores later results. */
+  /**
+   * Replaces the callback of a send that has ended. It shows how the send ended, and ignores later
+   * results.
+   */
   private enum End implements SendCallback {
     OVER,
     /** The send ended without a result of the client, which may still store the message. */
@@ -79,7 +85,10 @@ final class KafkaSend implements Callback {
     this.inRelayRun = result.isInRun();
   }
 
-  /** An ended send, for the front of a lane's queue. */
+  /**
+   * Creates a dummy send that has already ended, as the sentinel at the head of a lane's linked
+   * queue.
+   */
   static KafkaSend createSentinel(KafkaLane lane) {
     return new KafkaSend(null, lane, 0, End.OVER);
   }
@@ -109,7 +118,7 @@ final class KafkaSend implements Callback {
     TracingAgent.Scope scope = TracingAgent.suppress();
     handOverThread = Thread.currentThread();
     try {
-      // The callback receives everything that the future has.
+      // The returned future is ignored, since the callback receives the same result.
       var unused = lane.client().producer().send(record, this);
     } catch (RuntimeException e) {
       onClientFailure(Moment.HANDING_OVER, e, true);
@@ -304,7 +313,10 @@ final class KafkaSend implements Callback {
     failUnsent(new TransportException(Verdict.NOT_STORED, describeOperation() + " failed: " + why));
   }
 
-  /** Ends a send that was not handed over, with the refusal of another one. */
+  /**
+   * Fails a queued send because the broker refused an earlier one. It gets the same refusal, unless
+   * that concerned only the earlier message.
+   */
   void failWithEarlierRefusal(Throwable earlierCause) {
     TransportException same =
         KafkaVerdicts.toTransportException(Moment.FIRST_ANSWER, describeOperation(), earlierCause);

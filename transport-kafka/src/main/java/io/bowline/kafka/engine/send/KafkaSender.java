@@ -53,7 +53,10 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   /** The shortest time between two producers that stored nothing, to limit their cost. */
   private static final long MIN_REOPEN_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** How long after its deadline a send may end. */
+  /**
+   * The longest interval between two checks for overdue sends, and so the most by which a timeout
+   * is reported late.
+   */
   private static final Duration MAX_DEADLINE_CHECK_INTERVAL = Duration.ofMillis(100);
 
   private static final long AWAIT_POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -70,7 +73,10 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
    */
   private static final double BUFFER_RESERVE_FRACTION = 0.25;
 
-  /** For how many confirm timeouts the client may keep messages whose sends have ended. */
+  /**
+   * For how many confirm timeouts Kafka's producer may keep messages whose sends have timed out,
+   * before it is replaced.
+   */
   static final int MAX_STALLED_CONFIRM_TIMEOUTS = 10;
 
   private final Supplier<Producer<byte[], byte[]>> producerFactory;
@@ -152,8 +158,8 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   }
 
   /**
-   * Converts an exception that was thrown before the hand-over. Failures of the hand-over itself
-   * are handled where it happens.
+   * Converts an exception that was thrown while a send was being prepared, before its message was
+   * passed to Kafka's producer.
    */
   private static TransportException preparationFailure(Outgoing message, RuntimeException e) {
     TransportException failure =
@@ -365,8 +371,8 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
       replaceStalledClient(current);
     } else if (Math.min(waited, current.nanosSinceLastAnswer(now)) >= timeout / 4
         && ClientMetrics.hasFailedLogin(current.producer().metrics())) {
-      // The login watch may have a newer login than this client, which would retry its own
-      // silently.
+      // This producer would retry its refused login silently, and the login check may not
+      // notice, since it may use newer credentials.
       current.retireAndDispose(new TimeoutException("no answer since a login failed"));
     } else {
       loginWatch.checkIfDue(waited, now, trouble -> onBrokerQueryFailed(current, trouble, now));
@@ -390,8 +396,8 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     if (KafkaVerdicts.isFatalForProducer(failure)) {
       current.retireAndDispose(failure);
     } else if (activeClient == current && current.nanosSinceLastAnswer(askedAtNanos) >= 0) {
-      // No send was answered since the query began. With such an answer, the query would only
-      // have been slow.
+      // The brokers count as unreachable only if no send was answered since the failed query
+      // began. Otherwise the query was merely slow.
       current.markBrokersUnreachable();
       current.watchForRecovery();
       connection.reportLostOnce("no broker answers: " + failure.getClass().getSimpleName());

@@ -24,7 +24,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One producer of the client, from opening to closing, with its lanes. All of its sends get a
+ * One instance of Kafka's producer, from opening to closing, with its lanes. All of its sends get a
  * result before the next instance accepts messages. Thread-safe.
  */
 final class ProducerClient {
@@ -64,7 +64,7 @@ final class ProducerClient {
   /** Whether a query has reached no broker since the last answer. */
   private volatile boolean brokersUnreachable;
 
-  /** The events that a producer client reports to the sender that owns it. */
+  /** The events that a producer session reports to the sender that owns it. */
   interface Listener {
     /**
      * Takes a failed producer out of use, so that it gets no more messages. Returns true only for
@@ -190,7 +190,10 @@ final class ProducerClient {
     }
   }
 
-  /** Runs what ends a send and reports its failure; {@link #dispose} waits for it. */
+  /**
+   * Runs an action that fails a send, and counts it as running so that {@link #dispose} waits for
+   * it.
+   */
   void runFailureReport(Runnable report) {
     failuresBeingReported.incrementAndGet();
     try {
@@ -283,7 +286,10 @@ final class ProducerClient {
     listener.onTopicUnreachable(topic);
   }
 
-  /** Whether there are messages that the client does not have yet. */
+  /**
+   * Whether messages are still queued in the lanes or being sent compressed, outside this Kafka
+   * producer.
+   */
   boolean hasWaitingMessages() {
     return compressionsInFlight.get() > 0 || allLanes().anyMatch(KafkaLane::hasWaitingMessages);
   }

@@ -31,13 +31,13 @@ public final class ProducerOpener {
     return producerFactory.apply(settingsWithUniqueClientId(false));
   }
 
-  /** Opens the producers of the sender with large batches. */
+  /** Returns a supplier that opens Kafka producers with a large {@code batch.size}. */
   public Supplier<Producer<byte[], byte[]>> largeBatchOpener() {
     return new LargeBatches(
         SafeSettings.LARGE_BATCH_BYTES, () -> settingsWithUniqueClientId(true), producerFactory);
   }
 
-  /** Opens the producers of one of the {@link RunSenders}. */
+  /** Returns a supplier that opens the Kafka producers for one of the {@link RunSenders}. */
   public Supplier<Producer<byte[], byte[]>> relayRunProducerOpener(
       int producerNumber, boolean largeBatches) {
     return largeBatches

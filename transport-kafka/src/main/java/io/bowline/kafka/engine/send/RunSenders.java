@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * its leader is another broker, its sender has a request in flight to each of the two. Thread-safe.
  */
 public final class RunSenders {
-  /** Further brokers share the senders of the first 16, since each sender has threads. */
+  /**
+   * The most brokers that get senders of their own. Further brokers share these, since each sender
+   * has threads.
+   */
   static final int MAX_BROKERS_WITH_OWN_SENDERS = 16;
 
   static final int UNKNOWN_BROKER = -1;
@@ -37,7 +40,9 @@ public final class RunSenders {
 
   private record Kind(int broker, boolean largeBatches) {}
 
-  /** The sender and the sends in flight of one lane. Guarded by the lock of {@code RunSenders}. */
+  /**
+   * The sender and the sends in flight of one lane. Guarded by the lock of the enclosing instance.
+   */
   private static final class Lane {
     final int brokerIndex;
     final boolean takesLargeBatches;

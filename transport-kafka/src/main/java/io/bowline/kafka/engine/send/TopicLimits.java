@@ -21,7 +21,10 @@ final class TopicLimits {
   private volatile int largestStoredBytes = SAFE_BODY_BYTES;
   private volatile boolean hasStoredKeylessMessage;
 
-  /** Whether the message may exceed {@code max.message.bytes}, or lack the key of compaction. */
+  /**
+   * Whether the topic may refuse a message: it may exceed {@code max.message.bytes}, or it has no
+   * key and the topic may be compacted.
+   */
   boolean mayRefuse(Outgoing message) {
     int size = message.body().length;
     return size > largestStoredBytes

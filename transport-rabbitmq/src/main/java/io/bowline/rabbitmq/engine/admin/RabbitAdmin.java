@@ -44,10 +44,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates topics and counts their backlog. The first step of creating a topic is a claim: an
- * exchange that can only be declared with one number of lanes, so that of two clients with
- * different numbers one is refused. Then come the markers of the lanes and finally the exchange for
- * messages, so that a client which finds it finds all lanes. Thread-safe.
+ * Creates topics and counts their backlog. Creating a topic first declares an exchange that fixes
+ * the number of lanes, so that of two clients with different numbers one is refused. Then come the
+ * marker exchanges of the lanes and finally the exchange for messages, so that a client which finds
+ * it finds all lanes. Thread-safe.
  */
 public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   private static final Logger log = LoggerFactory.getLogger(RabbitAdmin.class);
@@ -123,7 +123,10 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     return new Provisioning(spec.topic(), topic.kind().lanes(), parts);
   }
 
-  /** Implements {@link io.bowline.transport.TopicDeleting}, in the reverse order of creation. */
+  /**
+   * Deletes the queues and exchanges of a topic in the reverse order of their creation, for {@link
+   * io.bowline.transport.TopicDeleting}.
+   */
   public void delete(TopicSpec spec) {
     String topic = spec.topic();
     List<String> queues = new ArrayList<>();

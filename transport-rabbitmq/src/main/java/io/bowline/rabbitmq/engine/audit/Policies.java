@@ -63,8 +63,9 @@ record Policies(Json userPolicies, Json operatorPolicies, Map<String, String> po
   }
 
   /**
-   * A queue's settings from at least its user policy. That suffices for those that an operator's
-   * policy cannot have, such as where dead letters go.
+   * Returns the settings that a queue has from its user policy, possibly merged with the
+   * operator's. That suffices for settings that an operator's policy cannot have, such as where
+   * dead letters go.
    */
   Map<String, Object> userPolicySettings(Json queue) {
     return reportsEffectivePolicy(queue)

@@ -31,7 +31,10 @@ public final class ChannelBudget {
   /** The time for the broker to stop counting the channels of a closed connection. */
   static final Duration BROKER_RECOUNT_DELAY = Duration.ofSeconds(1);
 
-  /** How long a limit refuses further consumers. After that it may have been raised. */
+  /**
+   * How long after RabbitMQ's channel limit was hit a new consumer that cannot fit is refused at
+   * once. After that the limit may have been raised.
+   */
   private static final Duration REFUSAL_MEMORY_TIME = Duration.ofMinutes(1);
 
   private final List<Integer> subscriptionLaneCounts = new ArrayList<>();
@@ -66,10 +69,11 @@ public final class ChannelBudget {
   }
 
   /**
-   * Checks a new subscription, after it was added.
+   * Checks that all subscriptions, including the one just added, fit into RabbitMQ's known channel
+   * limit.
    *
-   * @throws TransportException NOT_STORED if it cannot fit, and would only close the connection of
-   *     the others again and again
+   * @throws TransportException NOT_STORED if the new one cannot fit, and would only close the
+   *     connection of the others again and again
    */
   public synchronized void requireRoomForSubscriptions() {
     if (lastRefusal != null
@@ -110,7 +114,8 @@ public final class ChannelBudget {
         subscriptionLaneCounts.stream()
             .mapToInt(lanes -> 1 + Math.min(lanes, maxChannelsPerConsumer))
             .sum();
-    // Consumers are spared at first, since lanes on one channel cannot go to different members.
+    // The consumers' channels are reduced last, since lanes that share a channel cannot go to
+    // different members.
     if (channelsOfLargestConsumer() > 1
         && (lastRefusal != null
             || consuming + maxPublishingChannels + maxRequestChannels > refusal.limit)) {

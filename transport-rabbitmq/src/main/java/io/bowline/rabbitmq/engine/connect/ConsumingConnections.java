@@ -39,7 +39,10 @@ public final class ConsumingConnections {
     return primaryConnection;
   }
 
-  /** The channels that are left for requests, and for those whose close is not answered yet. */
+  /**
+   * How many channels of a connection are kept free of subscriptions: for admin requests, and for
+   * channels that are still closing.
+   */
   static int spareChannels(Connection connection) {
     return Math.max(1, Math.min(MAX_SPARE_CHANNELS, Channels.maxChannels(connection) / 4));
   }

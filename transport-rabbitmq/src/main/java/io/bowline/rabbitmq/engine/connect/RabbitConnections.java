@@ -180,7 +180,10 @@ public final class RabbitConnections {
     }
   }
 
-  /** Replaces the error of a TLS port, whose answer to AMQP is unreadable. */
+  /**
+   * Replaces an unexplained connect failure with a clear one if the port turns out to use TLS while
+   * the address does not.
+   */
   private Exception explainIfTlsPort(Address host, Exception failure) {
     boolean unexplained =
         !settings.usesTls()

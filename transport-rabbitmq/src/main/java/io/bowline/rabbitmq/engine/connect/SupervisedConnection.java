@@ -123,7 +123,7 @@ public final class SupervisedConnection {
     return connections.budget();
   }
 
-  /** The combined writes of the publishing thread on this connection. */
+  /** Returns the batcher that combines the publishing thread's socket writes on this connection. */
   public WriteBatch writeBatch() {
     return writeBatch;
   }
@@ -247,7 +247,9 @@ public final class SupervisedConnection {
    * repeat, for example, a wrong password.
    */
   private boolean isPermanentlyRefused() {
-    Throwable seen = lastFailure; // read first: a later failure may follow a connect
+    // The failure is read before the connection, so that a failure after a successful connect
+    // is not taken for a refusal.
+    Throwable seen = lastFailure;
     return seen != null
         && latestConnection == null
         && (seen instanceof TransportException

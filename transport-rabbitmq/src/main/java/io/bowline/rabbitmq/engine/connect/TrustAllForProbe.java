@@ -6,7 +6,10 @@ import java.security.cert.X509Certificate;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
-/** Accepts every certificate. Only for finding out whether a port uses TLS; no data is sent. */
+/**
+ * A trust manager that accepts every certificate. It is only for finding out whether a port uses
+ * TLS; no data is sent.
+ */
 final class TrustAllForProbe extends X509ExtendedTrustManager {
   @Override
   public void checkClientTrusted(X509Certificate[] chain, String type) {}

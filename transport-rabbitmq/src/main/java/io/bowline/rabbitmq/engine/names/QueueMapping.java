@@ -43,9 +43,10 @@ public final class QueueMapping {
   }
 
   /**
-   * Names the queue of a group.
+   * Maps a group of a topic to an existing queue, from which it then consumes.
    *
-   * @throws TransportException REFUSED if the name is invalid, or the group has another
+   * @throws TransportException REFUSED if the name is invalid, or the group is mapped to another
+   *     queue
    */
   public void add(String topic, String group, String queue) {
     String other =
@@ -107,7 +108,10 @@ public final class QueueMapping {
     return Optional.ofNullable(queue);
   }
 
-  /** The queue of the property with this name after its prefix, or null. */
+  /**
+   * Returns the queue that is configured for {@code TOPIC} or {@code TOPIC/GROUP}, or null if there
+   * is none.
+   */
   public @Nullable String queueOfPropertySuffix(String propertySuffix) {
     return queuesByPropertySuffix.get(propertySuffix);
   }

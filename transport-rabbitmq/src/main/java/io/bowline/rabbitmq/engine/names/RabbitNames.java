@@ -65,16 +65,16 @@ public final class RabbitNames {
   }
 
   /**
-   * The exchange that shows that the queues of a replay have existed. Its suffix has the same
-   * limits as that of {@link #tagFilterMarkerExchange}.
+   * The name of the marker exchange that shows that a group's dead-letter queues have existed. Its
+   * suffix has the same limits as that of {@link #tagFilterMarkerExchange}.
    */
   public static String replayExistedMarkerExchange(String topic, String group) {
     return groupPrefix(topic, group) + "bl-made";
   }
 
   /**
-   * The exchange that shows that queues of a replay were deleted. Its suffix has the same limits as
-   * that of {@link #tagFilterMarkerExchange}.
+   * The name of the marker exchange that shows that a group's dead-letter queues were deleted. Its
+   * suffix has the same limits as that of {@link #tagFilterMarkerExchange}.
    */
   public static String replayDeletedMarkerExchange(String topic, String group) {
     return groupPrefix(topic, group) + "bl-lost";

@@ -80,7 +80,7 @@ public final class ConsumeChannel {
    */
   private List<RabbitDelivery> newDeliveries = new ArrayList<>();
 
-  /** The messages that wait in files, by their tags. */
+  /** The messages that were spilled to temporary files, by their delivery tags. */
   private final Map<Long, Spilled> spilledByDeliveryTag = new HashMap<>();
 
   /**
@@ -217,7 +217,8 @@ public final class ConsumeChannel {
     try {
       enqueueDelivery(lane, message);
     } catch (RuntimeException | Error e) {
-      markEnded("receiving a message failed"); // at once, or later messages would overtake it
+      // The channel is ended at once, or later messages would overtake the failed one.
+      markEnded("receiving a message failed");
       throw e;
     }
   }
@@ -283,7 +284,8 @@ public final class ConsumeChannel {
         uncountedRejections.add(delivery);
       }
     }
-    channel.queueDeclarePassive(target.queue(delivery.lane())); // answered after the rejection
+    // This round trip returns only after the broker has received the rejection.
+    channel.queueDeclarePassive(target.queue(delivery.lane()));
   }
 
   /**
@@ -345,7 +347,7 @@ public final class ConsumeChannel {
     return true;
   }
 
-  /** Passes what has arrived to the lanes. */
+  /** Passes the newly received deliveries to the consumers of their lanes. */
   private void distributeToLanes(long now) {
     List<RabbitDelivery> fresh;
     lock.lock();
@@ -529,7 +531,8 @@ public final class ConsumeChannel {
     LaneWindow window = consumerOf(lane).window();
     if (window.hasDroppedContent() && prefetchLimit.lane(lane).settlesLetters()) {
       if (window.collectedRedeliveryCount() == 0) {
-        markEnded(OUT_OF_MEMORY_REASON); // returns all letters together, and so in their order
+        // Closing the channel requeues all dead letters together, and so in their order.
+        markEnded(OUT_OF_MEMORY_REASON);
       }
       return;
     }
@@ -632,8 +635,10 @@ public final class ConsumeChannel {
   /**
    * If all deliveries are settled, cancels the AMQP consumers whose prefetch is used up. Otherwise
    * the last acknowledgement would fetch messages only to requeue them, which counts as a delivery.
-   * These lanes also skip the wait for the queue at closing, which would fetch some too: their
-   * earlier acknowledgements have taken effect, and one more is not held back.
+   *
+   * <p>These lanes also skip the round trips to their queues at closing, which would fetch messages
+   * too. They need none: their earlier acknowledgements have taken effect, and the broker does not
+   * hold back a single further one.
    */
   private void cancelFullConsumersIfSettled() throws IOException {
     distributeToLanes(System.nanoTime());

@@ -142,7 +142,10 @@ public final class DeadLetterExchanges {
     }
   }
 
-  /** Returns null when the copy is stored, or why the exchange takes no copies. */
+  /**
+   * Publishes a copy of a message to its queue's dead-letter exchange. Returns null once the copy
+   * is confirmed, or the reason why publishing there is forbidden.
+   */
   private @Nullable String copyOrDescribeObstacle(
       Delivery message, String queue, DeadLetterRoute route, String operation)
       throws IOException, TimeoutException, InterruptedException {
@@ -155,7 +158,8 @@ public final class DeadLetterExchanges {
       if (!RabbitVerdicts.isForbidden(e)) {
         throw e;
       }
-      requireExchange(route.exchange()); // the broker checks the permission first
+      // A missing exchange looks forbidden too, since the broker checks the permission first.
+      requireExchange(route.exchange());
       return RabbitVerdicts.describe(e);
     }
     throw new TransportException(

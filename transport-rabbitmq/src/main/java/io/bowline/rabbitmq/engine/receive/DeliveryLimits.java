@@ -126,7 +126,10 @@ final class DeliveryLimits {
     }
   }
 
-  /** The limit of a queue that the management API shows, otherwise the declared one. */
+  /**
+   * Returns a queue's delivery limit as the management API reports it, or else the limit in the
+   * queue's declaration.
+   */
   static long effectiveLimit(String queue, List<QueueFacts> queues, long declaredLimit) {
     return queues.stream()
         .filter(one -> one.name().equals(queue) && one.isQuorum())

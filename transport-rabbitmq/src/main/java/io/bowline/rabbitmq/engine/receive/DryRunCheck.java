@@ -27,7 +27,10 @@ record DryRunCheck(@Nullable String refusal, @Nullable String warning) {
 
   static final DryRunCheck PASSED = new DryRunCheck(null, null);
 
-  /** Checks the queues of a replay's group, and no others; waits for the management API. */
+  /**
+   * Checks whether a dry run could exceed the delivery limit of a replay group's dead-letter
+   * queues. Other groups always pass. Waits for the management API.
+   */
   static DryRunCheck of(
       ConsumeTarget target, Version server, Supplier<Fact<List<QueueFacts>>> queueFactsLookup) {
     if (!target.isReplayGroup()) {

@@ -42,8 +42,9 @@ final class GroupMembers {
   }
 
   /**
-   * Whether a member that has joined this queue is the only one; waits for the answer. Each member
-   * joins before it waits for a lane.
+   * Whether this member is the only one of its group, judged by the consumers of the group's
+   * member-counting queue. Waits for the broker. Each member consumes that queue before it consumes
+   * a lane.
    */
   static boolean isAlone(Channel requestChannel, String queue) throws IOException {
     long members = 0;
@@ -68,7 +69,10 @@ final class GroupMembers {
     }
   }
 
-  /** Whether this member has not joined the queue of members, and may try now. */
+  /**
+   * Whether this member does not yet consume the queue that counts the group's members, and may try
+   * now.
+   */
   boolean isReadyToJoin() {
     Channel last = channel;
     return (last == null || !last.isOpen())

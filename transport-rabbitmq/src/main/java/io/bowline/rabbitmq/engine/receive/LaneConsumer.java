@@ -144,7 +144,10 @@ final class LaneConsumer {
     return PREFETCH_FILL_MARGIN_NANOS + 3 * roundTripNanos;
   }
 
-  /** Fetches the remaining redeliveries, as far as the limit allows. */
+  /**
+   * Keeps fetching requeued messages so that they can be sorted into their original order, and
+   * releases them once all have arrived or a limit is reached.
+   */
   void collectRedeliveries(long now) throws IOException {
     if (window.collectedRedeliveryCount() == 0) {
       return;
@@ -169,8 +172,8 @@ final class LaneConsumer {
   }
 
   /**
-   * Requests more redeliveries in small steps, since the last one also fetches messages that
-   * nothing has asked for.
+   * Requests more requeued messages for sorting, and returns whether more are expected. The steps
+   * are small, since the last one also fetches new messages that are not wanted yet.
    */
   private boolean tryCollectMoreRedeliveries() throws IOException {
     AMQP.Queue.DeclareOk queue = consumedQueue.channel.queueDeclarePassive(consumedQueue.queue);
@@ -262,7 +265,8 @@ final class LaneConsumer {
   private int desiredPrefetch(boolean handlersIdle, boolean lanePaused, long now) {
     int present = window.prefetch();
     if (window.hasSpilled() && present > maxUnsettled()) {
-      // The next member must still be able to collect all messages that this one returns.
+      // The prefetch changes only if the lane's next owner could still fetch and sort all
+      // messages that this member would requeue.
       return window.unsettledCount() + maxUnsettled() <= prefetchLimit.maxCollectedRedeliveries()
           ? maxUnsettled()
           : present;
@@ -366,7 +370,9 @@ final class LaneConsumer {
                 : Map.of());
     if (asks
         && !consumedQueue
-            .isOnlyMember()) { // a member that has just joined may wait ahead of the new one
+            // Checked again, since a member that has just joined would become the active
+            // consumer instead of the replacement.
+            .isOnlyMember()) {
       consumedQueue.channel.basicCancel(next);
       needsNewChannel = isIncrease;
       return false;

@@ -17,8 +17,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lanes of one channel. They are released together, because only closing the channel returns a
- * queue's messages in their order. Confined to the polling thread, or to one for which that waits.
+ * The lanes that are consumed on one AMQP channel. They are released together, because only closing
+ * the channel requeues a queue's messages in their order. Confined to the polling thread, or to a
+ * thread for which the polling thread waits.
  */
 final class LaneShare {
   private final ConsumeTarget target;
@@ -36,10 +37,11 @@ final class LaneShare {
 
   private boolean newlyTakenOver;
 
-  /** Which lanes a member keeps when it has received one too many, starting with the first. */
+  /** How strongly a member prefers to keep a lane when it has too many, the strongest first. */
   enum Claim {
     /**
-     * Moving the lane would count another delivery for messages that could not be finished before.
+     * The lane holds redelivered messages. Moving it to another member would count yet another
+     * delivery for them.
      */
     REDELIVERED,
     ESTABLISHED,

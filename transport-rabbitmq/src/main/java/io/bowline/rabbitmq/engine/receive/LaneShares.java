@@ -161,7 +161,8 @@ final class LaneShares {
   }
 
   /**
-   * The lanes that this member has in excess.
+   * Chooses the lanes that this member has beyond its fair share, and should give up to other
+   * members.
    *
    * @param memberCount the size of the group, or 0 if it was not counted again
    */
@@ -181,7 +182,8 @@ final class LaneShares {
       held.sort(Comparator.comparing(share -> channelShares.get(share).keepPriority()));
     }
     channelShares.forEach(LaneShare::clearNewlyTakenOver);
-    // Members with other numbers of channels may each hold a part of one channel's lanes.
+    // Where lanes share channels, a member within its fair number of lanes gives up none:
+    // members with different channel counts may each own a part of one channel's lanes.
     if (channelShares.size() < Math.min(RabbitSettings.MAX_CHANNELS_PER_SUBSCRIPTION, laneCount)
         && channelShares.stream().mapToInt(LaneShare::probablyAssignedLaneCount).sum()
             <= (laneCount + memberCount - 1) / memberCount) {

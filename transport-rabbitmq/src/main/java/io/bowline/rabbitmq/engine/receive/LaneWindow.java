@@ -91,7 +91,10 @@ final class LaneWindow {
     return present.unsettledCount + present.pendingAcks >= present.prefetch;
   }
 
-  /** Whether all messages were taken, and no more arrive until one of them is accepted. */
+  /**
+   * Whether the prefetch is used up and all of its messages were polled, so that no more arrive
+   * until one of them is accepted.
+   */
   boolean isFullAndAllPolled() {
     Consumer present = amqpConsumers.getLast();
     return present.unsettledCount >= present.prefetch && unpolledCount() == 0;
@@ -144,7 +147,8 @@ final class LaneWindow {
     if (sortsRedeliveries && delivery.requeueCount() > 0) {
       collectedRedeliveries.add(delivery);
     } else {
-      releaseSortedRedeliveries(); // a queue delivers all returned messages first
+      // A queue delivers all requeued messages first, so none of them follows a new message.
+      releaseSortedRedeliveries();
       readyDeliveries.addLast(delivery);
     }
   }
@@ -169,7 +173,10 @@ final class LaneWindow {
     return next;
   }
 
-  /** Whether the content of a message was dropped. Neither it nor a later one can be taken. */
+  /**
+   * Whether the content of a prefetched message was dropped for lack of memory. Neither that
+   * message nor a later one can be polled.
+   */
   boolean hasDroppedContent() {
     return hasDroppedContent;
   }
@@ -180,18 +187,21 @@ final class LaneWindow {
         && readyDeliveries.getFirst().isContentDropped();
   }
 
-  /** Whether some of the messages that have not been taken are in files. */
+  /** Whether some of the prefetched messages that were not polled yet are in temporary files. */
   boolean hasSpilled() {
     return spilledCount > 0;
   }
 
-  /** Frees the memory of the messages that have not been taken. They still count as unsettled. */
+  /**
+   * Frees the memory of the prefetched messages that were not polled. They still count as
+   * unsettled.
+   */
   void discardUnpolled() {
     readyDeliveries.clear();
     collectedRedeliveries.clear();
   }
 
-  /** How many messages have not been taken. */
+  /** How many prefetched messages have not been polled yet. */
   int unpolledCount() {
     return readyDeliveries.size() + collectedRedeliveries.size();
   }

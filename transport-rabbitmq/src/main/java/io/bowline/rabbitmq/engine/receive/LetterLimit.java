@@ -79,7 +79,7 @@ final class LetterLimit {
     bytesByLane[lane] += sizeBytes;
   }
 
-  /** The channel of a lane has ended, and has returned its letters. */
+  /** Resets a lane's counts after its channel has ended, which requeues its dead letters. */
   synchronized void onChannelEnded(int lane) {
     lettersByLane[lane] = 0;
     bytesByLane[lane] = 0;

@@ -68,7 +68,10 @@ final class PrefetchLimit {
     return memoryLimitBytes / lanes.size();
   }
 
-  /** Whether the waiting messages take more than the other members leave free, or the maximum. */
+  /**
+   * Whether the prefetched messages in memory exceed twice the subscription's current memory limit,
+   * or its absolute maximum.
+   */
   private boolean exceedsHardMemoryLimit() {
     return totalWaitingBytes > Math.min(2 * memoryLimitBytes, memory.maxBytes());
   }
@@ -179,7 +182,10 @@ final class PrefetchLimit {
       return (int) Math.max(1, Math.min(maxPrefetch, bytes / largestRecentMessageBytes));
     }
 
-    /** The most unsettled messages of this size that any member has, whatever its heap. */
+    /**
+     * The most unsettled messages of the given size that a lane can have on any member, however
+     * large that member's heap is.
+     */
     private int maxUnsettledOfSize(long messageBytes) {
       return (int) Math.max(1, Math.min(maxPrefetch, MAX_BYTES / lanes.size() / messageBytes));
     }
@@ -199,8 +205,8 @@ final class PrefetchLimit {
       if (!files.hasRoom()) {
         return usualPrefetch();
       }
-      // A fixed prefetch ignores how much memory the other members hold at this moment, since
-      // it lasts longer.
+      // A fixed prefetch ignores how much memory other subscriptions use at this moment, since
+      // it stays in force much longer.
       long fitting =
           sortsRedeliveries
               ? maxUnsettledOfSize(MIN_COUNTED_MESSAGE_BYTES)

@@ -5,9 +5,9 @@ import java.time.Duration;
 
 /**
  * Chooses the prefetch of a lane: as many messages as its handlers finished in the last 2 to 4 s,
- * so that a message waits about that long. It counts, because slow handlers finish in bursts. Only
- * while handlers are idle at the start of a backlog does it extrapolate, from that start. Pure;
- * times are nanoseconds of a monotonic clock.
+ * so that a message waits about that long. It uses that count instead of a rate, because slow
+ * handlers finish in bursts. It extrapolates only at the start of a backlog, while handlers are
+ * idle. Pure; times are nanoseconds of a monotonic clock.
  */
 final class PrefetchRule {
   static final long MEASUREMENT_PERIOD_NANOS = Duration.ofSeconds(2).toNanos();
@@ -87,7 +87,8 @@ final class PrefetchRule {
             handlersIdleInPeriod || handlersIdleInPreviousPeriod
                 ? recent * IDLE_HANDLERS_GROWTH_FACTOR
                 : recent);
-    // A low count says nothing about the handlers unless they had work for a whole period.
+    // Few finished messages show slow handlers only if the handlers had work for a whole
+    // measurement period.
     boolean busy =
         2L * Math.min(minUnsettledInPeriod, minUnsettledInPreviousPeriod) >= load.prefetch;
     return busy && 2 * narrower < load.prefetch && narrower <= load.maxPrefetch

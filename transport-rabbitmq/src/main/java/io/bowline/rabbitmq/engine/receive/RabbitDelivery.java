@@ -24,7 +24,7 @@ final class RabbitDelivery implements Delivery {
   private boolean settled;
   private boolean rejected;
 
-  /** The way of a message to the dead-letter exchange of its queue. */
+  /** Sends one message to the dead-letter exchange of its queue. */
   interface DeadLetter {
     boolean hasRoute();
 
@@ -106,7 +106,8 @@ final class RabbitDelivery implements Delivery {
   }
 
   /**
-   * Records that the broker has forgotten this delivery's tag, so that accepting it sends nothing.
+   * Records that the delivery was rejected at the broker, so that accepting it sends no
+   * acknowledgement.
    */
   void markRejected() {
     rejected = true;

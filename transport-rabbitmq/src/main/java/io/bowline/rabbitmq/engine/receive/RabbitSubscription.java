@@ -208,7 +208,8 @@ public final class RabbitSubscription
       channelShares.adaptPrefetch(
           new PollDemand(handlersIdle, wanted, capacityOfLane, mustFlushAcks, System.nanoTime()));
       takeFromLanes(max, capacityOfLane, polled);
-      // An empty poll promises that no acknowledgement waits.
+      // A poll may return empty only once all acknowledgements are sent, so it continues while
+      // a prefetch change holds them back.
       filling =
           polled.isEmpty()
               && channelShares.anyChannelMatches(ConsumeChannel::isAwaitingPrefetchChange);
@@ -477,7 +478,9 @@ public final class RabbitSubscription
     try {
       dropEndedChannels();
       revokeLanesAndCloseChannels(channelShares.all());
-      members.leave(); // last, so that a member that counts only itself has the queues to itself
+      // Left last, so that a member that counts itself as the only one really has no competing
+      // consumer.
+      members.leave();
     } finally {
       readAheadBudget.close();
       channelReservation.release();

@@ -17,9 +17,10 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Counts whether the messages that a closing channel returns arrive in their queues, which shows a
- * delivery limit that AMQP does not reveal. That needs the only member of a group, since another
- * one would take them. Messages that are published meanwhile can hide a loss, but never feign one.
+ * Checks by counting whether the messages that a closing channel requeues arrive in their queues.
+ * Missing ones reveal a delivery limit that AMQP does not report. This works only for the sole
+ * member of a group, since another member would consume them. Messages that are published meanwhile
+ * can hide a loss, but never cause a false report.
  */
 final class ReturnCheck {
   /** The longest wait until the queues have noticed the end of the channel. */
@@ -33,7 +34,10 @@ final class ReturnCheck {
   private final Connection connection;
   private final ConsumeTarget target;
 
-  /** By lane: the fewest ready messages if none is dropped. */
+  /**
+   * For each lane, the fewest ready messages that its queue must have if no requeued message was
+   * dropped.
+   */
   private final Map<Integer, Long> expectedReadyByLane = new HashMap<>();
 
   private ReturnCheck(Connection connection, ConsumeTarget target) {
@@ -41,7 +45,10 @@ final class ReturnCheck {
     this.target = target;
   }
 
-  /** Counts before a channel is closed, after its acknowledgements have taken effect. */
+  /**
+   * Records how many messages each queue must have after the requeue. Called before the channel is
+   * closed, after its acknowledgements have taken effect.
+   */
   static ReturnCheck countBeforeClose(
       Channel closing, ConsumeTarget target, List<Returned> returned) throws IOException {
     ReturnCheck check = new ReturnCheck(closing.getConnection(), target);

@@ -29,7 +29,10 @@ final class Outstanding {
     this.maxBytes = maxBytes;
   }
 
-  /** Returns null if another send is accepted, else the limit that is reached. */
+  /**
+   * Counts another send against the limits. Returns null if it fits, or else a description of the
+   * limit that is reached.
+   */
   @Nullable String acquireOrDescribeLimit(int bodyBytes) {
     String full = acquireOrDescribeLimit(bodyBytes, maxMessages, maxBytes);
     if (full == null && fullSinceNanos != null) {
@@ -39,8 +42,8 @@ final class Outstanding {
   }
 
   /**
-   * Accepts a send that {@link #acquireOrDescribeLimit} did not, if its lane has none left from the
-   * time before the limit was reached.
+   * Admits a send into the extra reserve after {@link #acquireOrDescribeLimit} has refused it,
+   * unless its lane still has unanswered sends from before the limit was reached.
    *
    * @param oldestLaneSendNanos when the oldest unanswered send of its lane was accepted
    */
@@ -81,7 +84,8 @@ final class Outstanding {
 
   /** Waits until no send is outstanding; returns false after this time, or after an interrupt. */
   boolean awaitDrained(Duration timeout) {
-    drainAwaited = true; // set before the number is read, so that later ends signal this thread
+    // Set before the count is read, so that the last send to finish wakes this thread.
+    drainAwaited = true;
     drained.awaitWhile(() -> messages.get() > 0, timeout.toNanos());
     return messages.get() == 0;
   }

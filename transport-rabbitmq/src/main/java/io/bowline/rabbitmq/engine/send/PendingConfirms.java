@@ -36,7 +36,7 @@ final class PendingConfirms {
   /** How many more messages the window allows. */
   private int remainingWindow;
 
-  /** The number of the last message. */
+  /** The publisher-confirm sequence number of the last message on this channel. */
   private long lastConfirmNumber;
 
   /** The destination of a message, to match returned messages, which have no number. */

@@ -77,8 +77,8 @@ final class PublishChannel {
   }
 
   /**
-   * Writes a message that its lane has begun; the answer arrives later. May block as long as the
-   * socket does.
+   * Writes a message that its lane has marked as in flight; the answer arrives later. May block as
+   * long as the socket does.
    *
    * @throws IOException if the broker may have received a part of it
    */
@@ -137,8 +137,8 @@ final class PublishChannel {
   }
 
   /**
-   * Whether a message is unroutable because of its tag. An untagged one waits for the first group
-   * instead, unless the exchange is known to route by tags.
+   * Whether a returned message is unroutable because of its tag, rather than because no group has a
+   * queue yet. An untagged message counts only if the exchange is known to route by tags.
    */
   private static boolean isUnroutableByTag(Publication unroutable, PublishLane lane) {
     return unroutable.route().byTag() || (lane.routesByTag && unroutable.message().tag() == null);

@@ -118,7 +118,10 @@ final class PublishChannels {
     return !lanesAwaitingChannel.isEmpty();
   }
 
-  /** Whether a lane waits for the channel of another one. */
+  /**
+   * Whether the channel limit is reached while lanes wait, so that other lanes must give up their
+   * channels.
+   */
   boolean areChannelsScarce() {
     return channelsScarce;
   }

@@ -53,7 +53,7 @@ final class PublishLane {
    */
   volatile boolean routesByTag;
 
-  /** The failures of sends whose time is over. */
+  /** Creates the exceptions for sends that have timed out. */
   interface Timeouts {
     TransportException unansweredFailure(Outgoing message);
 
@@ -382,7 +382,10 @@ final class PublishLane {
     return all;
   }
 
-  /** Ends this lane if it holds nothing, and returns whether it did. */
+  /**
+   * Retires this lane, so that it can be removed, if it has no channel, no sends and no running
+   * work. Returns whether it was retired.
+   */
   synchronized boolean retireIfIdle() {
     retired =
         channel == null

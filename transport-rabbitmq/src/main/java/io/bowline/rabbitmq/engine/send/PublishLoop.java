@@ -49,7 +49,7 @@ final class PublishLoop implements PublishChannels.Events {
   /** The most channels that are being opened at a time; each takes a round trip. */
   private static final int MAX_CONCURRENT_CHANNEL_OPENS = 16;
 
-  /** The most lanes of dead letters whose queues are looked for at a time. */
+  /** The most checks that may run at once to verify that a dead letter's replay queue exists. */
   private static final int MAX_CONCURRENT_REPLAY_QUEUE_CHECKS = 4;
 
   private final SupervisedConnection publishingConnection;

@@ -129,7 +129,8 @@ public final class RabbitLetters implements LetterQueues {
       if (failure.verdict() != Verdict.REFUSED) {
         throw failure;
       }
-      // A foreign exchange may well have a queue of its owner for the letters.
+      // Missing queues are an error only on Bowline's own topics, since the owner of a foreign
+      // exchange may have bound another queue for the dead letters.
       if (missing && topic.createdByBowline()) {
         throw missingQueueFailure(owner, failure);
       }
@@ -169,7 +170,10 @@ public final class RabbitLetters implements LetterQueues {
     return group == null ? null : new TopicGroup(message.topic(), group);
   }
 
-  /** The route of any message, with what dead letters and replays need. Does not wait. */
+  /**
+   * Chooses the route of any outgoing message, including the extra header of a dead letter and the
+   * special routing of a replay. Does not wait.
+   */
   Route chooseRoute(Outgoing message, Topic topic, @Nullable ExchangeType type) {
     Route usual = Route.of(message, topic, type, mapping);
     TopicGroup owner = owningGroup(message);

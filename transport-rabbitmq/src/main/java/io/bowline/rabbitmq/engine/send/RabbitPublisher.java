@@ -109,7 +109,8 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
     outstanding.awaitDrained(settings.confirmTimeout());
     closeQueueAndFailWaiting();
     loop.failSendsInFlight(new ClosedHereException("the transport was closed"));
-    closeQueueAndFailWaiting(); // a send may have been withdrawn from its channel meanwhile
+    // Repeated, since an unwritten send may have been put back into its lane meanwhile.
+    closeQueueAndFailWaiting();
     timer.shutdown();
   }
 

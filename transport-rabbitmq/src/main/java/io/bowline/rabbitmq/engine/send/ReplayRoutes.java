@@ -40,9 +40,9 @@ final class ReplayRoutes {
   private final Map<TopicGroup, Target> targetsByReplayGroup = new ConcurrentHashMap<>();
 
   private enum Way {
-    /** Bowline's own exchange has a binding for the lane. */
+    /** The replay is routed by its lane number, for which Bowline's own exchange has a binding. */
     LANE,
-    /** The queue was bound by a key of its own, which is added to the message's. */
+    /** The replay gets an additional routing key by which only the target queue is bound. */
     OWN_KEY,
     /**
      * The replay is sent through the default exchange, which needs a permission and reaches no
@@ -138,7 +138,8 @@ final class ReplayRoutes {
     boolean byLane = usual.hasKey(RabbitNames.routingKey(message.lane()));
     return switch (target.way) {
       case LANE -> byLane ? usual : Route.toQueue(queue);
-      // Another client's key may lead to another lane, which would get a second copy.
+      // A routing key that another client chose may lead to another lane, which would get a
+      // second copy, so such a replay goes directly to the queue.
       case OWN_KEY ->
           byLane || topic.lanes() == 1
               ? usual.withBccKey(RabbitNames.replayRoutingKey(queue))

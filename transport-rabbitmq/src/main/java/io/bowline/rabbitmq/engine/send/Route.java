@@ -131,7 +131,8 @@ record Route(
     boolean returns = message.topic().equals(original.get(RabbitMessages.EXCHANGE));
     String earlierKey = original.get(RabbitMessages.ROUTING_KEY);
     if (returns && earlierKey != null && !message.copiesTagHeader()) {
-      // Another client's message takes the way that it took before.
+      // A copy of another client's message that returns to its original exchange is routed as
+      // the original was.
       boolean replaysToQueue =
           topic.createdByBowline()
               && RabbitMessages.isRoutingKeyAQueueName(original)

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * come from any.
  */
 final class WriteProgress {
-  /** Nothing was answered, or nothing is being written. */
+  /** The sequence number that means that no message was answered, or that none is being written. */
   static final long NO_SEQUENCE = Long.MAX_VALUE;
 
   private final AtomicLong lowestAnsweredSequence = new AtomicLong(NO_SEQUENCE);

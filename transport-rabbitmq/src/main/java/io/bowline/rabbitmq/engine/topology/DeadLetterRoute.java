@@ -85,7 +85,10 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
         .build();
   }
 
-  /** Restores the counts of a dead letter that has come back, by which listeners limit retries. */
+  /**
+   * Restores the {@code x-death} counts of a dead letter that has come back to its queue, since
+   * listeners limit their retries by those counts.
+   */
   public static Delivery withRestoredDeathHistory(Delivery message) {
     Map<String, Object> found = message.getProperties().getHeaders();
     if (found == null || !found.containsKey(EARLIER_DEATHS_HEADER)) {

@@ -49,7 +49,8 @@ final class ExistingQueue {
       try {
         declareQueue(channels, queue, found);
         if (!"quorum".equals(found.get("x-queue-type"))) {
-          found.remove("x-delivery-limit"); // other queues have none, and accept any
+          // Only quorum queues have a delivery limit; the others accept any value for it.
+          found.remove("x-delivery-limit");
         }
         return found;
       } catch (IOException | ShutdownSignalException refused) {

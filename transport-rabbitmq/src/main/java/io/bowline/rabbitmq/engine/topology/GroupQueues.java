@@ -98,7 +98,7 @@ public final class GroupQueues {
   }
 
   /**
-   * The queues of a member.
+   * The operations by which a subscription inspects and recreates the queues of its group.
    *
    * @param missingLanes returns the lanes whose queues do not exist
    * @param recreateQueues creates missing queues again
@@ -112,7 +112,7 @@ public final class GroupQueues {
       Optional<DeletionRecord> earlierDeletion) {}
 
   /**
-   * The queues of a group.
+   * The result of creating or looking up the queues of a group.
    *
    * @param kinds the kind of each lane's queue
    */
@@ -180,7 +180,7 @@ public final class GroupQueues {
   }
 
   /**
-   * The queues of a group that exist or are being created.
+   * Looks up the queues of a group, and creates missing ones if the mode asks for that.
    *
    * @param newTopic whether the topic is created with them, so that they have missed nothing
    */
@@ -418,7 +418,8 @@ public final class GroupQueues {
       if (!old) {
         return new Declared(Part.absent(mode, what, wanted), actual);
       }
-      found.remove(QueueKind.REPLICAS_ARGUMENT); // any number suits a consumer
+      // The number of replicas is not compared, since any number suits a consumer.
+      found.remove(QueueKind.REPLICAS_ARGUMENT);
       Part part = Part.compared(what, wanted, new TreeMap<>(found).toString());
       if (mode == Mode.MAKE && part.state() == State.DIFFERENT) {
         warnOfDifference(

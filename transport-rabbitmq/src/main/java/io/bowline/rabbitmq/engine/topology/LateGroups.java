@@ -9,15 +9,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns when a consumer would start at the oldest message on another broker, but its queues are
- * younger than its topic. Thread-safe.
+ * Warns that a group misses earlier messages because its queues were created after its topic. On
+ * other brokers such a group would start at the oldest message. Thread-safe.
  */
 public final class LateGroups {
   private static final Logger log = LoggerFactory.getLogger(LateGroups.class);
 
   private static final int MAX_REMEMBERED_GROUPS = 10_000;
 
-  /** By topic and group: whether its next member is to warn. */
+  /**
+   * For each topic and group, whether the next subscription must warn that the group was added late
+   * and misses earlier messages.
+   */
   private final Map<List<String>, Boolean> shouldWarnByGroup =
       new BoundedMap<>(MAX_REMEMBERED_GROUPS);
 

@@ -129,8 +129,8 @@ public record QueueKind(
   }
 
   /**
-   * Whether the queue's order is promised, and returned messages can change it: see {@code
-   * LaneWindow}.
+   * Whether redeliveries must be sorted, because the queue's order is guaranteed and requeued
+   * messages can come back out of order.
    */
   public boolean needsRedeliverySorting() {
     return singleActiveConsumer && mayCountDeliveries();

@@ -81,8 +81,8 @@ public final class RabbitMessages {
   public static final String NAMED_QUEUE_PROPERTY = "queue-of";
 
   /**
-   * Properties by which the broker reorders, deletes, refuses or redirects messages, and what
-   * follows from them: copies have them in headers.
+   * The properties that a copy of a message, such as a dead letter, stores in headers: those by
+   * which the broker would reorder, delete, refuse or redirect it, and those derived from them.
    */
   private static final List<String> PROPERTIES_KEPT_IN_HEADERS =
       List.of(

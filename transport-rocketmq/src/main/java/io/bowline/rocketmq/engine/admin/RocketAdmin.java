@@ -484,7 +484,8 @@ final class RocketAdmin implements TopicAdmin {
         names.add(broker.getCluster());
         addresses.addAll(broker.getBrokerAddrs().values());
       }
-    } catch (TransportException unknown) { // messages need only the proxy
+    } catch (TransportException unknown) {
+      // Not fatal, since sending and receiving need only the proxy.
       log.debug("The cluster is known only by its address", unknown);
     }
     return Optional.of(new Cluster(settings.namespace(), names, addresses));

@@ -80,7 +80,8 @@ final class RocketCursor implements BacklogCursor {
       return loadPositions(admin, brokers, group);
     } catch (MQBrokerException e) {
       Brokers.rethrowUnlessForbidden(e);
-      // The caller can read as a member, which needs only the Sub permission.
+      // No cursor is returned, so that the caller falls back to reading as a group member,
+      // which needs only the Sub permission.
       return Optional.empty();
     }
   }

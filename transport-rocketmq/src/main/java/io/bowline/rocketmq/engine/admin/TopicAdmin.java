@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Predicate;
 
-/** Requests that proxies do not support. Uses RocketMQ's own names. Thread-safe. */
+/**
+ * The admin requests that RocketMQ's proxies do not support. Topics and groups have the names that
+ * RocketMQ stores. Thread-safe.
+ */
 public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
 
   /** The stored number of lanes of a topic; empty if there is none. */
@@ -45,7 +48,10 @@ public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
    */
   Predicate<String> prepareGroup(String topic, String group);
 
-  /** Implements {@link io.bowline.transport.Transport#startGroup}. */
+  /**
+   * Stores where a new group starts to read a topic, for {@link
+   * io.bowline.transport.Transport#startGroup}.
+   */
   boolean storeGroupStart(String topic, String group, Optional<Instant> startTime);
 
   /**
@@ -54,13 +60,16 @@ public interface TopicAdmin extends BrokerAdmin, AutoCloseable {
    */
   void startGroupWatch(RocketMember member, RocketMessages messages, GroupNews news);
 
-  /** Implements {@link #browse(String, String)}; empty by default. */
+  /**
+   * Opens a cursor over a group's unread messages, for {@link #browse(String, String)}; empty by
+   * default.
+   */
   default Optional<BacklogCursor> openCursor(
       SubscribedTopic topic, String group, RocketMessages messages) {
     return Optional.empty();
   }
 
-  /** Implements {@link io.bowline.transport.TopicDeleting}. */
+  /** Deletes a topic and its groups, for {@link io.bowline.transport.TopicDeleting}. */
   default void delete(TopicSpec spec) {
     throw new TransportException(
         Verdict.REFUSED,

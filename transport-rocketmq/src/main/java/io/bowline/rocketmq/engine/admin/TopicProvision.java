@@ -39,7 +39,10 @@ final class TopicProvision {
     this.mode = mode;
   }
 
-  /** Lists the parts of a topic that does not exist yet. */
+  /**
+   * Builds the provisioning report for a topic that does not exist yet, which lists the topic and
+   * each of its groups.
+   */
   Provisioning describeNewTopic(Set<String> masters) {
     reportParts.add(
         Part.absent(

@@ -34,7 +34,8 @@ public record BrokerFacts(
   }
 
   /**
-   * Whether the broker only confirms messages that two members have, and there is a second member.
+   * Whether the broker has a replica, and confirms a message only once both the master and a
+   * replica have it.
    */
   boolean replicatesSynchronously() {
     boolean byRole = hasSetting("brokerRole", "SYNC_MASTER") && intSetting("inSyncReplicas") > 1;

@@ -20,7 +20,7 @@ import org.apache.rocketmq.remoting.protocol.route.BrokerData;
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 import org.jspecify.annotations.Nullable;
 
-/** The brokers, as a name server reports them. */
+/** Looks up RocketMQ's brokers and their masters at a name server. */
 public final class Brokers {
   /** How long a request of the internal API waits for its answer. */
   public static final long REQUEST_TIMEOUT_MILLIS = 5_000;

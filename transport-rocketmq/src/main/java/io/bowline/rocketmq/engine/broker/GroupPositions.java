@@ -13,7 +13,10 @@ import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfi
 import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 import org.jspecify.annotations.Nullable;
 
-/** The settings and positions of groups on one broker. */
+/**
+ * Reads the settings and positions of consumer groups on one broker, and stores missing start
+ * positions.
+ */
 public final class GroupPositions {
 
   private final DefaultMQAdminExt admin;

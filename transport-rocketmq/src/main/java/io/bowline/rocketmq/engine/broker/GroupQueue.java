@@ -34,11 +34,12 @@ import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A queue of a topic that a broker keeps for a group, for retries or dead letters. It is read by
- * the broker's own port, as classic consumers do: a proxy acknowledges such messages in the wrong
- * topic. For a retry topic, every request but {@link #peekPopRetries} needs only Sub on the group.
+ * Reads, commits and locks one queue for a group, usually a queue of retries or dead letters. It
+ * uses the broker's own port, as classic consumers do: a proxy acknowledges such messages in the
+ * wrong topic. For a retry topic, every request but {@link #peekPopRetries} needs only the
+ * permission Sub on the group.
  *
- * @param master the address of its broker
+ * @param master the address of the queue's broker
  */
 public record GroupQueue(DefaultMQAdminExt admin, String master, MessageQueue queue, String group) {
   /**

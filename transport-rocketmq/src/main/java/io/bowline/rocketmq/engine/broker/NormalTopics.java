@@ -36,7 +36,10 @@ public final class NormalTopics {
     this.serviceProvider = serviceProvider;
   }
 
-  /** The message as its topic accepts it. */
+  /**
+   * Returns the message without its message group if its topic is known to have the type NORMAL,
+   * and otherwise unchanged.
+   */
   public Message adaptToTopicType(Message message) {
     if (!topics.contains(message.getTopic())) {
       return message;
@@ -52,7 +55,10 @@ public final class NormalTopics {
     return builder.build();
   }
 
-  /** Records the type that a refusal names; false for any other failure. */
+  /**
+   * Learns a topic's type from a proxy's refusal that names it. Returns false for any other
+   * failure.
+   */
   public boolean recordTypeFromRefusal(String topic, Throwable failure) {
     Matcher wanted = RocketVerdicts.matchExpectedTopicType(failure);
     if (!wanted.find()) {

@@ -7,7 +7,10 @@ import java.util.HashMap;
 import java.util.Map;
 import org.apache.rocketmq.common.TopicConfig;
 
-/** A topic with ordered message groups, which lanes need. */
+/**
+ * Builds and checks the configuration of a FIFO topic, whose ordered message groups carry Bowline's
+ * lanes.
+ */
 public final class OrderedTopic {
   public static final String TYPE = "FIFO";
 
@@ -38,7 +41,9 @@ public final class OrderedTopic {
   public static TopicConfig withLanes(TopicConfig existingConfig, int lanes) {
     TopicConfig config = new TopicConfig(existingConfig);
     config.setTopicSysFlag(LaneRecord.encodeInFlags(existingConfig.getTopicSysFlag(), lanes));
-    config.setAttributes(new HashMap<>()); // attributes are sent as changes
+    // The attributes are left empty, since the broker takes them as changes to the existing
+    // ones.
+    config.setAttributes(new HashMap<>());
     return config;
   }
 

@@ -7,8 +7,9 @@ import io.bowline.rocketmq.engine.message.RocketMessages.SubscribedTopic;
 import io.bowline.transport.Loss;
 
 /**
- * Describes losses of a queue. A queue contains several lanes, and which lost messages is unknown;
- * so its loss is reported once, for the lane of its number. Pure.
+ * Describes messages that were lost from a RocketMQ queue. A queue contains several lanes, and it
+ * is unknown which of them lost messages, so a loss is reported once, for the lane that matches the
+ * queue's number. Pure.
  */
 public final class QueueLosses {
   private static final int INCIDENT_ID_OFFSET_BITS = 40;

@@ -53,7 +53,10 @@ public final class Login {
     return cachedCredentials;
   }
 
-  /** Completes with whether there are other credentials than these refused ones. */
+  /**
+   * Asks the supplier for new credentials after these were refused, unless they are replaced
+   * already. Completes with whether different ones are now available.
+   */
   public CompletableFuture<Boolean> renewRefusedCredentials(@Nullable Credentials refused) {
     if (supplier == null || !Objects.equals(refused, cachedCredentials)) {
       return CompletableFuture.completedFuture(supplier != null);

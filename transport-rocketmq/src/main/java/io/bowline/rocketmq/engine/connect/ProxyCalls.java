@@ -118,7 +118,8 @@ public final class ProxyCalls {
     void start() {
       try {
         Metadata headers = signedHeaders(credentials);
-        Metadata copy = new Metadata(); // gRPC owns the original
+        // The headers are copied, since gRPC takes ownership of the original.
+        Metadata copy = new Metadata();
         copy.merge(headers);
         Context signed = new Context(request.proxy.endpoints, copy);
         Connection connection = connections.connectionTo(request.proxy);

@@ -29,7 +29,9 @@ public final class ProxyConnections {
   private final Map<ProxyAddress, Connection> connectionsByProxy = new HashMap<>();
   private boolean closed;
 
-  /** One channel. After its replacement, its open requests may still be answered. */
+  /**
+   * One gRPC channel to a proxy. After it was replaced, its open requests may still be answered.
+   */
   static final class Connection {
     final ManagedChannel channel;
     private final int firstAddressIndex;

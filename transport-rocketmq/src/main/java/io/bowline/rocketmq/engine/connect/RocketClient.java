@@ -89,7 +89,7 @@ public final class RocketClient {
     return login;
   }
 
-  /** The signed requests that sends and look-ups use. */
+  /** Returns the client through which sends and look-ups make their signed requests to proxies. */
   public ProxyCalls calls() {
     return calls;
   }

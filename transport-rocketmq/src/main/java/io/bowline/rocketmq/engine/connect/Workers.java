@@ -19,8 +19,8 @@ public final class Workers {
           THREAD_IDLE_TIMEOUT);
 
   /**
-   * Runs tasks that wait. Its threads are bounded by its users: each topic, group and watch has one
-   * at a time.
+   * Runs blocking tasks. The pool has no limit of its own, since each topic, group and background
+   * check runs only one task at a time.
    */
   public final Executor blockingExecutor =
       Threads.newPool("bowline-rocketmq-lookup", Integer.MAX_VALUE, THREAD_IDLE_TIMEOUT);

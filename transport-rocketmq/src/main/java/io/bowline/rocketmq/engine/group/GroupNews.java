@@ -18,8 +18,8 @@ public final class GroupNews {
   private final Runnable wakePollingThread;
 
   /**
-   * The losses that the polling thread has yet to report. Bounded, since the watch makes no check
-   * while any is left.
+   * The message losses that the polling thread has yet to report. Bounded, since the brokers are
+   * not checked again while any is left.
    */
   private final Queue<Loss> unreportedLosses = new ConcurrentLinkedQueue<>();
 
@@ -83,7 +83,10 @@ public final class GroupNews {
     boolean unused = closedLatch.await(time.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Ends the watch, and waits at most this long until it has committed and unlocked its queue. */
+  /**
+   * Stops the background checks for retries and losses, and waits at most this long until their
+   * retry queue is committed and unlocked.
+   */
   public synchronized void closeAndAwaitUnlock(Duration timeout) throws InterruptedException {
     closedLatch.countDown();
     retryBatch.abandon();

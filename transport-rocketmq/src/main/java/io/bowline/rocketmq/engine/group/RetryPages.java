@@ -29,7 +29,10 @@ final class RetryPages {
    */
   private final Map<GroupQueue, Long> positionsBeforeLastCommit = new HashMap<>();
 
-  /** By queue, the last position at which a peek has left messages out. */
+  /**
+   * For each retry queue, the last position at which the broker's answer to a peek request omitted
+   * messages, and since when.
+   */
   private final Map<GroupQueue, Standstill> peekOmissionsByQueue = new HashMap<>();
 
   RetryPages(RetryTopics topics, RocketMember member) {
@@ -63,7 +66,8 @@ final class RetryPages {
   }
 
   private Page readByPeek(GroupQueue queue, long position, int maxMessages) throws Exception {
-    // After a reset, a broker ignores commits until a pull or a pop.
+    // After the group's position was reset, a broker ignores commits until the next pull or pop
+    // request.
     if (positionsBeforeLastCommit.getOrDefault(queue, -1L) == position) {
       member.warnOncePerMinute(
           "retry-reset",
@@ -81,7 +85,8 @@ final class RetryPages {
     if (!omits) {
       return page;
     }
-    // The omitted messages are in flight at a proxy, or deleted if the position stays before them.
+    // Messages that a peek omits are in flight at a proxy. They count as deleted only if the
+    // group's position does not move for the invisible time.
     Standstill omission = Standstill.recordPosition(peekOmissionsByQueue, queue, position);
     if (!omission.hasLasted(member.invisibleTime())) {
       return Page.emptyAt(position);

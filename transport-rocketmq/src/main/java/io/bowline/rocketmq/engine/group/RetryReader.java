@@ -31,7 +31,10 @@ final class RetryReader {
   private static final Duration LOCK_RENEWAL_INTERVAL = Duration.ofSeconds(10);
   private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(1);
 
-  /** How many messages are searched for one of this topic; if there are more, one is assumed. */
+  /**
+   * How many messages of the group's shared retry queue are searched for one of the subscribed
+   * topic. If the queue has more, it is assumed to hold one.
+   */
   private static final int MAX_SEARCHED_MESSAGES = 1_000;
 
   private final RetryTopics topics;
@@ -217,7 +220,9 @@ final class RetryReader {
     int committed = 0;
     boolean closed = false;
     while (committed < deliveries.size() && !closed) {
-      closed = pollThreadMailbox.isClosed(); // first, so that the last round sees every acceptance
+      // Read before the accepted count, so that the last iteration commits every accepted
+      // message.
+      closed = pollThreadMailbox.isClosed();
       int accepted = batch.awaitLongerAcceptedPrefix(committed, LOCK_RENEWAL_INTERVAL);
       try {
         if (accepted > committed) {

@@ -9,17 +9,23 @@ final class Standstill {
   private final long position;
   private final long sinceNanos = System.nanoTime();
 
-  /** The end of the queue when the messages behind the position were last searched. */
+  /**
+   * The queue's end offset at the time when the messages after the stalled position were last
+   * searched.
+   */
   long searchedUpToOffset;
 
-  /** Whether the user has been notified of this standstill. */
+  /** Whether it was already reported that the group is stalled at this position. */
   boolean reported;
 
   private Standstill(long position) {
     this.position = position;
   }
 
-  /** Returns the known standstill of a queue, or records a new one if its position has changed. */
+  /**
+   * Returns the record of how long the group has been at this position of a queue. A changed
+   * position starts a new record.
+   */
   static <Q> Standstill recordPosition(Map<Q, Standstill> byQueue, Q queue, long position) {
     return byQueue.merge(
         queue,

@@ -17,7 +17,7 @@ import org.apache.rocketmq.client.apis.message.MessageView;
 public record MessagePosition(String queue, long offset, String messageId) {
 
   /**
-   * A delivery by the broker.
+   * What a receipt handle reveals about one delivery by the broker.
    *
    * @param position the position of the message
    * @param popTime when the broker delivered it: the same for all messages of a queue that were

@@ -206,7 +206,10 @@ public final class RocketMessages {
       @Nullable String messageGroup,
       byte[] body) {}
 
-  /** Converts a message that did not come from a proxy. */
+  /**
+   * Converts the content of a message to a delivery, whether it came from a proxy or directly from
+   * a broker.
+   */
   public RocketDelivery toDelivery(
       Content content, MessagePosition position, int attempt, SubscribedTopic topic) {
     Map<String, String> headers = new LinkedHashMap<>();

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /** Converts tags and filters to RocketMQ's. */
 public final class RocketTags {
   /**
-   * The tag at the broker of messages that must pass every filter. A header keeps the sender's tag.
+   * The RocketMQ tag of messages that must pass every group's tag filter, such as replays. A header
+   * keeps the sender's own tag.
    */
   static final String PASSES_ALL_FILTERS_TAG = "bowline-all";
 

@@ -182,7 +182,9 @@ public final class Receivers {
       route.markPossiblyStale();
     }
     if (masters.keySet().retainAll(readable.keySet())) {
-      lastFailureNanos = System.nanoTime(); // the master may return without its last acks
+      // A vanished master counts as a failure, since it may come back without its last
+      // acknowledgements.
+      lastFailureNanos = System.nanoTime();
     }
     readable.forEach(
         (name, queue) -> {

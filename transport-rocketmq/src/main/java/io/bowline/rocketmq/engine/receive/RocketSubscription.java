@@ -59,7 +59,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   /** The held messages that are not accepted. */
   private int unsettledCount;
 
-  /** How many messages were taken from the receivers since the demand was last reported to them. */
+  /** How many messages were taken from the receiver since the demand was last reported to it. */
   private int receivedSinceLastDemand;
 
   /**
@@ -287,7 +287,10 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     }
   }
 
-  /** Decides about a message that is redelivered although it was acknowledged, and logs it. */
+  /**
+   * Handles a message that is redelivered although it was acknowledged: it is processed again if
+   * the group's position was reset, and otherwise skipped. Both cases are logged.
+   */
   private void handleRedeliveryAfterAck(MessagePosition position, long receivedAtNanos) {
     if (heldMessages.forgetAckIfPositionReset(
         position, receivedAtNanos, receivers.lastFailureNanos())) {

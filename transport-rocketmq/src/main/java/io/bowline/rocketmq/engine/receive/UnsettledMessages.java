@@ -50,7 +50,10 @@ final class UnsettledMessages {
     GONE
   }
 
-  /** One message. Its handle changes when it is redelivered. */
+  /**
+   * A received message that this member has not yet acknowledged. Its receipt handle changes when
+   * it is redelivered.
+   */
   static final class Held {
     final MessagePosition position;
     MessageView view;
@@ -97,7 +100,10 @@ final class UnsettledMessages {
     }
   }
 
-  /** The kind of a received message. */
+  /**
+   * Whether a received message is new to this member, or a redelivery of one that it holds or has
+   * accepted.
+   */
   enum Arrival {
     /** The message was not held before. */
     NEW,
@@ -230,7 +236,10 @@ final class UnsettledMessages {
     return heldByPosition.get(position);
   }
 
-  /** The message of a delivery that the core holds; null if it was settled, or is unknown. */
+  /**
+   * Finds the tracked message for a delivery that was handed out to the consumer; null if it was
+   * settled, or is unknown.
+   */
   @Nullable Held findHandedOut(RocketDelivery delivery) {
     Held one = heldByPosition.get(delivery.messagePosition());
     if (one == null || !delivery.equals(one.delivery)) {
@@ -270,8 +279,8 @@ final class UnsettledMessages {
   }
 
   /**
-   * The messages that may be acknowledged now that this one was accepted: its batch, up to the
-   * first gap.
+   * The messages that may be acknowledged now that this one was accepted: those of its batch before
+   * the first one that is not accepted or whose lease was lost.
    */
   List<Held> readyToAcknowledge(Held message) {
     List<Held> may = new ArrayList<>();

@@ -26,7 +26,10 @@ final class MasterReports {
   private final RocketSettings settings;
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
-  /** The reported topics, each with the earliest end of its report. */
+  /**
+   * The topics for which an absent master or moved lanes are being reported, each with the earliest
+   * time at which that report may end.
+   */
   private final Map<String, Long> reportEndNanosByTopic = new HashMap<>();
 
   private boolean closed;

@@ -89,7 +89,10 @@ public record Placement(
     return establishedLayout.mastersMissingFrom(present);
   }
 
-  /** The proxy that stores a message group in its own queue; empty if it has to wait. */
+  /**
+   * Returns the proxy through which a message group still reaches its usual queue. Empty if it
+   * would now reach another queue or none, so that it has to wait.
+   */
   public Optional<ProxyAddress> proxyFor(String messageGroup) {
     QueueLayout present = route.writableQueues();
     if (present.queuesByMaster().isEmpty()

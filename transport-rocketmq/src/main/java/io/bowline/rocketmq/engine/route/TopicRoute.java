@@ -82,7 +82,9 @@ public final class TopicRoute {
       return lookUp();
     }
     if (isLastLookupOlderThan(MAX_AGE_FOR_SENDING.dividedBy(2))) {
-      var unused = lookUp(); // so that steady traffic does not wait
+      // The route is refreshed early in the background, so that steady traffic does not wait
+      // for it.
+      var unused = lookUp();
     }
     return CompletableFuture.completedFuture(placement);
   }
@@ -134,7 +136,8 @@ public final class TopicRoute {
             : Optional.empty();
     Route route = asked.join();
     if (noRecentLookup && before.canLanesMove() && registered.isEmpty()) {
-      // A proxy answers from its cache, and only then renews an old entry.
+      // The route is fetched twice, since a proxy answers from its cache, and only then renews
+      // an old entry.
       RocketClient.pauseBeforeRetry();
       route = client.fetchRoute(topic).join();
     }

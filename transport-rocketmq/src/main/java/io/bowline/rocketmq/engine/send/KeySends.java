@@ -31,7 +31,9 @@ final class KeySends {
 
   private final ConcurrentMap<Key, Line> queuesByKey = new ConcurrentHashMap<>();
 
-  /** The sends behind the one in flight; most keys have none. */
+  /**
+   * The queue of one key's sends that wait behind its send in flight. For most keys it stays empty.
+   */
   private final class Line implements Runnable {
     private final Key key;
     private @Nullable Deque<Send> waitingSends;

@@ -131,7 +131,8 @@ public final class ProxyProducer {
       if (limit.isDone()) {
         return limit.thenCompose(bytes -> startCall(proxy, bytes));
       }
-      // A master may leave while the producer registers.
+      // The route is checked again after the producer has registered, since a master may have
+      // left meanwhile.
       return limit.thenCompose(
           bytes ->
               route
@@ -177,7 +178,8 @@ public final class ProxyProducer {
       }
       long now = System.nanoTime();
       long timeout = settings.confirmTimeout().toNanos();
-      // A send that waited for most of its time shows nothing about its connection.
+      // The connection counts as lost only if this request was in flight for at least half of
+      // the timeout, rather than queued.
       if (now - lastAnswerNanos >= timeout && now - sentAtNanos >= timeout / 2) {
         connection.reportLostOnce("no answer for " + settings.confirmTimeout());
       }

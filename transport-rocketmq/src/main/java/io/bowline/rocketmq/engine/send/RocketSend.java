@@ -9,7 +9,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** One send until its result: the first one counts, later ones are ignored. Thread-safe. */
+/**
+ * The state of one send until its result. Only the first result counts, and later ones are ignored.
+ * Thread-safe.
+ */
 final class RocketSend {
   private static final Logger log = LoggerFactory.getLogger(RocketSend.class);
 
@@ -72,7 +75,7 @@ final class RocketSend {
     return first && phase.compareAndSet(Phase.SENT, Phase.QUEUED);
   }
 
-  /** What ends a send. */
+  /** Reports the outcome of a send to its callback when the send ends. */
   interface End {
     /**
      * Reports the outcome.

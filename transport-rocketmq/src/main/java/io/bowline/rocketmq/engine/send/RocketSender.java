@@ -27,7 +27,10 @@ import java.util.concurrent.ScheduledExecutorService;
  * for that. Thread-safe.
  */
 public final class RocketSender {
-  /** How long after its deadline a send may end. */
+  /**
+   * The longest interval between two checks for overdue sends, and so the most by which a timeout
+   * is reported late.
+   */
   private static final Duration MAX_DEADLINE_CHECK_INTERVAL = Duration.ofMillis(100);
 
   private final RocketSettings settings;

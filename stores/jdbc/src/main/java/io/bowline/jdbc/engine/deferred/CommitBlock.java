@@ -13,7 +13,10 @@ import java.sql.SQLException;
  * thread of the transaction.
  */
 public final class CommitBlock {
-  /** Why MariaDB and MySQL are refused, as the rest of an error after "but". */
+  /**
+   * The end of an error message, after "but", that explains why several messages cannot share a
+   * transaction on MariaDB and MySQL.
+   */
   public static final String UNSUPPORTED_DATABASE_REASON =
       "on MariaDB and MySQL a commit in a procedure or by DDL cannot be prevented, and would lose"
           + " the other messages of the transaction. Take a List instead";
@@ -34,8 +37,8 @@ public final class CommitBlock {
   }
 
   /**
-   * The statement that declares a blocking cursor. The server does not evaluate {@code concat} in
-   * advance, and its error at the commit quotes the reason.
+   * Returns the SQL that declares a cursor which makes the commit fail. PostgreSQL does not
+   * evaluate {@code concat} in advance, and its error at the commit quotes the reason.
    */
   static String declareCursorSql(String cursor, String reason) {
     return "declare %s no scroll cursor with hold for select concat('%s')::int"

@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  * the thread of the transaction.
  */
 public final class DeferredAppends {
-  /** The final advice in the error message about a commit by other code. */
+  /**
+   * The advice that ends the error message when application code commits a transaction that has
+   * deferred appends.
+   */
   public static final String IMMEDIATE_APPENDS_ADVICE =
       "or set bowline.outbox.immediate-appends=true";
 
@@ -55,9 +58,9 @@ public final class DeferredAppends {
   private final Set<String> deferredKeys = new HashSet<>();
 
   /**
-   * The mark (the trace that a deferred append leaves in the transaction) of the first deferred
-   * message that was written before the commit; after that write, nothing more is deferred. A
-   * rollback that restores any mark restores this one.
+   * The rollback-detection mark of the first deferred message that had to be written early, or
+   * null. After that write, nothing more is deferred. A rollback that restores any mark restores
+   * this one.
    */
   private @Nullable Long markOfFirstWrittenMessage;
 
@@ -132,8 +135,9 @@ public final class DeferredAppends {
   }
 
   /**
-   * Defers messages if the thread's transaction does so. Otherwise writes the deferred ones that
-   * they must not overtake, and returns false.
+   * Postpones the append of these messages until the commit, if the thread's transaction allows
+   * that. Otherwise writes the already deferred messages that they must not overtake, and returns
+   * false.
    */
   static boolean tryDefer(
       Connection connection,
@@ -145,7 +149,8 @@ public final class DeferredAppends {
     if (own != null && own.tryAddDeferredMessages(transaction, outbox, messages)) {
       return true;
     }
-    // An unknown connection may be a proxy of the current one.
+    // A connection without deferred appends may be a proxy of the current transaction's
+    // connection.
     DeferredAppends current = own == null ? CURRENT.get() : own;
     if (current == null || (own == null && current.suspended)) {
       return false;
@@ -183,7 +188,7 @@ public final class DeferredAppends {
     while (!deferredMessages.isEmpty()
         && deferredMessages.get(deferredMessages.size() - 1).rollbackDetectionMark
             >= added.get(0)) {
-      // The entry was rolled back.
+      // This deferred message was rolled back to a savepoint, so it is forgotten.
       deferredBytes -= estimateBytes(deferredMessages.remove(deferredMessages.size() - 1).message);
     }
     for (int at = 0; at < messages.size(); at++) {

@@ -19,7 +19,10 @@ import org.slf4j.LoggerFactory;
 public final class BrokerLink implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BrokerLink.class);
 
-  /** Messages are collected for up to 50 ms, since each deletion is a write to the file. */
+  /**
+   * The relay collects messages for up to 50 ms, since each deletion of sent messages is a write to
+   * the durable producer's file.
+   */
   private static final Duration MIN_RELAY_PAUSE = Duration.ofMillis(50);
 
   private final JdbcOutbox outbox;

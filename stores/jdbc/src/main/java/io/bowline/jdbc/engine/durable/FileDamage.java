@@ -149,7 +149,7 @@ public final class FileDamage {
         }
         long whole = (Long) invokeGetter(store, "getCurrentVersion");
         Set<?> maps = (Set<?>) invokeGetter(store, "getMapNames");
-        // The number 0 belongs to H2's own catalog.
+        // Table number 0 is H2's own catalog, and is not counted.
         long tables =
             maps.stream().filter(name -> name.toString().matches("table\\.[1-9]\\d*")).count();
         return Optional.of(new Commits(written, whole, closed, tables));

@@ -41,7 +41,8 @@ final class Conflicts {
   private static final int MIN_CONFLICTS_FOR_CONTENTION = 2;
 
   /**
-   * How long contention is assumed after a message has succeeded despite lost transactions: 5 s.
+   * How long contention is assumed after a message has succeeded despite conflicts with other
+   * transactions: 5 s.
    */
   static final Duration ASSUMED_CONTENTION_DURATION = Duration.ofSeconds(5);
 
@@ -51,7 +52,7 @@ final class Conflicts {
   /** The longest pause before a transaction is retried: 128 ms. */
   private static final long MAX_RETRY_PAUSE_NANOS = 128_000_000;
 
-  /** The most messages that are remembered, more than a consumer holds. */
+  /** The most postponed messages that are tracked. This is more than a consumer holds. */
   private static final int MAX_TRACKED_MESSAGES = 100_000;
 
   /** The longest chain of causes that is followed, since it may be circular. */
@@ -87,7 +88,10 @@ final class Conflicts {
     return causeChain(failure).anyMatch(Conflicts::isConflict);
   }
 
-  /** Whether the handler has itself decided what happens to the message. */
+  /**
+   * Whether the handler has itself decided what happens to the message, by throwing Unprocessable,
+   * Postponed or OutOfTurn.
+   */
   static boolean isOutcomeChosenByHandler(Throwable failure) {
     return causeChain(failure)
         .anyMatch(
@@ -98,8 +102,9 @@ final class Conflicts {
   }
 
   /**
-   * Whether the consumer's settings forbid a repetition. A wide class such as {@code SQLException}
-   * does not forbid it for a transaction that the database has aborted, as in a deadlock.
+   * Whether the consumer's settings name this failure as fatal, which forbids a retry. A wide class
+   * such as {@code SQLException} does not forbid it for a transaction that the database has
+   * aborted, as in a deadlock.
    */
   static boolean isConfiguredAsFatal(Throwable failure, boolean abortedByDatabase) {
     Class<?> named = CurrentCall.fatalClassOf(failure);

@@ -37,7 +37,10 @@ final class InboxEntry {
     this.baseIdRowKey = RowKey.of(message.topic(), group, baseId());
   }
 
-  /** The entry that all publications of a CloudEvent share; it uses its {@link #fullIdRowKey}. */
+  /**
+   * Returns the inbox entry that all publications of the same CloudEvent share, or empty if the
+   * message has no CloudEvent id. That entry is stored under its {@link #fullIdRowKey}.
+   */
   Optional<InboxEntry> cloudEventEntry() {
     return cloudEventId.map(
         shared -> new InboxEntry(message, group, new InboxIds(shared, Optional.empty())));

@@ -261,7 +261,10 @@ public final class InboxRows implements InboxRun.Claim {
     return inserted;
   }
 
-  /** The group's rows for the purge by age and topic: those of older versions, and the others. */
+  /**
+   * Describes the group's inbox rows for the purge, as two sets: rows written by older versions of
+   * Bowline, and rows in the current format.
+   */
   public List<AgedRows> purgeableRows() {
     AgedRows all =
         PURGEABLE_ROWS_BY_AGE.withExtraColumns("message_id").withDeletion(InboxRows::deleteExpired);

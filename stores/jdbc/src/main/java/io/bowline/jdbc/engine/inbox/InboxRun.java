@@ -223,7 +223,10 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
   }
 
-  /** Whether the work of the handler has lost a race, or did not get a lock. */
+  /**
+   * Whether the handler's transaction has lost a conflict with another transaction, or did not get
+   * a lock.
+   */
   private static boolean isConflict(Failure failure) {
     return (failure.phase == Phase.HANDLER || failure.phase == Phase.COMMIT)
         && (failure.kind == SqlFailure.LOST
@@ -265,8 +268,9 @@ public final class InboxRun implements NeededStore, AtRisk {
   }
 
   /**
-   * Ends a call whose connection was closed after the timeout. A repetition would be cut off too,
-   * so it fails, unless the messages are recorded after all or the database is away.
+   * Ends a handler call whose connection was closed after the timeout. A retry would be cut off
+   * too, so the call fails, unless the messages turn out to be recorded as processed or the
+   * database is unavailable.
    */
   private void failTimedOutCallUnlessRecorded(Task task, Failure timeoutFailure, int attempt)
       throws SQLTimeoutException {
@@ -565,7 +569,10 @@ public final class InboxRun implements NeededStore, AtRisk {
       }
     }
 
-    /** The meaning of an exception that the manager threw. */
+    /**
+     * Classifies an exception that the transaction manager threw, by the phase of the attempt and
+     * the kind of SQL failure.
+     */
     Failure classifyThrown(Throwable thrown) {
       Kind kind = transactions.cachedDatabaseKind();
       if (failure != null) {
@@ -651,7 +658,10 @@ public final class InboxRun implements NeededStore, AtRisk {
       return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
-    /** The failure, with whether the handler had reached the timeout. */
+    /**
+     * Returns a copy of the failure that says whether the handler had run for as long as its
+     * timeout.
+     */
     Failure withTimedOutFlag(Failure failure) {
       boolean overdue =
           (handlerDuration == null ? elapsed() : handlerDuration).compareTo(handlerTimeout) >= 0;
@@ -660,8 +670,9 @@ public final class InboxRun implements NeededStore, AtRisk {
     }
 
     /**
-     * An exception of another database says nothing about this transaction. With a manager it is
-     * unknown which database threw it, so it is attributed to this one.
+     * Classifies an exception that the handler threw. An SQL exception of another database says
+     * nothing about the inbox's transaction. With a transaction manager it is unknown which
+     * database threw it, so it is attributed to the inbox's database.
      */
     private Failure classifyHandlerException(Throwable thrown) {
       SQLException fatal = transactionCheck.fatalFailure();

@@ -41,8 +41,8 @@ public final class DedupeRows {
       "mod(until_at, " + TIME_COLUMN_RANGE_PER_GROUP + ")";
 
   /**
-   * The number of group ranges that fit into a {@code bigint}. Groups that share a range are
-   * distinguished by their names.
+   * How many separate ranges of {@code until_at} values, one for each consumer group, fit into a
+   * {@code bigint}. Groups that share a range are distinguished by their names.
    */
   private static final int TIME_COLUMN_RANGE_COUNT = 900_000;
 

@@ -9,7 +9,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 
-/** The rows of one name in the table of worker leases, in one transaction. */
+/** Reads and changes the leases of one pool of worker ids, in one transaction. */
 public final class LeaseRows {
   private static final String WHERE_WORKER = " where name = ? and worker = ?";
   private static final String INSERT_LEASE =

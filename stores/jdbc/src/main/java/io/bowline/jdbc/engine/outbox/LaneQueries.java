@@ -128,8 +128,9 @@ final class LaneQueries {
   }
 
   /**
-   * The first rows of each lane that has any, ordered by id. A known row is included only if {@code
-   * message_id} cannot hold its whole message id, and then does not count towards the limit.
+   * Reads the first rows of each outbox lane that has any, ordered by id. A row that the relay
+   * already has in memory is included only if {@code message_id} cannot hold its whole message id,
+   * and then does not count towards the limit.
    */
   Map<Integer, List<Found>> readPages(List<Page> pages) throws SQLException {
     Map<Integer, List<Found>> found =
@@ -166,7 +167,10 @@ final class LaneQueries {
     return queryRowsByLane(List.of(page), singleLaneQuery(dialect, others), values);
   }
 
-  /** Reads lanes by array parameters: one plan serves all, and the server omits known rows. */
+  /**
+   * Reads several lanes by one query with array parameters. One query plan serves all lanes, and
+   * the server omits the rows that the relay already has in memory.
+   */
   private Map<Integer, List<Found>> readByArrays(List<Page> pages) throws SQLException {
     int[] lanes = new int[pages.size()];
     long[] lastKnown = new long[pages.size()];

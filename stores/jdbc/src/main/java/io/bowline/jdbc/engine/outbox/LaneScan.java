@@ -31,7 +31,10 @@ import java.util.stream.IntStream;
  * aside, and parks the keys of unreadable rows.
  */
 public final class LaneScan {
-  /** The most rows that one read scans ahead to move further rows of parked keys aside. */
+  /**
+   * The most rows that one read scans ahead for further rows of parked keys, to move them to a lane
+   * that relays do not read.
+   */
   private static final int MAX_ROWS_SCANNED_FOR_PARKED_KEYS = 5_000;
 
   static final String SELECT_PARKED_STATE_AFTER =

@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The lane numbers under which an outbox's messages were confirmed, in one transaction. */
+/**
+ * Records under which sequence number of its topic lane each outbox message was confirmed, so that
+ * the messages of a gap can be found. For one transaction.
+ */
 public final class NumberRows {
   private static final String SELECT_GAP_MESSAGES =
       "select lane_number, message_id from bowline_outbox_number where chain_key = ? and"
@@ -104,7 +107,7 @@ public final class NumberRows {
     return ids;
   }
 
-  /** The recorded numbers of an outbox. */
+  /** Describes an outbox's rows of recorded lane sequence numbers, for the purge by age. */
   public static AgedRows purgeableRows(String outbox) {
     return AgedRows.of(
             OutboxTables.SENT_LANE_NUMBERS.name(),

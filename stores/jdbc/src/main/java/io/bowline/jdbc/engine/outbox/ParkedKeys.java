@@ -33,7 +33,10 @@ final class ParkedKeys {
 
   private ParkedKeys() {}
 
-  /** The id of the last row of a key that is back in its lane; 0 if none is. */
+  /**
+   * Returns the id of the last row that a running unparking has moved back into its outbox lane; 0
+   * if there is none.
+   */
   static long lastUnparkedRowId(long parkedAtColumn, String messageIdColumn) {
     return parkedAtColumn < 0 ? Long.parseLong(messageIdColumn) : 0;
   }

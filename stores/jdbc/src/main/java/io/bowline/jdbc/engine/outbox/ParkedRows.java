@@ -73,8 +73,8 @@ public final class ParkedRows {
     if (lane == null) {
       return List.of();
     }
-    // Both lanes are read by one statement, since a relay may move rows meanwhile. Each part
-    // follows an index.
+    // The key's outbox lane and its lane for parked rows are read by one statement, since a
+    // relay may move rows meanwhile. Each part of the statement follows an index.
     List<Object> all = new ArrayList<>();
     for (int part : List.of(lane, OutboxTables.parkingLaneOf(lane))) {
       Collections.addAll(all, outboxName, part, keyDigest);

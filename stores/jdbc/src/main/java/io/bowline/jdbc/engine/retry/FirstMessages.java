@@ -37,7 +37,7 @@ final class FirstMessages {
   private long remainingByteBudget;
   private boolean hasSelectedMessage;
 
-  /** The messages of a queue up to this row. */
+  /** The first messages of a retry queue, up to and including the given row number. */
   record Range(LockedQueue queue, long lastRow) {}
 
   private record Size(long rowNumber, long bytes) {}
@@ -48,7 +48,10 @@ final class FirstMessages {
     this.remainingByteBudget = limits.bytes();
   }
 
-  /** The most messages that fit into these bytes, if the first one always does. */
+  /**
+   * The most messages that can fit into this many bytes; at least 1, since the first message is
+   * always taken.
+   */
   static long maxMessagesFittingIn(long bytes) {
     return Math.max(1, bytes / StoredMessage.OVERHEAD);
   }
@@ -94,7 +97,10 @@ final class FirstMessages {
     return new Range(queue, queue.firstRowNumber + most - 1);
   }
 
-  /** Takes the messages that fit, and returns the row of the last one; 0 if there is none. */
+  /**
+   * Selects a queue's first messages that fit into the remaining byte budget, and returns the row
+   * number of the last one; 0 if none fits.
+   */
   private long takeFittingAndReturnLastRow(List<Size> sizes) {
     sizes.sort(comparingLong(Size::rowNumber));
     long lastRow = 0;

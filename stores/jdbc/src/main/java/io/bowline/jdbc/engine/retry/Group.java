@@ -5,7 +5,10 @@ import io.bowline.jdbc.engine.sql.RowKey;
 import java.util.HexFormat;
 import java.util.UUID;
 
-/** A group of a topic, and the keys of its rows. Immutable. */
+/**
+ * Computes the row keys and queue ids of one consumer group of a topic in the retry store.
+ * Immutable.
+ */
 final class Group {
   final String topic;
   final String name;

@@ -135,7 +135,10 @@ public final class KeyRows {
     return queue;
   }
 
-  /** The keys of a lane whose queues were created after a version. */
+  /**
+   * Reads the message keys of a lane whose retry queues were created after this version of the
+   * lane's key set.
+   */
   static Set<String> readKeysCreatedAfter(
       Transaction transaction, Group group, int lane, long laneVersion) throws SQLException {
     return Set.copyOf(
@@ -146,7 +149,7 @@ public final class KeyRows {
             laneVersion));
   }
 
-  /** All keys of these lanes, by lane. */
+  /** Reads the message keys that have a retry queue in these lanes, by lane. */
   static Map<Integer, Set<String>> readKeysByLane(
       Transaction transaction, Group group, List<Integer> lanes) throws SQLException {
     Map<Integer, Set<String>> keys = new HashMap<>();

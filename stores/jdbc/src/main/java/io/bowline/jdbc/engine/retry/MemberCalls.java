@@ -132,8 +132,8 @@ public final class MemberCalls implements RetryQueues {
       throws SQLException {
     Map<String, LockedQueue> existing = KeyRows.lockQueues(transaction, queueIds);
     long now = transaction.queryNowMillis();
-    // The version follows the clock, so that it also exceeds the versions that members saw
-    // before a failover.
+    // The version of the lane's key set follows the clock, so that it also exceeds the versions
+    // that members saw before a database failover.
     long version = Math.max(lane.keySetVersion() + 1, now * 1_000);
     Set<String> missing = new HashSet<>();
     List<Created> created = new ArrayList<>();
@@ -244,8 +244,8 @@ public final class MemberCalls implements RetryQueues {
   }
 
   /**
-   * Deletes the completed messages. Queues whose messages were completed in order, as is usual,
-   * share their statements.
+   * Deletes the completed messages. Retry queues whose messages were completed in order, as is
+   * usual, are handled by one batch of range deletions.
    */
   private static void deleteCompletedMessages(
       Transaction transaction, Map<LockedQueue, Progress> progressByQueue) throws SQLException {

@@ -67,7 +67,7 @@ public final class MessageRows {
       "update bowline_retry_message set edited_body = ?,"
           + " message_size = octet_length(envelope) + octet_length(body) + ? where message_key = ?";
 
-  /** A message that has its place in a queue, and no row yet. */
+  /** A message that has been given its row number in a retry queue, but is not inserted yet. */
   record Appended(LockedQueue queue, long rowNumber, Content content) {
     long sizeBytes() {
       return (long) content.envelope().length + content.body().length;

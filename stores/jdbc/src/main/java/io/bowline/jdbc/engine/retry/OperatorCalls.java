@@ -142,7 +142,7 @@ public final class OperatorCalls implements StoredKeys {
     return "key " + RowKey.truncateName(key) + " of " + group;
   }
 
-  /** The ids of the queues that a key can have. */
+  /** Returns the id that this key's retry queue would have in each lane of the group. */
   private List<String> possibleQueueIds(Transaction transaction, String key) throws SQLException {
     return LaneRows.readAll(transaction, group).stream()
         .map(lane -> group.queueId(lane.number(), key))
@@ -223,7 +223,10 @@ public final class OperatorCalls implements StoredKeys {
     boolean apply(Transaction transaction, LockedQueue queue, long nowMillis) throws SQLException;
   }
 
-  /** Applies a change to the queues of a key, and makes those due to which it applied. */
+  /**
+   * Applies a change to the retry queues of a key, and makes each changed queue due for an
+   * immediate retry.
+   */
   private boolean changeAndMakeDue(String descriptionPrefix, String key, Change change) {
     return transactions.run(
         descriptionPrefix + describeKey(key),

@@ -93,7 +93,7 @@ public record AgedRows(
     }
   }
 
-  /** All rows of a table. */
+  /** Describes all rows of a table for the purge, by their time column and primary key. */
   public static AgedRows of(String table, Time time, String... keyColumnNames) {
     return new AgedRows(
         table, List.of(keyColumnNames), time, "", List.of(), List.of(), List.of(), null);
@@ -112,7 +112,10 @@ public record AgedRows(
         customDeletion);
   }
 
-  /** Returns a copy in which these columns name the owner of each row. */
+  /**
+   * Returns a copy in which these columns name the owner of each row, such as its topic and group.
+   * A purge deletes only the rows of the owners that it serves.
+   */
   public AgedRows withOwnerColumns(String... columns) {
     return new AgedRows(
         table,
@@ -150,7 +153,10 @@ public record AgedRows(
         deletion);
   }
 
-  /** Joins the names of an owner into one text, by a separator that no stored name contains. */
+  /**
+   * Joins the names that identify a row's owner, such as topic and group, into one text, by a
+   * separator that no stored name contains.
+   */
   public static String ownerKeyOf(String... names) {
     return Stream.of(names).map(RowKey::truncateName).collect(joining("\0"));
   }

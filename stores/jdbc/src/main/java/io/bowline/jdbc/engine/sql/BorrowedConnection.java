@@ -27,7 +27,7 @@ public final class BorrowedConnection {
     this.transaction = new Transaction(connection, dialect);
   }
 
-  /** Reads what is needed to begin a transaction. */
+  /** Provides the default isolation level, which is needed to begin a transaction. */
   interface Preparation {
     /** The default isolation level of connections; asking each one would cost a round trip. */
     int defaultIsolation() throws SQLException;

@@ -476,7 +476,10 @@ public abstract class Dialect {
   /** Whether the server can only read, as a replica does, or a primary that was replaced. */
   abstract boolean isReadOnly(SQLException failure);
 
-  /** A sentence to append to a failure that a setting causes; empty for all others. */
+  /**
+   * Returns advice to append to the message of a failure that a database or driver setting causes;
+   * empty for other failures.
+   */
   String adviceFor(SQLException failure) {
     return "";
   }

@@ -222,7 +222,10 @@ public final class GuardedConnection {
     }
   }
 
-  /** The user code is about to end the transaction. */
+  /**
+   * Called before user code ends the transaction. Refuses that for a handler; otherwise verifies
+   * the transaction unless it is being rolled back.
+   */
   private void beforeTransactionEnds(String endingKeyword, String callDescription)
       throws SQLException {
     if (lentToHandler) {

@@ -28,7 +28,9 @@ public final class IdList {
     return parts;
   }
 
-  /** The length with padding: a power of two. */
+  /**
+   * Returns the length to which a list of ids is padded: its size, rounded up to a power of two.
+   */
   public static int sizeRoundedUpToPowerOfTwo(List<?> ids) {
     return Math.max(1, Integer.highestOneBit(2 * ids.size() - 1));
   }

@@ -243,7 +243,8 @@ final class MysqlDialect extends Dialect {
       found.add(new Hazard(text, Severity.FATAL, "bowline_retry_message"::equals));
     }
     double limit = row.getDouble(2); // the default limit does not fit a long
-    // The limit stays in force in the application's transactions.
+    // Bowline lifts sql_select_limit only in its own transactions, so the limit stays in force
+    // in the application's.
     if (limit < IdList.MAX_IDS_PER_QUERY) {
       String text =
           "sql_select_limit is %d, which would hide rows from Bowline. Raise it to at least %d";

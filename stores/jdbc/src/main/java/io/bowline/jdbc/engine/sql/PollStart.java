@@ -65,7 +65,7 @@ public final class PollStart {
   }
 
   /**
-   * The start of a poll in this transaction.
+   * Returns the due time from which a poll in this transaction reads the index.
    *
    * @param earliestDueReader reads the first due time from the beginning of the index
    */

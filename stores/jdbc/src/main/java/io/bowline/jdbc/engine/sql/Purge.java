@@ -47,7 +47,10 @@ public final class Purge implements Purging, AutoCloseable {
    */
   public static final int STORE_USES_BEFORE_FIRST_PASS = 256;
 
-  /** Writers are throttled once the lag has grown by this much without a rest: 10 min. */
+  /**
+   * Writers are throttled once the purge's lag has grown by this much while the purge was running:
+   * 10 min.
+   */
   private static final Duration LAG_GROWTH_BEFORE_THROTTLING = Duration.ofMinutes(10);
 
   /** How many rows throttled writers may add for each deleted one, so that the purge catches up. */
@@ -74,7 +77,7 @@ public final class Purge implements Purging, AutoCloseable {
       new AtomicInteger(STORE_USES_BEFORE_FIRST_PASS);
   private volatile long nextPassNanos = System.nanoTime() + FIRST_PASS_DELAY.toNanos();
 
-  /** The jobs that the current pass has not finished. The first one is running. */
+  /** The tasks that the current purge pass has not finished. The first one is running. */
   private final Queue<Job> unfinishedJobs = new ArrayDeque<>();
 
   private volatile long writersThrottledUntilNanos = System.nanoTime();

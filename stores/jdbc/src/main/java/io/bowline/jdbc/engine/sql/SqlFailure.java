@@ -105,7 +105,10 @@ public enum SqlFailure {
     return Optional.empty();
   }
 
-  /** A sentence to append to a failure that a setting causes; empty for all others. */
+  /**
+   * Returns advice to append to the message of a failure that a database or driver setting causes;
+   * empty for other failures.
+   */
   public static String adviceFor(Throwable failure) {
     return findSqlException(failure).stream()
         .flatMap(sql -> Dialects.all().stream().map(dialect -> dialect.adviceFor(sql)))

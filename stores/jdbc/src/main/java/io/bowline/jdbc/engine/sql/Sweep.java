@@ -87,7 +87,10 @@ public final class Sweep implements Purge.Task {
     this.pageSize = pageSize;
   }
 
-  /** Adds an {@linkplain AgedRows#ownerKeyOf owner} whose rows are deleted. */
+  /**
+   * Makes this sweeper also delete the expired rows of this {@linkplain AgedRows#ownerKeyOf owner},
+   * such as a topic or a group.
+   */
   public void includeRowsOfOwner(String owner) {
     if (!rowOwnersToPurge.contains(owner) && rowOwnersToPurge.add(owner)) {
       hasNewOwner.set(true);
@@ -95,7 +98,8 @@ public final class Sweep implements Purge.Task {
   }
 
   /**
-   * Whether this sweep deletes nothing, because the rows have owners and no owner was added to it.
+   * Whether this sweeper deletes nothing, because each row belongs to an owner, such as a topic or
+   * a group, and no owner was included yet.
    */
   public boolean hasNoOwnerToPurge() {
     return rows.hasOwnerColumns() && rowOwnersToPurge.isEmpty();

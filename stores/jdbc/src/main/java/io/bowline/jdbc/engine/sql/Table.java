@@ -18,7 +18,7 @@ public record Table(String name, String columns, Script script) {
           + " JdbcSchema.of(dataSource).create(). If the table exists, check the database and"
           + " schema of the connection, on PostgreSQL its search_path";
 
-  /** A table of the first release. */
+  /** Describes a table that the schema script of the first release creates. */
   public Table(String name, String columns) {
     this(name, columns, Script.SCHEMA);
   }

@@ -28,7 +28,10 @@ public final class Transaction {
   private final boolean canCommitEarlyAndRestart;
   private List<String> statementsToSendWithNext;
 
-  /** The deferred statement whose rows are wanted, if there is one. */
+  /**
+   * The query that waits to be sent together with the next statement, and whose rows must be read;
+   * null if there is none.
+   */
   private @Nullable DeferredQuery queryToSendWithNext;
 
   private record DeferredQuery(String sql, RowConsumer consumer) {}
@@ -115,7 +118,10 @@ public final class Transaction {
     return bindAndSetTimeout(connection.prepareStatement(sql), values);
   }
 
-  /** Sends the settings of the transaction, unless a statement has taken them along already. */
+  /**
+   * Sends the statements, such as transaction settings, that still wait to share the round trip of
+   * the next statement.
+   */
   public void flushDeferredStatements() throws SQLException {
     if (queryToSendWithNext != null && !statementsToSendWithNext.isEmpty()) {
       execute("select 1"); // takes the deferred statements along, and reads their results
@@ -268,7 +274,10 @@ public final class Transaction {
     runStatement(sql, values, executed -> true);
   }
 
-  /** The statement as {@link Dialect#withoutSnapshotCheck} completes it. */
+  /**
+   * Rewrites a locking statement so that it does not fail on a row that is newer than the
+   * transaction's snapshot; see {@link Dialect#withoutSnapshotCheck}.
+   */
   public String withoutSnapshotCheck(String sql) {
     return dialect.withoutSnapshotCheck(sql, statementTimeoutSeconds);
   }

@@ -75,7 +75,10 @@ public final class TransactionCheck {
     return new TransactionCheck(connection, dialect, savepointName, null);
   }
 
-  /** From now on the user code can reach the connection without being observed. */
+  /**
+   * Called before user code can use the connection without Bowline seeing its statements. The check
+   * before the commit must then look for a rollback.
+   */
   public void beforeUnobservedAccess() throws SQLException {
     ensureRollbackIsDetectable();
     mustCheckForRollback = true;
@@ -131,7 +134,7 @@ public final class TransactionCheck {
     fatalFailure = null;
   }
 
-  /** A call of the user code failed. */
+  /** Records that a JDBC call of the user code has failed, which may have ended the transaction. */
   void onCallFailed(SQLException thrown) {
     if (observedFailure == null || !dialect.failureEndsTransaction()) {
       observedFailure = thrown;
@@ -164,7 +167,10 @@ public final class TransactionCheck {
     }
   }
 
-  /** The part of {@link #verifyIntact} that asks for no evidence, and so may be repeated. */
+  /**
+   * Checks that no failed statement has aborted the transaction. Unlike {@link #verifyIntact}, it
+   * does not look for an unobserved rollback, and may be called repeatedly.
+   */
   public void verifyNotAborted() throws SQLException {
     if (fatalFailure != null) {
       throw abortedTransactionError(fatalFailure);

@@ -28,7 +28,10 @@ record TransactionSettings(
     return new TransactionSettings(List.of(statements), () -> {}, false);
   }
 
-  /** Settings that are in force, and stay until they are undone. */
+  /**
+   * Describes settings that were already applied to the whole database session, and must be
+   * restored after the transaction.
+   */
   static TransactionSettings sessionScoped(Dialect.Undo undo) {
     return new TransactionSettings(List.of(), undo, false);
   }

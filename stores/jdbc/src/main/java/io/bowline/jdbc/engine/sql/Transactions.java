@@ -69,7 +69,10 @@ public final class Transactions {
     T runIn(Transaction transaction) throws SQLException;
   }
 
-  /** Transactions that use these tables, whose existence is checked before the first one. */
+  /**
+   * Creates a runner for transactions that use these tables. The tables' existence is checked
+   * before the first transaction.
+   */
   public Transactions(DataSource dataSource, Table... tables) {
     this.dataSource = CallersTransaction.unwrapSpringProxy(dataSource);
     this.requiredTables = List.of(tables);

@@ -55,7 +55,10 @@ final class OutboxLocator {
     return () -> new Location(address, tableId.get());
   }
 
-  /** Finds out whether {@code USE} could lead to another table. For a background transaction. */
+  /**
+   * Finds out whether the MySQL account sees outbox tables in several databases, so that a {@code
+   * USE} statement could redirect an append. Call it in a background transaction.
+   */
   void detectSeveralOutboxTables(Transaction transaction) throws SQLException {
     if (isMysql(transaction) && !driverTracksSelectedDatabase(transaction.databaseAddress())) {
       accountSeesSeveralOutboxTables = transaction.queryLong(MYSQL_OUTBOX_TABLE_COUNT_QUERY) > 1;

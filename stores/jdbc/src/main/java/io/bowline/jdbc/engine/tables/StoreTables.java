@@ -41,7 +41,10 @@ public final class StoreTables {
   private static final String COUNT_LIVE_RELAYS =
       "select count(*) from bowline_outbox_relay where outbox = ? and alive_until > ?";
 
-  /** The tables with the records of groups. */
+  /**
+   * The tables whose rows belong to a consumer group: those of the inbox, the version guard, the
+   * dedupe store and the attempt store.
+   */
   private static final List<Layout> GROUP_TABLES =
       List.of(
           new Layout("bowline_inbox", GROUP_OWNER_COLUMNS, dialect -> "done_at"),
@@ -61,7 +64,7 @@ public final class StoreTables {
           new Layout("bowline_outbox_sent", OUTBOX_OWNER_COLUMNS, dialect -> "sent_at"),
           new Layout("bowline_outbox_number", OUTBOX_OWNER_COLUMNS, dialect -> "recorded"));
 
-  /** The other tables that can grow. */
+  /** The tables that can grow, apart from those of consumer groups and of sent messages. */
   private static final List<Layout> OTHER_GROWING_TABLES =
       List.of(
           new Layout("bowline_outbox", OUTBOX_OWNER_COLUMNS, dialect -> "appended_at"),
@@ -125,7 +128,7 @@ public final class StoreTables {
     this.transactions = new Transactions(database);
   }
 
-  /** The names of the tables with the records of groups. */
+  /** The names of the tables whose rows belong to a consumer group. */
   public static List<String> groupTableNames() {
     return GROUP_TABLES.stream().map(Layout::name).toList();
   }
@@ -178,7 +181,10 @@ public final class StoreTables {
         Instant.ofEpochMilli(row.getLong(5)));
   }
 
-  /** What {@code keepSent} has kept for an outbox. */
+  /**
+   * Summarizes, for each table, the rows of sent messages that an outbox with {@code keepSent} has
+   * kept.
+   */
   public List<Rows> summarizeSent(String outbox) {
     return measureSizes(SENT_TABLES).stream()
         .flatMap(size -> size.rows.stream())

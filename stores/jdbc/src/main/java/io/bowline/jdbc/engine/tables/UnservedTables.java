@@ -33,7 +33,10 @@ public final class UnservedTables {
   private static final String COUNT_LIVE_RELAYS_SQL_PREFIX =
       "select count(*) from bowline_outbox_relay where outbox = ? and alive_until > ";
 
-  /** How long the result for a table is used, and how long the default table may lack a relay. */
+  /**
+   * How long the result of checking an outbox table for relays is reused, and how long messages in
+   * the default table may wait without a relay before that is reported.
+   */
   private static final Duration RECHECK_AFTER = Duration.ofSeconds(30);
 
   private static final int MAX_TRACKED_TABLES = 10_000;
@@ -44,7 +47,10 @@ public final class UnservedTables {
   private final OutboxLocator locator = new OutboxLocator();
   private final OncePerMinute warningLimiter = new OncePerMinute();
 
-  /** The last result for each table but the default one. Guarded by itself. */
+  /**
+   * The result of the last check for relays, for each outbox table that routing has led an append
+   * to. Guarded by its own monitor.
+   */
   private final Map<Location, Finding> relayStatusByTable = new BoundedMap<>(MAX_TRACKED_TABLES);
 
   private volatile @Nullable Location tableWithoutRouting;

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * record, which is how its numbers are found. Times are milliseconds since 1970. Pure.
  *
  * @param lastTrackedNumber the last number of the key when this record was written
- * @param numbersAppliedWithoutId the numbers without a proof
+ * @param numbersAppliedWithoutId the numbers whose message ids were not recorded
  * @param highestEpoch the greatest epoch of their messages
  * @param latestAppliedAtMillis none of them was applied later, by the database's clock
  */
@@ -51,7 +51,10 @@ record UnprovenNumbers(
     return new UnprovenNumbers(keyState.lastNumber(), more, keyState.epoch(), changedAtMillis);
   }
 
-  /** The record after this version has advanced the key to a number. */
+  /**
+   * Returns this record after the current version of Bowline, which records message ids, has
+   * advanced the key to a number.
+   */
   UnprovenNumbers withLastTrackedNumber(long lastNumber) {
     return new UnprovenNumbers(
         lastNumber, numbersAppliedWithoutId, highestEpoch, latestAppliedAtMillis);

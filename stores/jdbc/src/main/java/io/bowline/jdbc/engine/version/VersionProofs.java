@@ -37,7 +37,7 @@ public final class VersionProofs {
   private final byte[] groupKey;
   private final Duration retention;
 
-  /** What a row says of its message. */
+  /** Whether the version guard has recorded a message as applied, refused or admitted. */
   enum State {
     /** No row records the message. */
     UNKNOWN(0),
@@ -98,7 +98,10 @@ public final class VersionProofs {
     return insertIfAbsent(transaction, appliedMessageRowKey(message), message, State.APPLIED);
   }
 
-  /** Records that a message is dead-lettered, so that it can be admitted. */
+  /**
+   * Records that the version guard has refused a message, so that an operator can later allow it to
+   * be processed.
+   */
   void recordRefused(Transaction transaction, Received message) throws SQLException {
     byte[] row = refusedMessageRowKey(message.id());
     if (!insertIfAbsent(transaction, row, message, State.REFUSED)) {

@@ -122,7 +122,10 @@ public record VersionRule(
     return epochMode == Epochs.ON && epoch > state.epoch() ? Verdict.BACK : Verdict.USED;
   }
 
-  /** Whether no earlier number has to be waited for, although the state does not contain it. */
+  /**
+   * Whether a key may continue at this number without waiting for the missing earlier numbers,
+   * because its sequence starts or restarts here.
+   */
   private boolean canStartSequenceAt(
       VersionState state, KeyNumber number, NumberRanges unappliedNumbers) {
     long sequence = number.sequence();
@@ -160,7 +163,10 @@ public record VersionRule(
     return epochMode == Epochs.AGAIN;
   }
 
-  /** Identifies a sequence: one key of one source. */
+  /**
+   * Returns the primary key of the row that tracks the sequence of one message key of one source,
+   * for a group.
+   */
   public byte[] rowKey(KeyOfSource sourceKey, String group) {
     return epochMode == Epochs.APART
         ? RowKey.of(

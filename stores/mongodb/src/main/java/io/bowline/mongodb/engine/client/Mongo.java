@@ -95,7 +95,7 @@ public final class Mongo {
         databaseWithoutTimeout.withTimeout(OPERATION_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Reaches this database for a store that needs other collections. */
+  /** Returns an object for the same database that requires other collections, for another store. */
   public Mongo withRequiredCollections(Schema... neededCollections) {
     return new Mongo(client, databaseName, neededCollections);
   }

@@ -32,7 +32,10 @@ public enum Schema {
   GAP_CHAINS("bowline_gap_chain", ascendingIndex("by_lane", "lane", "open")),
   PLACEMENTS("bowline_placement", ascendingIndex("by_owner", "owner"));
 
-  /** The index of the outbox by which lanes are read. It alone shows which rows a relay knows. */
+  /**
+   * The index by which a relay reads the outbox's lanes. It includes the message ids, so rows that
+   * the relay already has in memory are recognized without fetching their documents.
+   */
   public static final String LANE_INDEX = "by_lane";
 
   /** The index of the outbox that has only the messages of parked keys. */

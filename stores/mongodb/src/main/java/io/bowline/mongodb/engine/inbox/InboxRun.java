@@ -96,7 +96,8 @@ public final class InboxRun implements NeededStore {
         boolean lost = cause == Cause.LOST;
         presumedFresh = lost && attempt.phase == Phase.HANDLER ? attempt.newMessages : List.of();
         if (!lost && attempt.mayHaveHandledDuplicate()) {
-          continue; // the failure may be the handler's answer to its own earlier effect
+          // The handler may have failed because the message was already processed.
+          continue;
         }
         if (lost && attempt.isWritingInboxRecords) {
           // Another member is processing the message. If that member was killed, its

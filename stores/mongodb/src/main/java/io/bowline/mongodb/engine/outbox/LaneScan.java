@@ -114,8 +114,9 @@ public final class LaneScan {
   }
 
   /**
-   * Builds the pages for the rows after the last known one of each lane, and for the rare unknown
-   * rows before it. The latter are found in the index, so that no known document is fetched again.
+   * Plans the reads of rows that the relay does not have in memory: those after its last row of
+   * each lane, and the rare ones before it. The latter are found in the index, so that no document
+   * is fetched again.
    */
   private List<Page> planPagesOfRowsNewToRelay(ClientSession session, List<LaneSeek> seeks) {
     Map<Integer, List<Document>> listed =

@@ -42,10 +42,10 @@ import org.slf4j.LoggerFactory;
  * The parked keys of an outbox. A relay that meets rows of such a key moves them to another lane,
  * so that they delay no others. Thread-safe.
  *
- * <p>A key may have more rows than a transaction can change, so it is released (unparked) in three
- * steps: the key is marked, which stops relays from moving its rows aside; its rows go back; and
- * its document is deleted, which makes all rows visible to relays at once. A relay that meets rows
- * of a marked key completes these steps.
+ * <p>A key may have more rows than a transaction can change, so it is unparked in three steps: the
+ * key is marked, which stops relays from moving its rows aside; its rows go back; and its document
+ * is deleted, which makes all rows visible to relays at once. A relay that meets rows of a marked
+ * key completes these steps.
  */
 public final class OutboxParking {
   private static final Logger log = LoggerFactory.getLogger(OutboxParking.class);
@@ -310,7 +310,7 @@ public final class OutboxParking {
             .limit(MAX_ROWS_PER_MOVE));
   }
 
-  /** Matches the rows of a key that were moved aside. */
+  /** Matches the rows of a parked key that were moved to a lane that relays do not read. */
   Bson rowsInParkingLaneFilter(Binary keyDigest) {
     return and(eq("outbox", outboxName), eq("line", keyDigest), lt("lane", 0));
   }

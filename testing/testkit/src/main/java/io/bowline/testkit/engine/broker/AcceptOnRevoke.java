@@ -18,7 +18,10 @@ public final class AcceptOnRevoke implements LaneListener {
     heldDelivery = delivery;
   }
 
-  /** Whether this listener was notified in time, and the delivery could still be accepted. */
+  /**
+   * Whether the listener succeeded in acknowledging its delivery when the lane was about to be
+   * revoked.
+   */
   public boolean hasAccepted() {
     return accepted;
   }

@@ -92,7 +92,7 @@ public final class Environment implements AutoCloseable {
     return new Connected(transport, fixture.config(), opened -> {});
   }
 
-  /** Another transport, closed with the environment. */
+  /** Opens another transport to the broker, which is closed at the end of the test. */
   public Transport connect(TransportConfig config) {
     Transport opened = fixture.connect(config);
     cleanups.push(opened::close);
@@ -169,7 +169,7 @@ public final class Environment implements AutoCloseable {
     return send.join();
   }
 
-  /** Waits for the result, and returns whether it was confirmed. */
+  /** Waits for a send to complete, and returns whether it was confirmed. */
   public boolean awaitWhetherConfirmed(CompletableFuture<Receipt> send) {
     return awaitFailureOrNull(send) == null;
   }
@@ -188,8 +188,8 @@ public final class Environment implements AutoCloseable {
   }
 
   /**
-   * Waits for the result: null if confirmed, otherwise the exception without a CompletionException
-   * around it.
+   * Waits for a send to complete. Returns null if it was confirmed, and otherwise its exception
+   * without a CompletionException around it.
    */
   private @Nullable Throwable awaitFailureOrNull(CompletableFuture<Receipt> send) {
     try {
@@ -291,8 +291,8 @@ public final class Environment implements AutoCloseable {
 
   /**
    * Calls something that must not wait for a blocked resource, and returns its result. If the call
-   * waits all the same, the resource is released after the fixture's patience, and the test fails.
-   * A call that does not wait returns long before that, however slow the machine is.
+   * waits all the same, the resource is released after the fixture's time limit for waits, and the
+   * test fails. A call that does not wait returns long before that, however slow the machine is.
    */
   public <T> T callExpectingNoBlock(String description, Runnable unblock, Supplier<T> call) {
     Thread caller = Thread.currentThread();
@@ -308,7 +308,7 @@ public final class Environment implements AutoCloseable {
             CompletableFuture.delayedExecutor(
                 awaitTimeout().toMillis(),
                 TimeUnit.MILLISECONDS,
-                // A new thread, so that no other test's task delays it.
+                // The timeout action gets a new thread, so that no other test's task delays it.
                 task -> new Thread(task, "let-go").start()));
     long begun = System.nanoTime();
     boolean inTime = false;
@@ -368,7 +368,10 @@ public final class Environment implements AutoCloseable {
         member::receivedTexts);
   }
 
-  /** Whether the condition became true within this time. */
+  /**
+   * Waits up to the timeout for the condition, and returns whether it became true. Fails early if a
+   * member's thread has failed.
+   */
   public boolean holdsWithin(Duration timeout, BooleanSupplier condition) {
     return Patience.holdsWithin(
         timeout,
@@ -381,7 +384,10 @@ public final class Environment implements AutoCloseable {
         });
   }
 
-  /** The broker for faults; skips the test if it does not support them. */
+  /**
+   * Returns a handle by which the test can kill or pause the broker. Skips the test if the fixture
+   * does not support that.
+   */
   public BreakableBroker breakableBrokerOrSkip() {
     Assumptions.assumeTrue(fixture.breakable(), "this broker is not ours to break");
     BreakableBroker breakable = new BreakableBroker(fixture);
@@ -389,7 +395,10 @@ public final class Environment implements AutoCloseable {
     return breakable;
   }
 
-  /** Waits until the broker works again, for the next environment. */
+  /**
+   * Restarts or resumes the broker, and waits until it can create topics again, so that the next
+   * test can use it.
+   */
   private void healAndAwaitReady(BreakableBroker broker) {
     broker.heal();
     await("the broker to make topics again", this::tryCreateTopic, () -> "that it does not");

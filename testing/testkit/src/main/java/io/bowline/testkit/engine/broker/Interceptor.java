@@ -11,8 +11,8 @@ import java.sql.Connection;
 import java.util.Set;
 
 /**
- * Surrounds the calls of a transport, a retry store or a data source, and those of the
- * subscriptions, views and connections that it returns.
+ * Intercepts the method calls of a transport, a retry store or a data source, and those of the
+ * subscriptions, retry store views and connections that it returns.
  */
 @FunctionalInterface
 public interface Interceptor {
@@ -24,10 +24,13 @@ public interface Interceptor {
     Object proceed() throws Throwable;
   }
 
-  /** Makes the call of the method with this name, and returns its result. */
+  /**
+   * Runs in place of each method of the wrapped object, and returns the result for the caller.
+   * Proceeding with the call runs the real method.
+   */
   Object intercept(String method, Call call) throws Throwable;
 
-  /** The target, with its calls intercepted. */
+  /** Returns a proxy of the target that passes each method call through this interceptor. */
   default <T> T wrap(Class<T> type, Object target) {
     InvocationHandler handler =
         (proxy, method, arguments) -> {

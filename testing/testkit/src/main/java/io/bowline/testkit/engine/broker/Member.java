@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Assumptions;
 
 /**
- * A subscription with its thread, which polls continuously, stores what arrives, accepts or holds
- * it, and runs the test's calls on the subscription between two polls.
+ * A group member for tests. Its thread polls a subscription continuously, records each delivery,
+ * acknowledges it if so configured, and runs the test's calls on the subscription between two
+ * polls.
  */
 public final class Member implements AutoCloseable {
   private static final Duration POLL_WAIT = Duration.ofMillis(50);
@@ -121,7 +122,10 @@ public final class Member implements AutoCloseable {
     return awaitResult(result, "run a call between its polls");
   }
 
-  /** Accepts a delivery, and returns the subscription's answer after another poll. */
+  /**
+   * Acknowledges a delivery and polls once more. Returns whether the subscription allowed the
+   * acknowledgement.
+   */
   public boolean accept(Arrival arrival) {
     boolean ours = callBetweenPolls(subscription -> subscription.accept(arrival.delivery()));
     callBetweenPolls(subscription -> subscription.poll(0, Duration.ZERO));

@@ -35,7 +35,10 @@ public final class Migration {
   /** How many messages are sent or handled between two steps of the migration. */
   private static final int MESSAGES_PER_STEP = 40;
 
-  /** The most messages that are sent and not handled, beside those that a step asks for. */
+  /**
+   * The limit on messages that are sent but not yet handled. A migration step that needs a backlog
+   * raises it.
+   */
   private static final int MAX_UNHANDLED = 3 * MESSAGES_PER_STEP;
 
   /**
@@ -57,7 +60,10 @@ public final class Migration {
       return message.text();
     }
 
-    /** A message of the new producer, without a key. */
+    /**
+     * Builds a message with this text and without a key, for the Bowline producer that replaces the
+     * old one.
+     */
     Message newMessage(String text);
 
     /**

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Messages whose texts are consecutive numbers, under this many keys in turn. */
+/**
+ * Builds test messages whose texts are consecutive numbers, and which cycle through the given
+ * number of keys.
+ */
 public record Numbered(int keyCount) {
   /** The messages with the numbers from {@code from} up to but not including {@code to}. */
   public List<Message> messages(String topic, int from, int to) {

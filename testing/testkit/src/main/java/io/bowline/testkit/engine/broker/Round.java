@@ -14,7 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * A stream of messages: in each round one numbered message for each of eight keys, all confirmed.
+ * Sends test messages in rounds: one numbered message for each of eight keys, all confirmed before
+ * the next round.
  */
 public final class Round {
   private static final int KEYS = 8;
@@ -30,7 +31,9 @@ public final class Round {
     this.place = place;
   }
 
-  /** Sends rounds until the condition is true or the time is over. */
+  /**
+   * Keeps sending one message for each key until the condition is true or the timeout has passed.
+   */
   public void sendUntil(Duration timeout, BooleanSupplier condition) {
     long deadline = System.nanoTime() + timeout.toNanos();
     while (!condition.getAsBoolean() && deadline - System.nanoTime() > 0) {

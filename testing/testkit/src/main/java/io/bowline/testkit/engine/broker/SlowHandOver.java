@@ -16,7 +16,10 @@ public final class SlowHandOver implements LaneListener {
   private final Set<Integer> lanesWithTwoOwners = new TreeSet<>();
   private boolean handedOver;
 
-  /** Creates a listener that compares its lanes with what the environment's members receive. */
+  /**
+   * Creates a listener that detects when another member of the test receives a message from a lane
+   * that this listener's member still owns.
+   */
   public SlowHandOver(Environment env) {
     this.env = env;
   }

@@ -23,8 +23,8 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * The messages of one topic, numbered for each key, and how many of them have been handled. Sent by
- * the test's thread, and handled by any.
+ * Sends test messages to one topic, numbered per key, and tracks which of them have been handled.
+ * The test's thread sends, and any thread may record a handled message.
  */
 public final class Traffic {
   public static final int LANES = 3;
@@ -51,7 +51,10 @@ public final class Traffic {
     return place;
   }
 
-  /** This many keys of a lane that begin with this name; the same at each call. */
+  /**
+   * Returns the given number of keys that begin with the prefix and hash to the lane. Each call
+   * returns the same keys.
+   */
   public static List<String> keysInLane(String keyPrefix, int lane, int count) {
     return IntStream.iterate(0, i -> i + 1)
         .mapToObj(i -> keyPrefix + "-" + i)
@@ -130,7 +133,10 @@ public final class Traffic {
     awaitHandled(description, keyFilter, () -> {});
   }
 
-  /** Waits for the messages, with a step that runs before each check. */
+  /**
+   * Waits until all messages of the matching keys are handled, and checks their order. The given
+   * action runs before each check of the progress.
+   */
   public void awaitHandled(
       String description, Predicate<String> keyFilter, Runnable beforeEachCheck) {
     BooleanSupplier done = () -> unhandledCountsByKey(keyFilter).isEmpty();

@@ -26,8 +26,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The parent's side of a JVM with the same class path. Its main class uses a {@link Parent} to read
- * its settings and to report, and ends when standard input ends.
+ * Starts and controls a child JVM with the test's class path. The child's main class uses a {@link
+ * Parent} to read its settings and to report, and ends when standard input ends.
  */
 public final class ChildJvm {
   /** The line that a child prints when it is ready. */
@@ -170,7 +170,10 @@ public final class ChildJvm {
     return process.pid();
   }
 
-  /** The last count that the child reported; 0 before the first. */
+  /**
+   * The last progress count that the child reported, such as its number of handled messages; 0
+   * before the first report.
+   */
   public long lastReportedCount() {
     return lastReportedCount;
   }

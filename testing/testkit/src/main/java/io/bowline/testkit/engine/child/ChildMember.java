@@ -5,7 +5,7 @@ import io.bowline.testkit.OtherMember;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** The parent's side of a {@link MemberProcess}. */
+/** The test's handle on a group member that runs in a child JVM, as a {@link MemberProcess}. */
 public final class ChildMember implements OtherMember {
   private final ChildJvm jvm;
   private final List<String> receivedTexts;

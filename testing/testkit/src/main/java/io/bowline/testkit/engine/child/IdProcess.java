@@ -31,7 +31,7 @@ public final class IdProcess {
     this.parent = parent;
   }
 
-  /** Runs until it is asked to leave, is killed, or its parent has ended. */
+  /** Generates ids until this process is asked to stop, is killed, or its parent has ended. */
   public static void main(String[] arguments) throws Exception {
     Parent parent = Parent.takeOverStandardStreams();
     IdProcess process = new IdProcess(IdSettings.read(parent.input()), parent);

@@ -36,7 +36,10 @@ public final class InboxProcess {
     this.parent = parent;
   }
 
-  /** Runs until it is asked to leave, is killed, or its parent has ended. */
+  /**
+   * Consumes messages through the inbox until this process is asked to stop, is killed, or its
+   * parent has ended.
+   */
   public static void main(String[] arguments) throws Exception {
     Parent parent = Parent.takeOverStandardStreams();
     InboxProcess process = new InboxProcess(InboxSettings.read(parent.input()), parent);

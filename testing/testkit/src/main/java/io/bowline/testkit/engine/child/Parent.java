@@ -7,7 +7,10 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 
-/** A child's side of a {@link ChildJvm}: its standard input and output. */
+/**
+ * The channel by which a child process talks to the test that started it through {@link ChildJvm}:
+ * the child's standard input and output.
+ */
 public final class Parent {
   private final PrintStream out = new PrintStream(System.out, true, UTF_8);
   private final DataInputStream in = new DataInputStream(System.in);

@@ -15,7 +15,7 @@ public final class WithoutJars {
   private WithoutJars() {}
 
   /**
-   * Loads a program and all that it uses anew, and returns its answer.
+   * Runs a program in a new class loader that lacks the excluded jars, and returns its result.
    *
    * @param excludedJarsRegex a regular expression for the beginning of the names of the files that
    *     are left out

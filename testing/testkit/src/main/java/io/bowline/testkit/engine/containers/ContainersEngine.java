@@ -24,7 +24,7 @@ import java.util.Optional;
 public final class ContainersEngine {
   private static final Path DEFAULT_DOCKER_SOCKET = Path.of("/var/run/docker.sock");
 
-  /** The time limit for the connection, and that for the answer. */
+  /** The timeout for connecting to the Docker engine, and again for its answer to the ping. */
   private static final Duration PING_TIMEOUT = Duration.ofMillis(400);
 
   private static final String PING_REQUEST = "GET /_ping HTTP/1.0\r\nHost: docker\r\n\r\n";

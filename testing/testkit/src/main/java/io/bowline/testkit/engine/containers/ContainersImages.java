@@ -24,7 +24,7 @@ public final class ContainersImages {
   private ContainersImages() {}
 
   /**
-   * Returns the host of the containers, when the engine has the image.
+   * Pulls the image unless Docker has it already, and returns the host on which containers run.
    *
    * @throws IllegalStateException if the engine cannot be used or the image cannot be pulled
    */

@@ -23,7 +23,10 @@ public final class ContainersPorts {
     return new GenericContainer<>(DockerImageName.parse(image));
   }
 
-  /** Maps ports of the host to ports of the container; with a local engine only for this host. */
+  /**
+   * Maps ports of the host to ports of the container. If Docker runs locally, they are bound to the
+   * loopback address only.
+   */
   static void publishPorts(
       GenericContainer<?> container, String host, Map<Integer, Integer> containerPortsByHostPort) {
     container.withCreateContainerCmdModifier(

@@ -13,7 +13,10 @@ import java.util.function.BooleanSupplier;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.containers.GenericContainer;
 
-/** A broker in a container with fixed ports; the engine kills and restarts it. */
+/**
+ * A broker or database in a Docker container with fixed ports, which tests can kill, pause and
+ * restart.
+ */
 public final class ContainersServer implements BrokerServer {
 
   private static final Duration READINESS_POLL_INTERVAL = Duration.ofMillis(250);
@@ -38,7 +41,10 @@ public final class ContainersServer implements BrokerServer {
     this.readyLogText = readyLogText;
   }
 
-  /** An additional condition for being ready. */
+  /**
+   * Sets a check that must pass, in addition to the expected log line, before the server counts as
+   * ready.
+   */
   ContainersServer withReadinessCheck(BooleanSupplier condition) {
     readinessCheck = condition;
     return this;

@@ -28,7 +28,7 @@ final class AttemptFile implements AttemptStore, AutoCloseable {
   private final Map<String, Integer> attemptsByMessage = new HashMap<>();
   private final FileOutputStream out;
 
-  /** Continues an existing file, or creates it. */
+  /** Loads the attempt counts from the file if it exists, and opens it for appending. */
   AttemptFile(Path file) throws IOException {
     if (Files.exists(file)) {
       Files.readAllLines(file, UTF_8).stream()

@@ -4,9 +4,9 @@ package io.bowline.testkit.engine.scenario;
 import io.bowline.testkit.engine.child.ChildJvm;
 
 /**
- * The parent's side of a {@link ServiceProcess}.
+ * The test's handle on a consuming service that runs in a child JVM, as a {@link ServiceProcess}.
  *
- * @param name the name in its effects
+ * @param name the name under which the service writes to the journal of effects
  */
 public record ChildService(String name, ChildJvm jvm) {
   /** Starts a service, and returns when its consumers are members of their groups. */

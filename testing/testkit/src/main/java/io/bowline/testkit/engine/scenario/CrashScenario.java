@@ -77,7 +77,8 @@ public final class CrashScenario {
   }
 
   /**
-   * Starts processes one after another until one gets past the message; returns how many crashed.
+   * Starts consumer processes one after another until one gets past the fatal message, and returns
+   * how many crashed.
    */
   public int runAndCountCrashes() {
     for (int deaths = 0; deaths <= CrashingProcess.MAX_ATTEMPTS; deaths++) {

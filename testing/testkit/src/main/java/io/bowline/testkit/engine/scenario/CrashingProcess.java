@@ -51,7 +51,8 @@ public final class CrashingProcess {
         AttemptFile attempts = new AttemptFile(attemptsFile(settings.journal()));
         Transport transport = Transports.open(settings.config())) {
       Connected broker = new Connected(transport, settings.config(), opened -> {});
-      // Reported before the consumer starts, since its first message may crash it.
+      // Readiness is reported before the consumer starts, since its first message may crash the
+      // process.
       parent.reportReady();
       ReliableConsumer consumer =
           new ConsumerBuilder(broker, place.topic(), place.group())

@@ -29,12 +29,12 @@ final class Effects {
   private final List<String> violations = new ArrayList<>();
   private int totalEffects;
 
-  /** Creates an evaluation that passes effects to these ledgers, by topic. */
+  /** Creates a tracker that reports each handled message to the send ledger of its topic. */
   Effects(Map<String, SendLedger> ledgersByTopic) {
     this.ledgersByTopic = Map.copyOf(ledgersByTopic);
   }
 
-  /** Adds a line; ignores empty and incomplete ones. */
+  /** Applies one line of the journal of effects. Empty and incomplete lines are ignored. */
   void addLine(String line) {
     if (!line.endsWith(EffectWriter.COMPLETE_LINE_SUFFIX)) {
       return;

@@ -33,7 +33,7 @@ public final class FaultSchedule {
     this.faults = faults;
   }
 
-  /** Causes random events for this long. */
+  /** Starts two services, and then injects random faults and restarts for the given time. */
   public void runFor(Duration time) {
     scenario.startService();
     scenario.startService();

@@ -35,12 +35,15 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * A topic of two lanes that gets more, with numbered messages of many keys. The first message of
- * {@link #SLOW_KEY} is not finished until {@link #releaseSlowMessage}, so its later ones would
- * overtake it.
+ * A test topic that starts with two lanes and gets more, with numbered messages of many keys. The
+ * handler blocks on the first message of {@link #SLOW_KEY} until {@link #releaseSlowMessage}, so
+ * that a test can detect whether later messages overtake it through a new lane.
  */
 public final class GrowingTopic {
-  /** A key that is in lane 0 of 2, in lane 2 of 4 and in lane 6 of 8. */
+  /**
+   * The key whose first message blocks its handler. It moves with each growth: from lane 0 of 2 to
+   * lane 2 of 4, and then to lane 6 of 8.
+   */
   public static final String SLOW_KEY =
       IntStream.iterate(0, i -> i + 1)
           .mapToObj(i -> "slow-" + i)
@@ -193,8 +196,8 @@ public final class GrowingTopic {
   }
 
   /**
-   * Waits until the keys that were never in the lane of {@link #SLOW_KEY} are finished, and this
-   * many lanes wait. Fails if the slow message was overtaken.
+   * Waits until the given number of new lanes wait for their parent lanes, and all keys that never
+   * shared a lane with {@link #SLOW_KEY} are handled. Fails if the blocked message was overtaken.
    */
   public void awaitWaitingLanes(int waitingLaneCount) {
     List<String> others = KEYS.stream().filter(key -> Lanes.of(key, 2) == 1).toList();

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Assertions;
 
 /** The calls of a group's handlers, for messages whose texts are their numbers. Thread-safe. */
 public final class HandlerLog {
-  /** An offset, which may follow the name of a queue that several lanes share. */
+  /**
+   * Matches a message's position in the broker: an offset, optionally after the name of a queue
+   * that several lanes share.
+   */
   private static final Pattern QUEUE_AND_OFFSET_PATTERN =
       Pattern.compile("(?:([^ ]*)@)?([0-9]+)(?: .*)?");
 

@@ -50,7 +50,7 @@ public final class LossScenario {
   private final Duration maxLateness;
   private int sentPerLane;
 
-  /** The settings of producer and consumer. */
+  /** Functions that adjust the builders of the scenario's producer and consumers. */
   public record With(
       UnaryOperator<ProducerBuilder> producer, UnaryOperator<ConsumerBuilder> consumer) {}
 
@@ -159,7 +159,7 @@ public final class LossScenario {
     lostMessageTexts.addAll(names);
   }
 
-  /** Waits until all remaining messages are handled. */
+  /** Waits until all messages that were not deliberately deleted are handled. */
   public void awaitHandled() {
     env.await(
         "all to be handled",

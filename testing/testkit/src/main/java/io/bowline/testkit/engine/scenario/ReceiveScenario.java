@@ -35,8 +35,8 @@ import java.util.function.BooleanSupplier;
  */
 public final class ReceiveScenario {
   /**
-   * The approximate number of messages of a topic a second. One service can process more, and two
-   * much more.
+   * About how many messages are sent to each topic per second. A single service can process more
+   * than that.
    */
   private static final int MESSAGES_PER_SECOND = 200;
 
@@ -198,7 +198,10 @@ public final class ReceiveScenario {
     faultAndRebalanceCount++;
   }
 
-  /** Reads new effects and lets the load continue accordingly; returns whether there were any. */
+  /**
+   * Reads new lines from the journal of effects, and allows as many more sends as messages were
+   * handled. Returns whether there were new lines.
+   */
   private boolean readNewEffects() {
     boolean any = journal.readNewLines();
     int allowed = effects.effectCount() / sendScenarios.size() + MAX_UNPROCESSED;
@@ -299,7 +302,7 @@ public final class ReceiveScenario {
     env.awaitTexts(next, last.toArray(String[]::new));
     Set<String> left = new TreeSet<>(next.receivedTexts());
     left.removeAll(last);
-    left.remove(""); // the watermarks of the producers that were closed
+    left.remove(""); // empty texts are the watermarks of closed producers
     assertEquals(Set.of(), left, () -> "was done, and came again to the next member; " + this);
     next.close();
   }

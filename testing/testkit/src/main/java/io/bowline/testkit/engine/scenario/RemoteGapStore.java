@@ -13,13 +13,16 @@ import java.net.Socket;
 import java.util.List;
 import java.util.Map;
 
-/** The {@link SharedGapStore} of another process. Thread-safe. */
+/**
+ * A gap store that forwards its calls over a socket to the {@link SharedGapStore} of another
+ * process. Thread-safe.
+ */
 final class RemoteGapStore implements GapStore, AutoCloseable {
   private final Socket socket;
   private final DataInputStream in;
   private final DataOutputStream out;
 
-  /** The store that another process serves on this loopback port. */
+  /** Connects to the gap store that another process serves on this loopback port. */
   RemoteGapStore(int port) {
     try {
       socket = new Socket(InetAddress.getLoopbackAddress(), port);

@@ -36,7 +36,10 @@ public final class RollingDeployment {
   private static final int SEND_BATCH_SIZE = 50;
   private static final int CONCURRENCY = 8;
 
-  /** The least time of a handler. Some take longer, so that messages of a lane pass each other. */
+  /**
+   * The minimum duration of a handler call. Some calls take longer, so that the messages of a lane
+   * finish out of order.
+   */
   private static final Duration MIN_HANDLER_TIME = Duration.ofMillis(20);
 
   private final Environment env;

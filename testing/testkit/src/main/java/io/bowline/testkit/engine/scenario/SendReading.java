@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Reads a topic from its beginning to a last message in each lane, with a separate connection. */
+/**
+ * Reads back all that was sent to a topic, over a separate connection. It first sends a sentinel
+ * message to each lane, and then reads up to those.
+ */
 public final class SendReading {
   private static final String SENTINEL_TEXT_PREFIX = "the last of lane ";
   private static final Duration POLL_WAIT = Duration.ofMillis(100);

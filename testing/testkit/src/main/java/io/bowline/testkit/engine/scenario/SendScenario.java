@@ -25,8 +25,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All sends of one producer, recorded in a ledger. Nine of ten have one of several keys, selected
- * by a random seed; the others have none. Sending threads take turns.
+ * Sends test messages through one producer, and records each send and its outcome in a ledger. Nine
+ * of ten messages have one of several keys, selected by a random seed; the others have none. Only
+ * one thread sends at a time.
  */
 public final class SendScenario {
   private static final int BODY_CHARS = 100;
@@ -187,7 +188,10 @@ public final class SendScenario {
     closeAndVerifyLedger(() -> reading.readIntoLedger(place, ledger), closeTimeout);
   }
 
-  /** Closes the producer, adds what arrived to the ledger, and fails on any finding. */
+  /**
+   * Closes the producer, adds the messages that arrived to the ledger, and fails if they contradict
+   * the outcomes of the sends.
+   */
   public void closeAndVerifyLedger(Runnable recordArrivals, Duration closeTimeout) {
     SendReport report = producer.close(closeTimeout);
     awaitAllCompleted(env.awaitTimeout());

@@ -34,7 +34,7 @@ final class ServiceProcess {
     this.effects = effects;
   }
 
-  /** Runs until it is asked to leave, is killed, or its parent has ended. */
+  /** Consumes messages until this process is asked to stop, is killed, or its parent has ended. */
   public static void main(String[] arguments) throws IOException {
     Parent parent = Parent.takeOverStandardStreams();
     ServiceSettings settings = ServiceSettings.read(parent.input());

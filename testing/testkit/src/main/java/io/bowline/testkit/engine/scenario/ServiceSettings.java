@@ -16,7 +16,7 @@ import java.util.List;
 /**
  * The settings of a {@link ServiceProcess}.
  *
- * @param name the name in its effects
+ * @param name the name under which the service writes to the journal
  * @param journal the file to which it adds its effects
  * @param consumedTopics the topics it consumes, each with its first group
  * @param gapStorePort the port of the {@link SharedGapStore} with its progress; 0 without

@@ -26,7 +26,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/** A relay withdraws a message while the connection that it shares with a producer is down. */
+/**
+ * A test scenario in which an outbox relay withdraws (cancels) a pending send while the connection
+ * that it shares with a producer is down.
+ */
 public final class WithdrawalScenario {
   private WithdrawalScenario() {}
 

@@ -53,7 +53,10 @@ public final class LocalKafkaNode {
   private final Map<String, String> nodeSpecificSettings = new LinkedHashMap<>();
   private final ServerProcess process;
 
-  /** A listener: the address to bind, and the address for clients. */
+  /**
+   * A network listener of a Kafka node, with the port that it binds and the port that it advertises
+   * to clients.
+   */
   public record Listener(String name, String protocol, int port, int advertisedPort) {
     public static Listener plaintext(String name, int port) {
       return new Listener(name, "PLAINTEXT", port, port);

@@ -25,7 +25,10 @@ final class ServerArtifact {
 
   private ServerArtifact() {}
 
-  /** The artifact itself and the jars in it; empty if it is not on the class path. */
+  /**
+   * Finds a server's artifact on the class path, unpacks the jars in it, and returns their paths
+   * after the artifact's own. Empty if the artifact is not on the class path.
+   */
   static Optional<List<Path>> findAndUnpackJars(String module) {
     String folder = RESOURCE_FOLDER_FORMAT.formatted(module);
     URL found = ServerArtifact.class.getClassLoader().getResource(folder);

@@ -88,7 +88,7 @@ public record ServerClasspath(String module, String jars) {
         .orElseThrow(() -> new IllegalStateException("No " + prefix + "*.jar is in " + jars));
   }
 
-  /** Gives the command for each start of a main class with these jars. */
+  /** Returns a supplier of the java command that runs a main class with the server's jars. */
   public Supplier<List<String>> javaCommand(
       ServerFolder folder, List<String> options, String mainClass, List<String> arguments) {
     JavaCommand java = JavaCommand.of(jars, mainClass, arguments).options(options);

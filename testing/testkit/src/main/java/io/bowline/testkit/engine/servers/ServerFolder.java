@@ -20,7 +20,9 @@ import java.util.function.Supplier;
  * together. Thread-safe.
  */
 public final class ServerFolder implements AutoCloseable {
-  /** An environment with only the system's programs and UTF-8. */
+  /**
+   * Environment variables for server processes: only the system's program path and a UTF-8 locale.
+   */
   public static final Map<String, String> MINIMAL_ENVIRONMENT =
       Map.of("PATH", "/usr/bin:/bin:/usr/sbin:/sbin", "LANG", "C.UTF-8", "LC_ALL", "C.UTF-8");
 

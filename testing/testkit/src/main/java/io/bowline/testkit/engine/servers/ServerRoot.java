@@ -19,7 +19,8 @@ public record ServerRoot(Path path) {
   public static final ServerRoot HOST_FILE_SYSTEM = new ServerRoot(Path.of("/"));
 
   /**
-   * A Debian folder, if this user can run its programs.
+   * Returns the given folder with a Debian installation as a chroot for servers, if it is complete
+   * and this user can run its programs.
    *
    * @param completionFileName the file that the script writes last
    */
@@ -52,7 +53,10 @@ public record ServerRoot(Path path) {
     return root;
   }
 
-  /** The command that runs the given program in the same process, by exec. */
+  /**
+   * Prefixes a command with chroot, unless the server is installed on the host itself. The program
+   * keeps the process id, since chroot runs it by exec.
+   */
   public List<String> withChrootIfNeeded(List<String> program) {
     return isHostFileSystem()
         ? program

@@ -28,7 +28,7 @@ public final class SharedServer {
   }
 
   /**
-   * A server that is not started yet.
+   * Prepares a shared server without starting it.
    *
    * @param addressPrefix the beginning of its addresses
    */

@@ -15,8 +15,8 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A data source that fails once, at one step: taking a connection, executing a statement or
- * committing. For one thread at a time.
+ * Wraps a data source so that one chosen JDBC call fails: taking a connection, executing a
+ * statement or committing. For one thread at a time.
  */
 public final class FragileDatabase {
   private static final int NO_FAILING_CALL = Integer.MAX_VALUE;
@@ -26,18 +26,18 @@ public final class FragileDatabase {
   private volatile int failingCallNumber = NO_FAILING_CALL;
   private volatile Fault fault = Fault.REFUSES;
 
-  /** The kind of failure. */
+  /** The ways in which the chosen JDBC call can fail. */
   public enum Fault {
-    /** The step fails with an unspecific error; the connection stays open. */
+    /** The JDBC call fails with an unspecific error; the connection stays open. */
     REFUSES,
     /**
      * The JDBC call is not executed, and the transaction is rolled back as after a deadlock with
      * another one.
      */
     LOSES,
-    /** The step is not executed, and the connection breaks. */
+    /** The JDBC call is not executed, and the connection breaks. */
     CUTS_BEFORE,
-    /** The step is executed, and the connection breaks before the answer. */
+    /** The JDBC call is executed, and the connection breaks before the answer. */
     CUTS_AFTER
   }
 
@@ -62,7 +62,7 @@ public final class FragileDatabase {
     return broke;
   }
 
-  /** Returns the data source whose connections fail at the chosen step. */
+  /** Returns the data source whose connections fail at the chosen JDBC call. */
   public DataSource dataSource() {
     return newProxy(
         DataSource.class,
@@ -130,7 +130,8 @@ public final class FragileDatabase {
       raw.abort(Runnable::run);
       statement.execute("select 1");
     } catch (SQLException expected) {
-      // This failure makes a pool discard the connection.
+      // The statement on the aborted connection is meant to fail, since that makes a pool
+      // discard the connection.
     }
   }
 

@@ -13,14 +13,14 @@ import java.util.Map;
 public final class InboxMessages {
   private InboxMessages() {}
 
-  /** A message that Bowline sent. */
+  /** Builds a received message with a stamp, as if Bowline had sent it. */
   public static Received withStamp(String topic, String key, String id) {
     String stamp = StampCodec.write(new Stamp(id, "trade", 1, null));
     Origin origin = new Origin(topic, 0, "0", topic + "/0/0");
     return Received.of(origin, key, Map.of(StampCodec.HEADER, stamp), utf8Bytes(id));
   }
 
-  /** A message that another client sent. */
+  /** Builds a received message without a stamp, as if a plain client had sent it. */
   public static Received withoutStamp(String topic, String nativeId) {
     return Received.of(new Origin(topic, 0, "0", nativeId), "key", Map.of(), utf8Bytes(nativeId));
   }

@@ -24,7 +24,7 @@ public final class VanishingNode {
 
   private VanishingNode() {}
 
-  /** What happens on a connection between two statements. */
+  /** An action that a test runs on a connection between two statements of a transaction. */
   public interface Step {
     void runOn(Connection connection) throws Exception;
   }
@@ -59,7 +59,10 @@ public final class VanishingNode {
     return executing.wrap(PreparedStatement.class, statement);
   }
 
-  /** Whether the database would end this session within 30 s if its node vanished now. */
+  /**
+   * Whether the database would end this session within 30 s if its client stopped responding inside
+   * the transaction.
+   */
   public static boolean hasIdleTransactionTimeout(Connection connection) throws SQLException {
     long seconds =
         queryLong(
