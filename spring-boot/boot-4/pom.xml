@@ -252,7 +252,7 @@
                 <exclude>**/BrokerAwayTest.java</exclude>
                 <exclude>**/ListenerInboxTest.java</exclude>
                 <exclude>**/ListenerRegistryTest.java</exclude>
-                <exclude>**/ListenerRetryStoreTest.java</exclude>
+                <exclude>**/ListenerRetryStoreSettingsTest.java</exclude>
                 <exclude>**/ListenerSelectionTest.java</exclude>
                 <exclude>**/ListenerTopicsTest.java</exclude>
                 <exclude>**/OutboxValuesTest.java</exclude>

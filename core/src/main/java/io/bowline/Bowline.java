@@ -9,8 +9,8 @@ import io.bowline.audit.TopicAudit;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.ReceiveEngine;
-import io.bowline.engine.AtOnce;
-import io.bowline.engine.SilentLog;
+import io.bowline.engine.MissingLoggerWarning;
+import io.bowline.engine.ParallelTasks;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.RecentEpochs;
 import io.bowline.replay.ReplayBuilder;
@@ -26,9 +26,9 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
-import io.bowline.transport.engine.Auditor;
 import io.bowline.transport.engine.BrokerMeters;
 import io.bowline.transport.engine.LazyTransport;
+import io.bowline.transport.engine.TopicAuditor;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
 import java.time.Clock;
@@ -228,7 +228,8 @@ public final class Bowline implements AutoCloseable {
    *     answer within the connect timeout
    */
   public AuditReport audit(List<Audited> topicUses) {
-    List<TopicAudit> topics = topicUses.stream().map(use -> Auditor.audit(admin(), use)).toList();
+    List<TopicAudit> topics =
+        topicUses.stream().map(use -> TopicAuditor.audit(admin(), use)).toList();
     topics.forEach(broker.retentions()::read);
     return new AuditReport(broker.config().address().toString(), topics);
   }
@@ -242,7 +243,7 @@ public final class Bowline implements AutoCloseable {
    */
   public AuditReport audit(AuditMode mode, List<Audited> topicUses) {
     AuditReport report = audit(topicUses);
-    Auditor.logAndEnforce(mode, report);
+    TopicAuditor.logAndEnforce(mode, report);
     return report;
   }
 
@@ -271,7 +272,7 @@ public final class Bowline implements AutoCloseable {
   }
 
   private void closeConcurrently(List<? extends AutoCloseable> clients) {
-    AtOnce.closeConcurrently(clients, this::closeLoggingFailure);
+    ParallelTasks.closeConcurrently(clients, this::closeLoggingFailure);
   }
 
   private void closeLoggingFailure(AutoCloseable client) {
@@ -405,7 +406,7 @@ public final class Bowline implements AutoCloseable {
      * @throws AuditRefused if an audit is enforced and confirmed messages may be lost
      */
     public Bowline connect() {
-      SilentLog.warnOnceIfNoProvider(LoggerFactory.getILoggerFactory());
+      MissingLoggerWarning.warnOnceIfNoProvider(LoggerFactory.getILoggerFactory());
       Bowline connected = new Bowline(this, null);
       try {
         if (auditMode != AuditMode.OFF) {
@@ -430,7 +431,7 @@ public final class Bowline implements AutoCloseable {
      *     close it. If it throws, the attempt fails
      */
     public Bowline connectLazily(Consumer<Bowline> prepare) {
-      SilentLog.warnOnceIfNoProvider(LoggerFactory.getILoggerFactory());
+      MissingLoggerWarning.warnOnceIfNoProvider(LoggerFactory.getILoggerFactory());
       AuditMode mode = auditMode;
       List<Audited> uses = auditedTopics;
       return new Bowline(

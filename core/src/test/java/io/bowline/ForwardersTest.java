@@ -15,7 +15,7 @@ import io.bowline.backlog.Team;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapDetector;
 import io.bowline.gap.Sight;
-import io.bowline.gap.engine.ArrivalKind;
+import io.bowline.gap.engine.SequenceCheckResult;
 import io.bowline.message.Digest;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Names;
@@ -86,7 +86,7 @@ final class ForwardersTest {
     assertEquals(Set.of(0), detector.takeChanged().keySet());
     assertTrue(detector.explain(gaps.get(0), Gap.State.DISMISSED));
     assertEquals(List.of(), detector.open());
-    assertEquals(Arrays.toString(ArrivalKind.values()), Arrays.toString(Sight.values()));
+    assertEquals(Arrays.toString(SequenceCheckResult.values()), Arrays.toString(Sight.values()));
   }
 
   private static Received numbered(long number) {

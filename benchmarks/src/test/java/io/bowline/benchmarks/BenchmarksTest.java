@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.benchmarks.measure.Options;
+import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.benchmarks.micro.GapBenchmark;
 import io.bowline.benchmarks.micro.ProducerBenchmark;
 import io.bowline.benchmarks.micro.StampBenchmark;
-import io.bowline.gap.engine.ArrivalKind;
+import io.bowline.gap.engine.SequenceCheckResult;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.time.Duration;
@@ -26,7 +26,7 @@ final class BenchmarksTest {
       side, broker, "--sizes", "100", "--seconds", "0.05", "--rounds", "1", "--warm-ups", "0"
     };
     try (PrintStream out = new PrintStream(bytes, true, UTF_8)) {
-      new Benchmarks(Options.parse(shortest), out).run();
+      new Benchmarks(BenchmarkOptions.parse(shortest), out).run();
     }
     return bytes.toString(UTF_8);
   }
@@ -50,7 +50,7 @@ final class BenchmarksTest {
     assertTrue(stamp.write().contains(stamp.id().substring(0, 1)));
     GapBenchmark gaps = new GapBenchmark();
     gaps.prepareMessages();
-    assertEquals(ArrivalKind.BASELINE, gaps.observe());
+    assertEquals(SequenceCheckResult.BASELINE, gaps.observe());
     ProducerBenchmark producer = new ProducerBenchmark();
     producer.open();
     assertEquals("benchmark", producer.oneByOne(new ProducerBenchmark.Caller()).topic());
@@ -59,17 +59,18 @@ final class BenchmarksTest {
 
   @Test
   void theCommandLineIsUnderstood() {
-    Options options =
-        Options.parse("kafka", "--seconds", "1.5", "--sizes", "7,8", "--only", "one by one: ba");
-    assertEquals(Duration.ofMillis(1500), options.turnDuration());
+    BenchmarkOptions options =
+        BenchmarkOptions.parse(
+            "kafka", "--seconds", "1.5", "--sizes", "7,8", "--only", "one by one: ba");
+    assertEquals(Duration.ofMillis(1500), options.measurementDuration());
     assertEquals("[kafka] [7, 8]", options.brokers() + " " + options.bodySizes());
     assertEquals(2, options.benchmarkKinds().size());
-    assertEquals("[CONSUME]", Options.parse("consume").benchmarkKinds().toString());
-    assertEquals("[EFFECTS]", Options.parse("effects").benchmarkKinds().toString());
-    assertEquals("[OUTBOX]", Options.parse("outbox").benchmarkKinds().toString());
+    assertEquals("[CONSUME]", BenchmarkOptions.parse("consume").benchmarkKinds().toString());
+    assertEquals("[EFFECTS]", BenchmarkOptions.parse("effects").benchmarkKinds().toString());
+    assertEquals("[OUTBOX]", BenchmarkOptions.parse("outbox").benchmarkKinds().toString());
     assertTrue(options.isSelected("one by one", "bare"));
     assertTrue(!options.isSelected("one by one", "Bowline"));
-    assertThrows(IllegalArgumentException.class, () -> Options.parse("--fast"));
-    assertThrows(IllegalArgumentException.class, () -> Options.parse("--sizes"));
+    assertThrows(IllegalArgumentException.class, () -> BenchmarkOptions.parse("--fast"));
+    assertThrows(IllegalArgumentException.class, () -> BenchmarkOptions.parse("--sizes"));
   }
 }

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
-import io.bowline.cli.access.StoreUser;
+import io.bowline.cli.access.CloseableStoreOptions;
 import io.bowline.cli.command.CommandGroup;
 import io.bowline.cli.console.ConsoleCommand;
 import io.bowline.cli.find.FindCommand;
 import io.bowline.cli.gaps.GapDismissCommand;
 import io.bowline.cli.gaps.GapResendCommand;
 import io.bowline.cli.gaps.GapsCommand;
-import io.bowline.cli.letters.LetterCorrectCommand;
-import io.bowline.cli.letters.LetterDiscardCommand;
-import io.bowline.cli.letters.LetterListCommand;
-import io.bowline.cli.letters.LetterReplayCommand;
-import io.bowline.cli.letters.LetterShowCommand;
-import io.bowline.cli.letters.LetterSummaryCommand;
+import io.bowline.cli.letters.DeadLetterCorrectCommand;
+import io.bowline.cli.letters.DeadLetterDiscardCommand;
+import io.bowline.cli.letters.DeadLetterListCommand;
+import io.bowline.cli.letters.DeadLetterReplayCommand;
+import io.bowline.cli.letters.DeadLetterShowCommand;
+import io.bowline.cli.letters.DeadLetterSummaryCommand;
 import io.bowline.cli.move.MoveCommand;
 import io.bowline.cli.outbox.OutboxChangeCommand;
 import io.bowline.cli.outbox.OutboxListCommand;
@@ -32,9 +32,9 @@ import io.bowline.cli.retries.RetriesSummaryCommand;
 import io.bowline.cli.tables.RemoveGroupCommand;
 import io.bowline.cli.tables.RemoveSentCommand;
 import io.bowline.cli.tables.TablesListCommand;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Failures;
-import io.bowline.cli.terminal.Logs;
+import io.bowline.cli.terminal.CliLogging;
+import io.bowline.cli.terminal.CommandExceptionHandler;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
@@ -58,7 +58,7 @@ import picocli.CommandLine.Spec;
     name = "bowline",
     description = "Inspects brokers and stores, and corrects what can be corrected from here.",
     mixinStandardHelpOptions = true,
-    versionProvider = Version.class,
+    versionProvider = ManifestVersionProvider.class,
     synopsisSubcommandLabel = "COMMAND",
     footer = {
       "",
@@ -81,7 +81,7 @@ public final class Main implements Runnable {
   /** Runs the command, and ends this process with its exit status. */
   public static void main(String[] args) {
     Terminal terminal = Terminal.system();
-    Logs.redirect(terminal);
+    CliLogging.redirect(terminal);
     System.exit(run(terminal, args));
   }
 
@@ -89,14 +89,14 @@ public final class Main implements Runnable {
   static int run(Terminal terminal, String... args) {
     terminal.secrets().addSecretsInArguments(List.of(args));
     CommandLine program = commandLine(terminal);
-    List<String> words = Arguments.expandAtFiles(program, args);
+    List<String> words = ArgumentPreprocessor.expandAtFiles(program, args);
     terminal.secrets().addSecretsInArguments(words);
     int status = program.execute(words.toArray(String[]::new));
     if (terminal.out().checkError()) {
       terminal
           .err()
           .println("bowline: the output is incomplete: its pipe is closed, or its disk is full");
-      status = status == Exit.FINE ? Exit.FINDINGS : status;
+      status = status == ExitStatus.OK ? ExitStatus.PROBLEMS_FOUND : status;
     }
     terminal.err().flush();
     return status;
@@ -126,7 +126,7 @@ public final class Main implements Runnable {
             .addSubcommand(new TailCommand(terminal))
             .addSubcommand(new AutoComplete.GenerateCompletion())
             .addSubcommand(new CommandLine.HelpCommand());
-    Failures failures = new Failures(terminal.secrets());
+    CommandExceptionHandler failures = new CommandExceptionHandler(terminal.secrets());
     return all.setOut(terminal.out())
         .setErr(terminal.err())
         .registerConverter(Duration.class, Spans::parse)
@@ -135,8 +135,9 @@ public final class Main implements Runnable {
         .setExpandAtFiles(false)
         .setExecutionStrategy(
             parsed -> {
-              Arguments.requireValidEncoding(parsed);
-              return ExtraJars.runWithExtraJars(terminal, all, () -> executeAndCloseStores(parsed));
+              ArgumentPreprocessor.requireValidEncoding(parsed);
+              return ExtraJarLoader.runWithExtraJars(
+                  terminal, all, () -> executeAndCloseStores(parsed));
             })
         .setParameterExceptionHandler(failures)
         .setExecutionExceptionHandler(failures);
@@ -149,7 +150,7 @@ public final class Main implements Runnable {
     } finally {
       for (CommandLine command : parsed.asCommandLineList()) {
         for (Object mixin : command.getMixins().values()) {
-          if (mixin instanceof StoreUser stores) {
+          if (mixin instanceof CloseableStoreOptions stores) {
             stores.close();
           }
         }
@@ -170,12 +171,12 @@ public final class Main implements Runnable {
         "Summarises, lists and shows the dead letters of a group; replays, corrects or discards"
             + " them.",
         List.of(
-            new LetterSummaryCommand(terminal),
-            new LetterListCommand(terminal),
-            new LetterShowCommand(terminal),
-            new LetterReplayCommand(terminal),
-            new LetterCorrectCommand(terminal),
-            new LetterDiscardCommand(terminal)),
+            new DeadLetterSummaryCommand(terminal),
+            new DeadLetterListCommand(terminal),
+            new DeadLetterShowCommand(terminal),
+            new DeadLetterReplayCommand(terminal),
+            new DeadLetterCorrectCommand(terminal),
+            new DeadLetterDiscardCommand(terminal)),
         "",
         "All read from the position of group GROUP.replay. On RabbitMQ and RocketMQ that group"
             + " must",
@@ -217,12 +218,12 @@ public final class Main implements Runnable {
             new OutboxListCommand(terminal),
             new OutboxShowCommand(terminal),
             new OutboxRetryCommand(terminal),
-            new OutboxChangeCommand.Correct(terminal),
-            new OutboxChangeCommand.Drop(terminal),
+            new OutboxChangeCommand.CorrectCommand(terminal),
+            new OutboxChangeCommand.DropCommand(terminal),
             new OutboxParkCommand(terminal),
             new ScheduledListCommand(terminal),
-            new ScheduledChangeCommand.Reschedule(terminal),
-            new ScheduledChangeCommand.Cancel(terminal)));
+            new ScheduledChangeCommand.RescheduleCommand(terminal),
+            new ScheduledChangeCommand.CancelCommand(terminal)));
   }
 
   @Override

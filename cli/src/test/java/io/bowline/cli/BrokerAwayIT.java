@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.Bowline;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.servers.BrokerServer;
@@ -46,7 +46,7 @@ final class BrokerAwayIT {
     way.freeze();
     try {
       Result away = audit.join();
-      assertEquals(Exit.UNREACHABLE, away.status(), away.out() + away.err());
+      assertEquals(ExitStatus.UNREACHABLE, away.status(), away.out() + away.err());
       assertEquals(1, away.err().strip().lines().count(), away.err());
       assertTrue(away.err().startsWith("bowline audit: "), away.err());
     } finally {
@@ -98,7 +98,7 @@ final class BrokerAwayIT {
       String address = broker.address().replace(":" + port, ":" + way.port());
       way.freeze();
       Result audit = Shell.run("audit", address, topic, "--timeout", TIMEOUT);
-      assertEquals(Exit.FINDINGS, audit.status(), audit.out() + audit.err());
+      assertEquals(ExitStatus.PROBLEMS_FOUND, audit.status(), audit.out() + audit.err());
       assertTrue(audit.out().contains("UNVERIFIABLE CRITICAL queue-type"), audit.out());
       way.forward();
     }

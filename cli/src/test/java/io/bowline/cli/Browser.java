@@ -4,9 +4,9 @@ package io.bowline.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.MissingServer;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.MissingServerPolicy;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.servers.FreePorts;
 import java.io.File;
 import java.io.IOException;
@@ -44,9 +44,9 @@ final class Browser {
   private final String session;
 
   /** Starts the browser, which ends when the folder is closed. */
-  Browser(ServerFolder folder) {
+  Browser(ServerWorkspace folder) {
     int port = FreePorts.take(1).get(0);
-    Map<String, String> environment = new HashMap<>(ServerFolder.MINIMAL_ENVIRONMENT);
+    Map<String, String> environment = new HashMap<>(ServerWorkspace.MINIMAL_ENVIRONMENT);
     environment.put("HOME", folder.path().toString());
     environment.put("TMPDIR", folder.path().toString());
     ServerProcess driver =
@@ -73,7 +73,8 @@ final class Browser {
         .map(folder -> Path.of(folder, program).toAbsolutePath())
         .filter(Files::isExecutable)
         .findFirst()
-        .orElseThrow(() -> MissingServer.failOrSkipException(program, "scripts/install/chromium"))
+        .orElseThrow(
+            () -> MissingServerPolicy.failOrSkipException(program, "scripts/install/chromium"))
         .toString();
   }
 

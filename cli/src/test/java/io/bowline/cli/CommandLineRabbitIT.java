@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.access.TravellingOrders;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
@@ -36,11 +36,11 @@ final class CommandLineRabbitIT {
   @Test
   void theJarSendsAndCounts() {
     Result sent = Jar.run(patient("send", address, topic, "100", "--key", "user-7"));
-    assertEquals(Exit.FINE, sent.status(), sent.err());
+    assertEquals(ExitStatus.OK, sent.status(), sent.err());
     Result backlog = Jar.run(patient("backlog", address, topic, "service", "--json"));
     assertEquals(1, backlog.json().get("groups").get(0).get("messages").asLong(), backlog.err());
     Result within = Shell.run(patient("backlog", address, topic, "service", "--most", "5"));
-    assertEquals(Exit.FINE, within.status(), within.err());
+    assertEquals(ExitStatus.OK, within.status(), within.err());
     assertTrue(
         within.err().contains("NOT CHECKED: whether group service has more than 5"), within.err());
   }
@@ -54,7 +54,7 @@ final class CommandLineRabbitIT {
           orders.find("--id=paid", group, dead, "--json").json().get("complete").asBoolean());
       Result paid = orders.travel().find("--id=paid", group, dead, "--json");
       assertEquals(List.of("paid APPLIED"), TravellingOrders.places(paid));
-      assertEquals(Exit.FINDINGS, paid.status());
+      assertEquals(ExitStatus.PROBLEMS_FOUND, paid.status());
       assertTrue(
           paid.err().contains("2 messages wait") && paid.err().contains("--join"), paid.err());
       Result letter = orders.find("--id=bad-kept", group, dead, "--join", "--json");
@@ -69,12 +69,12 @@ final class CommandLineRabbitIT {
     String named = address.replaceFirst("guest:guest@", "guest@");
     Shell shell = new Shell().environment(Terminal.BROKER_PASSWORD_VARIABLE, "guest");
     Result right = shell.execute("backlog", named, topic, "service");
-    assertEquals(Exit.FINE, right.status(), right.err());
+    assertEquals(ExitStatus.OK, right.status(), right.err());
     Result wrong =
         new Shell()
             .environment(Terminal.BROKER_PASSWORD_VARIABLE, "s3/cret@")
             .execute("backlog", named, topic, "service");
-    assertEquals(Exit.UNREACHABLE, wrong.status(), wrong.err());
+    assertEquals(ExitStatus.UNREACHABLE, wrong.status(), wrong.err());
     assertTrue(!wrong.err().contains("s3"), wrong.err());
   }
 

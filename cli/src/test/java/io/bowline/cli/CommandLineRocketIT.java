@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.Shell.Result;
 import io.bowline.cli.access.TravellingOrders;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.servers.Servers;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
@@ -22,13 +22,13 @@ final class CommandLineRocketIT {
   @Test
   void theJarMakesAuditsSendsAndCounts() {
     Result made = Jar.run(patient("ensure", address, topic, "--group", "service"));
-    assertEquals(Exit.FINE, made.status(), made.err());
+    assertEquals(ExitStatus.OK, made.status(), made.err());
     Result audit = Jar.run(patient("audit", address, topic, "--group", "service"));
-    assertEquals(Exit.FINDINGS, audit.status(), audit.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, audit.status(), audit.err());
     assertTrue(audit.out().contains("FAIL         CRITICAL replication"), audit.out());
     assertTrue(audit.out().contains("LOCAL_SYNC"), audit.out());
     Result sent = Jar.run(patient("send", address, topic, "100", "--key", "user-7"));
-    assertEquals(Exit.FINE, sent.status(), sent.err());
+    assertEquals(ExitStatus.OK, sent.status(), sent.err());
     Result tail = Jar.run(patient("tail", address, topic, "--count", "1", "--idle", "2m"));
     assertEquals("user-7\t100", tail.out().strip(), tail.err());
     Result backlog = Jar.run(patient("backlog", address, topic, "service", "--json"));

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpServer;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.servers.JavaCommand;
 import io.bowline.testkit.servers.Servers;
 import java.io.IOException;
@@ -36,7 +36,7 @@ final class ConsoleDrillIT {
   @Test
   void threeCausesAreResolvedUnseenByTheOtherGroup() throws IOException {
     String address = Servers.kafka().address();
-    try (ServerFolder folder = ServerFolder.create("console")) {
+    try (ServerWorkspace folder = ServerWorkspace.create("console")) {
       Browser browser = new Browser(folder);
       incident.drill(address, () -> resolve(browser, startConsole(folder, address)));
       assertEquals(List.of(), browser.errors());
@@ -69,7 +69,7 @@ final class ConsoleDrillIT {
     }
   }
 
-  private String startConsole(ServerFolder folder, String address) {
+  private String startConsole(ServerWorkspace folder, String address) {
     String[] words =
         Shell.patient(
             "console",
@@ -81,7 +81,7 @@ final class ConsoleDrillIT {
         folder.newProcess(
             "console",
             JavaCommand.of(Main.class, words).toList(),
-            ServerFolder.MINIMAL_ENVIRONMENT);
+            ServerWorkspace.MINIMAL_ENVIRONMENT);
     console.start();
     console.awaitReady(() -> console.hasLogged("?token="), Patience.limit());
     Path log = folder.path().resolve("console.log");

@@ -9,9 +9,9 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.MissingServer;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.MissingServerPolicy;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.FreePorts;
 import io.bowline.transport.TopicSpec;
@@ -57,7 +57,7 @@ final class ConsoleProxyIT {
   @Test
   void aChangeIsLoggedUnderTheNameThatNginxHasAuthenticated() throws IOException {
     sendDeadLetter();
-    try (ServerFolder folder = ServerFolder.create("nginx");
+    try (ServerWorkspace folder = ServerWorkspace.create("nginx");
         LoggedChanges log = new LoggedChanges();
         RunningConsole console =
             new RunningConsole(
@@ -101,9 +101,9 @@ final class ConsoleProxyIT {
     }
   }
 
-  private void startNginx(ServerFolder folder, String users) throws IOException {
+  private void startNginx(ServerWorkspace folder, String users) throws IOException {
     if (!Files.isExecutable(Path.of(PROGRAM))) {
-      throw MissingServer.failOrSkipException("nginx", "scripts/install/nginx");
+      throw MissingServerPolicy.failOrSkipException("nginx", "scripts/install/nginx");
     }
     String location =
         Files.readString(Path.of("../docs/operation/console.md"))
@@ -117,7 +117,7 @@ final class ConsoleProxyIT {
             "nginx",
             List.of(
                 PROGRAM, "-e", "stderr", "-p", folder.path().toString(), "-c", settings.toString()),
-            ServerFolder.MINIMAL_ENVIRONMENT);
+            ServerWorkspace.MINIMAL_ENVIRONMENT);
     nginx.start();
     // nginx writes this file after it has opened its port.
     nginx.awaitReady(() -> Files.exists(folder.path().resolve("nginx.pid")), Patience.limit());

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.ConsoleVisit.Answer;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.FreePorts;
 import java.io.IOException;
@@ -107,6 +107,7 @@ final class ConsoleProxyTest {
         Shell.run(
             Stream.concat(Stream.of("console", broker, "--port=" + port), Stream.of(options))
                 .toArray(String[]::new));
-    assertTrue(result.status() == Exit.USAGE && result.err().contains(why), result::toString);
+    assertTrue(
+        result.status() == ExitStatus.WRONG_USAGE && result.err().contains(why), result::toString);
   }
 }

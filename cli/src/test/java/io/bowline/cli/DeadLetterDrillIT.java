@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.servers.Servers;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -46,7 +46,7 @@ final class DeadLetterDrillIT {
 
   private void resolve() {
     Result misspelled = run(incident.billing + "x", "", "summary");
-    assertEquals(Exit.FINDINGS, misspelled.status(), misspelled::toString);
+    assertEquals(ExitStatus.PROBLEMS_FOUND, misspelled.status(), misspelled::toString);
     assertTrue(
         misspelled.err().contains("Check") && misspelled.out().isEmpty(), misspelled::toString);
 
@@ -81,7 +81,7 @@ final class DeadLetterDrillIT {
 
   private Result fine(String input, String action, String... options) {
     Result result = run(incident.billing, input, action, options);
-    assertEquals(Exit.FINE, result.status(), result::toString);
+    assertEquals(ExitStatus.OK, result.status(), result::toString);
     assertTrue(result.json().get("complete").asBoolean(), result::toString);
     return result;
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli;
 
-import io.bowline.kafka.engine.connect.KafkaAnswers;
+import io.bowline.kafka.engine.connect.KafkaAdminCalls;
 import io.bowline.testkit.Patience;
 import java.nio.file.Path;
 import java.util.List;
@@ -79,7 +79,7 @@ public final class KafkaTools {
       Patience.until(
           "offset " + offset + " is committed",
           () ->
-              KafkaAnswers.join(
+              KafkaAdminCalls.join(
                       admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata())
                   .values()
                   .stream()
@@ -119,7 +119,7 @@ public final class KafkaTools {
       Patience.until(
           "the replicas in sync are " + List.of(nodes),
           () ->
-              KafkaAnswers.join(admin.describeTopics(List.of(topic)).allTopicNames())
+              KafkaAdminCalls.join(admin.describeTopics(List.of(topic)).allTopicNames())
                   .values()
                   .stream()
                   .flatMap(described -> described.partitions().get(0).isr().stream())

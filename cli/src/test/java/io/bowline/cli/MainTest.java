@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,7 +46,7 @@ final class MainTest {
   @Test
   void noPartOfAMalformedAddressIsReported() {
     Result result = Shell.run("audit", "kafka://me:s3cr/et@host", "t");
-    assertEquals(Exit.USAGE, result.status(), result.err());
+    assertEquals(ExitStatus.WRONG_USAGE, result.status(), result.err());
     assertFalse((result.out() + result.err()).contains("s3cr"), result.err());
     Result store = Shell.run("gaps", "jdbc:pigeon://me:s3cret@host", "t", "g");
     assertFalse((store.out() + store.err()).contains("s3cret"), store.err());
@@ -55,13 +55,13 @@ final class MainTest {
   @Test
   void theHelpOfAnActionIsItsOwn() {
     Result help = Shell.run("help", "outbox", "scheduled");
-    assertEquals(Exit.FINE, help.status(), help.err());
+    assertEquals(ExitStatus.OK, help.status(), help.err());
     assertTrue(help.out().startsWith("Usage: bowline outbox scheduled"), help.out());
   }
 
   @Test
   void helpAndVersionAreFine() {
-    assertEquals(Exit.FINE, Shell.run("--help").status());
+    assertEquals(ExitStatus.OK, Shell.run("--help").status());
     assertTrue(Shell.run("--version").out().startsWith("bowline "));
   }
 
@@ -92,13 +92,13 @@ final class MainTest {
   @Test
   void shellsCanCompleteIt() {
     Result script = Shell.run("generate-completion");
-    assertEquals(Exit.FINE, script.status());
+    assertEquals(ExitStatus.OK, script.status());
     assertTrue(script.out().contains("dead-letters"), script.out());
   }
 
   private static void wrong(String reported, String... args) {
     Result result = Shell.run(args);
-    assertEquals(Exit.USAGE, result.status(), result.err());
+    assertEquals(ExitStatus.WRONG_USAGE, result.status(), result.err());
     assertTrue(result.err().contains(reported), result.err());
     assertTrue(result.err().contains("More: bowline"), result.err());
     assertFalse(result.err().contains("\tat "), result.err());

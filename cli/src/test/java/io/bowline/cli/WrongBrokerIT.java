@@ -4,7 +4,7 @@ package io.bowline.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
@@ -27,7 +27,7 @@ final class WrongBrokerIT {
           "the right address is named",
           () -> {
             Result result = Shell.run("audit", scheme + "://" + host, "beans", "--timeout", "5s");
-            assertEquals(Exit.UNREACHABLE, result.status(), result.err());
+            assertEquals(ExitStatus.UNREACHABLE, result.status(), result.err());
             said.set(result.err());
             return result.err().contains(advice);
           },

@@ -4,21 +4,21 @@ package io.bowline.consumer;
 import io.bowline.attempt.AttemptStore;
 import io.bowline.backlog.BacklogListener;
 import io.bowline.backlog.BacklogPolicy;
-import io.bowline.consumer.engine.Bounds;
-import io.bowline.consumer.engine.ConsumerAssembly;
+import io.bowline.consumer.engine.ConsumerAssembler;
+import io.bowline.consumer.engine.ConsumerSettingChecks;
 import io.bowline.consumer.engine.ConsumerSettings;
-import io.bowline.consumer.engine.GroupStart;
-import io.bowline.consumer.engine.HandlerChecks;
+import io.bowline.consumer.engine.GroupStartPosition;
+import io.bowline.consumer.engine.HandlerCompatibilityCheck;
 import io.bowline.consumer.engine.ReceiveEngine;
 import io.bowline.consumer.engine.RedeliveryWindow;
 import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.gap.GapSettings;
-import io.bowline.consumer.engine.handling.FailureClasses;
-import io.bowline.consumer.engine.handling.HandlerCall;
+import io.bowline.consumer.engine.handling.HandlerAdapter;
+import io.bowline.consumer.engine.handling.HandlerFailureClassifier;
 import io.bowline.consumer.engine.handling.InterceptorChain;
 import io.bowline.consumer.engine.handling.SharedTransactionCall;
 import io.bowline.consumer.engine.handling.VirtualThreads;
-import io.bowline.consumer.engine.stored.StoreSettings;
+import io.bowline.consumer.engine.stored.RetryStoreSettings;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.Remembers;
 import io.bowline.engine.DeduplicatingHandler;
@@ -29,7 +29,7 @@ import io.bowline.gap.GapListener;
 import io.bowline.gap.GapStore;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
-import io.bowline.message.engine.MessageIdentity;
+import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.RetryStore;
@@ -78,7 +78,7 @@ public final class ConsumerBuilder {
   public static final int DEFAULT_MAX_STORED_MESSAGES = 1_000_000;
 
   /** The most threads that call handlers of {@link #startAsync}: 16. */
-  public static final int MAX_CALLING_THREADS = ConsumerAssembly.MAX_CALLING_THREADS;
+  public static final int MAX_CALLING_THREADS = ConsumerAssembler.MAX_CALLING_THREADS;
 
   /** The default {@link #redeliveredFor}: 7 days, for which Kafka keeps a message by default. */
   public static final Duration DEFAULT_REDELIVERED_FOR = Duration.ofDays(7);
@@ -94,16 +94,16 @@ public final class ConsumerBuilder {
   private boolean needsExclusiveLanes;
   private TagFilter tags = TagFilter.ALL;
   private MessageFilter messageFilter = new MessageFilter(null);
-  private @Nullable GroupStart groupStart;
+  private @Nullable GroupStartPosition groupStart;
   private int concurrency = DEFAULT_CONCURRENCY;
   private @Nullable Boolean virtualThreads;
   private int maxMessagesInMemory = DEFAULT_MAX_MESSAGES;
   private OptionalLong maxBytesInMemory = OptionalLong.empty();
-  private int maxSpan = SubscriptionSpec.DEFAULT_MAX_SPAN;
+  private int maxMessagesPastOldestUnacknowledged = SubscriptionSpec.DEFAULT_MAX_SPAN;
   private Duration commitInterval = SubscriptionSpec.DEFAULT_COMMIT_INTERVAL;
   private Duration leaveWithin = DEFAULT_LEAVE_WITHIN;
   private Retry retry = Retry.attempts(Retry.DEFAULT_ATTEMPTS);
-  private FailureClasses failureClasses = FailureClasses.DEFAULT;
+  private HandlerFailureClassifier failureClasses = HandlerFailureClassifier.DEFAULT;
   private @Nullable String deadLetterTopic;
   private int maxParkedKeys;
   private @Nullable RetryStore retryStore;
@@ -113,7 +113,7 @@ public final class ConsumerBuilder {
   private boolean isMaxStoredConfigured;
   private @Nullable AttemptStore attemptStore;
   private @Nullable DedupeStore dedupeStore;
-  private MessageIdentity identity = MessageIdentity.BY_MESSAGE_ID;
+  private DedupeIdResolver dedupeIdentity = DedupeIdResolver.BY_MESSAGE_ID;
   private Duration redeliveredFor = DEFAULT_REDELIVERED_FOR;
   private Duration replayedFor = DEFAULT_REPLAYED_FOR;
   private @Nullable GapListener gapListener;
@@ -123,11 +123,11 @@ public final class ConsumerBuilder {
   private @Nullable CircuitBreaker breaker;
   private @Nullable Duration breakerGiveUpAfter;
   private @Nullable SharedConcurrency sharedConcurrency;
-  private Bulkheads.@Nullable Rule bulkheads;
+  private Bulkheads.@Nullable BulkheadSettings bulkheads;
   private Duration stuckAfter = DEFAULT_STUCK_AFTER;
   private Duration lagCheckInterval = DEFAULT_LAG_EVERY;
-  private ConsumerSettings.@Nullable Alarm backlogAlarm;
-  private ConsumerSettings.@Nullable Shedding shedding;
+  private ConsumerSettings.@Nullable BacklogAlarmSettings backlogAlarm;
+  private ConsumerSettings.@Nullable SheddingSettings shedding;
 
   /**
    * A builder over an open transport; users get one from {@code Bowline.consumer(topic, group)}.
@@ -188,7 +188,7 @@ public final class ConsumerBuilder {
    * with the oldest message. On RocketMQ this setting needs {@code namesrv} in the address.
    */
   public ConsumerBuilder fromNewest() {
-    this.groupStart = new GroupStart(Optional.empty());
+    this.groupStart = new GroupStartPosition(Optional.empty());
     return this;
   }
 
@@ -199,7 +199,7 @@ public final class ConsumerBuilder {
    * on RabbitMQ, which keeps no earlier messages. The default is the oldest message.
    */
   public ConsumerBuilder from(Instant time) {
-    this.groupStart = new GroupStart(Optional.of(time));
+    this.groupStart = new GroupStartPosition(Optional.of(time));
     return this;
   }
 
@@ -209,7 +209,7 @@ public final class ConsumerBuilder {
    * that other lanes leave idle.
    */
   public ConsumerBuilder concurrency(int handlers) {
-    this.concurrency = Bounds.requirePositive("concurrency", handlers);
+    this.concurrency = ConsumerSettingChecks.requirePositive("concurrency", handlers);
     return this;
   }
 
@@ -259,7 +259,7 @@ public final class ConsumerBuilder {
    */
   @Internal
   public ConsumerBuilder rejectOn(Predicate<Throwable> failure) {
-    this.failureClasses = failureClasses.withRejectionPredicate(failure);
+    this.failureClasses = failureClasses.withDeadLetterRoutePredicate(failure);
     return this;
   }
 
@@ -289,8 +289,9 @@ public final class ConsumerBuilder {
    * lane.
    */
   public ConsumerBuilder maxInMemory(int messages, long bytes) {
-    int most = Bounds.requirePositive("bound of messages", messages);
-    this.maxBytesInMemory = OptionalLong.of(Bounds.requirePositive("bound of bytes", bytes));
+    int most = ConsumerSettingChecks.requirePositive("bound of messages", messages);
+    this.maxBytesInMemory =
+        OptionalLong.of(ConsumerSettingChecks.requirePositive("bound of bytes", bytes));
     this.maxMessagesInMemory = most;
     return this;
   }
@@ -302,7 +303,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if it is less than 1
    */
   public ConsumerBuilder maxInMemory(int messages) {
-    this.maxMessagesInMemory = Bounds.requirePositive("bound of messages", messages);
+    this.maxMessagesInMemory = ConsumerSettingChecks.requirePositive("bound of messages", messages);
     return this;
   }
 
@@ -313,7 +314,8 @@ public final class ConsumerBuilder {
    * effect on other brokers.
    */
   public ConsumerBuilder maxSpan(int messages) {
-    this.maxSpan = Bounds.requirePositive("bound of messages of a lane", messages);
+    this.maxMessagesPastOldestUnacknowledged =
+        ConsumerSettingChecks.requirePositive("bound of messages of a lane", messages);
     return this;
   }
 
@@ -326,7 +328,7 @@ public final class ConsumerBuilder {
    * @param interval zero commits as soon as the previous commit is answered
    */
   public ConsumerBuilder commitInterval(Duration interval) {
-    this.commitInterval = Bounds.requireNotNegative("commitInterval", interval);
+    this.commitInterval = ConsumerSettingChecks.requireNotNegative("commitInterval", interval);
     return this;
   }
 
@@ -379,7 +381,8 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if the topic is blank or the consumed one
    */
   public ConsumerBuilder deadLetters(String topic) {
-    this.deadLetterTopic = Bounds.requireOtherTopic("dead-letter topic", this.topic, topic);
+    this.deadLetterTopic =
+        ConsumerSettingChecks.requireOtherTopic("dead-letter topic", this.topic, topic);
     return this;
   }
 
@@ -407,7 +410,7 @@ public final class ConsumerBuilder {
    * @param maxKeys how many keys can be parked at the same time, 10,000 by default
    */
   public ConsumerBuilder parkKey(int maxKeys) {
-    this.maxParkedKeys = Bounds.requirePositive("bound of parked keys", maxKeys);
+    this.maxParkedKeys = ConsumerSettingChecks.requirePositive("bound of parked keys", maxKeys);
     return this;
   }
 
@@ -428,7 +431,8 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder retryStore(RetryStore store, Duration backoffThreshold) {
     this.storeRetriesAfter =
-        Bounds.requireNotNegative("The time after which retries are stored", backoffThreshold);
+        ConsumerSettingChecks.requireNotNegative(
+            "The time after which retries are stored", backoffThreshold);
     this.retryStore = Objects.requireNonNull(store, "store");
     return this;
   }
@@ -453,8 +457,9 @@ public final class ConsumerBuilder {
    * it. Further messages wait in memory, and health is DEGRADED.
    */
   public ConsumerBuilder maxStored(int keys, int messages) {
-    int most = Bounds.requirePositive("bound of stored keys", keys);
-    this.maxStoredMessages = Bounds.requirePositive("bound of stored messages", messages);
+    int most = ConsumerSettingChecks.requirePositive("bound of stored keys", keys);
+    this.maxStoredMessages =
+        ConsumerSettingChecks.requirePositive("bound of stored messages", messages);
     this.maxStoredKeys = most;
     this.isMaxStoredConfigured = true;
     return this;
@@ -493,7 +498,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if the name is blank
    */
   public ConsumerBuilder idHeader(String name) {
-    this.identity = new MessageIdentity(Names.required("idHeader", name));
+    this.dedupeIdentity = new DedupeIdResolver(Names.required("idHeader", name));
     return this;
   }
 
@@ -507,7 +512,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException unless it is above 0
    */
   public ConsumerBuilder redeliveredFor(Duration window) {
-    this.redeliveredFor = Bounds.requirePositive("redeliveredFor", window);
+    this.redeliveredFor = ConsumerSettingChecks.requirePositive("redeliveredFor", window);
     return this;
   }
 
@@ -520,7 +525,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException if it is negative
    */
   public ConsumerBuilder replayedFor(Duration window) {
-    this.replayedFor = Bounds.requireNotNegative("replayedFor", window);
+    this.replayedFor = ConsumerSettingChecks.requireNotNegative("replayedFor", window);
     return this;
   }
 
@@ -576,7 +581,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException unless it is above 0
    */
   public ConsumerBuilder stuckAfter(Duration threshold) {
-    this.stuckAfter = Bounds.requirePositive("stuckAfter", threshold);
+    this.stuckAfter = ConsumerSettingChecks.requirePositive("stuckAfter", threshold);
     return this;
   }
 
@@ -589,7 +594,7 @@ public final class ConsumerBuilder {
    * @throws IllegalArgumentException unless it is above 0 and at most a million
    */
   public ConsumerBuilder rateLimit(double perSecond) {
-    this.maxCallsPerSecond = Bounds.requireValidRate(perSecond);
+    this.maxCallsPerSecond = ConsumerSettingChecks.requireValidRate(perSecond);
     return this;
   }
 
@@ -618,7 +623,8 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder circuitBreaker(CircuitBreaker rule, Duration giveUpAfter) {
     Duration limit =
-        Bounds.requirePositive("The time after which a circuit breaker gives up", giveUpAfter);
+        ConsumerSettingChecks.requirePositive(
+            "The time after which a circuit breaker gives up", giveUpAfter);
     circuitBreaker(rule);
     this.breakerGiveUpAfter = limit;
     return this;
@@ -630,7 +636,7 @@ public final class ConsumerBuilder {
    * bowline.consumer.lag}.
    */
   public ConsumerBuilder lagEvery(Duration period) {
-    this.lagCheckInterval = Bounds.requirePositive("lagEvery", period);
+    this.lagCheckInterval = ConsumerSettingChecks.requirePositive("lagEvery", period);
     return this;
   }
 
@@ -640,7 +646,7 @@ public final class ConsumerBuilder {
    * itself.
    */
   public ConsumerBuilder onBacklog(BacklogPolicy policy, BacklogListener listener) {
-    this.backlogAlarm = new ConsumerSettings.Alarm(policy, listener);
+    this.backlogAlarm = new ConsumerSettings.BacklogAlarmSettings(policy, listener);
     return this;
   }
 
@@ -659,8 +665,8 @@ public final class ConsumerBuilder {
    */
   public ConsumerBuilder shed(
       BacklogPolicy policy, Predicate<Received> canWait, String parkingTopic) {
-    String parking = Bounds.requireOtherTopic("parking topic", topic, parkingTopic);
-    this.shedding = new ConsumerSettings.Shedding(policy, canWait, parking);
+    String parking = ConsumerSettingChecks.requireOtherTopic("parking topic", topic, parkingTopic);
+    this.shedding = new ConsumerSettings.SheddingSettings(policy, canWait, parking);
     return this;
   }
 
@@ -689,7 +695,8 @@ public final class ConsumerBuilder {
     return startConsumer(
         handler,
         chain ->
-            HandlerCall.ofBlockingHandler(chain.wrapHandler(messageFilter.wrapHandler(handler))));
+            HandlerAdapter.ofBlockingHandler(
+                chain.wrapHandler(messageFilter.wrapHandler(handler))));
   }
 
   /**
@@ -704,7 +711,7 @@ public final class ConsumerBuilder {
     return startConsumer(
         handler,
         chain ->
-            HandlerCall.ofAsyncHandler(
+            HandlerAdapter.ofAsyncHandler(
                 chain.wrapAsyncHandler(messageFilter.wrapAsyncHandler(handler))));
   }
 
@@ -717,12 +724,12 @@ public final class ConsumerBuilder {
    * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
   public ReliableConsumer startBatches(int maxBatchSize, BatchHandler handler) {
-    int size = Bounds.requirePositive("size of batches", maxBatchSize);
+    int size = ConsumerSettingChecks.requirePositive("size of batches", maxBatchSize);
     Objects.requireNonNull(handler);
     return startConsumer(
         handler,
         chain ->
-            HandlerCall.ofBatchHandler(
+            HandlerAdapter.ofBatchHandler(
                 size, chain.wrapBatchHandler(messageFilter.wrapBatchHandler(handler))));
   }
 
@@ -742,19 +749,19 @@ public final class ConsumerBuilder {
    * @throws TransportException if a topic does not exist, or the group cannot be joined
    */
   public ReliableConsumer startBatchesAcrossKeys(int maxBatchSize, BatchHandler handler) {
-    int size = Bounds.requirePositive("size of batches", maxBatchSize);
+    int size = ConsumerSettingChecks.requirePositive("size of batches", maxBatchSize);
     Objects.requireNonNull(handler);
     return startConsumer(
         handler,
         chain ->
-            HandlerCall.ofBatchHandler(
+            HandlerAdapter.ofBatchHandler(
                     size, chain.wrapBatchHandler(messageFilter.wrapBatchHandler(handler)))
                 .acrossKeys());
   }
 
   /**
    * As {@link #startBatchesAcrossKeys}, for an inbox that passes its messages to the user's code
-   * one at a time, each in its {@link io.bowline.message.engine.MessageScope}.
+   * one at a time, each in its {@link io.bowline.message.engine.MessageObservationScope}.
    *
    * @param refusal makes the error for a setting that would not apply to each message as it does
    *     with {@link #start}
@@ -798,29 +805,29 @@ public final class ConsumerBuilder {
           "Consumer %s of %s is not started: its circuit breaker would stop the messages of all databases when one fails. Remove it, and throw Postponed while a dependency is down"
               .formatted(group, topic));
     }
-    bulkheads = new Bulkheads.Rule(resourceOf, concurrency);
+    bulkheads = new Bulkheads.BulkheadSettings(resourceOf, concurrency);
     concurrency = Math.multiplyExact(concurrency, maxResources);
     return start(handler);
   }
 
   private ReliableConsumer startConsumer(
-      Object handler, Function<InterceptorChain, HandlerCall> callFactory) {
+      Object handler, Function<InterceptorChain, HandlerAdapter> callFactory) {
     ConsumerSettings settings = buildSettings();
-    HandlerChecks checks = new HandlerChecks(broker, settings, handler);
+    HandlerCompatibilityCheck checks = new HandlerCompatibilityCheck(broker, settings, handler);
     ReceiveEngine consumer;
     try {
-      consumer = new ConsumerAssembly(broker, settings).createEngine(callFactory, checks);
+      consumer = new ConsumerAssembler(broker, settings).createEngine(callFactory, checks);
       consumer.start(checks::close);
     } catch (RuntimeException | Error failure) {
       checks.close();
       throw failure;
     }
-    StartLine.logConsumerStarted(settings, handler);
+    ConsumerStartLogger.logConsumerStarted(settings, handler);
     broker.opened().accept(consumer);
     return consumer;
   }
 
-  private @Nullable StoreSettings buildRetryStoreSettings() {
+  private @Nullable RetryStoreSettings buildRetryStoreSettings() {
     if (retryStore == null && isMaxStoredConfigured) {
       throw new IllegalStateException(
           "Consumer %s of %s is not started: maxStored limits a retry store, but it has none"
@@ -834,7 +841,7 @@ public final class ConsumerBuilder {
     Duration tooOld = replayedFor.isZero() ? redeliveredFor : replayedFor;
     return retryStore == null
         ? null
-        : new StoreSettings(
+        : new RetryStoreSettings(
             retryStore, storeRetriesAfter, maxStoredKeys, maxStoredMessages, maxParkedKeys, tooOld);
   }
 
@@ -842,7 +849,13 @@ public final class ConsumerBuilder {
     boolean needsAll = gapListener != null || gapStore != null || sentLog != null;
     TagFilter filter = needsAll ? tags.inConsumer() : tags;
     return new ConsumerSettings(
-        new SubscriptionSpec(topic, group, maxMessagesInMemory, maxSpan, commitInterval, filter),
+        new SubscriptionSpec(
+            topic,
+            group,
+            maxMessagesInMemory,
+            maxMessagesPastOldestUnacknowledged,
+            commitInterval,
+            filter),
         messageFilter.predicate() != null,
         groupStart,
         concurrency,
@@ -858,7 +871,7 @@ public final class ConsumerBuilder {
         attemptStore,
         buildRetryStoreSettings(),
         dedupeStore,
-        identity,
+        dedupeIdentity,
         new RedeliveryWindow(redeliveredFor, replayedFor),
         new GapSettings(topic, group, gapListener, gapStore),
         sentLog,

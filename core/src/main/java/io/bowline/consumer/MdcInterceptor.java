@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.Received;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +43,7 @@ record MdcInterceptor(List<String> headers) implements HandlerInterceptor {
 
   private static void putInMdc(String name, @Nullable String value) {
     if (value != null) {
-      MDC.put(name, UserText.truncateAndEscape(value, MAX_VALUE_CHARS));
+      MDC.put(name, LogSafeText.truncateAndEscape(value, MAX_VALUE_CHARS));
     }
   }
 }

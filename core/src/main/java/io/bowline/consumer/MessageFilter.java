@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
-import io.bowline.engine.CurrentCall;
+import io.bowline.engine.HandlerCallContext;
 import io.bowline.message.Received;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +27,7 @@ record MessageFilter(@Nullable Predicate<Received> predicate) {
       if (test.test(message)) {
         handler.handle(message);
       } else {
-        CurrentCall.recordHandlerSkipped();
+        HandlerCallContext.recordHandlerSkipped();
       }
     };
   }
@@ -41,7 +41,7 @@ record MessageFilter(@Nullable Predicate<Received> predicate) {
       if (test.test(message)) {
         return handler.handle(message);
       }
-      CurrentCall.recordHandlerSkipped();
+      HandlerCallContext.recordHandlerSkipped();
       return CompletableFuture.completedFuture(null);
     };
   }
@@ -56,7 +56,7 @@ record MessageFilter(@Nullable Predicate<Received> predicate) {
       if (!passed.isEmpty()) {
         handler.handle(passed);
       } else {
-        CurrentCall.recordHandlerSkipped();
+        HandlerCallContext.recordHandlerSkipped();
       }
     };
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
-import io.bowline.engine.UserText;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeclaredEvent;
 import java.util.Map;
@@ -108,6 +108,6 @@ public final class TypeRoutes<H> {
   private static String describeType(@Nullable String type) {
     return type == null
         ? "no type header"
-        : "the type '" + UserText.truncateAndEscape(type, MAX_SHOWN_TYPE_CHARS) + "'";
+        : "the type '" + LogSafeText.truncateAndEscape(type, MAX_SHOWN_TYPE_CHARS) + "'";
   }
 }

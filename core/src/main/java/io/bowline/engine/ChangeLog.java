@@ -26,8 +26,8 @@ public final class ChangeLog {
   public static void logOperatorAction(String user, Instant when, String action) {
     log.info(
         "{} at {}: {}",
-        UserText.truncateAndEscape(user, MAX_USER_LENGTH),
+        LogSafeText.truncateAndEscape(user, MAX_USER_LENGTH),
         when,
-        UserText.truncateAndEscape(action, MAX_ACTION_LENGTH));
+        LogSafeText.truncateAndEscape(action, MAX_ACTION_LENGTH));
   }
 }

@@ -21,5 +21,5 @@ public interface DeduplicatingHandler {
   }
 
   /** The database in which the handler records processed messages. */
-  NeededStore database();
+  RequiredStore database();
 }

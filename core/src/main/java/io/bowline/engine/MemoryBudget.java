@@ -37,10 +37,10 @@ public final class MemoryBudget {
   private static final int APPLICATION_HEAP_DIVISOR = 4;
 
   private final long heapBytes;
-  private final Set<Share> trackedShares = new CopyOnWriteArraySet<>();
+  private final Set<MemoryQuota> trackedQuotas = new CopyOnWriteArraySet<>();
   private boolean warnedOfSmallHeap;
 
-  private enum Kind {
+  private enum QuotaKind {
     FIXED,
     MESSAGES,
     CACHE
@@ -57,16 +57,16 @@ public final class MemoryBudget {
   }
 
   /** The memory that one consumer, producer or relay may hold. */
-  public final class Share implements AutoCloseable {
+  public final class MemoryQuota implements AutoCloseable {
     private volatile long guaranteedBytes;
     private final long maxBytes;
-    private final Kind kind;
+    private final QuotaKind kind;
     private long busyOverheadBytes;
     private volatile LongSupplier usedBytes = () -> 0;
 
-    private Share(long maxBytes, Kind kind) {
+    private MemoryQuota(long maxBytes, QuotaKind kind) {
       this.guaranteedBytes =
-          kind == Kind.FIXED
+          kind == QuotaKind.FIXED
               ? maxBytes
               : Math.min(maxBytes, heapBytes / MIN_GUARANTEE_HEAP_DIVISOR);
       this.maxBytes = maxBytes;
@@ -82,7 +82,7 @@ public final class MemoryBudget {
         return maxBytes;
       }
       long free = heapBytes / BUDGET_HEAP_DIVISOR;
-      for (Share other : trackedShares) {
+      for (MemoryQuota other : trackedQuotas) {
         free -= other == this ? 0 : other.usedBytes.getAsLong();
       }
       return Math.max(guaranteedBytes, Math.min(maxBytes, free / 2));
@@ -115,10 +115,10 @@ public final class MemoryBudget {
      * overheadBytes} beyond its guaranteed minimum.
      */
     public void trackUsage(LongSupplier heldBytes, long overheadBytes) {
-      if (kind != Kind.FIXED) {
+      if (kind != QuotaKind.FIXED) {
         usedBytes = heldBytes;
         busyOverheadBytes = overheadBytes;
-        trackedShares.add(this);
+        trackedQuotas.add(this);
         distributeGuaranteedBytes();
         warnIfHeapIsTooSmall();
       }
@@ -126,50 +126,50 @@ public final class MemoryBudget {
 
     @Override
     public void close() {
-      trackedShares.remove(this);
+      trackedQuotas.remove(this);
       distributeGuaranteedBytes();
     }
   }
 
   /** A limit that the user has set. It neither changes nor counts against the budget. */
-  public Share fixedShare(long bytes) {
-    return new Share(bytes, Kind.FIXED);
+  public MemoryQuota fixedQuota(long bytes) {
+    return new MemoryQuota(bytes, QuotaKind.FIXED);
   }
 
   /**
    * Creates a memory limit for messages of at most {@code maxBytes}, and at most the heap divided
    * by {@code heapDivisor}.
    */
-  public Share newMessageShare(long maxBytes, int heapDivisor) {
-    return new Share(Math.min(maxBytes, heapBytes / heapDivisor), Kind.MESSAGES);
+  public MemoryQuota newMessageQuota(long maxBytes, int heapDivisor) {
+    return new MemoryQuota(Math.min(maxBytes, heapBytes / heapDivisor), QuotaKind.MESSAGES);
   }
 
   /**
-   * Like {@link #newMessageShare}, but with a lower guaranteed minimum, since its owner can work
+   * Like {@link #newMessageQuota}, but with a lower guaranteed minimum, since its owner can work
    * without a cache.
    */
-  public Share newCacheShare(long maxBytes, int heapDivisor) {
-    return new Share(Math.min(maxBytes, heapBytes / heapDivisor), Kind.CACHE);
+  public MemoryQuota newCacheQuota(long maxBytes, int heapDivisor) {
+    return new MemoryQuota(Math.min(maxBytes, heapBytes / heapDivisor), QuotaKind.CACHE);
   }
 
   private synchronized void distributeGuaranteedBytes() {
-    distributeGuaranteedBytes(Kind.MESSAGES, heapBytes / MESSAGE_GUARANTEES_HEAP_DIVISOR);
-    distributeGuaranteedBytes(Kind.CACHE, heapBytes / CACHE_GUARANTEES_HEAP_DIVISOR);
+    distributeGuaranteedBytes(QuotaKind.MESSAGES, heapBytes / MESSAGE_GUARANTEES_HEAP_DIVISOR);
+    distributeGuaranteedBytes(QuotaKind.CACHE, heapBytes / CACHE_GUARANTEES_HEAP_DIVISOR);
   }
 
   /**
    * Divides the guaranteed memory equally among the quotas of a kind. What exceeds a quota's
    * maximum goes to the others.
    */
-  private void distributeGuaranteedBytes(Kind kind, long bytes) {
-    List<Share> smallestFirst =
-        trackedShares.stream()
+  private void distributeGuaranteedBytes(QuotaKind kind, long bytes) {
+    List<MemoryQuota> smallestFirst =
+        trackedQuotas.stream()
             .filter(member -> member.kind == kind)
-            .sorted(Comparator.comparingLong(Share::maxBytes))
+            .sorted(Comparator.comparingLong(MemoryQuota::maxBytes))
             .toList();
     long left = bytes;
     int sharers = smallestFirst.size();
-    for (Share member : smallestFirst) {
+    for (MemoryQuota member : smallestFirst) {
       member.guaranteedBytes =
           Math.min(
               member.maxBytes, Math.max(heapBytes / MIN_GUARANTEE_HEAP_DIVISOR, left / sharers--));
@@ -179,7 +179,7 @@ public final class MemoryBudget {
 
   private synchronized void warnIfHeapIsTooSmall() {
     long needed =
-        trackedShares.stream()
+        trackedQuotas.stream()
             .mapToLong(member -> member.guaranteedBytes + member.busyOverheadBytes)
             .sum();
     if (needed > heapBytes - heapBytes / APPLICATION_HEAP_DIVISOR && !warnedOfSmallHeap) {

@@ -12,10 +12,10 @@ public final class OncePerMinute {
   private static final long INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
   private static final int MAX_CAUSES = 256;
 
-  private final Map<String, Logged> lastLoggedByCause = new BoundedMap<>(MAX_CAUSES);
+  private final Map<String, LastWarning> lastLoggedByCause = new BoundedMap<>(MAX_CAUSES);
 
   /** When a cause was last logged, and how often it has occurred since. */
-  private record Logged(long loggedAtNanos, long suppressedCount) {}
+  private record LastWarning(long loggedAtNanos, long suppressedCount) {}
 
   /** Creates a limiter that has logged no warning yet. */
   public OncePerMinute() {}
@@ -39,13 +39,13 @@ public final class OncePerMinute {
   }
 
   synchronized long countOccurrencesToLog(String cause, long nowNanos) {
-    Logged last = lastLoggedByCause.get(cause);
+    LastWarning last = lastLoggedByCause.get(cause);
     if (last != null && nowNanos - last.loggedAtNanos < INTERVAL_NANOS) {
-      lastLoggedByCause.put(cause, new Logged(last.loggedAtNanos, last.suppressedCount + 1));
+      lastLoggedByCause.put(cause, new LastWarning(last.loggedAtNanos, last.suppressedCount + 1));
       return 0;
     }
     lastLoggedByCause.remove(cause);
-    lastLoggedByCause.put(cause, new Logged(nowNanos, 0));
+    lastLoggedByCause.put(cause, new LastWarning(nowNanos, 0));
     return last == null ? 1 : last.suppressedCount + 1;
   }
 }

@@ -25,15 +25,15 @@ public final class SharedConcurrency {
   public static final Duration PERMIT_OFFER_TIMEOUT = Duration.ofMillis(100);
 
   private final LongSupplier nanoClock;
-  private final Set<Share> waitingConsumers = new LinkedHashSet<>();
+  private final Set<ConsumerPermits> waitingConsumers = new LinkedHashSet<>();
 
   /** The permits that are reserved for woken consumers, the oldest offer first. */
-  private final Deque<Offer> permitOffers = new ArrayDeque<>();
+  private final Deque<PermitOffer> permitOffers = new ArrayDeque<>();
 
   /** Permits that are neither held nor offered. */
   private int freePermits;
 
-  private record Offer(Share recipient, long deadlineNanos) {}
+  private record PermitOffer(ConsumerPermits recipient, long deadlineNanos) {}
 
   public SharedConcurrency(int maxConcurrentCalls, LongSupplier nanoClock) {
     this.freePermits = maxConcurrentCalls;
@@ -45,19 +45,19 @@ public final class SharedConcurrency {
    *
    * @param wake called under a lock, so it must only schedule the consumer's next request
    */
-  public Share addConsumer(Runnable wake) {
-    return new Share(wake);
+  public ConsumerPermits addConsumer(Runnable wake) {
+    return new ConsumerPermits(wake);
   }
 
   private void offerPermitToNextWaiter(long nowNanos) {
-    Iterator<Share> first = waitingConsumers.iterator();
+    Iterator<ConsumerPermits> first = waitingConsumers.iterator();
     if (!first.hasNext()) {
       freePermits++;
       return;
     }
-    Share next = first.next();
+    ConsumerPermits next = first.next();
     first.remove();
-    permitOffers.add(new Offer(next, nowNanos + PERMIT_OFFER_TIMEOUT.toNanos()));
+    permitOffers.add(new PermitOffer(next, nowNanos + PERMIT_OFFER_TIMEOUT.toNanos()));
     next.offeredPermits++;
     next.wakeConsumer.run();
   }
@@ -70,12 +70,12 @@ public final class SharedConcurrency {
   }
 
   /** One consumer's access to the shared permits. */
-  public final class Share {
+  public final class ConsumerPermits {
     private final Runnable wakeConsumer;
     private int offeredPermits;
     private int heldPermits;
 
-    private Share(Runnable wakeConsumer) {
+    private ConsumerPermits(Runnable wakeConsumer) {
       this.wakeConsumer = wakeConsumer;
     }
 

@@ -92,7 +92,7 @@ public final class ChainStateCodec {
    */
   public static ChainState read(byte[] bytes) {
     try {
-      return new Fields(new ByteReader(bytes)).toChainState();
+      return new ChainStateParser(new ByteReader(bytes)).toChainState();
     } catch (IllegalArgumentException damaged) {
       throw new IllegalArgumentException(
           "The state of a chain cannot be read from "
@@ -104,7 +104,7 @@ public final class ChainStateCodec {
   }
 
   /** Parses the bytes of a chain's state, and holds the values read so far. */
-  private static final class Fields {
+  private static final class ChainStateParser {
     private String source = "";
     private long epoch;
     private Extent extent = new Extent(0, 0, false);
@@ -115,7 +115,7 @@ public final class ChainStateCodec {
     private List<Range> deadLetteredOrShedRanges = List.of();
     private long duplicateCount;
 
-    Fields(ByteReader in) {
+    ChainStateParser(ByteReader in) {
       int version = in.readByte();
       if (version != VERSION) {
         throw new IllegalArgumentException(

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -62,7 +62,7 @@ public record Gap(
   public record KeyNumbers(String key, long from, long to) {
     @Override
     public String toString() {
-      return (key.isEmpty() ? "" : UserText.escape(key) + ":") + formatRange(from, to);
+      return (key.isEmpty() ? "" : LogSafeText.escape(key) + ":") + formatRange(from, to);
     }
   }
 
@@ -167,7 +167,7 @@ public record Gap(
         + ", group="
         + chain.group
         + ", source="
-        + UserText.escape(chain.source)
+        + LogSafeText.escape(chain.source)
         + ", epoch="
         + Long.toHexString(chain.epoch)
         + ", lane="

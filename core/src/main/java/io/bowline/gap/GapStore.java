@@ -3,8 +3,8 @@ package io.bowline.gap;
 
 import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Names;
-import io.bowline.gap.engine.StoredGaps;
-import io.bowline.gap.engine.StoredLosses;
+import io.bowline.gap.engine.BrokerLossStorage;
+import io.bowline.gap.engine.GapStoreAdmin;
 import java.time.Clock;
 import java.util.HashSet;
 import java.util.List;
@@ -111,7 +111,7 @@ public interface GapStore {
    * @throws RuntimeException if that is not possible now
    */
   default List<Gap> losses(String topic, String group) {
-    return StoredLosses.read(this, topic, group);
+    return BrokerLossStorage.read(this, topic, group);
   }
 
   /**
@@ -124,7 +124,7 @@ public interface GapStore {
    * @throws RuntimeException if that is not possible now
    */
   default boolean saveLoss(Gap loss) {
-    return StoredLosses.save(this, loss);
+    return BrokerLossStorage.save(this, loss);
   }
 
   /**
@@ -134,7 +134,7 @@ public interface GapStore {
    * @throws RuntimeException if that is not possible now
    */
   default List<Gap> gaps(String topic, String group) {
-    return StoredGaps.readOpenGaps(this, topic, group);
+    return GapStoreAdmin.readOpenGaps(this, topic, group);
   }
 
   /**
@@ -150,7 +150,7 @@ public interface GapStore {
   default boolean dismiss(Gap gap, String operator, String reason) {
     Names.required("name", operator);
     Names.required("reason", reason);
-    boolean dismissed = StoredGaps.dismiss(this, gap);
+    boolean dismissed = GapStoreAdmin.dismiss(this, gap);
     if (dismissed) {
       ChangeLog.logOperatorAction(
           operator, Clock.systemUTC().instant(), "dismissed " + gap + ": " + reason);

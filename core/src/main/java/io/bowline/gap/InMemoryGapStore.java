@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.gap;
 
-import io.bowline.gap.engine.ChainRetention;
+import io.bowline.gap.engine.ChainRetentionPolicy;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -19,13 +19,13 @@ import java.util.Set;
  */
 public final class InMemoryGapStore implements GapStore {
   /** How many chains of a lane a claim or a trim keeps, besides those with missing numbers. */
-  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CHAINS_WITHOUT_GAPS;
+  public static final int MAX_CHAINS_OF_LANE = ChainRetentionPolicy.MAX_CHAINS_WITHOUT_GAPS;
 
-  private final Map<GroupLane, Kept> lanes = new HashMap<>();
+  private final Map<GroupLane, StoredLane> lanes = new HashMap<>();
 
   private record ChainId(String source, long epoch) {}
 
-  private static final class Kept {
+  private static final class StoredLane {
     final Map<ChainId, ChainState> chains = new LinkedHashMap<>();
     final Set<ChainId> chainsWithGaps = new HashSet<>();
     long latestClaimNumber;
@@ -33,7 +33,7 @@ public final class InMemoryGapStore implements GapStore {
     void removeOldChains() {
       List<ChainState> newestFirst = new ArrayList<>(chains.values());
       Collections.reverse(newestFirst);
-      chains.values().removeIf(ChainRetention.chainsToRemove(newestFirst)::contains);
+      chains.values().removeIf(ChainRetentionPolicy.chainsToRemove(newestFirst)::contains);
     }
   }
 
@@ -42,14 +42,14 @@ public final class InMemoryGapStore implements GapStore {
 
   @Override
   public synchronized Claim claim(GroupLane lane) {
-    Kept kept = lanes.computeIfAbsent(lane, fresh -> new Kept());
+    StoredLane kept = lanes.computeIfAbsent(lane, fresh -> new StoredLane());
     kept.removeOldChains();
     return new Claim(lane, ++kept.latestClaimNumber, List.copyOf(kept.chains.values()));
   }
 
   @Override
   public synchronized Claim claimPart(GroupLane lane, Set<Gap.Chain> wanted) {
-    Kept kept = lanes.computeIfAbsent(lane, fresh -> new Kept());
+    StoredLane kept = lanes.computeIfAbsent(lane, fresh -> new StoredLane());
     Set<ChainId> ids = new HashSet<>(kept.chainsWithGaps);
     wanted.forEach(chain -> ids.add(new ChainId(chain.source(), chain.epoch())));
     return new Claim(
@@ -66,7 +66,7 @@ public final class InMemoryGapStore implements GapStore {
 
   @Override
   public synchronized void trim(Claim claim) {
-    Kept kept = lanes.get(claim.lane());
+    StoredLane kept = lanes.get(claim.lane());
     if (kept != null && kept.latestClaimNumber == claim.number()) {
       kept.removeOldChains();
     }
@@ -86,7 +86,7 @@ public final class InMemoryGapStore implements GapStore {
 
   @Override
   public synchronized boolean save(Claim claim, List<ChainState> changed) {
-    Kept kept = lanes.get(claim.lane());
+    StoredLane kept = lanes.get(claim.lane());
     if (kept == null || kept.latestClaimNumber != claim.number()) {
       return false;
     }
@@ -94,7 +94,7 @@ public final class InMemoryGapStore implements GapStore {
       ChainId id = new ChainId(chain.source(), chain.epoch());
       kept.chains.remove(id); // so that the chain moves to the end of the order
       kept.chains.put(id, chain);
-      if (ChainRetention.hasMissingNumbers(chain)) {
+      if (ChainRetentionPolicy.hasMissingNumbers(chain)) {
         kept.chainsWithGaps.add(id);
       } else {
         kept.chainsWithGaps.remove(id);

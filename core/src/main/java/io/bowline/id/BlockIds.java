@@ -44,7 +44,7 @@ public final class BlockIds implements MessageIds {
   private final String prefix;
   private final int blockSize;
   private final Duration maxWait;
-  private final ExecutorService fetcher =
+  private final ExecutorService reservationExecutor =
       Machine.REAL.pool(
           1, Threads.daemonFactory("bowline-id-blocks"), new ThreadPoolExecutor.DiscardPolicy());
   private volatile Block current = new Block(1, 0);
@@ -55,7 +55,8 @@ public final class BlockIds implements MessageIds {
     final AtomicLong nextNumber;
     final long endExclusive;
     final long prefetchAtNumber;
-    final AtomicReference<@Nullable Fetch> nextBlockFetch = new AtomicReference<>();
+    final AtomicReference<@Nullable BlockReservation> nextBlockReservation =
+        new AtomicReference<>();
 
     Block(long first, int count) {
       nextNumber = new AtomicLong(first);
@@ -65,7 +66,7 @@ public final class BlockIds implements MessageIds {
   }
 
   /** The reservation of a block of numbers in the store, in progress or completed. */
-  private static final class Fetch extends CompletableFuture<Block> {
+  private static final class BlockReservation extends CompletableFuture<Block> {
     private volatile boolean failedPermanently;
     private volatile long failedAtNanos;
 
@@ -111,7 +112,7 @@ public final class BlockIds implements MessageIds {
     if (number >= block.endExclusive) {
       number = awaitNextNumber(timeout.compareTo(maxWait) < 0 ? timeout : maxWait);
     } else if (number >= block.prefetchAtNumber) {
-      getOrStartNextFetch(block).isDone();
+      getOrStartNextReservation(block).isDone();
     }
     return prefix + number;
   }
@@ -130,25 +131,25 @@ public final class BlockIds implements MessageIds {
   }
 
   /** The reservation of the next block; started if that has not happened yet, or failed before. */
-  private Fetch getOrStartNextFetch(Block block) {
-    Fetch known = block.nextBlockFetch.get();
+  private BlockReservation getOrStartNextReservation(Block block) {
+    BlockReservation known = block.nextBlockReservation.get();
     if (known != null && !known.mayBeRepeated()) {
       return known;
     }
-    Fetch begun = new Fetch();
-    Fetch other = block.nextBlockFetch.compareAndExchange(known, begun);
+    BlockReservation begun = new BlockReservation();
+    BlockReservation other = block.nextBlockReservation.compareAndExchange(known, begun);
     if (other != known && other != null) {
       return other;
     }
     try {
-      fetcher.execute(() -> reserveBlock(block, begun));
+      reservationExecutor.execute(() -> reserveBlock(block, begun));
     } catch (RuntimeException | Error noThread) {
       begun.recordFailure(noThread, false);
     }
     return begun;
   }
 
-  private void reserveBlock(Block previousBlock, Fetch fetch) {
+  private void reserveBlock(Block previousBlock, BlockReservation fetch) {
     try {
       IdBlock reserved = store.reserve(blockSize);
       if (reserved.first() < previousBlock.endExclusive) {
@@ -181,7 +182,7 @@ public final class BlockIds implements MessageIds {
 
   private Block awaitNextBlock(Block block, Duration timeout) {
     try {
-      return getOrStartNextFetch(block).get(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
+      return getOrStartNextReservation(block).get(SteadyClock.nanos(timeout), TimeUnit.NANOSECONDS);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
       throw idsUnavailableError("the thread was interrupted while it waited", interrupted);

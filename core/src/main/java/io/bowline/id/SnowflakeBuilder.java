@@ -2,8 +2,8 @@
 package io.bowline.id;
 
 import io.bowline.id.engine.IdClocks;
-import io.bowline.id.engine.LeasedWorker;
-import io.bowline.id.engine.Worker;
+import io.bowline.id.engine.LeasedWorkerIdSource;
+import io.bowline.id.engine.WorkerIdSource;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Objects;
@@ -124,10 +124,11 @@ public final class SnowflakeBuilder {
   public SnowflakeIds open() {
     IdClocks time = IdClocks.of(clock);
     if (store == null) {
-      return new SnowflakeIds(new Worker.ByHand(workers.first()), time, maxWait);
+      return new SnowflakeIds(new WorkerIdSource.FixedWorkerId(workers.first()), time, maxWait);
     }
-    LeasedWorker leased =
-        new LeasedWorker(store, new LeasedWorker.Settings(workers, lease, coolDown, time));
+    LeasedWorkerIdSource leased =
+        new LeasedWorkerIdSource(
+            store, new LeasedWorkerIdSource.Settings(workers, lease, coolDown, time));
     leased.open();
     return new SnowflakeIds(leased, time, maxWait);
   }

@@ -3,8 +3,8 @@ package io.bowline.id;
 
 import io.bowline.id.engine.IdClocks;
 import io.bowline.id.engine.SnowflakeBits;
-import io.bowline.id.engine.Worker;
-import io.bowline.id.engine.WorkerHold;
+import io.bowline.id.engine.WorkerIdGrant;
+import io.bowline.id.engine.WorkerIdSource;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.OptionalInt;
@@ -49,13 +49,13 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
 
   private static final long NEXT_MILLISECOND_POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-  private final Worker worker;
+  private final WorkerIdSource workerIdSource;
   private final IdClocks clocks;
   private final Duration maxWait;
-  private final AtomicLong lastTick = new AtomicLong(SnowflakeBits.NO_TICK);
+  private final AtomicLong lastTimestampAndCount = new AtomicLong(SnowflakeBits.NO_TICK);
 
-  SnowflakeIds(Worker worker, IdClocks clocks, Duration maxWait) {
-    this.worker = worker;
+  SnowflakeIds(WorkerIdSource workerIdSource, IdClocks clocks, Duration maxWait) {
+    this.workerIdSource = workerIdSource;
     this.clocks = clocks;
     this.maxWait = maxWait;
   }
@@ -119,17 +119,17 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
    */
   private long tryGenerateId() {
     while (true) {
-      WorkerHold hold = worker.hold();
-      long last = lastTick.get();
+      WorkerIdGrant hold = workerIdSource.currentGrant();
+      long last = lastTimestampAndCount.get();
       long now = clocks.millisSinceIdEpoch();
       long next = SnowflakeBits.nextTick(Math.max(last, hold.lastTickBeforeLease()), now);
       if (next == SnowflakeBits.WAIT_FOR_CLOCK || now > hold.lastUsableMillis()) {
         return NO_ID_AVAILABLE;
       }
-      if (lastTick.compareAndSet(last, next)) {
+      if (lastTimestampAndCount.compareAndSet(last, next)) {
         // Checked after the clock was read, so that a process which was paused in between cannot
         // use a worker id that another one has by now.
-        return worker.isStillLeased(hold)
+        return workerIdSource.isStillLeased(hold)
             ? SnowflakeBits.composeId(next, hold.workerId())
             : NO_ID_AVAILABLE;
       }
@@ -158,7 +158,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
    * @return the number of milliseconds by which the clock must advance first
    */
   private long requireIdPossibleWithin(long leftNanos, Duration timeout) {
-    long last = lastTick.get();
+    long last = lastTimestampAndCount.get();
     if (last == CLOSED_TICK) {
       throw new IdsUnavailable(
           "Generating a Snowflake id: these ids were closed. Close them after the producers that"
@@ -169,7 +169,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
       throw new IdsUnavailable(
           "Generating a Snowflake id: the thread was interrupted while it waited", null);
     }
-    WorkerHold hold = worker.hold();
+    WorkerIdGrant hold = workerIdSource.currentGrant();
     long now = clocks.millisSinceIdEpoch();
     long behind =
         SnowflakeBits.millisUntilNextTick(Math.max(last, hold.lastTickBeforeLease()), now);
@@ -181,7 +181,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
         throw clockBehindError(hold, behind, timeout);
       }
     } else {
-      worker.requestRenewal();
+      workerIdSource.requestRenewal();
       if (leftNanos <= 0) {
         throw leaseNotHeldError(hold, now);
       }
@@ -199,7 +199,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
         null);
   }
 
-  private IdsUnavailable clockBehindError(WorkerHold hold, long behindMillis, Duration timeout) {
+  private IdsUnavailable clockBehindError(WorkerIdGrant hold, long behindMillis, Duration timeout) {
     if (behindMillis == 1) {
       return new IdsUnavailable(
           "Generating a Snowflake id of worker "
@@ -221,7 +221,7 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
         null);
   }
 
-  private IdsUnavailable leaseNotHeldError(WorkerHold hold, long nowMillis) {
+  private IdsUnavailable leaseNotHeldError(WorkerIdGrant hold, long nowMillis) {
     String seen =
         nowMillis > hold.lastUsableMillis()
             ? "the clock jumped ahead to "
@@ -240,9 +240,9 @@ public final class SnowflakeIds implements MessageIds, AutoCloseable {
   /** Stops generating ids, and returns a leased worker id. Further calls have no effect. */
   @Override
   public void close() {
-    long last = lastTick.getAndSet(CLOSED_TICK);
+    long last = lastTimestampAndCount.getAndSet(CLOSED_TICK);
     if (last != CLOSED_TICK) {
-      worker.close(last);
+      workerIdSource.close(last);
     }
   }
 }

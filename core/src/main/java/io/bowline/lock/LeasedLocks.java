@@ -44,7 +44,7 @@ public final class LeasedLocks implements KeyLock {
   private final LockLeases store;
   private final Duration leaseDuration;
   private final LongSupplier nanoClock;
-  private final Set<Lease> heldLeases = ConcurrentHashMap.newKeySet();
+  private final Set<LeasedLockHandle> heldLeases = ConcurrentHashMap.newKeySet();
   private final CountDownLatch closed = new CountDownLatch(1);
   private final long renewAtRemainingNanos;
   private final Runnable removeLeaseEndListener;
@@ -155,8 +155,8 @@ public final class LeasedLocks implements KeyLock {
     return nowNanos() + LeaseMargin.usableNanos(leaseDuration);
   }
 
-  private Lease registerLease(LockLease granted, long endNanos) {
-    Lease lease = new Lease(this, granted, endNanos);
+  private LeasedLockHandle registerLease(LockLease granted, long endNanos) {
+    LeasedLockHandle lease = new LeasedLockHandle(this, granted, endNanos);
     heldLeases.add(lease);
     if (closed.getCount() == 0) { // close() may have missed this lease
       lease.close();
@@ -167,7 +167,7 @@ public final class LeasedLocks implements KeyLock {
 
   /** Renews due leases and reports lost ones. Called by one thread. */
   void renewOrExpireLeases() {
-    for (Lease lease : heldLeases) {
+    for (LeasedLockHandle lease : heldLeases) {
       if (lease.remainingNanos() <= 0) {
         markLostAndRelease(lease, "it was not renewed in time, or this process was paused");
       } else if (lease.remainingNanos() <= renewAtRemainingNanos) {
@@ -176,7 +176,7 @@ public final class LeasedLocks implements KeyLock {
     }
   }
 
-  private void renewLease(Lease lease) {
+  private void renewLease(LeasedLockHandle lease) {
     try {
       long end = leaseEndNanosIfGrantedNow();
       if (store.renew(lease.storeLease(), leaseDuration)) {
@@ -203,7 +203,7 @@ public final class LeasedLocks implements KeyLock {
    * it would expire.
    */
   private void onLeaseEndedByStore(LockLease granted) {
-    for (Lease lease : heldLeases) {
+    for (LeasedLockHandle lease : heldLeases) {
       if (lease.storeLease().equals(granted)) {
         markLostAndRelease(lease, "the store reports that it has ended");
       }
@@ -214,12 +214,12 @@ public final class LeasedLocks implements KeyLock {
    * Marks a lock as lost, and releases it for others. The store may still have the lease if only
    * this process was paused.
    */
-  private void markLostAndRelease(Lease lease, String why) {
+  private void markLostAndRelease(LeasedLockHandle lease, String why) {
     lease.markLost(why);
     releaseIfHeld(lease);
   }
 
-  void releaseIfHeld(Lease lease) {
+  void releaseIfHeld(LeasedLockHandle lease) {
     if (heldLeases.remove(lease)) {
       releaseInStore(lease.storeLease());
     }
@@ -243,6 +243,6 @@ public final class LeasedLocks implements KeyLock {
     removeLeaseEndListener.run();
     renewalTimer
         .shutdown(); // no interrupt: H2 closes its file when a writing thread is interrupted
-    heldLeases.forEach(Lease::close);
+    heldLeases.forEach(LeasedLockHandle::close);
   }
 }

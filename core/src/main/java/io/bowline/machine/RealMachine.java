@@ -45,7 +45,7 @@ final class RealMachine implements Machine {
   @Override
   public ThreadPoolExecutor pool(
       int maxThreads, ThreadFactory factory, RejectedExecutionHandler afterShutdown) {
-    return new IdleFirstPool(
+    return new IdleFirstThreadPool(
         maxThreads,
         THREAD_IDLE_TIMEOUT_SECONDS,
         new LinkedTransferQueue<>(),
@@ -55,7 +55,7 @@ final class RealMachine implements Machine {
 
   @Override
   public ScheduledExecutorService timer(ThreadFactory factory, boolean keepsIdleThread) {
-    ScheduledThreadPoolExecutor timer = new SteadyTimer(factory);
+    ScheduledThreadPoolExecutor timer = new ThreadStartRetryingTimer(factory);
     timer.setKeepAliveTime(THREAD_IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     timer.allowCoreThreadTimeOut(!keepsIdleThread);
     timer.setRemoveOnCancelPolicy(true);

@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 @Internal
 public final class TracingAgent {
   private static final Scope NO_OP_SCOPE = () -> {};
-  private static final @Nullable Contexts AGENT_CONTEXTS = findAgentContexts();
+  private static final @Nullable AgentContextSwitcher AGENT_CONTEXTS = findAgentContexts();
 
   /** A change of the thread's context. */
   @FunctionalInterface
@@ -69,14 +69,14 @@ public final class TracingAgent {
     }
   }
 
-  private static @Nullable Contexts findAgentContexts() {
+  private static @Nullable AgentContextSwitcher findAgentContexts() {
     try {
       Class.forName("io.opentelemetry.javaagent.OpenTelemetryAgent", false, null);
     } catch (ClassNotFoundException | LinkageError noAgent) {
       return null;
     }
     try {
-      return new Contexts();
+      return new AgentContextSwitcher();
     } catch (ReflectiveOperationException | RuntimeException | LinkageError unusable) {
       LoggerFactory.getLogger(TracingAgent.class)
           .warn(
@@ -93,10 +93,10 @@ public final class TracingAgent {
    * Switches the thread's OpenTelemetry context. The class is loaded only under the agent, since
    * OpenTelemetry's API is optional.
    */
-  private static final class Contexts {
+  private static final class AgentContextSwitcher {
     private final Context suppressingContext;
 
-    Contexts() throws ReflectiveOperationException {
+    AgentContextSwitcher() throws ReflectiveOperationException {
       if (!Context.current().getClass().getName().startsWith("io.opentelemetry.javaagent.")) {
         throw new IllegalStateException("the agent has not instrumented OpenTelemetry's API");
       }

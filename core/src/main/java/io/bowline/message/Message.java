@@ -3,12 +3,12 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.engine.KeyBytes;
+import io.bowline.engine.BinaryKeyCodec;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
-import io.bowline.engine.UserText;
-import io.bowline.message.engine.CarriedHeaders;
+import io.bowline.message.engine.BinaryHeaderCodec;
 import io.bowline.message.engine.DeclaredEvent;
-import io.bowline.message.engine.HeaderBytes;
+import io.bowline.message.engine.HeaderNameSanitizer;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -39,7 +39,7 @@ public final class Message {
       Set.of(DeadLetterHeaders.REPLAY_FOR, DeadLetterHeaders.REPLAY_NOT_FOR);
   private static final byte[] NO_BODY = {};
 
-  private final Address topicIdAndKey;
+  private final TopicIdAndKey topicIdAndKey;
   private final Map<String, String> headers;
   private final byte[] body;
 
@@ -49,10 +49,13 @@ public final class Message {
    */
   private final @Nullable RawMessage raw;
 
-  private record Address(String topic, @Nullable String id, @Nullable String key) {}
+  private record TopicIdAndKey(String topic, @Nullable String id, @Nullable String key) {}
 
   private Message(
-      Address topicIdAndKey, Map<String, String> headers, byte[] body, @Nullable RawMessage raw) {
+      TopicIdAndKey topicIdAndKey,
+      Map<String, String> headers,
+      byte[] body,
+      @Nullable RawMessage raw) {
     this.topicIdAndKey = topicIdAndKey;
     this.headers = headers;
     this.body = body;
@@ -65,7 +68,7 @@ public final class Message {
    * @throws IllegalArgumentException if the topic is blank
    */
   public static Message to(String topic) {
-    Address address = new Address(Names.required("topic", topic), null, null);
+    TopicIdAndKey address = new TopicIdAndKey(Names.required("topic", topic), null, null);
     return new Message(address, Map.of(), NO_BODY, null);
   }
 
@@ -83,11 +86,12 @@ public final class Message {
    * @throws IllegalArgumentException if the topic is blank
    */
   public static Message copyOf(Received received, String topic) {
-    Address address =
-        new Address(Names.required("topic", topic), received.id(), received.key().orElse(null));
-    Map<String, String> headers = CarriedHeaders.withSendableNames(received.headers());
+    TopicIdAndKey address =
+        new TopicIdAndKey(
+            Names.required("topic", topic), received.id(), received.key().orElse(null));
+    Map<String, String> headers = HeaderNameSanitizer.withSendableNames(received.headers());
     RawMessage raw = received.raw().withoutHeaders(StampCodec.HEADER::equals);
-    if (address.key != null && headers.containsKey(KeyBytes.KEY_FORMAT_HEADER)) {
+    if (address.key != null && headers.containsKey(BinaryKeyCodec.KEY_FORMAT_HEADER)) {
       raw = raw.withKey(received.binaryKey().orElseThrow()); // the bytes choose the lane
     }
     // An outbox stores the tag only as a header.
@@ -100,16 +104,16 @@ public final class Message {
 
   /** Sets the key. Messages of one key stay in the order in which they were sent. */
   public Message key(String key) {
-    Address keyed =
-        new Address(
+    TopicIdAndKey keyed =
+        new TopicIdAndKey(
             topicIdAndKey.topic,
             topicIdAndKey.id,
             Objects.requireNonNull(
                 key, "The key is null: leave out key() for a message without one"));
     Message text =
         new Message(keyed, headers, body, raw == null ? null : raw.withKey(key.getBytes(UTF_8)));
-    return headers.containsKey(KeyBytes.KEY_FORMAT_HEADER)
-        ? text.withoutHeaders(KeyBytes.KEY_FORMAT_HEADER::equals)
+    return headers.containsKey(BinaryKeyCodec.KEY_FORMAT_HEADER)
+        ? text.withoutHeaders(BinaryKeyCodec.KEY_FORMAT_HEADER::equals)
         : text;
   }
 
@@ -121,11 +125,11 @@ public final class Message {
    */
   public Message binaryKey(byte[] key) {
     Objects.requireNonNull(key, "The key is null: leave out binaryKey() for a message without one");
-    Message shown = key(KeyBytes.toText(key));
-    if (HeaderBytes.isText(key)) {
+    Message shown = key(BinaryKeyCodec.toText(key));
+    if (BinaryHeaderCodec.isText(key)) {
       return shown;
     }
-    Message marked = shown.header(KeyBytes.KEY_FORMAT_HEADER, KeyBytes.HEX_FORMAT);
+    Message marked = shown.header(BinaryKeyCodec.KEY_FORMAT_HEADER, BinaryKeyCodec.HEX_FORMAT);
     return new Message(
         marked.topicIdAndKey, marked.headers, body, marked.existingOrNewRaw().withKey(key.clone()));
   }
@@ -137,8 +141,8 @@ public final class Message {
    * @throws IllegalArgumentException if the id is blank
    */
   public Message id(String id) {
-    Address named =
-        new Address(topicIdAndKey.topic, Names.required("message id", id), topicIdAndKey.key);
+    TopicIdAndKey named =
+        new TopicIdAndKey(topicIdAndKey.topic, Names.required("message id", id), topicIdAndKey.key);
     return new Message(named, headers, body, raw);
   }
 
@@ -161,10 +165,10 @@ public final class Message {
    * text.
    */
   public Message binaryHeader(String name, byte[] value) {
-    if (HeaderBytes.isText(value)) {
+    if (BinaryHeaderCodec.isText(value)) {
       return header(name, new String(value, UTF_8));
     }
-    Message shown = header(name, HeaderBytes.escape(value));
+    Message shown = header(name, BinaryHeaderCodec.escape(value));
     return new Message(
         topicIdAndKey, shown.headers, body, shown.existingOrNewRaw().withHeader(name, value));
   }
@@ -240,7 +244,7 @@ public final class Message {
     if (!name.chars().allMatch(c -> c > ' ' && c < 127)) {
       throw new IllegalArgumentException(
           "Header name '"
-              + UserText.escape(name)
+              + LogSafeText.escape(name)
               + "': only printable ASCII without spaces is carried by every"
               + " broker");
     }
@@ -352,7 +356,7 @@ public final class Message {
     return "Message[topic="
         + topicIdAndKey.topic
         + ", key="
-        + UserText.escape(topicIdAndKey.key)
+        + LogSafeText.escape(topicIdAndKey.key)
         + ", headers="
         + headers.keySet()
         + ", body="

@@ -3,8 +3,8 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.message.engine.CarriedHeaders;
-import io.bowline.message.engine.HeaderBytes;
+import io.bowline.message.engine.BinaryHeaderCodec;
+import io.bowline.message.engine.HeaderNameSanitizer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -56,7 +56,7 @@ public record RawMessage(
     public Optional<byte[]> bytes() {
       return value
           .map(given -> given instanceof byte[] bytes ? bytes : given.toString().getBytes(UTF_8))
-          .map(HeaderBytes::unescape);
+          .map(BinaryHeaderCodec::unescape);
     }
 
     /** The header's name, never its value. */
@@ -96,7 +96,7 @@ public record RawMessage(
   RawMessage withoutHeaders(Predicate<String> isRemovedName) {
     List<Header> fewer =
         headers.stream()
-            .filter(header -> !isRemovedName.test(CarriedHeaders.toSendableName(header.name)))
+            .filter(header -> !isRemovedName.test(HeaderNameSanitizer.toSendableName(header.name)))
             .toList();
     boolean tagged =
         tag().isPresent()
@@ -132,7 +132,7 @@ public record RawMessage(
    */
   public Map<String, String> rest(Map<String, String> allHeaders) {
     Map<String, String> rest = new LinkedHashMap<>(allHeaders);
-    headers.forEach(header -> rest.remove(CarriedHeaders.toSendableName(header.name)));
+    headers.forEach(header -> rest.remove(HeaderNameSanitizer.toSendableName(header.name)));
     return rest;
   }
 

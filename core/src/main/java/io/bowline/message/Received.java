@@ -3,9 +3,9 @@ package io.bowline.message;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.engine.KeyBytes;
-import io.bowline.engine.UserText;
-import io.bowline.message.engine.DerivedId;
+import io.bowline.engine.BinaryKeyCodec;
+import io.bowline.engine.LogSafeText;
+import io.bowline.message.engine.DerivedMessageId;
 import io.bowline.message.engine.Digest;
 import java.time.Instant;
 import java.util.Collections;
@@ -44,10 +44,10 @@ public final class Received {
   /** The id is computed on its first use; a race computes an equal one. */
   private @Nullable String id;
 
-  private @Nullable Match digestMatch;
+  private @Nullable DigestMatch digestMatch;
 
   /** How the digest in the stamp fits the message. */
-  private enum Match {
+  private enum DigestMatch {
     UNSTAMPED,
     AS_SENT,
     MIRRORED,
@@ -189,11 +189,11 @@ public final class Received {
    * sent it with, or else the broker's own id. On RabbitMQ, a message of another client without a
    * {@code message-id} has a new id at each delivery.
    *
-   * <p>Some ids may belong to several messages, and get a suffix that is {@linkplain DerivedId
-   * derived} from the message: a position in a log, as on Kafka, which is used again in a recreated
-   * or truncated topic; an id that other clients keep when they change a message, as on RocketMQ;
-   * and the id of a {@linkplain #stampMismatched() mismatched} stamp, or of a stamp in a mirror of
-   * its topic.
+   * <p>Some ids may belong to several messages, and get a suffix that is {@linkplain
+   * DerivedMessageId derived} from the message: a position in a log, as on Kafka, which is used
+   * again in a recreated or truncated topic; an id that other clients keep when they change a
+   * message, as on RocketMQ; and the id of a {@linkplain #stampMismatched() mismatched} stamp, or
+   * of a stamp in a mirror of its topic.
    */
   public String id() {
     String known = id;
@@ -203,7 +203,8 @@ public final class Received {
             case AS_SENT -> stamp.orElseThrow().id();
             // In a mirrored topic, duplicates share one id, but copies under other keys get
             // their own.
-            case MIRRORED -> DerivedId.of(stamp.orElseThrow().id(), 0, "", key, headers, body);
+            case MIRRORED ->
+                DerivedMessageId.of(stamp.orElseThrow().id(), 0, "", key, headers, body);
             case UNSTAMPED, NONE -> idWithoutMatchingStamp();
           };
       id = known;
@@ -221,7 +222,8 @@ public final class Received {
     boolean changes =
         logged.isEmpty() && at.nativeId.equals(at.topic + "/" + at.lane + "/" + at.position);
     String base = stamp.map(Stamp::id).orElse(at.nativeId);
-    return DerivedId.of(base, logged.orElse(0), changes ? "" : at.nativeId, key, headers, body);
+    return DerivedMessageId.of(
+        base, logged.orElse(0), changes ? "" : at.nativeId, key, headers, body);
   }
 
   /** The topic, lane and position of the message. */
@@ -254,7 +256,9 @@ public final class Received {
    * binary key} as they were sent. Do not change the array.
    */
   public Optional<byte[]> binaryKey() {
-    return key().flatMap(text -> KeyBytes.parseBinaryKey(text, headers)).or(() -> raw().key());
+    return key()
+        .flatMap(text -> BinaryKeyCodec.parseBinaryKey(text, headers))
+        .or(() -> raw().key());
   }
 
   /**
@@ -366,21 +370,21 @@ public final class Received {
    * identify the message. An unchanged body in a mirror, named {@code prefix.topic}, matches.
    */
   public boolean stampMismatched() {
-    return digestMatch() == Match.NONE;
+    return digestMatch() == DigestMatch.NONE;
   }
 
-  private Match digestMatch() {
-    Match known = digestMatch;
+  private DigestMatch digestMatch() {
+    DigestMatch known = digestMatch;
     if (known == null) {
-      known = stamp.isEmpty() ? Match.UNSTAMPED : compareDigest(stamp.get().digest());
+      known = stamp.isEmpty() ? DigestMatch.UNSTAMPED : compareDigest(stamp.get().digest());
       digestMatch = known;
     }
     return known;
   }
 
-  private Match compareDigest(long digest) {
+  private DigestMatch compareDigest(long digest) {
     if (digest == Stamp.NO_DIGEST) {
-      return Match.AS_SENT;
+      return DigestMatch.AS_SENT;
     }
     String topic = topic();
     long ofTopic = Digest.extractTopicCrc(digest, body);
@@ -390,14 +394,14 @@ public final class Received {
             .getOrDefault(RawMessage.ROUTED_FROM, "")
             .lines()
             .anyMatch(from -> Digest.matchesTopic(from, ofTopic))) {
-      return Match.AS_SENT;
+      return DigestMatch.AS_SENT;
     }
     for (int dot = topic.indexOf('.'); dot >= 0; dot = topic.indexOf('.', dot + 1)) {
       if (Digest.matchesTopic(topic.substring(dot + 1), ofTopic)) {
-        return Match.MIRRORED;
+        return DigestMatch.MIRRORED;
       }
     }
-    return Match.NONE;
+    return DigestMatch.NONE;
   }
 
   /** The number of this attempt, from 1: redeliveries by the broker and retries by the consumer. */
@@ -409,7 +413,7 @@ public final class Received {
   @Override
   public String toString() {
     return "Received[id="
-        + UserText.escape(id())
+        + LogSafeText.escape(id())
         + ", topic="
         + topic()
         + ", lane="
@@ -417,7 +421,7 @@ public final class Received {
         + ", position="
         + origin().position
         + ", key="
-        + UserText.escape(key)
+        + LogSafeText.escape(key)
         + ", attempt="
         + attempt
         + "]";

@@ -7,7 +7,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.bowline.engine.Internal;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.message.Stamp.KeyNumber;
-import io.bowline.message.engine.StampFields;
+import io.bowline.message.engine.StampParser;
 import java.net.URLEncoder;
 import java.util.Optional;
 import java.util.function.Function;
@@ -164,19 +164,19 @@ public final class StampCodec {
 
   /** The stamp in a header's value; empty if the value is not a stamp this version can read. */
   public static Optional<Stamp> read(String value) {
-    return parseFields(value, StampFields::toStamp);
+    return parseFields(value, StampParser::toStamp);
   }
 
   /**
    * Parses the fields of a stamp or watermark header and passes them to the converter; empty if
    * this version cannot read them.
    */
-  static <T> Optional<T> parseFields(String value, Function<StampFields, Optional<T>> converter) {
+  static <T> Optional<T> parseFields(String value, Function<StampParser, Optional<T>> converter) {
     if (!value.startsWith(VERSION + ";")) {
       return Optional.empty();
     }
     try {
-      return converter.apply(StampFields.of(value, VERSION.length() + 1));
+      return converter.apply(StampParser.of(value, VERSION.length() + 1));
     } catch (IllegalArgumentException garbled) {
       return Optional.empty();
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 
 /**
  * Thrown by a {@link Codec} for a body that it can never read. A consumer dead-letters the message
@@ -20,7 +20,7 @@ public final class Undecodable extends RuntimeException {
   public Undecodable(Received message, String problem) {
     super(
         "Message "
-            + UserText.escape(message.id())
+            + LogSafeText.escape(message.id())
             + " of "
             + message.topic()
             + " lane "

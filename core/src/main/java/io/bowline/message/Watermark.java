@@ -2,7 +2,7 @@
 package io.bowline.message;
 
 import io.bowline.engine.Names;
-import io.bowline.message.engine.StampFields;
+import io.bowline.message.engine.StampParser;
 import java.util.Optional;
 
 /**
@@ -51,7 +51,7 @@ public record Watermark(
 
   /** Reads a header's value; empty if this version cannot read it. */
   public static Optional<Watermark> read(String value) {
-    return StampCodec.parseFields(value, StampFields::toWatermark);
+    return StampCodec.parseFields(value, StampParser::toWatermark);
   }
 
   /**

@@ -262,7 +262,7 @@ public interface OutboxStore {
    */
   @Deprecated
   default List<OutboxRow> read(LaneLease lease, int maxRows, long maxBytes) {
-    throw ReadFallbacks.readNotImplementedError(this);
+    throw DeprecatedOutboxReadAdapter.readNotImplementedError(this);
   }
 
   /**
@@ -279,7 +279,7 @@ public interface OutboxStore {
   @Deprecated
   default Map<LaneLease, List<OutboxRow>> readFirst(
       List<LaneLease> leases, int maxRowsPerLane, long maxBytes) {
-    return ReadFallbacks.readFirst(this, leases, maxRowsPerLane, maxBytes);
+    return DeprecatedOutboxReadAdapter.readFirst(this, leases, maxRowsPerLane, maxBytes);
   }
 
   /**
@@ -291,7 +291,7 @@ public interface OutboxStore {
    */
   @Deprecated
   default Map<LaneLease, List<OutboxRow>> readUnknown(List<LaneRead> lanes, long maxBytes) {
-    return ReadFallbacks.readRowsNotInMemory(this, lanes, maxBytes);
+    return DeprecatedOutboxReadAdapter.readRowsNotInMemory(this, lanes, maxBytes);
   }
 
   /**

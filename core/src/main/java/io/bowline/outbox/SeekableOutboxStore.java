@@ -38,7 +38,7 @@ public interface SeekableOutboxStore extends OutboxStore {
    *     order. The first row is returned even if it is larger
    */
   default LanePages readFrom(List<LaneSeek> lanes, long maxBytes) {
-    return new ReadFallbacks(this).readFrom(lanes, maxBytes);
+    return new DeprecatedOutboxReadAdapter(this).readFrom(lanes, maxBytes);
   }
 
   /**
@@ -51,7 +51,7 @@ public interface SeekableOutboxStore extends OutboxStore {
   @Deprecated
   default Map<LaneLease, List<OutboxRow>> readAfter(
       Map<LaneLease, Long> positions, int maxRowsPerLane, long maxBytes) {
-    throw ReadFallbacks.readNotImplementedError(this);
+    throw DeprecatedOutboxReadAdapter.readNotImplementedError(this);
   }
 
   /**
@@ -63,7 +63,7 @@ public interface SeekableOutboxStore extends OutboxStore {
    */
   @Deprecated
   default long sumOfIds(LaneLease lease, long lastRowId) {
-    throw ReadFallbacks.readNotImplementedError(this);
+    throw DeprecatedOutboxReadAdapter.readNotImplementedError(this);
   }
 
   /**

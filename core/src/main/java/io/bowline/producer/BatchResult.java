@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import java.util.List;
 
 /**
@@ -32,6 +32,6 @@ public record BatchResult(List<SendResult> results) {
   public String toString() {
     List<SendResult> unconfirmed = unconfirmed();
     return "BatchResult[confirmed=%s, unconfirmed=%s]"
-        .formatted(results.size() - unconfirmed.size(), UserText.formatList(unconfirmed));
+        .formatted(results.size() - unconfirmed.size(), LogSafeText.formatList(unconfirmed));
   }
 }

@@ -6,13 +6,13 @@ import io.bowline.engine.Names;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.MessageInterceptor;
-import io.bowline.message.engine.MessageInterceptors;
+import io.bowline.message.engine.MessageInterceptorChain;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.producer.engine.SendEngine;
-import io.bowline.producer.engine.flow.Window;
+import io.bowline.producer.engine.flow.SendWindowLimits;
 import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.producer.engine.send.ProducerSettings;
-import io.bowline.producer.engine.send.ProducerSettings.SentTo;
+import io.bowline.producer.engine.send.ProducerSettings.SentLogSettings;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.sequence.KeySequences;
@@ -51,15 +51,16 @@ public final class ProducerBuilder {
   private Duration deadline = DEFAULT_DEADLINE;
   private boolean deadlineSetByUser;
   private Duration maxBlock = DEFAULT_MAX_BLOCK;
-  private Window window = new Window(DEFAULT_WINDOW_MESSAGES, DEFAULT_WINDOW_BYTES);
+  private SendWindowLimits window =
+      new SendWindowLimits(DEFAULT_WINDOW_MESSAGES, DEFAULT_WINDOW_BYTES);
   private boolean windowBytesSetByUser;
   private Order order = Order.STRICT;
   private boolean orderPerLane;
   private Duration watermarkInterval = Duration.ZERO;
   private EpochStore epochStore = new RecentEpochs();
-  private @Nullable SentTo sentLogSettings;
+  private @Nullable SentLogSettings sentLogSettings;
   private @Nullable KeySequences sequences;
-  private MessageInterceptors interceptors = MessageInterceptors.NONE;
+  private MessageInterceptorChain interceptors = MessageInterceptorChain.NONE;
 
   /**
    * A builder on an open transport; users call {@code Bowline.producer(source)}.
@@ -163,7 +164,7 @@ public final class ProducerBuilder {
    *     tebibyte
    */
   public ProducerBuilder window(int messages, long bytes) {
-    this.window = new Window(messages, bytes);
+    this.window = new SendWindowLimits(messages, bytes);
     this.windowBytesSetByUser = true;
     return this;
   }
@@ -175,7 +176,7 @@ public final class ProducerBuilder {
    * @throws IllegalArgumentException unless it is from 1 to 8,388,607
    */
   public ProducerBuilder window(int messages) {
-    this.window = new Window(messages, window.bytes());
+    this.window = new SendWindowLimits(messages, window.bytes());
     return this;
   }
 
@@ -229,7 +230,8 @@ public final class ProducerBuilder {
    */
   public ProducerBuilder sentLog(SentLog log, Duration interval) {
     this.sentLogSettings =
-        new SentTo(Objects.requireNonNull(log), requireValidInterval("What was sent is", interval));
+        new SentLogSettings(
+            Objects.requireNonNull(log), requireValidInterval("What was sent is", interval));
     return this;
   }
 

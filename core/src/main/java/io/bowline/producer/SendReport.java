@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import java.util.List;
 
 /**
@@ -25,6 +25,6 @@ public record SendReport(long confirmed, long rejected, long unknown, List<SendR
   @Override
   public String toString() {
     return "SendReport[confirmed=%s, rejected=%s, unknown=%s, closing=%s]"
-        .formatted(confirmed, rejected, unknown, UserText.formatList(closing));
+        .formatted(confirmed, rejected, unknown, LogSafeText.formatList(closing));
   }
 }

@@ -6,11 +6,11 @@ import io.bowline.engine.Names;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
-import io.bowline.replay.engine.Criteria;
-import io.bowline.replay.engine.GroupLetters;
+import io.bowline.replay.engine.DeadLetterCriteria;
+import io.bowline.replay.engine.DeadLetterOperation;
 import io.bowline.replay.engine.ReplayLimits;
-import io.bowline.replay.engine.Selection;
-import io.bowline.replay.engine.Selection.Change;
+import io.bowline.replay.engine.ReplayRequest;
+import io.bowline.replay.engine.ReplayRequest.ReplayAction;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
@@ -54,7 +54,7 @@ public final class ReplayBuilder {
   private final Connected broker;
   private final String topic;
   private final String group;
-  private final Criteria criteria = new Criteria();
+  private final DeadLetterCriteria criteria = new DeadLetterCriteria();
   private boolean onlyToGroup;
   private byte @Nullable [] correctedBody;
   private boolean mayJoinUnknownGroup;
@@ -266,7 +266,7 @@ public final class ReplayBuilder {
    * @throws TransportException as {@link #read}
    */
   public DeadLetterSummary summary(Duration timeout) {
-    return createGroupLetters(new Change(false, false, null), timeout, !mayJoinUnknownGroup)
+    return createOperation(new ReplayAction(false, false, null), timeout, !mayJoinUnknownGroup)
         .summary();
   }
 
@@ -285,7 +285,7 @@ public final class ReplayBuilder {
    *     run is refused, or if the group is not known, unless you {@link #join}
    */
   public DeadLetterSummary read(Duration timeout, Consumer<Received> reader) {
-    return createGroupLetters(new Change(false, false, null), timeout, !mayJoinUnknownGroup)
+    return createOperation(new ReplayAction(false, false, null), timeout, !mayJoinUnknownGroup)
         .read(reader);
   }
 
@@ -312,7 +312,7 @@ public final class ReplayBuilder {
           "A discard sends nothing: leave out body(…), onlyToGroup() and onResult(…), or call"
               + " run(…)");
     }
-    return createGroupLetters(new Change(true, false, null), timeout, !mayJoinUnknownGroup)
+    return createOperation(new ReplayAction(true, false, null), timeout, !mayJoinUnknownGroup)
         .discard(operatorName, onDiscardedId);
   }
 
@@ -336,7 +336,7 @@ public final class ReplayBuilder {
       throw new IllegalStateException(
           "A corrected body is for one message: select it with ids(Set.of(id))");
     }
-    return createGroupLetters(new Change(false, onlyToGroup, correctedBody), timeout, false)
+    return createOperation(new ReplayAction(false, onlyToGroup, correctedBody), timeout, false)
         .replay(operatorName, resultListener == null ? entry -> {} : resultListener);
   }
 
@@ -348,9 +348,10 @@ public final class ReplayBuilder {
     }
   }
 
-  private GroupLetters createGroupLetters(Change change, Duration timeout, boolean needsCount) {
-    Selection selection =
-        new Selection(UuidV7Ids.system().next(), topic, group, criteria, maxReplays, change);
+  private DeadLetterOperation createOperation(
+      ReplayAction change, Duration timeout, boolean needsCount) {
+    ReplayRequest selection =
+        new ReplayRequest(UuidV7Ids.system().next(), topic, group, criteria, maxReplays, change);
     Duration arrivalTimeout =
         quietTime.compareTo(ARRIVAL_TIMEOUT) > 0 ? quietTime : ARRIVAL_TIMEOUT;
     ReplayLimits limits =
@@ -363,7 +364,7 @@ public final class ReplayBuilder {
             MAX_DRY_RUN_LETTERS,
             needsCount,
             !mayJoinUnknownGroup);
-    return new GroupLetters(broker, selection, limits, progressListener);
+    return new DeadLetterOperation(broker, selection, limits, progressListener);
   }
 
   private static int requirePositive(String settingName, int value) {

@@ -6,13 +6,13 @@ import io.bowline.gap.ChainState;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
 import io.bowline.message.LaneNumber.Range;
-import io.bowline.message.engine.NumberSet;
+import io.bowline.message.engine.NumberRangeSet;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.report.SourceReport.Counts;
 import io.bowline.report.SourceReport.Missing;
-import io.bowline.report.engine.ChainAccount;
-import io.bowline.report.engine.ReportJson;
-import io.bowline.report.engine.ReportText;
+import io.bowline.report.engine.ChainReconciliation;
+import io.bowline.report.engine.GapReportJsonFormatter;
+import io.bowline.report.engine.GapReportTextFormatter;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -67,7 +67,7 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
    * How far a producer had numbered a chain, by the sent log's last entry before the report's
    * period and by its last entry within it.
    */
-  private static final class Stretch {
+  private static final class SentNumberRange {
     long numberBeforePeriod;
     long lastNumber;
 
@@ -88,17 +88,19 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
    * @throws RuntimeException if one of them cannot be read
    */
   public static GapReport make(Scope scope, SentLog sentLog, GapStore gapStore) {
-    Map<SentChain, Stretch> stretches = new LinkedHashMap<>();
+    Map<SentChain, SentNumberRange> stretches = new LinkedHashMap<>();
     for (SentMark mark : sentLog.read(scope.topic, scope.from, scope.to)) {
-      stretches.computeIfAbsent(mark.chain(), first -> new Stretch()).add(mark, scope.from);
+      stretches.computeIfAbsent(mark.chain(), first -> new SentNumberRange()).add(mark, scope.from);
     }
     Map<Integer, List<ChainState>> states = gapStore.read(scope.topic, scope.group);
     Map<String, SourceReport> bySource = new TreeMap<>();
     Set<Integer> unaccounted = new HashSet<>();
     stretches.forEach(
         (chain, stretch) -> {
-          NumberSet numbers = NumberSet.between(stretch.numberBeforePeriod + 1, stretch.lastNumber);
-          ChainAccount account = ChainAccount.of(numbers, findChainState(chain, states));
+          NumberRangeSet numbers =
+              NumberRangeSet.between(stretch.numberBeforePeriod + 1, stretch.lastNumber);
+          ChainReconciliation account =
+              ChainReconciliation.of(numbers, findChainState(chain, states));
           if (numbers.cardinality() > 0) {
             bySource.merge(
                 chain.source(), toSourceReport(chain, numbers, account), GapReport::mergeReports);
@@ -126,7 +128,7 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
   }
 
   private static SourceReport toSourceReport(
-      SentChain chain, NumberSet numbers, ChainAccount account) {
+      SentChain chain, NumberRangeSet numbers, ChainReconciliation account) {
     List<Missing> missing = new ArrayList<>();
     if (account.missing().cardinality() > 0) {
       missing.add(
@@ -163,7 +165,7 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
    * ones prove that nothing was lost.
    */
   public boolean isComplete() {
-    return ReportText.describeUnchecked(this).isEmpty();
+    return GapReportTextFormatter.describeUnchecked(this).isEmpty();
   }
 
   /** Whether anything is known to be missing; see also {@link #isComplete}. */
@@ -173,11 +175,11 @@ public record GapReport(Scope scope, List<SourceReport> sources) {
 
   /** The report as a table for people. */
   public String text() {
-    return ReportText.of(this);
+    return GapReportTextFormatter.of(this);
   }
 
   /** The report as one JSON object. */
   public String json() {
-    return ReportJson.of(this);
+    return GapReportJsonFormatter.of(this);
   }
 }

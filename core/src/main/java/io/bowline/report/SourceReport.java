@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.report;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.message.LaneNumber.Range;
-import io.bowline.report.engine.ChainAccount;
+import io.bowline.report.engine.ChainReconciliation;
 import java.util.List;
 
 /**
@@ -41,7 +41,7 @@ public record SourceReport(String source, long sent, Counts counts, List<Missing
       long open,
       long unverified,
       long duplicates) {
-    static Counts of(ChainAccount account) {
+    static Counts of(ChainReconciliation account) {
       return new Counts(
           account.processed().cardinality(),
           account.deadLetteredOrShed().cardinality(),
@@ -81,7 +81,7 @@ public record SourceReport(String source, long sent, Counts counts, List<Missing
     @Override
     public String toString() {
       return "Missing[lane=%s, epoch=%s, numbers=%s, keys=%s]"
-          .formatted(lane, epoch, UserText.formatList(numbers), UserText.formatList(keys));
+          .formatted(lane, epoch, LogSafeText.formatList(numbers), LogSafeText.formatList(keys));
     }
   }
 
@@ -89,6 +89,6 @@ public record SourceReport(String source, long sent, Counts counts, List<Missing
   @Override
   public String toString() {
     return "SourceReport[source=%s, sent=%s, counts=%s, missing=%s]"
-        .formatted(source, sent, counts, UserText.formatList(missing));
+        .formatted(source, sent, counts, LogSafeText.formatList(missing));
   }
 }

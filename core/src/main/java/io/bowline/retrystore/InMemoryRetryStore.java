@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
  */
 public final class InMemoryRetryStore implements RetryStore {
   private final Clock clock;
-  private final Map<List<String>, InMemoryQueues> queuesByTopicAndGroup = new ConcurrentHashMap<>();
+  private final Map<List<String>, InMemoryRetryQueues> queuesByTopicAndGroup =
+      new ConcurrentHashMap<>();
 
   /** An empty store with the system's clock. */
   public InMemoryRetryStore() {
@@ -36,9 +37,9 @@ public final class InMemoryRetryStore implements RetryStore {
     return queuesOf(topic, group);
   }
 
-  private InMemoryQueues queuesOf(String topic, String group) {
+  private InMemoryRetryQueues queuesOf(String topic, String group) {
     return queuesByTopicAndGroup.computeIfAbsent(
-        List.of(topic, group), any -> new InMemoryQueues(clock));
+        List.of(topic, group), any -> new InMemoryRetryQueues(clock));
   }
 
   @Override

@@ -2,7 +2,7 @@
 package io.bowline.retrystore;
 
 import io.bowline.message.Received;
-import io.bowline.retrystore.engine.Envelope;
+import io.bowline.retrystore.engine.RetryEnvelopeCodec;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -46,7 +46,7 @@ public record StoredMessage(
    * @throws IllegalArgumentException if a newer version of Bowline has stored it
    */
   public Received message() {
-    return Envelope.read(content.envelope, content.body, bytes -> bytes).asReceived();
+    return RetryEnvelopeCodec.decode(content.envelope, content.body, bytes -> bytes).asReceived();
   }
 
   /** The bytes of its envelope and its bodies, and {@link #OVERHEAD}. */

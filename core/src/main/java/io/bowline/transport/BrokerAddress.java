@@ -3,7 +3,7 @@ package io.bowline.transport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.engine.TypedText;
+import io.bowline.engine.SettingTextCleaner;
 import java.net.URLDecoder;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -41,12 +41,13 @@ public final class BrokerAddress {
   private final List<String> hosts;
   private final @Nullable String user;
   private final @Nullable String password;
-  private final Rest pathAndQuery;
-  private final @Nullable SuppliedCredentials suppliedCredentials;
+  private final PathAndQuery pathAndQuery;
+  private final @Nullable CredentialsFetcher suppliedCredentials;
 
-  private record Rest(String path, Map<String, String> query) {}
+  private record PathAndQuery(String path, Map<String, String> query) {}
 
-  private BrokerAddress(String scheme, String credentials, List<String> hosts, Rest pathAndQuery) {
+  private BrokerAddress(
+      String scheme, String credentials, List<String> hosts, PathAndQuery pathAndQuery) {
     this.scheme = scheme;
     this.hosts = List.copyOf(hosts);
     int colon = credentials.indexOf(':');
@@ -57,7 +58,7 @@ public final class BrokerAddress {
   }
 
   /** A copy whose login comes from a supplier. */
-  BrokerAddress(BrokerAddress original, SuppliedCredentials suppliedCredentials) {
+  BrokerAddress(BrokerAddress original, CredentialsFetcher suppliedCredentials) {
     this.scheme = original.scheme;
     this.hosts = original.hosts;
     this.user = null;
@@ -76,7 +77,7 @@ public final class BrokerAddress {
     if (text == null) {
       throw malformedAddressError("it is null, is its setting missing?");
     }
-    return parseCleanText(TypedText.cleanAddress(text));
+    return parseCleanText(SettingTextCleaner.cleanAddress(text));
   }
 
   private static BrokerAddress parseCleanText(String text) {
@@ -85,7 +86,7 @@ public final class BrokerAddress {
     }
     int schemeEnd = text.indexOf("://");
     if (schemeEnd < 1 || !SCHEME.matcher(text.substring(0, schemeEnd)).matches()) {
-      throw malformedAddressError(AddressMistakes.describeMissingScheme(text));
+      throw malformedAddressError(AddressTypoDetector.describeMissingScheme(text));
     }
     String scheme = text.substring(0, schemeEnd);
     String afterScheme = text.substring(schemeEnd + 3);
@@ -109,7 +110,7 @@ public final class BrokerAddress {
     List<String> hosts = parseHosts(scheme, authority.substring(at + 1));
     String credentials = at < 0 ? "" : authority.substring(0, at);
     return new BrokerAddress(
-        scheme, credentials, hosts, new Rest(percentDecode(path), parseQuery(query)));
+        scheme, credentials, hosts, new PathAndQuery(percentDecode(path), parseQuery(query)));
   }
 
   private static List<String> parseHosts(String scheme, String commaSeparatedHosts) {
@@ -117,7 +118,7 @@ public final class BrokerAddress {
     for (String host : COMMA.split(commaSeparatedHosts.trim(), -1)) {
       // A broker in memory has a name instead of a host.
       Optional<String> mistake =
-          scheme.equals("memory") ? Optional.empty() : AddressMistakes.findHostMistake(host);
+          scheme.equals("memory") ? Optional.empty() : AddressTypoDetector.findHostMistake(host);
       if (mistake.isPresent()) {
         throw malformedAddressError(mistake.get());
       }
@@ -187,7 +188,7 @@ public final class BrokerAddress {
     return Optional.ofNullable(password);
   }
 
-  Optional<SuppliedCredentials> suppliedCredentials() {
+  Optional<CredentialsFetcher> suppliedCredentials() {
     return Optional.ofNullable(suppliedCredentials);
   }
 

@@ -171,7 +171,7 @@ public interface BrokerAdmin {
       throw new IllegalArgumentException("The settle time is negative: " + settleTime);
     }
     Growth planned = planGrowth(topic, lanes);
-    return new GrowthRun(growable().orElseThrow(), topic)
+    return new TopicGrowthRunner(growable().orElseThrow(), topic)
         .runRemainingSteps(planned, settleTime, progress);
   }
 
@@ -192,7 +192,7 @@ public interface BrokerAdmin {
                         Verdict.REFUSED,
                         "Topic %s cannot grow on this transport: use a new topic with more lanes"
                             .formatted(topic)));
-    return new GrowthRun(broker, topic).plan(lanes);
+    return new TopicGrowthRunner(broker, topic).plan(lanes);
   }
 
   /**

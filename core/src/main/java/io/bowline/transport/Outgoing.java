@@ -3,7 +3,7 @@ package io.bowline.transport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
 import java.util.Map;
@@ -77,13 +77,13 @@ public record Outgoing(
   @Override
   public String toString() {
     return "Outgoing[id="
-        + UserText.escape(messageId)
+        + LogSafeText.escape(messageId)
         + ", topic="
         + topic
         + ", lane="
         + lane
         + ", key="
-        + UserText.escape(key)
+        + LogSafeText.escape(key)
         + ", headers="
         + headers.keySet()
         + ", body="

@@ -99,7 +99,7 @@ public interface Subscription extends AutoCloseable {
    *     the deprecated methods that the type replaces; otherwise empty
    */
   default <C> Optional<C> capability(Class<C> type) {
-    return DeprecatedMethods.findOrAdaptCapability(this, type);
+    return DeprecatedSpiBridge.findOrAdaptCapability(this, type);
   }
 
   /**
@@ -131,7 +131,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default int pausableLanes() {
-    return DeprecatedMethods.lanePausing(this).laneCount();
+    return DeprecatedSpiBridge.lanePausing(this).laneCount();
   }
 
   /**
@@ -141,7 +141,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default Optional<String> limitReached(int lane) {
-    return DeprecatedMethods.lanePausing(this).laneLimit(lane);
+    return DeprecatedSpiBridge.lanePausing(this).laneLimit(lane);
   }
 
   /**
@@ -151,7 +151,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default Map<Integer, Integer> waiting() {
-    return DeprecatedMethods.lanePausing(this).fencedLanes();
+    return DeprecatedSpiBridge.lanePausing(this).fencedLanes();
   }
 
   /**
@@ -161,7 +161,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default boolean handsOutAfterSettling() {
-    return DeprecatedMethods.lanePausing(this).deliversAfterSettling();
+    return DeprecatedSpiBridge.lanePausing(this).deliversAfterSettling();
   }
 
   /**
@@ -171,7 +171,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default boolean handsOutInTurns() {
-    return DeprecatedMethods.lossFacts(this).deliversInTurns();
+    return DeprecatedSpiBridge.lossFacts(this).deliversInTurns();
   }
 
   /**
@@ -181,7 +181,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default boolean compacts() {
-    return DeprecatedMethods.lossFacts(this).isCompacted();
+    return DeprecatedSpiBridge.lossFacts(this).isCompacted();
   }
 
   /**
@@ -191,7 +191,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default boolean filtersAtBroker() {
-    return DeprecatedMethods.lossFacts(this).isFiltered();
+    return DeprecatedSpiBridge.lossFacts(this).isFiltered();
   }
 
   /**
@@ -201,7 +201,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default Duration lateness() {
-    return DeprecatedMethods.lossFacts(this).maxLateness();
+    return DeprecatedSpiBridge.lossFacts(this).maxLateness();
   }
 
   /**
@@ -211,7 +211,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default void onlyLooks() {
-    DeprecatedMethods.capabilityUnlessOverridden(this, DryRunning.class)
+    DeprecatedSpiBridge.capabilityUnlessOverridden(this, DryRunning.class)
         .ifPresent(DryRunning::beginDryRun);
   }
 
@@ -222,7 +222,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default boolean prefetches() {
-    return DeprecatedMethods.capabilityUnlessOverridden(this, Prefetching.class).isPresent();
+    return DeprecatedSpiBridge.capabilityUnlessOverridden(this, Prefetching.class).isPresent();
   }
 
   /**
@@ -232,7 +232,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default void demand(boolean hasIdleHandlers, Set<Integer> starvedLanes) {
-    DeprecatedMethods.capabilityUnlessOverridden(this, Prefetching.class)
+    DeprecatedSpiBridge.capabilityUnlessOverridden(this, Prefetching.class)
         .ifPresent(ahead -> ahead.reportDemand(hasIdleHandlers, starvedLanes));
   }
 
@@ -243,7 +243,7 @@ public interface Subscription extends AutoCloseable {
    */
   @Deprecated
   default List<Delivery> pollPrefetched(int max) {
-    return DeprecatedMethods.capabilityUnlessOverridden(this, Prefetching.class)
+    return DeprecatedSpiBridge.capabilityUnlessOverridden(this, Prefetching.class)
         .map(ahead -> ahead.takePrefetched(max))
         .orElse(List.of());
   }

@@ -3,8 +3,8 @@ package io.bowline.transport;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Names;
-import io.bowline.engine.UserText;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -58,7 +58,7 @@ public final class TagFilter {
     String objection = findPatternError(Names.required("pattern of tags", pattern));
     if (objection != null) {
       throw new IllegalArgumentException(
-          "Pattern of tags '%s': %s".formatted(UserText.escape(pattern), objection));
+          "Pattern of tags '%s': %s".formatted(LogSafeText.escape(pattern), objection));
     }
     return pattern;
   }

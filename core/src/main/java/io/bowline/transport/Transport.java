@@ -153,7 +153,7 @@ public interface Transport extends AutoCloseable {
    *     deprecated methods that the type replaces; otherwise empty
    */
   default <C> Optional<C> capability(Class<C> type) {
-    return DeprecatedMethods.findOrAdaptCapability(this, type);
+    return DeprecatedSpiBridge.findOrAdaptCapability(this, type);
   }
 
   /**
@@ -170,7 +170,7 @@ public interface Transport extends AutoCloseable {
    */
   @Deprecated
   default byte[] encodeHeaderValue(Object value) {
-    return DeprecatedMethods.headerCodec(this).encode(value);
+    return DeprecatedSpiBridge.headerCodec(this).encode(value);
   }
 
   /**
@@ -180,7 +180,7 @@ public interface Transport extends AutoCloseable {
    */
   @Deprecated
   default Object decodeHeaderValue(byte[] encoded) {
-    return DeprecatedMethods.headerCodec(this).decode(encoded);
+    return DeprecatedSpiBridge.headerCodec(this).decode(encoded);
   }
 
   /**
@@ -190,7 +190,7 @@ public interface Transport extends AutoCloseable {
    */
   @Deprecated
   default boolean startGroup(SubscriptionSpec spec, Optional<Instant> time) {
-    return DeprecatedMethods.groupStarting(this).start(spec, time);
+    return DeprecatedSpiBridge.groupStarting(this).start(spec, time);
   }
 
   /**
@@ -200,6 +200,6 @@ public interface Transport extends AutoCloseable {
    */
   @Deprecated
   default Optional<Growable> growable() {
-    return DeprecatedMethods.capabilityUnlessOverridden(this, Growable.class);
+    return DeprecatedSpiBridge.capabilityUnlessOverridden(this, Growable.class);
   }
 }

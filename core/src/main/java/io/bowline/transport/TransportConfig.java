@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -53,12 +53,12 @@ public record TransportConfig(
         .query()
         .forEach(
             (name, value) -> {
-              if (AddressMistakes.valueContainsAnotherSetting(name, value)) {
+              if (AddressTypoDetector.valueContainsAnotherSetting(name, value)) {
                 log.warn(
                     "In {}, what follows the second ? is a part of the value of {}. If it is a"
                         + " setting, write & instead",
                     address,
-                    UserText.escape(name));
+                    LogSafeText.escape(name));
               }
             });
     return new TransportConfig(
@@ -94,8 +94,7 @@ public record TransportConfig(
               + address
               + " has a login, and there is a supplier of credentials too. Remove one of them");
     }
-    var supplied =
-        new BrokerAddress(address, new SuppliedCredentials(supplier, address.toString()));
+    var supplied = new BrokerAddress(address, new CredentialsFetcher(supplier, address.toString()));
     return new TransportConfig(supplied, properties, connectTimeout, confirmTimeout, events);
   }
 

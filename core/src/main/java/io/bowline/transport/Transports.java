@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.transport;
 
-import io.bowline.engine.ContextLoader;
-import io.bowline.transport.engine.OtherBroker;
-import io.bowline.transport.engine.SlowStart;
+import io.bowline.engine.ContextClassLoaderSwitch;
+import io.bowline.transport.engine.SlowJvmConnectRetrier;
+import io.bowline.transport.engine.WrongBrokerKindDetector;
 import java.lang.module.ModuleDescriptor.Exports;
 import java.util.Locale;
 import java.util.Map;
@@ -25,7 +25,7 @@ public final class Transports {
   private static final Set<String> KAFKA_SECURITY_PROTOCOLS =
       Set.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
 
-  private static final SlowStart SLOW_JVM_START_RETRIER = new SlowStart();
+  private static final SlowJvmConnectRetrier SLOW_JVM_START_RETRIER = new SlowJvmConnectRetrier();
 
   static {
     // A build tool leaves a transport on the class path if no module requires it.
@@ -48,7 +48,7 @@ public final class Transports {
    * @throws TransportException as {@link TransportProvider#open} does
    */
   public static Transport open(TransportConfig config) {
-    return ContextLoader.runWithLoaderOf(Transports.class, () -> findAndOpen(config));
+    return ContextClassLoaderSwitch.runWithLoaderOf(Transports.class, () -> findAndOpen(config));
   }
 
   private static Transport findAndOpen(TransportConfig config) {
@@ -81,7 +81,7 @@ public final class Transports {
       TransportException failure, BrokerAddress address) {
     return failure.verdict() != Verdict.UNKNOWN
         ? failure
-        : OtherBroker.probeForAddressHint(address)
+        : WrongBrokerKindDetector.probeForAddressHint(address)
             .map(remark -> new TransportException(Verdict.REFUSED, remark, failure))
             .orElse(failure);
   }

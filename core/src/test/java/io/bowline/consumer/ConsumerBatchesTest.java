@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.consumer.engine.held.Arrivals;
-import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.consumer.engine.held.AssignedLaneState;
 import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.transport.Await;
@@ -220,7 +220,7 @@ class ConsumerBatchesTest {
     awaitAccepted(member, "a");
 
     List<Received> batch =
-        Arrivals.call(Arrivals.of(new LaneMessages(0), "k", 0)).messagesForHandler();
+        Arrivals.call(Arrivals.of(new AssignedLaneState(0), "k", 0)).messagesForHandler();
     assertThrows(UnsupportedOperationException.class, () -> batch.remove(0));
   }
 }

@@ -58,7 +58,7 @@ class ConsumerBoundsTest {
   @Test
   void aConsumerTakesMemoryFromOthersOnlyWhileItHoldsMessages() throws InterruptedException {
     Connected connected = fixture.broker.connected();
-    MemoryBudget.Share other = connected.state().memory().newMessageShare(Long.MAX_VALUE, 1);
+    MemoryBudget.MemoryQuota other = connected.state().memory().newMessageQuota(Long.MAX_VALUE, 1);
     long before = other.currentLimitBytes();
     CountDownLatch released = new CountDownLatch(1);
     ReliableConsumer consumer =

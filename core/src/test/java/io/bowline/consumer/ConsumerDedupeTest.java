@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.engine.handling.DedupeFailed;
-import io.bowline.engine.CurrentCall;
+import io.bowline.engine.HandlerCallContext;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport.Sent;
@@ -260,7 +260,7 @@ class ConsumerDedupeTest {
     Handler asking =
         message -> {
           for (String id : List.of(message.id(), "another")) {
-            skipped.add(CurrentCall.wouldSkipAsDuplicate("orders", id, Map.of(), null));
+            skipped.add(HandlerCallContext.wouldSkipAsDuplicate("orders", id, Map.of(), null));
           }
         };
     ReliableConsumer consumer = fixture.builder.dedupe(store).start(asking);

@@ -4,8 +4,8 @@ package io.bowline.consumer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.move.engine.BrokerIdentity;
-import io.bowline.move.engine.Placement;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
@@ -35,25 +35,33 @@ class ConsumerHoldTest {
   /** A retry store that records the broker of its group. */
   private final class Records implements RetryStore, PlacementStore, PlacementStore.Source {
     final AtomicInteger reads = new AtomicInteger();
-    volatile List<Placement> here = List.of();
+    volatile List<TopicBrokerPlacement> here = List.of();
     volatile boolean elsewhere;
 
     @Override
-    public List<Placement> read(Placement.Owner owner) {
+    public List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner) {
       reads.incrementAndGet();
       return elsewhere
           ? List.of(
-              new Placement(owner, "orders", Placement.State.SETTLED, OTHER, 2, null, Set.of()))
+              new TopicBrokerPlacement(
+                  owner,
+                  "orders",
+                  TopicBrokerPlacement.MoveState.SETTLED,
+                  OTHER,
+                  2,
+                  null,
+                  Set.of()))
           : here;
     }
 
     @Override
-    public List<Placement> readAll() {
+    public List<TopicBrokerPlacement> readAll() {
       return here;
     }
 
     @Override
-    public boolean compareAndSet(@Nullable Placement expected, Placement next) {
+    public boolean compareAndSet(
+        @Nullable TopicBrokerPlacement expected, TopicBrokerPlacement next) {
       here = List.of(next);
       return true;
     }

@@ -3,9 +3,9 @@ package io.bowline.consumer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.engine.CurrentCall;
 import io.bowline.engine.DeduplicatingHandler;
-import io.bowline.engine.NeededStore;
+import io.bowline.engine.HandlerCallContext;
+import io.bowline.engine.RequiredStore;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
@@ -29,10 +29,10 @@ class ConsumerLostStoreTest {
           .stuckAfter(Duration.ofMillis(20)); // stores are probed four times as often
   private volatile boolean cutOff;
 
-  private final class Inbox implements Handler, DeduplicatingHandler, NeededStore {
+  private final class Inbox implements Handler, DeduplicatingHandler, RequiredStore {
     @Override
     public void handle(Received message) {
-      CurrentCall.registerDeduplicatingHandler(this, this);
+      HandlerCallContext.registerDeduplicatingHandler(this, this);
       probe();
     }
 
@@ -42,7 +42,7 @@ class ConsumerLostStoreTest {
     }
 
     @Override
-    public NeededStore database() {
+    public RequiredStore database() {
       return this;
     }
 
@@ -57,7 +57,7 @@ class ConsumerLostStoreTest {
     }
 
     @Override
-    public boolean couldOutageExplain(Standstill standstill) {
+    public boolean couldOutageExplainStall(StalledConsumerState standstill) {
       return !standstill.handlerRunning();
     }
   }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Await;
@@ -211,7 +211,7 @@ class HandlerInterceptorTest {
             "attempt",
             "1",
             "tenant",
-            UserText.escape("north\n")),
+            LogSafeText.escape("north\n")),
         contexts.get(0));
     assertEquals(Map.of("topic", "before"), contexts.get(1));
   }

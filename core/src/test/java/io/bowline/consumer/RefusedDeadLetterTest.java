@@ -10,7 +10,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.read.ListAppender;
-import io.bowline.consumer.engine.failure.DeadLettering;
+import io.bowline.consumer.engine.failure.DeadLetterCoordinator;
 import io.bowline.transport.Await;
 import io.bowline.transport.ScriptedSubscription;
 import io.bowline.transport.ScriptedTransport.Sent;
@@ -70,7 +70,7 @@ class RefusedDeadLetterTest {
     ListAppender<ILoggingEvent> reported = new ListAppender<>();
     reported.list = new CopyOnWriteArrayList<>();
     reported.start();
-    Logger log = (Logger) LoggerFactory.getLogger(DeadLettering.class);
+    Logger log = (Logger) LoggerFactory.getLogger(DeadLetterCoordinator.class);
     log.addAppender(reported);
     fixture.builder.deadLetters("dead");
     fixture.fail("a", new Unprocessable("no such bean"));
@@ -95,7 +95,7 @@ class RefusedDeadLetterTest {
   void whileEveryCopyIsRefusedTheKeyWaitsAndItIsReportedOnce() throws InterruptedException {
     ListAppender<ILoggingEvent> reported = new ListAppender<>();
     reported.start();
-    Logger log = (Logger) LoggerFactory.getLogger(DeadLettering.class);
+    Logger log = (Logger) LoggerFactory.getLogger(DeadLetterCoordinator.class);
     log.addAppender(reported);
     fixture.builder.deadLetters("dead");
     fixture.fail("a", new Unprocessable("no such bean"));

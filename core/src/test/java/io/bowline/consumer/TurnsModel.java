@@ -3,9 +3,9 @@ package io.bowline.consumer;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.consumer.engine.gap.GapStoreClaims;
-import io.bowline.consumer.engine.gap.RotatingLanes;
-import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.gap.GapProgressSaver;
+import io.bowline.consumer.engine.gap.RotatingLaneGapTracker;
+import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainState.Counts;
@@ -63,11 +63,12 @@ final class TurnsModel {
   private @Nullable Member holder;
 
   private final class Member {
-    final HeldMessages held = new HeldMessages();
-    final GapStoreClaims claims =
-        new GapStoreClaims(store, "orders", "billing", clock, () -> false);
+    final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
+    final GapProgressSaver claims =
+        new GapProgressSaver(store, "orders", "billing", clock, () -> false);
     final GapDetector detector = new GapDetector("orders", "billing", GRACE, claims);
-    final RotatingLanes turns = new RotatingLanes(new InTurns(), detector, claims, held);
+    final RotatingLaneGapTracker turns =
+        new RotatingLaneGapTracker(new InTurns(), detector, claims, held);
     List<InFlightMessage> completed = new ArrayList<>();
 
     void takes(long from, long to) {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import io.bowline.engine.MemoryBudget.Share;
+import io.bowline.engine.MemoryBudget.MemoryQuota;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -20,8 +20,8 @@ class MemoryBudgetTest {
   /** Its members share 256 MiB. */
   private final MemoryBudget budget = new MemoryBudget(768 * MIB);
 
-  private Share consumerHolding(long bytes) {
-    Share share = budget.newMessageShare(64 * MIB, 16);
+  private MemoryQuota consumerHolding(long bytes) {
+    MemoryQuota share = budget.newMessageQuota(64 * MIB, 16);
     share.trackUsage(() -> bytes);
     return share;
   }
@@ -35,15 +35,16 @@ class MemoryBudgetTest {
 
   @Test
   void idleMembersAndTheOrderOfTheStartsChangeNothing() {
-    List<Share> all = Stream.generate(() -> consumerHolding(0)).limit(100).toList();
+    List<MemoryQuota> all = Stream.generate(() -> consumerHolding(0)).limit(100).toList();
 
-    assertEquals(List.of(48 * MIB), all.stream().map(Share::currentLimitBytes).distinct().toList());
+    assertEquals(
+        List.of(48 * MIB), all.stream().map(MemoryQuota::currentLimitBytes).distinct().toList());
   }
 
   @Test
   void aMemberMayUseHalfOfWhatTheOthersLeaveFree() {
     addIdleConsumers();
-    Share own = consumerHolding(30 * MIB);
+    MemoryQuota own = consumerHolding(30 * MIB);
     consumerHolding(200 * MIB);
 
     assertEquals(28 * MIB, own.currentLimitBytes());
@@ -52,11 +53,11 @@ class MemoryBudgetTest {
   @Test
   void howeverManyMembersStallAHealthyOneKeepsAnEqualPartOfAQuarterOfTheHeap() {
     for (int i = 0; i < 31; i++) {
-      budget.newCacheShare(32 * MIB, 16).trackUsage(() -> 0);
-      consumerHolding(budget.newMessageShare(64 * MIB, 16).currentLimitBytes());
+      budget.newCacheQuota(32 * MIB, 16).trackUsage(() -> 0);
+      consumerHolding(budget.newMessageQuota(64 * MIB, 16).currentLimitBytes());
     }
 
-    Share readAhead = budget.newCacheShare(32 * MIB, 16);
+    MemoryQuota readAhead = budget.newCacheQuota(32 * MIB, 16);
     readAhead.trackUsage(() -> 0);
     assertEquals(6 * MIB, consumerHolding(0).currentLimitBytes());
     assertEquals(3 * MIB, readAhead.currentLimitBytes());
@@ -65,7 +66,7 @@ class MemoryBudgetTest {
   @Test
   void aClosedMemberLeavesItsMemoryToTheOthers() {
     addIdleConsumers();
-    Share own = consumerHolding(0);
+    MemoryQuota own = consumerHolding(0);
     consumerHolding(200 * MIB).close();
 
     assertEquals(48 * MIB, own.currentLimitBytes());
@@ -74,7 +75,7 @@ class MemoryBudgetTest {
   @Test
   void aFixedLimitNeitherChangesNorTakesFromOthers() {
     addIdleConsumers();
-    Share fixed = budget.fixedShare(200 * MIB);
+    MemoryQuota fixed = budget.fixedQuota(200 * MIB);
     fixed.trackUsage(() -> 200 * MIB);
     assertEquals(48 * MIB, consumerHolding(256 * MIB).currentLimitBytes());
 
@@ -89,7 +90,7 @@ class MemoryBudgetTest {
     logger.addAppender(warnings);
     try {
       for (int members = 1; members <= 7; members++) {
-        budget.newCacheShare(32 * MIB, 16).trackUsage(() -> 0, 100 * MIB);
+        budget.newCacheQuota(32 * MIB, 16).trackUsage(() -> 0, 100 * MIB);
         assertEquals(members <= 4 ? 0 : 1, warnings.list.size());
       }
     } finally {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.id.engine.LeasedWorker;
+import io.bowline.id.engine.LeasedWorkerIdSource;
 import io.bowline.transport.Await;
 import java.time.Duration;
 import java.util.List;
@@ -21,12 +21,12 @@ class LeasedWorkerTest {
   private final SetTime clock = new SetTime();
   private final SetTime storeClock = new SetTime();
   private final ModelLeases store = new ModelLeases(storeClock::millis);
-  private final LeasedWorker worker = worker(new WorkerRange(3, 4));
+  private final LeasedWorkerIdSource worker = worker(new WorkerRange(3, 4));
   private final SnowflakeIds ids = new SnowflakeIds(worker, clock.time(), SECOND);
 
-  private LeasedWorker worker(WorkerRange range) {
-    return new LeasedWorker(
-        store, new LeasedWorker.Settings(range, LENGTH, COOL_DOWN, clock.time()));
+  private LeasedWorkerIdSource worker(WorkerRange range) {
+    return new LeasedWorkerIdSource(
+        store, new LeasedWorkerIdSource.Settings(range, LENGTH, COOL_DOWN, clock.time()));
   }
 
   private void advance(long millis) {
@@ -79,8 +79,8 @@ class LeasedWorkerTest {
   @Test
   void aSlowAnswerCostsTheHolderAndNotTheStore() {
     clock.onPause = () -> {};
-    LeasedWorker slow =
-        new LeasedWorker(
+    LeasedWorkerIdSource slow =
+        new LeasedWorkerIdSource(
             new WorkerLeases() {
               @Override
               public java.util.Optional<WorkerLease> take(
@@ -98,9 +98,10 @@ class LeasedWorkerTest {
               @Override
               public void giveBack(WorkerLease lease, LeaseTerms terms) {}
             },
-            new LeasedWorker.Settings(WorkerRange.ALL, LENGTH, COOL_DOWN, clock.time()));
+            new LeasedWorkerIdSource.Settings(WorkerRange.ALL, LENGTH, COOL_DOWN, clock.time()));
     assertTrue(slow.renewOrAcquireLease());
-    assertFalse(slow.isStillLeased(slow.hold()), "26 s of its 25 were over when the answer came");
+    assertFalse(
+        slow.isStillLeased(slow.currentGrant()), "26 s of its 25 were over when the answer came");
   }
 
   @Test
@@ -134,13 +135,14 @@ class LeasedWorkerTest {
   void ifNoWorkerIdIsFreeItIsSaidAndOneIsTakenLater() {
     store.giveAway(3);
     assertTrue(worker.renewOrAcquireLease());
-    LeasedWorker second = worker(new WorkerRange(3, 4));
+    LeasedWorkerIdSource second = worker(new WorkerRange(3, 4));
     assertFalse(second.renewOrAcquireLease());
-    String why = String.valueOf(assertThrows(IdsUnavailable.class, second::hold).getMessage());
+    String why =
+        String.valueOf(assertThrows(IdsUnavailable.class, second::currentGrant).getMessage());
     assertTrue(why.contains("all are in use"), why);
     advance(50_001);
     assertTrue(second.renewOrAcquireLease());
-    assertEquals(4, second.hold().workerId());
+    assertEquals(4, second.currentGrant().workerId());
   }
 
   @Test
@@ -170,9 +172,10 @@ class LeasedWorkerTest {
     ids.close();
     clock.setBy = -3_600_000;
     storeClock.advance(COOL_DOWN.toMillis() + 1);
-    LeasedWorker next = worker(new WorkerRange(3, 4));
+    LeasedWorkerIdSource next = worker(new WorkerRange(3, 4));
     assertTrue(next.renewOrAcquireLease());
-    assertEquals(4, next.hold().workerId(), "3 was used at a later time than the clock shows");
+    assertEquals(
+        4, next.currentGrant().workerId(), "3 was used at a later time than the clock shows");
   }
 
   @Test

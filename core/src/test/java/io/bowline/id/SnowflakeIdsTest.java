@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.id.engine.Worker;
+import io.bowline.id.engine.WorkerIdSource;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashSet;
@@ -24,7 +24,7 @@ class SnowflakeIdsTest {
   private final SnowflakeIds ids = ids(7);
 
   private SnowflakeIds ids(int worker) {
-    return new SnowflakeIds(new Worker.ByHand(worker), clock.time(), SECOND);
+    return new SnowflakeIds(new WorkerIdSource.FixedWorkerId(worker), clock.time(), SECOND);
   }
 
   private static String refusal(SnowflakeIds refusing) {

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.bowline.Seed;
-import io.bowline.id.engine.LeasedWorker;
+import io.bowline.id.engine.LeasedWorkerIdSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,7 +34,7 @@ class WorkerHistoriesTest {
   private static final Duration LENGTH = Duration.ofSeconds(30);
   private static final Duration COOL_DOWN = Duration.ofSeconds(5);
 
-  private static final Logger LOG = (Logger) LoggerFactory.getLogger(LeasedWorker.class);
+  private static final Logger LOG = (Logger) LoggerFactory.getLogger(LeasedWorkerIdSource.class);
 
   /** What fails by the thousand is not reported. */
   @BeforeAll
@@ -48,7 +48,7 @@ class WorkerHistoriesTest {
   }
 
   /** A process: its ids, and the clock of its machine. */
-  private record Member(SetTime clock, LeasedWorker worker, SnowflakeIds ids) {}
+  private record Member(SetTime clock, LeasedWorkerIdSource worker, SnowflakeIds ids) {}
 
   private static final class Model {
     final SplittableRandom random;
@@ -95,10 +95,11 @@ class WorkerHistoriesTest {
     private void begin() {
       SetTime clock = new SetTime();
       clock.setBy = storeClock.millis() - SetTime.START + random.nextLong(-20_000, 20_000);
-      LeasedWorker worker =
-          new LeasedWorker(
+      LeasedWorkerIdSource worker =
+          new LeasedWorkerIdSource(
               store,
-              new LeasedWorker.Settings(new WorkerRange(0, 3), LENGTH, COOL_DOWN, clock.time()));
+              new LeasedWorkerIdSource.Settings(
+                  new WorkerRange(0, 3), LENGTH, COOL_DOWN, clock.time()));
       worker.renewOrAcquireLease();
       processes.add(
           new Member(clock, worker, new SnowflakeIds(worker, clock.time(), Duration.ZERO)));
@@ -126,7 +127,7 @@ class WorkerHistoriesTest {
     private void use(Member one, String id) {
       int worker = SnowflakeIds.workerOf(id).orElseThrow();
       long millis = SnowflakeIds.millis(id).orElseThrow();
-      Use use = new Use(worker, one, one.worker.hold().lastTickBeforeLease());
+      Use use = new Use(worker, one, one.worker.currentGrant().lastTickBeforeLease());
       uses.merge(use, new long[] {millis, millis}, (a, b) -> new long[] {a[0], b[1]});
     }
 

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Received.Origin;
-import io.bowline.message.engine.DerivedId;
+import io.bowline.message.engine.DerivedMessageId;
 import io.bowline.message.engine.Digest;
 import java.util.List;
 import java.util.Map;
@@ -117,12 +117,13 @@ class MessageIdentityTest {
 
   @Test
   void aDerivedIdShowsItsBaseAndWhetherItIsNewerThanARecord() {
-    DerivedId id = DerivedId.parse(logged("orders", 0, 7, 5_000, Map.of(), "a").id()).orElseThrow();
-    assertEquals(new DerivedId("orders/0/7", 5_000), id);
+    DerivedMessageId id =
+        DerivedMessageId.parse(logged("orders", 0, 7, 5_000, Map.of(), "a").id()).orElseThrow();
+    assertEquals(new DerivedMessageId("orders/0/7", 5_000), id);
     assertTrue(id.isNewerThan(3_999));
     assertFalse(id.isNewerThan(4_000));
     for (String other : List.of("order-1", "a~1.2", "~1.0123456789abcdef", "a~.0123456789abcdef")) {
-      assertEquals(Optional.empty(), DerivedId.parse(other));
+      assertEquals(Optional.empty(), DerivedMessageId.parse(other));
     }
   }
 

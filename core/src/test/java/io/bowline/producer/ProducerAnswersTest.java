@@ -13,8 +13,8 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
 import io.bowline.producer.engine.RelayProducer;
-import io.bowline.producer.engine.RelayProducer.Numbered;
-import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.producer.engine.RelayProducer.NumberedMessage;
+import io.bowline.producer.engine.send.KeyPipelinePosition;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.ScriptedTransport.Sent;
@@ -353,18 +353,18 @@ class ProducerAnswersTest {
   void theRestOfAFailedRunIsRejectedAndNeverSent() {
     fixture.broker.refusesInOrder();
     RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
-    List<RunPlace> run = RunPlace.ofRun(4);
+    List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(4);
     IntFunction<CompletableFuture<Receipt>> send =
         i -> {
           Message message = Message.to("one").key("a").id("a" + i).text("a" + i);
-          return relay.send(new Numbered(message, 0, false, run.get(i))).result();
+          return relay.send(new NumberedMessage(message, 0, false, run.get(i))).result();
         };
     var unused = send.apply(0);
     next("a0").confirm();
     unused = send.apply(1);
     CompletableFuture<Receipt> inFlight = send.apply(2);
     expect("a1", "a2").forEach(sent -> sent.fail(Verdict.NOT_STORED));
-    run.get(0).cancelLaterSendsOfRun();
+    run.get(0).cancelLaterSends();
     CompletableFuture<Receipt> last = send.apply(3);
 
     assertEquals(Outcome.REJECTED, outcomeOf(last));
@@ -376,11 +376,11 @@ class ProducerAnswersTest {
   @Test
   void aMessageThatWaitsInARunIsRejectedWhenAnEarlierOneFails() {
     RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
-    List<RunPlace> run = RunPlace.ofRun(2);
+    List<KeyPipelinePosition> run = KeyPipelinePosition.createPositions(2);
     Message message = Message.to("one").key("a");
-    var unused = relay.send(new Numbered(message.id("1").text("a1"), 0, false, run.get(0)));
-    var waiting = relay.send(new Numbered(message.id("2").text("a2"), 0, false, run.get(1)));
-    run.get(0).cancelLaterSendsOfRun();
+    var unused = relay.send(new NumberedMessage(message.id("1").text("a1"), 0, false, run.get(0)));
+    var waiting = relay.send(new NumberedMessage(message.id("2").text("a2"), 0, false, run.get(1)));
+    run.get(0).cancelLaterSends();
     next("a1").fail(Verdict.REFUSED);
 
     assertEquals(Outcome.REJECTED, outcomeOf(waiting.result()));
@@ -390,7 +390,8 @@ class ProducerAnswersTest {
   @Test
   void aRelayLearnsTheLastFailureOfALaneUntilTheNextConfirm() {
     RelayProducer relay = fixture.builder.openForRelay(Retry.forever(), false);
-    var unused = relay.send(new Numbered(Message.to("one").id("1").text("-"), 0, false, null));
+    var unused =
+        relay.send(new NumberedMessage(Message.to("one").id("1").text("-"), 0, false, null));
     next("-").fail(Verdict.UNKNOWN);
     fixture.machine.pass(BACK_OFF);
     assertEquals(

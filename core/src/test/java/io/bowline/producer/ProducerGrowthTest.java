@@ -16,7 +16,7 @@ import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
 import io.bowline.producer.engine.RelayProducer;
-import io.bowline.producer.engine.RelayProducer.Numbered;
+import io.bowline.producer.engine.RelayProducer.NumberedMessage;
 import io.bowline.retry.Retry;
 import io.bowline.transport.Fence;
 import io.bowline.transport.Growable;
@@ -432,7 +432,7 @@ class ProducerGrowthTest {
   }
 
   private CompletableFuture<Receipt> relay(RelayProducer relay, String text) {
-    return finish(relay.send(new Numbered(message(text).id(text), 0, false, null)).result());
+    return finish(relay.send(new NumberedMessage(message(text).id(text), 0, false, null)).result());
   }
 
   @Test

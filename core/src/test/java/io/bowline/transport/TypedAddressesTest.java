@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.engine.Causes;
+import io.bowline.engine.CauseChain;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -115,7 +115,7 @@ final class TypedAddressesTest {
 
     String withoutExamples = refused.toString().replaceFirst("; expected scheme.*", "");
     assertTrue(withoutExamples.contains(cause), withoutExamples);
-    assertFalse(Causes.of(refused).toString().contains("s3c"), refused::toString);
+    assertFalse(CauseChain.of(refused).toString().contains("s3c"), refused::toString);
   }
 
   @Test

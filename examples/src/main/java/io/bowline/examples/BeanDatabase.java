@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class BeanDatabase implements AutoCloseable {
   private final String url;
-  private final @Nullable Own embeddedH2;
+  private final @Nullable EmbeddedH2 embeddedH2;
 
   /**
    * A database that was started here.
    *
    * @param keepAliveConnection keeps the database alive while it is open
    */
-  private record Own(Connection keepAliveConnection, Server server) {}
+  private record EmbeddedH2(Connection keepAliveConnection, Server server) {}
 
-  private BeanDatabase(String url, @Nullable Own embeddedH2) {
+  private BeanDatabase(String url, @Nullable EmbeddedH2 embeddedH2) {
     this.url = url;
     this.embeddedH2 = embeddedH2;
   }
@@ -45,7 +45,7 @@ final class BeanDatabase implements AutoCloseable {
     Connection kept = DriverManager.getConnection("jdbc:h2:" + name);
     Server server = Server.createTcpServer("-tcpPort", "0").start();
     return new BeanDatabase(
-        "jdbc:h2:tcp://127.0.0.1:" + server.getPort() + "/" + name, new Own(kept, server));
+        "jdbc:h2:tcp://127.0.0.1:" + server.getPort() + "/" + name, new EmbeddedH2(kept, server));
   }
 
   String url() {

@@ -2,8 +2,8 @@
 package io.bowline.examples;
 
 import io.bowline.Bowline;
-import io.bowline.examples.Ledger.Account;
-import io.bowline.examples.TradeService.Orders;
+import io.bowline.examples.Ledger.OrderCounts;
+import io.bowline.examples.TradeService.OrderWorkload;
 import io.bowline.transport.TopicSpec;
 import java.io.PrintStream;
 import java.sql.SQLException;
@@ -74,7 +74,7 @@ final class BeanDemo {
       printWithTime(
           "the trade service and the bean service each keep theirs in %s", database.describe());
       TradeService trades =
-          new TradeService(bowline, tradeData, new Orders(topic, options.orders()), ledger);
+          new TradeService(bowline, tradeData, new OrderWorkload(topic, options.orders()), ledger);
       BeanServiceProcess beans = tradeAndKillBeanService(trades);
       beans.stop(STALL_TIMEOUT_SECONDS);
     }
@@ -125,7 +125,7 @@ final class BeanDemo {
     int processed = -1;
     long movedAt = System.nanoTime();
     for (int tick = 1; !condition.getAsBoolean(); tick++) {
-      Account now = ledger.summarize();
+      OrderCounts now = ledger.summarize();
       if (now.processed() != processed) {
         processed = now.processed();
         movedAt = System.nanoTime();
@@ -143,14 +143,14 @@ final class BeanDemo {
     printProgress(ledger.summarize());
   }
 
-  private void printProgress(Account counts) {
+  private void printProgress(OrderCounts counts) {
     printWithTime(
         "%,7d committed %,7d processed %,5d twice",
         counts.committed(), counts.processed(), counts.redelivered());
   }
 
   private boolean printResult(int wrongBalances) {
-    Account end = ledger.summarize();
+    OrderCounts end = ledger.summarize();
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     boolean once = end.lost() == 0 && end.appliedTwice() == 0 && wrongBalances == 0;
     boolean good = once && end.outOfOrder() == 0 && end.committed() == options.orders();

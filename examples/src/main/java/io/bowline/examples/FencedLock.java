@@ -70,7 +70,7 @@ public final class FencedLock {
   }
 
   private boolean runHoldersAndCheckRefusal(Connection connection) throws Exception {
-    try (Holder first = new Holder("first")) {
+    try (LockHolderProcess first = new LockHolderProcess("first")) {
       long token = first.readFencingToken(LockHolder.LOCK_HELD_OUTPUT_PREFIX);
       out.printf("first holds the lock with token %d, and is stopped%n", token);
       first.sendSignal("STOP");
@@ -78,7 +78,7 @@ public final class FencedLock {
         first.sendSignal("CONT");
         first.sendSignal("STOP");
       }
-      try (Holder second = new Holder("second")) {
+      try (LockHolderProcess second = new LockHolderProcess("second")) {
         long later = second.readFencingToken(LockHolder.LOCK_HELD_OUTPUT_PREFIX);
         out.printf("second holds the lock with token %d, since the lease ran out%n", later);
         second.allowWrite();
@@ -109,11 +109,11 @@ public final class FencedLock {
   }
 
   /** A process that holds the lock until it is closed. */
-  private final class Holder implements AutoCloseable {
+  private final class LockHolderProcess implements AutoCloseable {
     private final Process process;
     private final BufferedReader output;
 
-    Holder(String name) throws IOException {
+    LockHolderProcess(String name) throws IOException {
       process = OwnJvm.start(LockHolder.class, lockDatabase.url(), name);
       output = process.inputReader(UTF_8);
     }

@@ -31,7 +31,7 @@ final class Ledger {
    * @param outOfOrder orders that were first deducted after a later order of the same user
    * @param appliedTwice additional deductions of an order in the tables; 0 until they are read
    */
-  record Account(
+  record OrderCounts(
       int committed, int failed, int processed, int redelivered, int outOfOrder, int appliedTwice) {
     int lost() {
       return committed - processed;
@@ -68,9 +68,9 @@ final class Ledger {
     appliedTwiceCount = storedDeductions.size() - deductedOrders.size();
   }
 
-  synchronized Account summarize() {
+  synchronized OrderCounts summarize() {
     int processed = (int) committedOrders.stream().filter(deductedOrders::contains).count();
-    return new Account(
+    return new OrderCounts(
         committedOrders.size(),
         failedCount,
         processed,

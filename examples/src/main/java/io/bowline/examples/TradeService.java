@@ -35,23 +35,23 @@ final class TradeService implements Runnable {
    * Creates the service without starting it.
    *
    * @param database for its trades and its outbox
-   * @param topic the topic of the orders, and their number
+   * @param workload the topic of the orders, and their number
    */
-  TradeService(Bowline bowline, ShopData database, Orders topic, Ledger ledger) {
+  TradeService(Bowline bowline, ShopData database, OrderWorkload workload, Ledger ledger) {
     this.bowline = bowline;
     this.database = database;
-    this.topic = topic.name();
-    this.orderCount = topic.count();
+    this.topic = workload.topic();
+    this.orderCount = workload.orderCount();
     this.ledger = ledger;
   }
 
   /**
    * The topic of the orders, and their number.
    *
-   * @param name the topic
-   * @param count the number of orders
+   * @param topic the topic
+   * @param orderCount the number of orders
    */
-  record Orders(String name, int count) {}
+  record OrderWorkload(String topic, int orderCount) {}
 
   /** The name of the user with this index, counted from 0. */
   static String userName(int index) {

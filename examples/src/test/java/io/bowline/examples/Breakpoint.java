@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.examples;
 
-import io.bowline.testkit.engine.broker.Interceptor;
+import io.bowline.testkit.engine.broker.CallInterceptor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Follows the calls that a member makes to its broker, retry store and database, and stops it once
  * at one step. Thread-safe.
  */
-final class Breakpoint implements Interceptor {
+final class Breakpoint implements CallInterceptor {
 
   /** The steps of a message that waits in the retry store. */
   enum Step {
@@ -42,7 +42,7 @@ final class Breakpoint implements Interceptor {
   }
 
   @Override
-  public Object intercept(String method, Call call) throws Throwable {
+  public Object intercept(String method, Invocation call) throws Throwable {
     if (method.equals("commit") && caller.get().equals("append")) {
       at(Step.BEFORE_COMMIT);
     } else if (method.equals("commit") && caller.get().equals("delete")) {
@@ -60,7 +60,7 @@ final class Breakpoint implements Interceptor {
     return call.proceed();
   }
 
-  private Object as(String operation, Call call) throws Throwable {
+  private Object as(String operation, Invocation call) throws Throwable {
     caller.set(operation);
     try {
       return call.proceed();

@@ -9,8 +9,8 @@ import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.testkit.engine.child.ChildJvm;
-import io.bowline.testkit.engine.child.MemberSettings;
-import io.bowline.testkit.engine.child.Parent;
+import io.bowline.testkit.engine.child.MemberProcessSettings;
+import io.bowline.testkit.engine.child.ParentProcessChannel;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
@@ -46,7 +46,7 @@ final class RetryingService implements AutoCloseable {
     return ChildJvm.start(
         RetryingService.class,
         out -> {
-          MemberSettings.writeConfig(out, broker, config);
+          MemberProcessSettings.writeConfig(out, broker, config);
           out.writeUTF(database);
           out.writeInt(topics.size());
           for (FailingTopic topic : topics) {
@@ -58,10 +58,10 @@ final class RetryingService implements AutoCloseable {
 
   /** Runs until it is killed, or its parent has ended. */
   public static void main(String[] arguments) throws IOException {
-    Parent parent = Parent.takeOverStandardStreams();
+    ParentProcessChannel parent = ParentProcessChannel.takeOverStandardStreams();
     DataInputStream in = parent.input();
     RetryingService service =
-        new RetryingService(MemberSettings.readConfig(in, in.readUTF()), in.readUTF());
+        new RetryingService(MemberProcessSettings.readConfig(in, in.readUTF()), in.readUTF());
     for (int left = in.readInt(); left > 0; left--) {
       service.startUntilStep(new FailingTopic(Path.of(in.readUTF()), Step.valueOf(in.readUTF())));
     }

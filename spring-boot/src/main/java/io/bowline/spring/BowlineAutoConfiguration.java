@@ -3,21 +3,21 @@ package io.bowline.spring;
 
 import io.bowline.Bowline;
 import io.bowline.outbox.OutboxStore;
-import io.bowline.spring.engine.access.BrokerAccess;
+import io.bowline.spring.engine.access.BrokerAccessSettings;
 import io.bowline.spring.engine.access.SpringProject;
-import io.bowline.spring.engine.databases.ServedDatabases;
-import io.bowline.spring.engine.lifecycle.AmqpDeclarations;
+import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
+import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
-import io.bowline.spring.engine.lifecycle.Brokers;
 import io.bowline.spring.engine.lifecycle.ConnectionProperties;
-import io.bowline.spring.engine.lifecycle.KafkaLogging;
+import io.bowline.spring.engine.lifecycle.KafkaInfoLogFilter;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
-import io.bowline.spring.engine.lifecycle.ServiceTopics;
-import io.bowline.spring.engine.lifecycle.ShutdownTime;
+import io.bowline.spring.engine.lifecycle.ServiceTopicCreator;
+import io.bowline.spring.engine.lifecycle.ShutdownTimeBudget;
+import io.bowline.spring.engine.lifecycle.SpringAmqpDeclarer;
 import io.bowline.spring.engine.lifecycle.TopicProperties;
-import io.bowline.spring.engine.listener.IgnoredProperties;
-import io.bowline.spring.engine.ported.Leftovers;
-import io.bowline.spring.engine.ported.Translation;
+import io.bowline.spring.engine.listener.IgnoredPropertyWarnings;
+import io.bowline.spring.engine.ported.SpringPropertyTranslation;
+import io.bowline.spring.engine.ported.UnusedSpringConfigCheck;
 import io.bowline.transport.Credentials;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.observation.ObservationRegistry;
@@ -58,11 +58,13 @@ public final class BowlineAutoConfiguration {
           + " return type of its @Bean method";
 
   @Bean
-  ServiceTopics bowlineServiceTopics(
-      BowlineProperties settings, TopicProperties properties, ObjectProvider<Access> access) {
-    Optional<BrokerAccess> found =
+  ServiceTopicCreator bowlineServiceTopics(
+      BowlineProperties settings,
+      TopicProperties properties,
+      ObjectProvider<BrokerAccessHolder> access) {
+    Optional<BrokerAccessSettings> found =
         access.stream().flatMap(one -> one.brokerAccess.stream()).findAny();
-    return new ServiceTopics(
+    return new ServiceTopicCreator(
         settings,
         properties,
         found.filter(one -> one.brokerKind().equals("memory")).isPresent(),
@@ -70,28 +72,29 @@ public final class BowlineAutoConfiguration {
   }
 
   @Bean
-  Brokers bowlineBrokers(BeanFactory beans, BrokerConnection connection, ServiceTopics topics) {
-    return new Brokers(beans, connection, topics);
+  ApplicationBrokerRegistry bowlineBrokers(
+      BeanFactory beans, BrokerConnection connection, ServiceTopicCreator topics) {
+    return new ApplicationBrokerRegistry(beans, connection, topics);
   }
 
   @Bean
-  AmqpDeclarations bowlineAmqpDeclarations(BeanFactory beans) {
-    return new AmqpDeclarations(beans);
+  SpringAmqpDeclarer bowlineAmqpDeclarations(BeanFactory beans) {
+    return new SpringAmqpDeclarer(beans);
   }
 
   @Bean
-  Translation bowlineTranslation(
+  SpringPropertyTranslation bowlineTranslation(
       Environment environment,
-      ObjectProvider<Access> access,
+      ObjectProvider<BrokerAccessHolder> access,
       ConfigurableListableBeanFactory beans) {
     String system =
         access.stream()
             .flatMap(one -> one.brokerAccess.stream())
             .findAny()
-            .map(BrokerAccess::brokerKind)
+            .map(BrokerAccessSettings::brokerKind)
             .orElse("");
-    Translation translation = Translation.of(environment, system);
-    Leftovers.checkUnusedSpringConfiguration(translation, environment, beans);
+    SpringPropertyTranslation translation = SpringPropertyTranslation.of(environment, system);
+    UnusedSpringConfigCheck.checkUnusedSpringConfiguration(translation, environment, beans);
     return translation;
   }
 
@@ -99,14 +102,15 @@ public final class BowlineAutoConfiguration {
   SmartInitializingSingleton bowlineIgnoredProperties(
       ApplicationContext context, BowlineProperties settings, BrokerConnection connection) {
     return () -> {
-      IgnoredProperties.warnOfUnknown(context);
-      IgnoredProperties.warnOfUnusedTopicsOrAudit(settings, connection);
+      IgnoredPropertyWarnings.warnOfUnknown(context);
+      IgnoredPropertyWarnings.warnOfUnusedTopicsOrAudit(settings, connection);
     };
   }
 
   @Bean
   @ConditionalOnBean(BowlineDatabases.class)
-  SmartInitializingSingleton bowlineRequiredDatabases(ObjectProvider<ServedDatabases> served) {
+  SmartInitializingSingleton bowlineRequiredDatabases(
+      ObjectProvider<RoutedDatabaseRegistry> served) {
     return () -> {
       if (served.getIfAvailable() == null) {
         throw new IllegalStateException(
@@ -136,10 +140,10 @@ public final class BowlineAutoConfiguration {
   @ConditionalOnMissingBean
   BrokerConnection bowlineDeclaredConnection(
       BowlineProperties settings,
-      ServiceTopics topics,
+      ServiceTopicCreator topics,
       ObjectProvider<Bowline> declared,
       ApplicationContext context) {
-    IgnoredProperties.warnOfIgnoredConnectionProperties(context.getEnvironment());
+    IgnoredPropertyWarnings.warnOfIgnoredConnectionProperties(context.getEnvironment());
     Runnable connect =
         () -> {
           if (!settings.topics().isEmpty()) {
@@ -148,7 +152,11 @@ public final class BowlineAutoConfiguration {
           }
         };
     return new BrokerConnection(
-        declared::getObject, "", connect, () -> {}, new ShutdownTime(context.getEnvironment()));
+        declared::getObject,
+        "",
+        connect,
+        () -> {},
+        new ShutdownTimeBudget(context.getEnvironment()));
   }
 
   private static Bowline throwAmbiguousBroker() {
@@ -158,7 +166,7 @@ public final class BowlineAutoConfiguration {
   }
 
   /** How to reach the broker, if there is an address. Closing it removes copies of key stores. */
-  record Access(Optional<BrokerAccess> brokerAccess) implements AutoCloseable {
+  record BrokerAccessHolder(Optional<BrokerAccessSettings> brokerAccess) implements AutoCloseable {
     @Override
     public void close() {
       brokerAccess.ifPresent(access -> access.cleanUpAfterClose().run());
@@ -171,20 +179,24 @@ public final class BowlineAutoConfiguration {
   static class ConnectionConfiguration {
 
     @Bean
-    Access bowlineAccess(BowlineProperties settings, ApplicationContext context) {
-      return new Access(BrokerAccess.of(settings, context));
+    BrokerAccessHolder bowlineAccess(BowlineProperties settings, ApplicationContext context) {
+      return new BrokerAccessHolder(BrokerAccessSettings.of(settings, context));
     }
 
     @Bean(destroyMethod = "close")
     BrokerConnection bowlineConnection(
-        Access given, BowlineProperties settings, ApplicationContext context) {
+        BrokerAccessHolder given, BowlineProperties settings, ApplicationContext context) {
       return given
           .brokerAccess
           .map(access -> createConnection(access, settings, context))
           .orElseGet(
               () ->
                   new BrokerConnection(
-                      null, "", () -> {}, () -> {}, new ShutdownTime(context.getEnvironment())));
+                      null,
+                      "",
+                      () -> {},
+                      () -> {},
+                      new ShutdownTimeBudget(context.getEnvironment())));
     }
 
     /**
@@ -199,7 +211,7 @@ public final class BowlineAutoConfiguration {
   }
 
   private static BrokerConnection createConnection(
-      BrokerAccess access, BowlineProperties settings, ApplicationContext beans) {
+      BrokerAccessSettings access, BowlineProperties settings, ApplicationContext beans) {
     beans.getBean(ProducerProperties.class).requireDeadlineCovers(settings.confirmTimeout());
     Bowline.Builder builder =
         Bowline.at(access.address())
@@ -207,7 +219,7 @@ public final class BowlineAutoConfiguration {
             .confirmTimeout(settings.confirmTimeout())
             .acceptBrokerChange(beans.getBean(ConnectionProperties.class).acceptBrokerChange());
     Map<String, String> translated =
-        new HashMap<>(beans.getBean(Translation.class).transportSettings());
+        new HashMap<>(beans.getBean(SpringPropertyTranslation.class).transportSettings());
     translated.keySet().removeAll(access.allProperties().keySet());
     translated.forEach(builder::property);
     access.properties().forEach(builder::property);
@@ -218,8 +230,9 @@ public final class BowlineAutoConfiguration {
             ResolvableType.forClassWithGenerics(Supplier.class, Credentials.class))
         .ifAvailable(builder::credentials);
     Bowline broker =
-        builder.connectLazily(beans.getBean(ServiceTopics.class)::createAndAuditConfiguredTopics);
-    AmqpDeclarations declarations = beans.getBean(AmqpDeclarations.class);
+        builder.connectLazily(
+            beans.getBean(ServiceTopicCreator.class)::createAndAuditConfiguredTopics);
+    SpringAmqpDeclarer declarations = beans.getBean(SpringAmqpDeclarer.class);
     boolean declares =
         access.brokerKind().equals("rabbitmq")
             && (SpringProject.isPortedFromSpringMessaging(beans.getEnvironment())
@@ -229,7 +242,7 @@ public final class BowlineAutoConfiguration {
                 && ClassUtils.isPresent(
                     "ch.qos.logback.classic.LoggerContext",
                     BowlineAutoConfiguration.class.getClassLoader())
-            ? KafkaLogging.install()
+            ? KafkaInfoLogFilter.install()
             : () -> {};
     return new BrokerConnection(
         () -> broker,
@@ -244,7 +257,7 @@ public final class BowlineAutoConfiguration {
           broker.close();
           restoreLogging.run();
         },
-        new ShutdownTime(beans.getEnvironment()));
+        new ShutdownTimeBudget(beans.getEnvironment()));
   }
 
   /**

@@ -5,7 +5,7 @@ import io.bowline.backlog.BacklogView;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.retrystore.StoredKeys;
-import io.bowline.retrystore.engine.StoringConsumer;
+import io.bowline.retrystore.engine.RetryStoreAwareConsumer;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
@@ -14,9 +14,9 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 /** {@code /actuator/bowline}: the consumers and the outbox of this service. Thread-safe. */
 @Endpoint(id = "bowline")
 public final class BowlineEndpoint {
-  private final ServiceParts consumersAndRelays;
+  private final MessagingComponents consumersAndRelays;
 
-  BowlineEndpoint(ServiceParts consumersAndRelays) {
+  BowlineEndpoint(MessagingComponents consumersAndRelays) {
     this.consumersAndRelays = consumersAndRelays;
   }
 
@@ -49,7 +49,7 @@ public final class BowlineEndpoint {
     backlog.messages().ifPresent(messages -> shown.put("backlog", messages));
     shown.put("backlogQuality", backlog.quality());
     shown.put("gaps", consumer.gaps().stream().map(Object::toString).toList());
-    if (consumer instanceof StoringConsumer storing) {
+    if (consumer instanceof RetryStoreAwareConsumer storing) {
       shown.put("parkedKeys", storing.keysParkedInMemory());
       storing
           .lastStoreSummary()

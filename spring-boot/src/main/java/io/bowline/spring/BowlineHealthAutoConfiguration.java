@@ -2,11 +2,11 @@
 package io.bowline.spring;
 
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.spring.ServiceHealth.Report;
-import io.bowline.spring.engine.databases.ServedDatabases;
+import io.bowline.spring.ServiceHealthAggregator.HealthReport;
+import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
 import io.bowline.spring.engine.lifecycle.BrokerConnection;
+import io.bowline.spring.engine.lifecycle.MissingRelayMonitor;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
-import io.bowline.spring.engine.lifecycle.UnservedTablesCheck;
 import java.util.Optional;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.actuate.endpoint.annotation.Endpoint;
@@ -23,14 +23,14 @@ import org.springframework.context.annotation.Configuration;
 public final class BowlineHealthAutoConfiguration {
 
   @Bean
-  ServiceParts bowlineParts(
+  MessagingComponents bowlineParts(
       BrokerConnection connection,
       ListenerRegistry listeners,
       ObjectProvider<RelayLifecycle> relay,
-      Optional<ServedDatabases> databases,
-      UnservedTablesCheck unservedTables,
+      Optional<RoutedDatabaseRegistry> databases,
+      MissingRelayMonitor unservedTables,
       ObjectProvider<ReliableConsumer> others) {
-    return new ServiceParts(
+    return new MessagingComponents(
         connection,
         listeners,
         relay.getIfAvailable(),
@@ -44,7 +44,7 @@ public final class BowlineHealthAutoConfiguration {
   @ConditionalOnClass(Endpoint.class)
   static class EndpointConfiguration {
     @Bean
-    BowlineEndpoint bowlineEndpoint(ServiceParts parts) {
+    BowlineEndpoint bowlineEndpoint(MessagingComponents parts) {
       return new BowlineEndpoint(parts);
     }
   }
@@ -56,9 +56,9 @@ public final class BowlineHealthAutoConfiguration {
   static class Boot3Configuration {
     @Bean
     org.springframework.boot.actuate.health.HealthIndicator bowlineHealthIndicator(
-        ServiceParts parts) {
+        MessagingComponents parts) {
       return () -> {
-        Report report = ServiceHealth.of(parts);
+        HealthReport report = ServiceHealthAggregator.of(parts);
         return org.springframework.boot.actuate.health.Health.status(report.level().name())
             .withDetails(report.details())
             .build();
@@ -74,9 +74,9 @@ public final class BowlineHealthAutoConfiguration {
   static class Boot4Configuration {
     @Bean
     org.springframework.boot.health.contributor.HealthIndicator bowlineHealthIndicator(
-        ServiceParts parts) {
+        MessagingComponents parts) {
       return () -> {
-        Report report = ServiceHealth.of(parts);
+        HealthReport report = ServiceHealthAggregator.of(parts);
         return org.springframework.boot.health.contributor.Health.status(report.level().name())
             .withDetails(report.details())
             .build();

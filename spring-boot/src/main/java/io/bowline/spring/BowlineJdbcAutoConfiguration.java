@@ -5,29 +5,29 @@ import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcRetryStore;
 import io.bowline.jdbc.JdbcSentLog;
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.jdbc.engine.tables.MissingTables;
+import io.bowline.jdbc.engine.tables.MissingTableFinder;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
-import io.bowline.spring.engine.access.TestOutboxes;
-import io.bowline.spring.engine.codec.ValueMessages;
-import io.bowline.spring.engine.databases.ServedDatabase;
-import io.bowline.spring.engine.databases.ServedDatabases;
-import io.bowline.spring.engine.lifecycle.RequiredTables;
-import io.bowline.spring.engine.listener.JdbcListenerInboxes;
-import io.bowline.spring.engine.listener.JdbcListenerStores;
-import io.bowline.spring.engine.listener.ListenerInboxes;
-import io.bowline.spring.engine.listener.ListenerStores;
-import io.bowline.spring.engine.listener.ListenerTransactions;
-import io.bowline.spring.engine.listener.PoolShares;
-import io.bowline.spring.engine.listener.RoutedListenerInboxes;
-import io.bowline.spring.engine.transaction.BowlineTables;
+import io.bowline.spring.engine.access.TestContextOutboxIsolation;
+import io.bowline.spring.engine.codec.ValueMessageConverter;
+import io.bowline.spring.engine.databases.RoutedDatabase;
+import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
+import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
+import io.bowline.spring.engine.listener.DatabaseRoutingInboxFactory;
+import io.bowline.spring.engine.listener.InboxConnectionAllocator;
+import io.bowline.spring.engine.listener.JdbcListenerInboxFactory;
+import io.bowline.spring.engine.listener.JdbcListenerStoreProvider;
+import io.bowline.spring.engine.listener.ListenerInboxFactory;
+import io.bowline.spring.engine.listener.ListenerStoreProvider;
+import io.bowline.spring.engine.listener.ListenerTransactionAttributeReader;
+import io.bowline.spring.engine.transaction.BowlineTableCreator;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.OutboxProperties;
-import io.bowline.spring.engine.transaction.PlatformTransactions;
-import io.bowline.spring.engine.transaction.SpringConnections;
+import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
+import io.bowline.spring.engine.transaction.SpringTransactionConnections;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.slf4j.Logger;
@@ -90,13 +90,13 @@ public final class BowlineJdbcAutoConfiguration {
    */
   @Bean
   @DependsOnDatabaseInitialization
-  BowlineTables bowlineTables(
+  BowlineTableCreator bowlineTables(
       DataSource database,
       BowlineProperties settings,
       DatabaseProperties chosen,
       Optional<BowlineDatabases> several) {
     chosen.requireJdbc();
-    BowlineTables tables = new BowlineTables(settings.createTables(), chosen.tables());
+    BowlineTableCreator tables = new BowlineTableCreator(settings.createTables(), chosen.tables());
     if (several.isEmpty()) {
       tables.createIfConfigured(database);
     }
@@ -109,7 +109,7 @@ public final class BowlineJdbcAutoConfiguration {
    */
   @Bean
   @Lazy(false)
-  RequiredTables bowlineRequiredTables(
+  RequiredTablesCheck bowlineRequiredTables(
       DataSource database, BowlineProperties settings, ApplicationContext context) {
     // ApplicationAvailability is created first so that it gets each event first. A readiness
     // that is published in reply then prevails.
@@ -118,8 +118,10 @@ public final class BowlineJdbcAutoConfiguration {
         settings.createTables() == BowlineProperties.CreateTables.NEVER
             || ClassUtils.isPresent(ACTUATOR_CLASS, context.getClassLoader())
             || ClassUtils.isPresent(SPRING_TEST_CLASS, context.getClassLoader());
-    return new RequiredTables(
-        new MissingTables(SpringConnections.unwrapProxy(database)), context, mayWait);
+    return new RequiredTablesCheck(
+        new MissingTableFinder(SpringTransactionConnections.unwrapProxy(database)),
+        context,
+        mayWait);
   }
 
   @Bean
@@ -132,34 +134,34 @@ public final class BowlineJdbcAutoConfiguration {
 
   @Bean
   @ConditionalOnBean(ManagedTransactions.class)
-  ListenerInboxes bowlineInboxes(
+  ListenerInboxFactory bowlineInboxes(
       DataSource database,
       ManagedTransactions transactions,
-      BowlineTables tables,
+      BowlineTableCreator tables,
       DatabaseProperties routing,
       InboxProperties properties,
-      Optional<ServedDatabases> several,
+      Optional<RoutedDatabaseRegistry> several,
       BeanFactory beans) {
     // With several databases, the listeners' concurrency is derived from the size of the first
     // one's connection pool.
     DataSource pool =
         several.stream()
             .flatMap(served -> served.all().stream())
-            .map(ServedDatabase::pool)
+            .map(RoutedDatabase::pool)
             .findFirst()
             .orElse(database);
-    JdbcListenerInboxes single =
-        new JdbcListenerInboxes(
+    JdbcListenerInboxFactory single =
+        new JdbcListenerInboxFactory(
             database,
             routing,
             properties,
             SpringTransactions.unwrap(transactions),
-            new ListenerTransactions(beans),
-            new PoolShares(pool, beans),
+            new ListenerTransactionAttributeReader(beans),
+            new InboxConnectionAllocator(pool, beans),
             beans);
     return several.isEmpty()
         ? single
-        : new RoutedListenerInboxes(
+        : new DatabaseRoutingInboxFactory(
             single, several.get(), beans.getBean(BowlineDatabases.class).inboxRouting);
   }
 
@@ -173,13 +175,13 @@ public final class BowlineJdbcAutoConfiguration {
   @Lazy
   @ConditionalOnMissingBean
   RetryStore bowlineRetryStore(
-      DataSource database, BowlineTables tables, DatabaseProperties routing) {
+      DataSource database, BowlineTableCreator tables, DatabaseProperties routing) {
     routing.requireSingleDatabase(
         database,
         "The retry store",
         "its own thread chooses no target. Declare a bean JdbcRetryStore.in(target) for one of"
             + " them");
-    return JdbcRetryStore.in(SpringConnections.unwrapProxy(database));
+    return JdbcRetryStore.in(SpringTransactionConnections.unwrapProxy(database));
   }
 
   /**
@@ -190,12 +192,13 @@ public final class BowlineJdbcAutoConfiguration {
   @Bean
   @ConditionalOnMissingBean
   @ConditionalOnProperty("bowline.producer.sent-log")
-  SentLog bowlineSentLog(DataSource database, BowlineTables tables, DatabaseProperties routing) {
+  SentLog bowlineSentLog(
+      DataSource database, BowlineTableCreator tables, DatabaseProperties routing) {
     routing.requireSingleDatabase(
         database,
         "The sent log",
         "its own thread chooses no target. Declare a bean JdbcSentLog.in(target) for one of them");
-    return JdbcSentLog.in(SpringConnections.unwrapProxy(database));
+    return JdbcSentLog.in(SpringTransactionConnections.unwrapProxy(database));
   }
 
   /**
@@ -204,9 +207,9 @@ public final class BowlineJdbcAutoConfiguration {
    * @param tables makes Spring create the tables first
    */
   @Bean
-  ListenerStores bowlineListenerStores(
-      DataSource database, BowlineTables tables, DatabaseProperties routing) {
-    return new JdbcListenerStores(database, routing);
+  ListenerStoreProvider bowlineListenerStores(
+      DataSource database, BowlineTableCreator tables, DatabaseProperties routing) {
+    return new JdbcListenerStoreProvider(database, routing);
   }
 
   /**
@@ -228,7 +231,7 @@ public final class BowlineJdbcAutoConfiguration {
         // A bean may still run Flyway, which refuses a schema that has tables and no history.
         if ((address.contains(":mysql:") || address.contains(":mariadb:"))
             && (!hasFlyway || beans.getBean(MigratedSchema.class).hasTables())) {
-          beans.getBean(BowlineTables.class);
+          beans.getBean(BowlineTableCreator.class);
         }
       };
     }
@@ -263,13 +266,14 @@ public final class BowlineJdbcAutoConfiguration {
     @Lazy
     JdbcOutboxFactory bowlineOutboxFactory(
         DataSource database,
-        BowlineTables tables,
-        TestOutboxes names,
+        BowlineTableCreator tables,
+        TestContextOutboxIsolation names,
         BowlineProperties settings,
         Environment environment,
         BeanFactory beans) {
       String name =
-          names.reserveUniqueOutboxName(settings, () -> SpringConnections.readJdbcUrl(database));
+          names.reserveUniqueOutboxName(
+              settings, () -> SpringTransactionConnections.readJdbcUrl(database));
       return new JdbcOutboxFactory(
           database, name, settings.source(environment), settings.outbox(), beans);
     }
@@ -278,7 +282,7 @@ public final class BowlineJdbcAutoConfiguration {
     @ConditionalOnMissingBean({JdbcOutbox.class, BowlineDatabases.class})
     JdbcOutbox bowlineOutbox(
         JdbcOutboxFactory factory,
-        RequiredTables required,
+        RequiredTablesCheck required,
         PlatformTransactionManager transactions,
         DatabaseProperties routing) {
       JdbcOutbox outbox = factory.createOutbox(factory.database(), factory.source(), transactions);
@@ -295,7 +299,7 @@ public final class BowlineJdbcAutoConfiguration {
         DatabaseProperties routing,
         ObjectProvider<PlatformTransactionManager> managers,
         OutboxProperties properties,
-        ObjectProvider<ValueMessages> values) {
+        ObjectProvider<ValueMessageConverter> values) {
       requireOneDatabase(routing, database, outbox);
       return new TransactionalOutbox(
           new JdbcOutboxWriter(
@@ -314,7 +318,7 @@ public final class BowlineJdbcAutoConfiguration {
         if (managers.stream()
             .allMatch(
                 one ->
-                    PlatformTransactions.ofOutbox(one, database)
+                    PlatformTransactionRunner.ofOutbox(one, database)
                         .probeIfManagerExcludesDatabase())) {
           log.warn(
               "TransactionalOutbox cannot append, since the transactions of no transaction manager"

@@ -35,7 +35,7 @@ import org.springframework.aot.hint.annotation.Reflective;
  * bowline.listeners.<id>.*}, and beans of type {@link ConsumerCustomizer}. {@link ListenerRegistry}
  * pauses and resumes listeners.
  */
-@Reflective(ListenerHints.class)
+@Reflective(ListenerReflectionHints.class)
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.METHOD, ElementType.ANNOTATION_TYPE})

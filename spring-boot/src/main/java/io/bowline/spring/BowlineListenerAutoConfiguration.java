@@ -8,39 +8,39 @@ import io.bowline.message.MessageInterceptor;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
 import io.bowline.retrystore.RetryStore;
-import io.bowline.spring.engine.codec.ApplicationMappers;
-import io.bowline.spring.engine.codec.EventClasses;
+import io.bowline.spring.engine.codec.EventClassRegistry;
 import io.bowline.spring.engine.codec.Jackson2Codec;
 import io.bowline.spring.engine.codec.Jackson3Codecs;
-import io.bowline.spring.engine.codec.KeyFormat;
+import io.bowline.spring.engine.codec.JacksonMapperSelector;
+import io.bowline.spring.engine.codec.KafkaSerializerCodecs;
 import io.bowline.spring.engine.codec.KeyProperties;
-import io.bowline.spring.engine.codec.SerializerCodecs;
+import io.bowline.spring.engine.codec.MessageKeyConverter;
 import io.bowline.spring.engine.codec.SerializerProperties;
-import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.databases.DatabaseOutbox;
-import io.bowline.spring.engine.event.EventScan;
-import io.bowline.spring.engine.event.PublishedEvents;
-import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.event.EventClassScanner;
+import io.bowline.spring.engine.event.OutboxAppendingEventListener;
+import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.lifecycle.EarlyListenerScan;
+import io.bowline.spring.engine.lifecycle.MissingRelayMonitor;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
-import io.bowline.spring.engine.lifecycle.RequiredTables;
-import io.bowline.spring.engine.lifecycle.ServiceTopics;
+import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
+import io.bowline.spring.engine.lifecycle.ServiceTopicCreator;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
-import io.bowline.spring.engine.lifecycle.UnservedTablesCheck;
-import io.bowline.spring.engine.listener.DerivedHeaders;
 import io.bowline.spring.engine.listener.Listener;
-import io.bowline.spring.engine.listener.ListenerArguments;
-import io.bowline.spring.engine.listener.ListenerConsumers;
-import io.bowline.spring.engine.listener.ListenerInboxes;
+import io.bowline.spring.engine.listener.ListenerArgumentResolver;
+import io.bowline.spring.engine.listener.ListenerConsumerStarter;
+import io.bowline.spring.engine.listener.ListenerInboxFactory;
+import io.bowline.spring.engine.listener.ListenerMethodScanner;
+import io.bowline.spring.engine.listener.ListenerPlaceholderResolver;
 import io.bowline.spring.engine.listener.ListenerProperties;
-import io.bowline.spring.engine.listener.ListenerRetryStore;
-import io.bowline.spring.engine.listener.ListenerScan;
-import io.bowline.spring.engine.listener.ListenerStores;
-import io.bowline.spring.engine.listener.ListenerTexts;
-import io.bowline.spring.engine.listener.ListenerValues;
-import io.bowline.spring.engine.listener.TopicClaims;
-import io.bowline.spring.engine.ported.PortedCodecs;
-import io.bowline.spring.engine.ported.Translation;
+import io.bowline.spring.engine.listener.ListenerRetryStoreSettings;
+import io.bowline.spring.engine.listener.ListenerStoreProvider;
+import io.bowline.spring.engine.listener.ListenerTopicOverlapCheck;
+import io.bowline.spring.engine.listener.ListenerValueDecoderFactory;
+import io.bowline.spring.engine.listener.SpringHeaderDeriver;
+import io.bowline.spring.engine.ported.PortedServiceCodecs;
+import io.bowline.spring.engine.ported.SpringPropertyTranslation;
 import java.util.Objects;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.BeanFactory;
@@ -80,26 +80,26 @@ public final class BowlineListenerAutoConfiguration {
   private static final String SENDER_BEAN_NAME = "bowlineSender";
 
   @Bean
-  static ListenerScan bowlineListenerScan(ConfigurableListableBeanFactory beans) {
-    return new ListenerScan(beans);
+  static ListenerMethodScanner bowlineListenerScan(ConfigurableListableBeanFactory beans) {
+    return new ListenerMethodScanner(beans);
   }
 
   @Bean
   ListenerRegistry bowlineListeners(
-      ListenerScan scan,
-      KeyFormat keys,
-      EventClasses events,
-      Brokers brokers,
+      ListenerMethodScanner scan,
+      MessageKeyConverter keys,
+      EventClassRegistry events,
+      ApplicationBrokerRegistry brokers,
       ListenerProperties bound,
-      Translation translation,
+      SpringPropertyTranslation translation,
       ConfigurableListableBeanFactory beans,
       Environment environment) {
     ListenerProperties.rejectUnknownProperties(environment);
     ListenerProperties properties =
         translation.bindWithDefaults("bowline", ListenerProperties.class, bound);
-    ListenerRetryStore.requireValid(properties);
-    ListenerValues values =
-        new ListenerValues(
+    ListenerRetryStoreSettings.requireValid(properties);
+    ListenerValueDecoderFactory values =
+        new ListenerValueDecoderFactory(
             beans.getBeanProvider(ValueCodecs.class),
             beans.getBeanProvider(Validator.class),
             properties.ported(),
@@ -109,54 +109,54 @@ public final class BowlineListenerAutoConfiguration {
     return new ListenerRegistry(
         scan,
         new Listener.Factory(
-            new ListenerTexts(beans),
+            new ListenerPlaceholderResolver(beans),
             properties,
             () ->
-                ListenerArguments.Sources.of(
+                ListenerArgumentResolver.ArgumentSources.of(
                     values,
-                    new DerivedHeaders(keys, properties),
+                    new SpringHeaderDeriver(keys, properties),
                     resolvers.orderedStream(),
                     beans)),
-        new ListenerConsumers(
+        new ListenerConsumerStarter(
             brokers,
-            beans.getBeanProvider(ListenerInboxes.class),
+            beans.getBeanProvider(ListenerInboxFactory.class),
             beans.getBeanProvider(RetryStore.class),
-            beans.getBeanProvider(ListenerStores.class),
-            beans.getBeanProvider(RequiredTables.class),
+            beans.getBeanProvider(ListenerStoreProvider.class),
+            beans.getBeanProvider(RequiredTablesCheck.class),
             beans.getBeanProvider(ConsumerCustomizer.class),
             beans.getBeanProvider(HandlerInterceptor.class),
             environment,
-            new TopicClaims()),
+            new ListenerTopicOverlapCheck()),
         events);
   }
 
   @Bean
   EarlyListenerScan bowlineEarlyListenerScan(
-      ServiceTopics topics, ObjectProvider<ListenerRegistry> listeners) {
+      ServiceTopicCreator topics, ObjectProvider<ListenerRegistry> listeners) {
     // A dependency on the registry would make Spring start the listeners in this early phase.
     return new EarlyListenerScan(
         topics, () -> listeners.getObject().findAndRegisterListenersOnce());
   }
 
   @Bean
-  EventClasses bowlineEventClasses(
-      ConfigurableListableBeanFactory beans, ObjectProvider<Brokers> provider) {
-    Supplier<Brokers> brokers = SingletonSupplier.of(provider::getObject);
-    return new EventClasses(
+  EventClassRegistry bowlineEventClasses(
+      ConfigurableListableBeanFactory beans, ObjectProvider<ApplicationBrokerRegistry> provider) {
+    Supplier<ApplicationBrokerRegistry> brokers = SingletonSupplier.of(provider::getObject);
+    return new EventClassRegistry(
         event ->
             event.topic(text -> Objects.requireNonNullElse(beans.resolveEmbeddedValue(text), "")),
         topic -> brokers.get().createEventTopic(topic));
   }
 
   @Bean
-  UnservedTablesCheck bowlineUnservedTables() {
-    return new UnservedTablesCheck();
+  MissingRelayMonitor bowlineUnservedTables() {
+    return new MissingRelayMonitor();
   }
 
   @Bean
   static BeanPostProcessor bowlineOwnOutboxes(
-      ObjectProvider<EventClasses> events,
-      ObjectProvider<UnservedTablesCheck> tables,
+      ObjectProvider<EventClassRegistry> events,
+      ObjectProvider<MissingRelayMonitor> tables,
       BeanFactory beans) {
     return new BeanPostProcessor() {
       @Override
@@ -185,20 +185,21 @@ public final class BowlineListenerAutoConfiguration {
   }
 
   @Bean
-  KeyFormat bowlineKeys(Translation translation, KeyProperties own) {
-    return translation.createKeyFormat(own);
+  MessageKeyConverter bowlineKeys(SpringPropertyTranslation translation, KeyProperties own) {
+    return translation.createKeyConverter(own);
   }
 
   @Bean
-  ValueMessages bowlineValueMessages(
-      ObjectProvider<ValueCodecs> codecs, KeyFormat keys, EventClasses events) {
-    return new ValueMessages(codecs, keys, events);
+  ValueMessageConverter bowlineValueMessages(
+      ObjectProvider<ValueCodecs> codecs, MessageKeyConverter keys, EventClassRegistry events) {
+    return new ValueMessageConverter(codecs, keys, events);
   }
 
   @Bean
   @Lazy(false)
-  SmartInitializingSingleton bowlineEventCheck(ApplicationContext context, EventClasses events) {
-    return () -> EventScan.findClasses(context).forEach(events::register);
+  SmartInitializingSingleton bowlineEventCheck(
+      ApplicationContext context, EventClassRegistry events) {
+    return () -> EventClassScanner.findClasses(context).forEach(events::register);
   }
 
   /**
@@ -207,13 +208,13 @@ public final class BowlineListenerAutoConfiguration {
    */
   @Bean
   @ConditionalOnMissingBean
-  static PublishedEvents bowlinePublishedEvents(BeanFactory beans) {
-    return new PublishedEvents(
+  static OutboxAppendingEventListener bowlinePublishedEvents(BeanFactory beans) {
+    return new OutboxAppendingEventListener(
         event -> {
           TransactionalOutbox outbox =
               beans.getBeanProvider(TransactionalOutbox.class).getIfUnique();
           if (outbox == null) {
-            throw PublishedEvents.notPublishedError(
+            throw OutboxAppendingEventListener.notPublishedError(
                 event,
                 "this service has no single TransactionalOutbox. Set bowline.outbox.name, or mark"
                     + " one such bean as primary");
@@ -224,9 +225,9 @@ public final class BowlineListenerAutoConfiguration {
 
   @Bean
   SharedProducer bowlineSharedProducer(
-      Brokers brokers,
+      ApplicationBrokerRegistry brokers,
       ProducerProperties bound,
-      Translation translation,
+      SpringPropertyTranslation translation,
       BowlineProperties settings,
       Environment environment,
       ConfigurableListableBeanFactory beans) {
@@ -248,7 +249,7 @@ public final class BowlineListenerAutoConfiguration {
 
   @Bean(SENDER_BEAN_NAME)
   @ConditionalOnMissingBean
-  BowlineSender bowlineSender(SharedProducer producer, ValueMessages values) {
+  BowlineSender bowlineSender(SharedProducer producer, ValueMessageConverter values) {
     return new BowlineSender(producer, values);
   }
 
@@ -270,15 +271,17 @@ public final class BowlineListenerAutoConfiguration {
    */
   @Configuration(proxyBeanMethods = false)
   @Order(-1)
-  @Conditional(PortedCodecs.Wanted.class)
+  @Conditional(PortedServiceCodecs.OnPortedService.class)
   @ConditionalOnMissingBean(ValueCodecs.class)
   @EnableConfigurationProperties(SerializerProperties.class)
   static class PortedConfiguration {
     @Bean
     @Primary
-    PortedCodecs bowlinePortedValues(
-        Translation translation, SerializerProperties own, ConfigurableListableBeanFactory beans) {
-      return new PortedCodecs(translation, own, beans);
+    PortedServiceCodecs bowlinePortedValues(
+        SpringPropertyTranslation translation,
+        SerializerProperties own,
+        ConfigurableListableBeanFactory beans) {
+      return new PortedServiceCodecs(translation, own, beans);
     }
   }
 
@@ -288,13 +291,13 @@ public final class BowlineListenerAutoConfiguration {
    */
   @Configuration(proxyBeanMethods = false)
   @Order(0)
-  @Conditional(SerializerProperties.Named.class)
+  @Conditional(SerializerProperties.OnSerializerConfigured.class)
   @ConditionalOnMissingBean(ValueCodecs.class)
   @EnableConfigurationProperties(SerializerProperties.class)
   static class SerializerConfiguration {
     @Bean
     ValueCodecs bowlineValues(SerializerProperties settings, ResourceLoader classes) {
-      return new SerializerCodecs(settings, classes.getClassLoader());
+      return new KafkaSerializerCodecs(settings, classes.getClassLoader());
     }
   }
 
@@ -308,10 +311,10 @@ public final class BowlineListenerAutoConfiguration {
   @ConditionalOnBean(JsonMapper.class)
   static class Jackson3Configuration {
     @Bean
-    @ConditionalOnMissingBean(ignored = PortedCodecs.class)
+    @ConditionalOnMissingBean(ignored = PortedServiceCodecs.class)
     ValueCodecs bowlineValues(ObjectProvider<JsonMapper> mappers, ResourceLoader classes) {
       return new Jackson3Codecs(
-          () -> ApplicationMappers.chooseMapper(mappers, any -> true).orElseThrow(),
+          () -> JacksonMapperSelector.chooseMapper(mappers, any -> true).orElseThrow(),
           classes.getClassLoader());
     }
   }
@@ -325,7 +328,7 @@ public final class BowlineListenerAutoConfiguration {
   @ConditionalOnClass(ObjectMapper.class)
   static class Jackson2Configuration {
     @Bean
-    @ConditionalOnMissingBean(ignored = PortedCodecs.class)
+    @ConditionalOnMissingBean(ignored = PortedServiceCodecs.class)
     ValueCodecs bowlineValues(ListableBeanFactory beans, Environment environment) {
       Supplier<ObjectMapper> mapper =
           SingletonSupplier.of(() -> Jackson2Codec.findOrCreateMapper(beans, environment));
@@ -339,11 +342,11 @@ public final class BowlineListenerAutoConfiguration {
   @ConditionalOnClass(JsonMapper.class)
   static class PlainJackson3Configuration {
     @Bean
-    @ConditionalOnMissingBean(ignored = PortedCodecs.class)
+    @ConditionalOnMissingBean(ignored = PortedServiceCodecs.class)
     ValueCodecs bowlineValues(Environment environment, ResourceLoader classes) {
       return new Jackson3Codecs(
           () -> {
-            ApplicationMappers.requireNoJacksonProperties(environment);
+            JacksonMapperSelector.requireNoJacksonProperties(environment);
             return JsonMapper.builder().findAndAddModules().build();
           },
           classes.getClassLoader());

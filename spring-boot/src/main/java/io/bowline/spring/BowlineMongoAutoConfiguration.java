@@ -4,13 +4,13 @@ package io.bowline.spring;
 import io.bowline.message.MessageInterceptor;
 import io.bowline.mongodb.MongoOutbox;
 import io.bowline.mongodb.MongoSchema;
-import io.bowline.spring.engine.access.TestOutboxes;
-import io.bowline.spring.engine.codec.ValueMessages;
-import io.bowline.spring.engine.listener.ListenerTransactions;
-import io.bowline.spring.engine.mongodb.MongoListenerStores;
+import io.bowline.spring.engine.access.TestContextOutboxIsolation;
+import io.bowline.spring.engine.codec.ValueMessageConverter;
+import io.bowline.spring.engine.listener.ListenerTransactionAttributeReader;
+import io.bowline.spring.engine.mongodb.MongoListenerStoreProvider;
 import io.bowline.spring.engine.mongodb.MongoOutboxWriter;
 import io.bowline.spring.engine.mongodb.MongoSettings;
-import io.bowline.spring.engine.mongodb.SpringMongo;
+import io.bowline.spring.engine.mongodb.SpringMongoDatabase;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
@@ -51,7 +51,7 @@ final class BowlineMongoAutoConfiguration {
   static final String DATABASE_BEAN_NAME = "bowlineMongoDatabase";
 
   @Bean(DATABASE_BEAN_NAME)
-  SpringMongo bowlineMongoDatabase(
+  SpringMongoDatabase bowlineMongoDatabase(
       MongoTransactionManager transactions,
       BowlineProperties settings,
       DatabaseProperties chosen,
@@ -65,7 +65,7 @@ final class BowlineMongoAutoConfiguration {
               + " whose changes the messages announce");
     }
     MongoSettings.requireNoSqlOnlyProperties(environment, settings.outbox().scheduling());
-    SpringMongo database = new SpringMongo(transactions);
+    SpringMongoDatabase database = new SpringMongoDatabase(transactions);
     if (settings.createTables() == BowlineProperties.CreateTables.ALWAYS) {
       MongoSchema.create(database.client(), database.databaseName());
     }
@@ -73,16 +73,16 @@ final class BowlineMongoAutoConfiguration {
   }
 
   @Bean
-  MongoListenerStores bowlineMongoListenerStores(
-      SpringMongo database,
+  MongoListenerStoreProvider bowlineMongoListenerStores(
+      SpringMongoDatabase database,
       InboxProperties properties,
       Environment environment,
       BeanFactory beans) {
-    return new MongoListenerStores(
+    return new MongoListenerStoreProvider(
         database,
         properties.remembers(),
         MongoSettings.inboxTimeout(environment),
-        new ListenerTransactions(beans));
+        new ListenerTransactionAttributeReader(beans));
   }
 
   /** The beans of a service that sets {@code bowline.outbox.name}. */
@@ -97,8 +97,8 @@ final class BowlineMongoAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     MongoOutbox bowlineOutbox(
-        SpringMongo database,
-        TestOutboxes names,
+        SpringMongoDatabase database,
+        TestContextOutboxIsolation names,
         BowlineProperties settings,
         Environment environment,
         OutboxProperties limits,
@@ -126,7 +126,9 @@ final class BowlineMongoAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     TransactionalOutbox bowlineTransactionalOutbox(
-        MongoOutbox outbox, SpringMongo database, ObjectProvider<ValueMessages> values) {
+        MongoOutbox outbox,
+        SpringMongoDatabase database,
+        ObjectProvider<ValueMessageConverter> values) {
       return new TransactionalOutbox(
           new MongoOutboxWriter(outbox, database),
           values.getIfAvailable(TransactionalOutbox::textAndBytesConverter));

@@ -4,7 +4,7 @@ package io.bowline.spring;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
-import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.lifecycle.SharedProducer;
 import io.bowline.transport.Receipt;
 import java.util.concurrent.CompletableFuture;
@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public class BowlineSender {
   private final SharedProducer producer;
-  private final ValueMessages messageConverter;
+  private final ValueMessageConverter messageConverter;
 
-  BowlineSender(SharedProducer producer, ValueMessages messageConverter) {
+  BowlineSender(SharedProducer producer, ValueMessageConverter messageConverter) {
     this.producer = producer;
     this.messageConverter = messageConverter;
   }

@@ -2,7 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.message.Received;
-import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.codec.ValueMessageConverter;
 import java.time.Duration;
 import java.util.List;
 import org.springframework.context.annotation.Import;
@@ -29,16 +29,18 @@ import org.springframework.context.annotation.Import;
  * <p>It sees sends by their observations, and adds an {@code ObservationRegistry} to an application
  * that has none. Thread-safe.
  */
-@Import({TesterObservations.class, TesterWaits.class})
+@Import({TesterRecorderRegistrar.class, TesterIdleWaiter.class})
 public final class BowlineTester {
   private static final Duration DEFAULT_IDLE_TIMEOUT = Duration.ofMinutes(1);
 
-  private final TesterRecording recording;
-  private final TesterWaits idleWaiter;
-  private final ValueMessages messageConverter;
+  private final TesterMessageRecorder recording;
+  private final TesterIdleWaiter idleWaiter;
+  private final ValueMessageConverter messageConverter;
 
   BowlineTester(
-      TesterObservations observations, TesterWaits idleWaiter, ValueMessages messageConverter) {
+      TesterRecorderRegistrar observations,
+      TesterIdleWaiter idleWaiter,
+      ValueMessageConverter messageConverter) {
     this.recording = observations.recording();
     this.idleWaiter = idleWaiter;
     this.messageConverter = messageConverter;

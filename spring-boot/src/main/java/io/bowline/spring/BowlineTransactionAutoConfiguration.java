@@ -2,7 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.spring.engine.transaction.AppendDeferralPolicy;
-import io.bowline.spring.engine.transaction.TransactionEnds;
+import io.bowline.spring.engine.transaction.TransactionEndTracker;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -17,12 +17,12 @@ import org.springframework.transaction.PlatformTransactionManager;
 final class BowlineTransactionAutoConfiguration {
 
   @Bean
-  static TransactionEnds bowlineTransactionEnds(
+  static TransactionEndTracker bowlineTransactionEnds(
       Environment environment, ConfigurableListableBeanFactory beans) {
     Boolean immediateAppends =
         Binder.get(environment)
             .bind("bowline.outbox.immediate-appends", Boolean.class)
             .orElse(null);
-    return new TransactionEnds(new AppendDeferralPolicy(immediateAppends, beans));
+    return new TransactionEndTracker(new AppendDeferralPolicy(immediateAppends, beans));
   }
 }

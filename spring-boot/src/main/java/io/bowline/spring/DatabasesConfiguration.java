@@ -2,16 +2,16 @@
 package io.bowline.spring;
 
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.codec.ValueMessageConverter;
 import io.bowline.spring.engine.databases.DatabaseOutbox;
-import io.bowline.spring.engine.databases.RoutedOutboxWriter;
-import io.bowline.spring.engine.databases.ServedDatabases;
-import io.bowline.spring.engine.lifecycle.Brokers;
-import io.bowline.spring.engine.transaction.BowlineTables;
+import io.bowline.spring.engine.databases.DatabaseRoutingOutboxWriter;
+import io.bowline.spring.engine.databases.RoutedDatabaseRegistry;
+import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
+import io.bowline.spring.engine.transaction.BowlineTableCreator;
 import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
-import io.bowline.spring.engine.transaction.JtaSources;
-import io.bowline.spring.engine.transaction.SpringConnections;
+import io.bowline.spring.engine.transaction.JtaDataSourceSupport;
+import io.bowline.spring.engine.transaction.SpringTransactionConnections;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -28,20 +28,20 @@ import org.springframework.transaction.PlatformTransactionManager;
 @ConditionalOnBean(BowlineDatabases.class)
 final class DatabasesConfiguration {
   @Bean
-  ServedDatabases bowlineServedDatabases(
+  RoutedDatabaseRegistry bowlineServedDatabases(
       BowlineDatabases declared,
-      BowlineTables tables,
+      BowlineTableCreator tables,
       DatabaseProperties properties,
       Optional<JdbcOutboxFactory> stores,
       Optional<DatabaseOutbox.Factory> outboxes,
-      Brokers brokers) {
+      ApplicationBrokerRegistry brokers) {
     if (properties.routesToReplicas()) {
       throw new IllegalStateException(
           "bowline.database.routes-to-replicas says that all writes go to one database, but there"
               + " is a bean of type BowlineDatabases. Remove one of the two");
     }
-    ServedDatabases databases =
-        new ServedDatabases(declared.poolsByName, tables, outboxes, brokers.shutdownTime());
+    RoutedDatabaseRegistry databases =
+        new RoutedDatabaseRegistry(declared.poolsByName, tables, outboxes, brokers.shutdownTime());
     stores.ifPresent(factory -> databases.addRequiredTables(factory.requiredTables()));
     return databases;
   }
@@ -78,16 +78,17 @@ final class DatabasesConfiguration {
   @ConditionalOnProperty("bowline.outbox.name")
   @ConditionalOnMissingBean
   TransactionalOutbox bowlineRoutedOutbox(
-      ServedDatabases databases,
+      RoutedDatabaseRegistry databases,
       JdbcOutboxFactory stores,
       PlatformTransactionManager transactions,
-      ObjectProvider<ValueMessages> values) {
+      ObjectProvider<ValueMessageConverter> values) {
     DataSource routing = stores.database();
     JdbcOutbox unrouted = stores.createOutbox(routing, stores.source(), transactions);
     return new TransactionalOutbox(
-        new RoutedOutboxWriter(
+        new DatabaseRoutingOutboxWriter(
             databases,
-            new SpringConnections(routing, () -> JtaSources.hasActiveJtaTransaction(transactions)),
+            new SpringTransactionConnections(
+                routing, () -> JtaDataSourceSupport.hasActiveJtaTransaction(transactions)),
             new JdbcOutboxWriter(unrouted, routing)),
         values.getIfAvailable(TransactionalOutbox::textAndBytesConverter));
   }

@@ -3,11 +3,11 @@ package io.bowline.spring;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.MessageInterceptor;
-import io.bowline.spring.engine.lifecycle.RequiredTables;
-import io.bowline.spring.engine.transaction.JtaSources;
+import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
+import io.bowline.spring.engine.transaction.JtaDataSourceSupport;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.OutboxProperties;
-import io.bowline.spring.engine.transaction.PlatformTransactions;
+import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.List;
 import javax.sql.DataSource;
@@ -30,16 +30,16 @@ record JdbcOutboxFactory(
   /** The tables without which the outbox cannot work. */
   List<String> requiredTables() {
     return settings.scheduling()
-        ? List.of(RequiredTables.OUTBOX_TABLE, "bowline_outbox_scheduled")
-        : List.of(RequiredTables.OUTBOX_TABLE);
+        ? List.of(RequiredTablesCheck.OUTBOX_TABLE, "bowline_outbox_scheduled")
+        : List.of(RequiredTablesCheck.OUTBOX_TABLE);
   }
 
   JdbcOutbox createOutbox(
       DataSource pool, String keySequenceSource, PlatformTransactionManager transactions) {
     JdbcOutbox outbox =
-        JdbcOutbox.in(JtaSources.outsideTransactions(transactions, pool), outboxName)
+        JdbcOutbox.in(JtaDataSourceSupport.outsideTransactions(transactions, pool), outboxName)
             .lockTimeout(settings.lockTimeout())
-            .transactions(PlatformTransactions.ofOutbox(transactions, database))
+            .transactions(PlatformTransactionRunner.ofOutbox(transactions, database))
             .observations(
                 beans
                     .getBeanProvider(ObservationRegistry.class)

@@ -2,14 +2,14 @@
 package io.bowline.spring;
 
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.engine.AtOnce;
 import io.bowline.engine.LateStart;
-import io.bowline.spring.engine.codec.EventClasses;
+import io.bowline.engine.ParallelTasks;
+import io.bowline.spring.engine.codec.EventClassRegistry;
 import io.bowline.spring.engine.listener.Listener;
-import io.bowline.spring.engine.listener.ListenerConsumers;
+import io.bowline.spring.engine.listener.ListenerConsumerStarter;
+import io.bowline.spring.engine.listener.ListenerLifecycle;
 import io.bowline.spring.engine.listener.ListenerMethod;
-import io.bowline.spring.engine.listener.ListenerRun;
-import io.bowline.spring.engine.listener.ListenerScan;
+import io.bowline.spring.engine.listener.ListenerMethodScanner;
 import io.bowline.spring.engine.listener.RunningListener;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -27,19 +27,19 @@ import org.springframework.context.SmartLifecycle;
  * so that it can be injected with {@code @Lazy}.
  */
 public class ListenerRegistry implements SmartLifecycle {
-  private final ListenerScan scan;
+  private final ListenerMethodScanner scan;
   private final Listener.Factory factory;
-  private final ListenerConsumers consumers;
-  private final EventClasses events;
-  private final List<ListenerRun> listenerLifecycles = new CopyOnWriteArrayList<>();
+  private final ListenerConsumerStarter consumers;
+  private final EventClassRegistry events;
+  private final List<ListenerLifecycle> listenerLifecycles = new CopyOnWriteArrayList<>();
   private volatile boolean scanned;
   private volatile boolean started;
 
   ListenerRegistry(
-      ListenerScan scan,
+      ListenerMethodScanner scan,
       Listener.Factory factory,
-      ListenerConsumers consumers,
-      EventClasses events) {
+      ListenerConsumerStarter consumers,
+      EventClassRegistry events) {
     this.events = events;
     this.scan = scan;
     this.factory = factory;
@@ -49,7 +49,7 @@ public class ListenerRegistry implements SmartLifecycle {
   /** The ids of all listeners, sorted; empty before the application has started. */
   public Set<String> ids() {
     return Collections.unmodifiableSet(
-        new TreeSet<>(listenerLifecycles.stream().map(ListenerRun::id).toList()));
+        new TreeSet<>(listenerLifecycles.stream().map(ListenerLifecycle::id).toList()));
   }
 
   /**
@@ -72,7 +72,7 @@ public class ListenerRegistry implements SmartLifecycle {
 
   /** Ends a pause; does nothing if there is none. */
   public void resume(String id) {
-    requireListenersWithId(id).forEach(ListenerRun::resume);
+    requireListenersWithId(id).forEach(ListenerLifecycle::resume);
   }
 
   /**
@@ -80,7 +80,7 @@ public class ListenerRegistry implements SmartLifecycle {
    * the topics of its pattern again, in the background.
    */
   public void start(String id) {
-    requireListenersWithId(id).forEach(ListenerRun::start);
+    requireListenersWithId(id).forEach(ListenerLifecycle::start);
   }
 
   /**
@@ -88,11 +88,11 @@ public class ListenerRegistry implements SmartLifecycle {
    * does, 15 s by default, so a listener should {@link #pause} itself instead.
    */
   public void stop(String id) {
-    AtOnce.closeConcurrently(requireListenersWithId(id), ListenerRun::stop);
+    ParallelTasks.closeConcurrently(requireListenersWithId(id), ListenerLifecycle::stop);
   }
 
-  private List<ListenerRun> requireListenersWithId(String id) {
-    List<ListenerRun> found =
+  private List<ListenerLifecycle> requireListenersWithId(String id) {
+    List<ListenerLifecycle> found =
         listenerLifecycles.stream().filter(run -> run.id().equals(id)).toList();
     if (found.isEmpty()) {
       throw new IllegalArgumentException(
@@ -130,11 +130,13 @@ public class ListenerRegistry implements SmartLifecycle {
     }
   }
 
-  private List<ListenerRun> registerListeners(List<ListenerMethod> methods) {
+  private List<ListenerLifecycle> registerListeners(List<ListenerMethod> methods) {
     List<Listener> listeners = factory.createListeners(methods);
     consumers.validateAndRegister(listeners);
-    List<ListenerRun> fresh =
-        listeners.stream().map(one -> new ListenerRun(one, () -> consumers.start(one))).toList();
+    List<ListenerLifecycle> fresh =
+        listeners.stream()
+            .map(one -> new ListenerLifecycle(one, () -> consumers.start(one)))
+            .toList();
     listenerLifecycles.addAll(fresh);
     return fresh;
   }
@@ -153,16 +155,16 @@ public class ListenerRegistry implements SmartLifecycle {
                     + " other methods. Let its @Bean method return its class, or remove @Lazy");
       }
     }
-    List<ListenerRun> fresh = registerListeners(methods);
+    List<ListenerLifecycle> fresh = registerListeners(methods);
     if (started) {
       startAutoStartupListeners(fresh);
     }
   }
 
-  private static void startAutoStartupListeners(List<ListenerRun> candidates) {
+  private static void startAutoStartupListeners(List<ListenerLifecycle> candidates) {
     candidates.stream()
         .filter(run -> run.listener.settings().isAutoStartup())
-        .forEach(ListenerRun::start);
+        .forEach(ListenerLifecycle::start);
   }
 
   /** The consumers that run or wait for the broker. */

@@ -3,12 +3,12 @@ package io.bowline.spring;
 
 import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
-import io.bowline.spring.engine.access.TestOutboxes;
-import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.access.TestContextOutboxIsolation;
+import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
-import io.bowline.spring.engine.lifecycle.RequiredTables;
-import io.bowline.spring.engine.ported.Translation;
+import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
+import io.bowline.spring.engine.ported.SpringPropertyTranslation;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
@@ -25,16 +25,16 @@ import org.springframework.core.env.Environment;
 @EnableConfigurationProperties(OutboxProperties.class)
 final class RelayConfiguration {
   @Bean
-  TestOutboxes bowlineTestOutboxes() {
-    return new TestOutboxes();
+  TestContextOutboxIsolation bowlineTestOutboxes() {
+    return new TestContextOutboxIsolation();
   }
 
   @Bean
   RelayFactory bowlineRelayFactory(
-      Brokers brokers,
+      ApplicationBrokerRegistry brokers,
       OutboxProperties relay,
       ProducerProperties producer,
-      Translation translation,
+      SpringPropertyTranslation translation,
       ObjectProvider<SentLog> logs,
       ObjectProvider<MeterRegistry> meters) {
     relay.requireKeyOrderSuffices(
@@ -51,13 +51,14 @@ final class RelayConfiguration {
       RelayFactory relays,
       BowlineProperties settings,
       Environment environment,
-      ObjectProvider<RequiredTables> tables) {
+      ObjectProvider<RequiredTablesCheck> tables) {
     return relays.createRelay(
         outbox,
         outbox.name(),
         settings.source(environment),
         () ->
             tables.ifAvailable(
-                required -> required.throwIfStillMissing(List.of(RequiredTables.OUTBOX_TABLE))));
+                required ->
+                    required.throwIfStillMissing(List.of(RequiredTablesCheck.OUTBOX_TABLE))));
   }
 }

@@ -5,8 +5,8 @@ import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.report.SentLog;
-import io.bowline.spring.engine.lifecycle.BacklogCheck;
-import io.bowline.spring.engine.lifecycle.Brokers;
+import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
+import io.bowline.spring.engine.lifecycle.OutboxBacklogMonitor;
 import io.bowline.spring.engine.lifecycle.ProducerProperties;
 import io.bowline.spring.engine.lifecycle.RelayLifecycle;
 import io.bowline.spring.engine.transaction.OutboxProperties;
@@ -24,7 +24,7 @@ import org.springframework.beans.factory.ObjectProvider;
  *     closing
  */
 record RelayFactory(
-    Brokers brokers,
+    ApplicationBrokerRegistry brokers,
     OutboxProperties properties,
     ProducerProperties producerProperties,
     ObjectProvider<SentLog> sentLogs,
@@ -59,7 +59,7 @@ record RelayFactory(
         requireTables,
         properties.isRelayEnabled()
             ? Optional.empty()
-            : Optional.of(new BacklogCheck(outbox, properties.warnAfter())));
+            : Optional.of(new OutboxBacklogMonitor(outbox, properties.warnAfter())));
   }
 
   /**

@@ -2,7 +2,7 @@
 package io.bowline.spring;
 
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.spring.engine.transaction.PlatformTransactions;
+import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
 import java.sql.Connection;
 import java.time.Duration;
 import javax.sql.DataSource;
@@ -22,9 +22,9 @@ import org.springframework.transaction.PlatformTransactionManager;
  * database is not part of them, and may happen more than once. Thread-safe.
  */
 public final class SpringTransactions implements ManagedTransactions {
-  private final PlatformTransactions delegate;
+  private final PlatformTransactionRunner delegate;
 
-  private SpringTransactions(PlatformTransactions delegate) {
+  private SpringTransactions(PlatformTransactionRunner delegate) {
     this.delegate = delegate;
   }
 
@@ -35,7 +35,7 @@ public final class SpringTransactions implements ManagedTransactions {
    */
   public static SpringTransactions ofInbox(
       PlatformTransactionManager manager, DataSource database) {
-    return new SpringTransactions(PlatformTransactions.ofInbox(manager, database));
+    return new SpringTransactions(PlatformTransactionRunner.ofInbox(manager, database));
   }
 
   /** Returns the engine behind {@code SpringTransactions}, and any other transactions unchanged. */

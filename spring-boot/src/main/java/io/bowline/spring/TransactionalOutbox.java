@@ -3,13 +3,13 @@ package io.bowline.spring;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
-import io.bowline.spring.engine.codec.EventClasses;
-import io.bowline.spring.engine.codec.ValueMessages;
-import io.bowline.spring.engine.event.PublishedEvents;
-import io.bowline.spring.engine.event.RefusedEvents;
+import io.bowline.spring.engine.codec.EventClassRegistry;
+import io.bowline.spring.engine.codec.ValueMessageConverter;
+import io.bowline.spring.engine.event.OutboxAppendingEventListener;
+import io.bowline.spring.engine.event.RefusedEventCommitGuard;
 import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.OutboxWriter;
-import io.bowline.spring.engine.transaction.TransactionEnds;
+import io.bowline.spring.engine.transaction.TransactionEndTracker;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -49,7 +49,7 @@ public class TransactionalOutbox {
   private static final Logger log = LoggerFactory.getLogger(TransactionalOutbox.class);
 
   private final OutboxWriter writer;
-  private volatile ValueMessages messageConverter;
+  private volatile ValueMessageConverter messageConverter;
 
   /** The outbox that the application has passed to a constructor. */
   private @Nullable JdbcOutbox applicationSuppliedOutbox;
@@ -75,7 +75,7 @@ public class TransactionalOutbox {
     applicationSuppliedOutbox = outbox;
   }
 
-  TransactionalOutbox(OutboxWriter writer, ValueMessages messageConverter) {
+  TransactionalOutbox(OutboxWriter writer, ValueMessageConverter messageConverter) {
     this.messageConverter = messageConverter;
     this.writer = writer;
   }
@@ -84,7 +84,7 @@ public class TransactionalOutbox {
    * Lets an outbox bean that the application has created itself resolve placeholders in events'
    * topics and create those topics, as the starter's own bean does.
    */
-  void useEventClasses(EventClasses events) {
+  void useEventClasses(EventClassRegistry events) {
     messageConverter = messageConverter.withEventClasses(events);
   }
 
@@ -93,7 +93,7 @@ public class TransactionalOutbox {
   }
 
   /** Returns a converter that takes only String and byte[] values. */
-  static ValueMessages textAndBytesConverter() {
+  static ValueMessageConverter textAndBytesConverter() {
     return valueMessagesFor(
         type -> {
           throw new IllegalStateException(
@@ -102,8 +102,8 @@ public class TransactionalOutbox {
         });
   }
 
-  private static ValueMessages valueMessagesFor(ValueCodecs codecs) {
-    return new ValueMessages(
+  private static ValueMessageConverter valueMessagesFor(ValueCodecs codecs) {
+    return new ValueMessageConverter(
         new StaticListableBeanFactory(Map.of("codecs", codecs)).getBeanProvider(ValueCodecs.class));
   }
 
@@ -133,7 +133,7 @@ public class TransactionalOutbox {
       return append(message(event));
     } catch (IllegalStateException refusal) {
       logIfTransactionHasEnded(event);
-      RefusedEvents.preventCommit(refusal);
+      RefusedEventCommitGuard.preventCommit(refusal);
       throw refusal;
     }
   }
@@ -179,7 +179,7 @@ public class TransactionalOutbox {
    */
   private void preventCommitIfActive(RuntimeException cause) {
     if (TransactionSynchronizationManager.isActualTransactionActive()
-        && !TransactionEnds.hasCurrentTransactionEnded()) {
+        && !TransactionEndTracker.hasCurrentTransactionEnded()) {
       writer.preventCommit(cause);
     }
   }
@@ -269,7 +269,7 @@ public class TransactionalOutbox {
   /** Appends an event that was published through Spring. */
   void appendPublished(Object event) {
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {
-      throw PublishedEvents.notPublishedError(
+      throw OutboxAppendingEventListener.notPublishedError(
           event,
           "there is no transaction. Publish it in a method with @Transactional that is called from"
               + " another class, or send it at once with BowlineSender");
@@ -283,18 +283,18 @@ public class TransactionalOutbox {
    * does not pass the refusal on to the caller of the commit.
    */
   private static void logIfTransactionHasEnded(Object event) {
-    if (TransactionEnds.hasCurrentTransactionEnded()) {
+    if (TransactionEndTracker.hasCurrentTransactionEnded()) {
       log.error(
           "An event of {} is not sent, since {}, or give the method @Transactional(propagation ="
               + " REQUIRES_NEW)",
           event.getClass().getName(),
-          TransactionEnds.ALREADY_ENDED_MESSAGE);
+          TransactionEndTracker.ALREADY_ENDED_MESSAGE);
     }
   }
 
   private OutboxWriter requireWritableTransaction() {
-    if (TransactionEnds.hasCurrentTransactionEnded()) {
-      throw notWrittenError(TransactionEnds.ALREADY_ENDED_MESSAGE);
+    if (TransactionEndTracker.hasCurrentTransactionEnded()) {
+      throw notWrittenError(TransactionEndTracker.ALREADY_ENDED_MESSAGE);
     }
     if (!TransactionSynchronizationManager.isActualTransactionActive()) {
       throw notWrittenError(

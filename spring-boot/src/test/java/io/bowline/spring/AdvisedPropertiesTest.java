@@ -8,7 +8,7 @@ import io.bowline.Bowline;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Watermark;
 import io.bowline.outbox.OutboxRelay;
-import io.bowline.spring.engine.listener.IgnoredProperties;
+import io.bowline.spring.engine.listener.IgnoredPropertyWarnings;
 import io.bowline.testkit.Patience;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -56,9 +56,10 @@ final class AdvisedPropertiesTest {
         .hasStackTraceContaining(words);
   }
 
-  private static void awaitHealth(ApplicationContext context, ServiceHealth.Level level) {
-    ServiceParts parts = context.getBean(ServiceParts.class);
-    Patience.until("health " + level, () -> ServiceHealth.of(parts).level() == level);
+  private static void awaitHealth(
+      ApplicationContext context, ServiceHealthAggregator.HealthLevel level) {
+    MessagingComponents parts = context.getBean(MessagingComponents.class);
+    Patience.until("health " + level, () -> ServiceHealthAggregator.of(parts).level() == level);
   }
 
   @Test
@@ -69,10 +70,13 @@ final class AdvisedPropertiesTest {
             .property("bowline.outbox.relay.warn-after", "200ms");
     shop.run(
         context -> {
-          awaitHealth(context, ServiceHealth.Level.UP);
+          awaitHealth(context, ServiceHealthAggregator.HealthLevel.UP);
           append(context);
-          awaitHealth(context, ServiceHealth.Level.DEGRADED);
-          assertThat(ServiceHealth.of(context.getBean(ServiceParts.class)).details().toString())
+          awaitHealth(context, ServiceHealthAggregator.HealthLevel.DEGRADED);
+          assertThat(
+                  ServiceHealthAggregator.of(context.getBean(MessagingComponents.class))
+                      .details()
+                      .toString())
               .contains("RELAY OFF", "bowline.outbox.relay.enabled=true");
           assertThat(shop.broker.stored(Shop.TOPIC)).isEmpty();
 
@@ -82,7 +86,7 @@ final class AdvisedPropertiesTest {
                       context.getBean(Bowline.class).producer("shop"))
                   .start();
           try (other) {
-            awaitHealth(context, ServiceHealth.Level.UP);
+            awaitHealth(context, ServiceHealthAggregator.HealthLevel.UP);
             assertThat(shop.broker.stored(Shop.TOPIC)).isNotEmpty();
           }
         });
@@ -188,7 +192,7 @@ final class AdvisedPropertiesTest {
           .run(context -> {});
       assertThat(log.warnings(BowlineAutoConfiguration.class))
           .contains("retention of topic", "replication factor of topic");
-      assertThat(log.warnings(IgnoredProperties.class)).doesNotContain("bowline.topics");
+      assertThat(log.warnings(IgnoredPropertyWarnings.class)).doesNotContain("bowline.topics");
     }
   }
 

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
-import io.bowline.spring.engine.codec.ValueMessages;
+import io.bowline.spring.engine.codec.ValueMessageConverter;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
@@ -105,7 +105,10 @@ final class ApplicationMapperTest {
 
   private static String json(ApplicationContext context, Object value) {
     return new String(
-        context.getBean(ValueMessages.class).withSerializedBody(Message.to("orders"), value).body(),
+        context
+            .getBean(ValueMessageConverter.class)
+            .withSerializedBody(Message.to("orders"), value)
+            .body(),
         UTF_8);
   }
 

@@ -4,7 +4,7 @@ package io.bowline.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.bowline.spring.engine.access.BrokerAccess;
+import io.bowline.spring.engine.access.BrokerAccessSettings;
 import io.bowline.testkit.tls.TestCertificates;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,7 +50,7 @@ public final class BootSettings {
     return this;
   }
 
-  public Optional<BrokerAccess> find() {
+  public Optional<BrokerAccessSettings> find() {
     try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
       TestPropertyValues.of(properties).applyTo(context);
       context.register(Bound.class, SslAutoConfiguration.class);
@@ -58,11 +58,11 @@ public final class BootSettings {
         context.getBeanFactory().registerSingleton("service" + i, services.get(i));
       }
       context.refresh();
-      return BrokerAccess.of(context.getBean(BowlineProperties.class), context);
+      return BrokerAccessSettings.of(context.getBean(BowlineProperties.class), context);
     }
   }
 
-  public BrokerAccess access() {
+  public BrokerAccessSettings access() {
     return find().orElseThrow();
   }
 

@@ -158,7 +158,7 @@ final class BowlineTesterTest {
         context -> {
           BowlineTester tester = context.getBean(BowlineTester.class);
           BowlineSender sender = context.getBean(BowlineSender.class);
-          for (int n = 0; n <= TesterRecording.MAX_RECORDED_MESSAGES; n++) {
+          for (int n = 0; n <= TesterMessageRecorder.MAX_RECORDED_MESSAGES; n++) {
             var sent = sender.send(Message.to(Shop.TOPIC));
             if (n % 1_000 == 0) {
               sent.join();
@@ -178,8 +178,8 @@ final class BowlineTesterTest {
               for (Class<?> part :
                   List.of(
                       BowlineTester.class,
-                      TesterWaits.class,
-                      TesterObservations.class,
+                      TesterIdleWaiter.class,
+                      TesterRecorderRegistrar.class,
                       ObservationRegistry.class)) {
                 assertEquals(List.of(), List.of(context.getBeanNamesForType(part)));
               }

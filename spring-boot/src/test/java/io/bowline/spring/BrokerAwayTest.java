@@ -11,7 +11,7 @@ import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
-import io.bowline.spring.ServiceHealth.Level;
+import io.bowline.spring.ServiceHealthAggregator.HealthLevel;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TransportException;
@@ -53,8 +53,8 @@ public final class BrokerAwayTest {
         .toList();
   }
 
-  private static Level health(ApplicationContext context) {
-    return ServiceHealth.of(context.getBean(ServiceParts.class)).level();
+  private static HealthLevel health(ApplicationContext context) {
+    return ServiceHealthAggregator.of(context.getBean(MessagingComponents.class)).level();
   }
 
   @Test
@@ -94,9 +94,9 @@ public final class BrokerAwayTest {
           SendException rejected = assertInstanceOf(SendException.class, failure.getCause());
           assertEquals(Outcome.REJECTED, rejected.outcome());
           assertThrows(TransportException.class, context.getBean(Bowline.class)::admin);
-          assertEquals(Level.DEGRADED, health(context));
+          assertEquals(HealthLevel.DEGRADED, health(context));
           shop.broker.start();
-          Patience.until("it connects by itself", () -> health(context) == Level.UP);
+          Patience.until("it connects by itself", () -> health(context) == HealthLevel.UP);
           assertEquals(List.of(), shop.broker.stored(Shop.TOPIC));
           producer.send(message).join();
           assertEquals(1, shop.broker.stored(Shop.TOPIC).size());

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
-import io.bowline.spring.ServiceHealth.Level;
-import io.bowline.spring.ServiceHealth.Report;
-import io.bowline.spring.engine.listener.IgnoredProperties;
+import io.bowline.spring.ServiceHealthAggregator.HealthLevel;
+import io.bowline.spring.ServiceHealthAggregator.HealthReport;
+import io.bowline.spring.engine.listener.IgnoredPropertyWarnings;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -54,8 +54,9 @@ final class IgnoredPropertiesTest {
         .withPropertyValues("bowline.source=shop", "bowline.outbox.name=trades")
         .run(
             context -> {
-              Report report = ServiceHealth.of(context.getBean(ServiceParts.class));
-              assertEquals(Level.DEGRADED, report.level());
+              HealthReport report =
+                  ServiceHealthAggregator.of(context.getBean(MessagingComponents.class));
+              assertEquals(HealthLevel.DEGRADED, report.level());
               assertThat(String.valueOf(report.details().get("outbox")))
                   .contains("bowline.address");
             });
@@ -70,7 +71,7 @@ final class IgnoredPropertiesTest {
                 assertEquals(
                     List.of(Billing.TOPIC, Billing.DEAD),
                     context.getBean(Bowline.class).admin().topics()));
-    assertThat(log.warnings(IgnoredProperties.class))
+    assertThat(log.warnings(IgnoredPropertyWarnings.class))
         .contains("[bowline.address, bowline.properties.a.b, spring.kafka.security.protocol]")
         .doesNotContain("hunter2");
   }
@@ -108,7 +109,7 @@ final class IgnoredPropertiesTest {
             "bowline.topics[0].groups=a,b",
             "bowline.topics[0].lane=2")
         .run(context -> assertThat(context).hasNotFailed());
-    assertThat(log.warnings(IgnoredProperties.class))
+    assertThat(log.warnings(IgnoredPropertyWarnings.class))
         .contains("bowline.adress", "bowline.sorce", "bowline.topics[0].lane", "there is no broker")
         .doesNotContain("hunter2", "timeout", "linger", "concurrency", "].name", "groups");
   }
@@ -119,6 +120,6 @@ final class IgnoredPropertiesTest {
         .withConfiguration(AutoConfigurations.of(BowlineAutoConfiguration.class))
         .withPropertyValues("bowline.audit=enforce")
         .run(context -> assertThat(context).hasNotFailed());
-    assertThat(log.warnings(IgnoredProperties.class)).contains("bowline.audit");
+    assertThat(log.warnings(IgnoredPropertyWarnings.class)).contains("bowline.audit");
   }
 }

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.Causes;
+import io.bowline.engine.CauseChain;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
@@ -333,7 +333,7 @@ final class JpaServiceIT {
             Exception failure =
                 assertThrows(RuntimeException.class, () -> service.commit(committing));
             assertEquals(List.of(), service.jdbc.queryForList("select * from changed"));
-            assertThat(Causes.of(failure).toString()).contains("Leave the commit to the");
+            assertThat(CauseChain.of(failure).toString()).contains("Leave the commit to the");
           }
           service.commit(() -> service.append("later"));
           assertEquals(List.of("later"), service.sent());
@@ -355,8 +355,8 @@ final class JpaServiceIT {
             Exception failure =
                 assertThrows(RuntimeException.class, () -> service.commit(resetting));
             assertTrue(
-                Causes.of(failure).toString().contains("RESET ALL"),
-                () -> Causes.of(failure).toString());
+                CauseChain.of(failure).toString().contains("RESET ALL"),
+                () -> CauseChain.of(failure).toString());
           }
           service.commit(
               () -> {

@@ -13,7 +13,7 @@ import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.spring.Billing.Noting;
 import io.bowline.spring.Shop.Trades;
-import io.bowline.spring.engine.listener.PoolShares;
+import io.bowline.spring.engine.listener.InboxConnectionAllocator;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -326,7 +326,7 @@ final class ListenerInboxTest {
       shop.property("bowline.listeners.beans.concurrency", set);
     }
     ListAppender<ILoggingEvent> warnings = new ListAppender<>();
-    Logger log = (Logger) LoggerFactory.getLogger(PoolShares.class);
+    Logger log = (Logger) LoggerFactory.getLogger(InboxConnectionAllocator.class);
     log.addAppender(warnings);
     warnings.start();
     try {

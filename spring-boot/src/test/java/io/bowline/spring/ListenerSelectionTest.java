@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.jdbc.JdbcVersionGuard;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
-import io.bowline.spring.engine.listener.IgnoredProperties;
+import io.bowline.spring.engine.listener.IgnoredPropertyWarnings;
 import io.bowline.testkit.Patience;
 import java.util.List;
 import java.util.stream.Stream;
@@ -88,10 +88,10 @@ final class ListenerSelectionTest {
     try (ConnectionLog log = new ConnectionLog()) {
       new Billing(Audit.class).with("bowline.listener.from=newest").run(context -> {});
       new Billing(Orders.class).with("bowline.listener.from=oldest").run(context -> {});
-      assertThat(log.warnings(IgnoredProperties.class)).doesNotContain("'from'");
+      assertThat(log.warnings(IgnoredPropertyWarnings.class)).doesNotContain("'from'");
 
       new Billing(Orders.class).with("bowline.listener.from=newest").run(context -> {});
-      assertThat(log.warnings(IgnoredProperties.class))
+      assertThat(log.warnings(IgnoredPropertyWarnings.class))
           .contains("'from' of listener billing has no effect");
     }
   }

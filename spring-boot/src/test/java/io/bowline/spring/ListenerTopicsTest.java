@@ -118,7 +118,7 @@ final class ListenerTopicsTest {
               "one is read and one reported",
               () ->
                   billing.seen().contains("orders.b")
-                      && ServiceHealth.of(context.getBean(ServiceParts.class))
+                      && ServiceHealthAggregator.of(context.getBean(MessagingComponents.class))
                           .details()
                           .toString()
                           .contains("DEGRADED: cannot read topic orders.a"));

@@ -83,11 +83,11 @@ final class MissingTablesTest {
 
   private static void assertWaitsForTables(ConfigurableApplicationContext context) {
     assertEquals(ReadinessState.REFUSING_TRAFFIC, readiness(context));
-    ServiceParts parts = context.getBean(ServiceParts.class);
+    MessagingComponents parts = context.getBean(MessagingComponents.class);
     Patience.until(
         "each part has been tried",
         () -> parts.pendingStarts().stream().allMatch(one -> one.lastFailure().isPresent()));
-    assertThat(ServiceHealth.of(parts).details().values())
+    assertThat(ServiceHealthAggregator.of(parts).details().values())
         .hasSize(2)
         .allSatisfy(
             part ->

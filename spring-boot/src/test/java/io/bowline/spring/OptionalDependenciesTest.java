@@ -4,7 +4,7 @@ package io.bowline.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.child.WithoutJars;
+import io.bowline.testkit.engine.child.ReducedClasspathRunner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
@@ -89,10 +89,10 @@ final class OptionalDependenciesTest {
   @ValueSource(strings = {"kafka", "rabbitmq"})
   void aPortedServiceNeedsNoneOfThemEither(String project) throws Exception {
     String jars = String.join("|", JDBC, ACTUATOR, OF_TESTS, "jackson-|bowline-codec-kafka");
-    assertEquals("beans", WithoutJars.run(jars, Shop.class, project));
+    assertEquals("beans", ReducedClasspathRunner.run(jars, Shop.class, project));
   }
 
   private static void sendsAndReceivesWithout(String jars) throws Exception {
-    assertEquals("beans", WithoutJars.run(jars + "|" + OF_TESTS, Shop.class, ""));
+    assertEquals("beans", ReducedClasspathRunner.run(jars + "|" + OF_TESTS, Shop.class, ""));
   }
 }

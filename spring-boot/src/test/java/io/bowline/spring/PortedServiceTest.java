@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.message.Message;
-import io.bowline.spring.engine.access.BootProperties;
+import io.bowline.spring.engine.access.BootPropertyReader;
 import io.bowline.testkit.Patience;
 import java.util.List;
 import java.util.Map;
@@ -232,7 +232,7 @@ final class PortedServiceTest {
               "spring.kafka.listener.auto-startup=false");
       settings.access();
       settings.with("bowline.ported=false").access();
-      assertThat(log.warnings(BootProperties.class))
+      assertThat(log.warnings(BootPropertyReader.class))
           .containsOnlyOnce("spring.kafka.listener.auto-startup");
     }
   }

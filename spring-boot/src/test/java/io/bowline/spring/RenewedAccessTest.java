@@ -4,7 +4,7 @@ package io.bowline.spring;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.spring.engine.access.BrokerAccess;
+import io.bowline.spring.engine.access.BrokerAccessSettings;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.Credentials;
 import java.io.File;
@@ -45,8 +45,9 @@ final class RenewedAccessTest {
             "spring.ssl.bundle.pem.broker.reload-on-update=true")
         .run(
             context -> {
-              BrokerAccess access =
-                  BrokerAccess.of(context.getBean(BowlineProperties.class), context).orElseThrow();
+              BrokerAccessSettings access =
+                  BrokerAccessSettings.of(context.getBean(BowlineProperties.class), context)
+                      .orElseThrow();
               KeyStore renewed = open(certificates.server().keyStore());
               SslStoreBundle stores =
                   SslStoreBundle.of(
@@ -72,7 +73,7 @@ final class RenewedAccessTest {
   @Test
   void rabbitGetsTheFileOfAStoreAndNoCopy() {
     Path file = certificates.client().keyStore();
-    BrokerAccess access =
+    BrokerAccessSettings access =
         new BootSettings(
                 "spring.rabbitmq.host=localhost",
                 "spring.rabbitmq.ssl.key-store=" + file.toUri(),

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.bowline.engine.Causes;
-import io.bowline.spring.engine.access.BrokerAccess;
+import io.bowline.engine.CauseChain;
+import io.bowline.spring.engine.access.BrokerAccessSettings;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.util.stream.Stream;
@@ -21,14 +21,15 @@ import org.springframework.core.io.ByteArrayResource;
 
 /** An application.properties as editors save it, read by Boot. Connects to nothing. */
 final class SavedPropertiesTest {
-  private static BrokerAccess access(String text, Charset charset) throws IOException {
+  private static BrokerAccessSettings access(String text, Charset charset) throws IOException {
     try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
       new PropertiesPropertySourceLoader()
           .load("saved", new ByteArrayResource(text.getBytes(charset)))
           .forEach(context.getEnvironment().getPropertySources()::addFirst);
       context.register(BootSettings.Bound.class);
       context.refresh();
-      return BrokerAccess.of(context.getBean(BowlineProperties.class), context).orElseThrow();
+      return BrokerAccessSettings.of(context.getBean(BowlineProperties.class), context)
+          .orElseThrow();
     }
   }
 
@@ -59,6 +60,6 @@ final class SavedPropertiesTest {
     Exception refused =
         assertThrows(Exception.class, () -> access("bowline.address=kafka://h\r\n", UTF_16));
 
-    assertThat(Causes.root(refused)).hasMessageContaining("UTF-16");
+    assertThat(CauseChain.root(refused)).hasMessageContaining("UTF-16");
   }
 }

@@ -158,7 +158,7 @@ final class SeveralDatabasesTest {
   }
 
   private static String health(ApplicationContext context) {
-    return ServiceHealth.of(context.getBean(ServiceParts.class)).toString();
+    return ServiceHealthAggregator.of(context.getBean(MessagingComponents.class)).toString();
   }
 
   private static void awaitHealth(ApplicationContext context, String part) {
@@ -408,7 +408,7 @@ final class SeveralDatabasesTest {
           Patience.until(
               "the new pool is used",
               () ->
-                  context.getBean(ServiceParts.class).databases().stream()
+                  context.getBean(MessagingComponents.class).databases().stream()
                       .anyMatch(database -> database.pool().equals(replacement)));
 
           appendOrder(context, "north", 2);

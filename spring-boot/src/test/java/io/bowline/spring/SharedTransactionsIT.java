@@ -14,7 +14,7 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
-import io.bowline.spring.engine.transaction.TransactionEnds;
+import io.bowline.spring.engine.transaction.TransactionEndTracker;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -523,7 +523,10 @@ final class SharedTransactionsIT {
     run(
         service -> {
           var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
-          service.context.getBean(TransactionEnds.class).postProcessBeforeInitialization(other, "");
+          service
+              .context
+              .getBean(TransactionEndTracker.class)
+              .postProcessBeforeInitialization(other, "");
           service.steps.listener =
               (booking, message) -> {
                 if (booking.id == BAD) {
@@ -541,7 +544,10 @@ final class SharedTransactionsIT {
     run(
         service -> {
           var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
-          service.context.getBean(TransactionEnds.class).postProcessBeforeInitialization(other, "");
+          service
+              .context
+              .getBean(TransactionEndTracker.class)
+              .postProcessBeforeInitialization(other, "");
           service.jdbc.execute("create table audit (id int)");
           service.steps.listener =
               (booking, message) -> {

@@ -3,7 +3,7 @@ package io.bowline.spring;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.bowline.jdbc.engine.deferred.CommitBlock;
+import io.bowline.jdbc.engine.deferred.CommitBlocker;
 import io.bowline.testkit.servers.Servers;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -36,7 +36,7 @@ final class SharingOnMariaDbIT {
   @Test
   void eachSharedTransactionIsRefused() throws SQLException {
     try (Connection connection = DriverManager.getConnection(address)) {
-      assertThatThrownBy(() -> CommitBlock.blockCommits(connection))
+      assertThatThrownBy(() -> CommitBlocker.blockCommits(connection))
           .hasMessageContainingAll("messages-per-transaction", "MariaDB");
     }
   }

@@ -3,7 +3,7 @@ package io.bowline.spring;
 
 import io.bowline.message.Message;
 import io.bowline.message.Received;
-import io.bowline.spring.engine.access.ServiceConnectionsTest.KafkaConnectionDetails;
+import io.bowline.spring.engine.access.ServiceConnectionFinderTest.KafkaConnectionDetails;
 import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 import org.springframework.beans.factory.annotation.Value;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.spring.engine.lifecycle.ShutdownTime;
+import io.bowline.spring.engine.lifecycle.ShutdownTimeBudget;
 import io.bowline.testkit.Patience;
 import java.time.Duration;
 import java.util.List;
@@ -59,7 +59,7 @@ final class ShutdownTest {
   void aPartThatCannotCloseDoesNotHoldUpTheShutdown() {
     CompletableFuture<Boolean> serverIsBack = new CompletableFuture<>();
     CompletableFuture<Boolean> closed = new CompletableFuture<>();
-    new ShutdownTime(new StandardEnvironment())
+    new ShutdownTimeBudget(new StandardEnvironment())
         .stopListeners(Duration.ZERO, () -> closed.complete(serverIsBack.join()));
     assertFalse(closed.isDone());
     serverIsBack.complete(true);

@@ -14,7 +14,7 @@ import io.bowline.jdbc.OutboxWork;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
-import io.bowline.spring.engine.transaction.PlatformTransactions;
+import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
 import io.bowline.testkit.servers.Servers;
 import java.sql.SQLException;
 import java.util.Map;
@@ -87,7 +87,7 @@ final class SpringFailoverIT {
   @Test
   void workOfAnOutboxDiscardsItAfterTheCallersRollback() throws Exception {
     JdbcOutbox outbox =
-        JdbcOutbox.in(pool, name).transactions(PlatformTransactions.ofOutbox(manager, pool));
+        JdbcOutbox.in(pool, name).transactions(PlatformTransactionRunner.ofOutbox(manager, pool));
     OutboxWork<String> append = c -> outbox.append(c, Message.to(Shop.TOPIC).text("100"));
     new TransactionTemplate(manager)
         .executeWithoutResult(

@@ -9,8 +9,8 @@ import io.bowline.jdbc.JdbcInbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Received;
 import io.bowline.spring.BowlineProperties.CreateTables;
-import io.bowline.spring.engine.transaction.BowlineTables;
-import io.bowline.spring.engine.transaction.PlatformTransactions;
+import io.bowline.spring.engine.transaction.BowlineTableCreator;
+import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
 import io.bowline.testkit.servers.Servers;
 import java.util.ArrayList;
 import java.util.List;
@@ -95,7 +95,7 @@ final class SpringSessionsIT {
     pool.setAutoCommit(false);
     pool.setConnectionInitSql("set time zone 'Asia/Tokyo'");
 
-    new BowlineTables(CreateTables.EMBEDDED, List.of()).createIfConfigured(pool);
+    new BowlineTableCreator(CreateTables.EMBEDDED, List.of()).createIfConfigured(pool);
 
     ask("show timezone");
     assertEquals(List.of("Asia/Tokyo"), seen);
@@ -107,8 +107,8 @@ final class SpringSessionsIT {
 
   private void handle(Isolation isolation, Runnable handler) throws Exception {
     JdbcSchema.of(pool).create();
-    PlatformTransactions transactions =
-        PlatformTransactions.ofInbox(new DataSourceTransactionManager(pool), pool)
+    PlatformTransactionRunner transactions =
+        PlatformTransactionRunner.ofInbox(new DataSourceTransactionManager(pool), pool)
             .withIsolationAndTimeout(
                 isolation.value(), TransactionDefinition.TIMEOUT_DEFAULT, connection -> {});
     Received message =

@@ -129,7 +129,7 @@ final class TenantIsolationIT {
             context -> {
               Tenants tenants = context.getBean(Tenants.class);
               BowlineSender sender = context.getBean(BowlineSender.class);
-              ServiceParts parts = context.getBean(ServiceParts.class);
+              MessagingComponents parts = context.getBean(MessagingComponents.class);
               Patience.until(
                   "the databases are usable",
                   () -> parts.databases().stream().allMatch(one -> one.problems().isEmpty()));

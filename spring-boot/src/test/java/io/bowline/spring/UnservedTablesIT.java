@@ -76,7 +76,8 @@ final class UnservedTablesIT {
 
   private static String checkedHealth(AppendingService service) {
     service.context.getBean(JdbcOutbox.class).watchTables().checkAndLogMissingRelays();
-    return ServiceHealth.of(service.context.getBean(ServiceParts.class)).toString();
+    return ServiceHealthAggregator.of(service.context.getBean(MessagingComponents.class))
+        .toString();
   }
 
   @ParameterizedTest

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.spring.engine.transaction.PlatformTransactions;
+import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
@@ -105,7 +105,7 @@ final class UnsuitableTransactionsTest {
         };
 
     assertFalse(
-        PlatformTransactions.ofInbox(new Jta().transactionManager(), down)
+        PlatformTransactionRunner.ofInbox(new Jta().transactionManager(), down)
             .probeIfManagerExcludesDatabase());
   }
 
@@ -121,7 +121,8 @@ final class UnsuitableTransactionsTest {
         };
     DriverManagerDataSource database = new DriverManagerDataSource("jdbc:h2:mem:");
 
-    assertTrue(PlatformTransactions.ofInbox(failing, database).probeIfManagerExcludesDatabase());
+    assertTrue(
+        PlatformTransactionRunner.ofInbox(failing, database).probeIfManagerExcludesDatabase());
   }
 
   @Test

@@ -1,34 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka;
 
-import io.bowline.engine.ContextLoader;
+import io.bowline.engine.ContextClassLoaderSwitch;
 import io.bowline.engine.Durations;
 import io.bowline.engine.Internal;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.kafka.engine.admin.KafkaAdmin;
-import io.bowline.kafka.engine.admin.KafkaGrowth;
-import io.bowline.kafka.engine.connect.ClientVersion;
-import io.bowline.kafka.engine.connect.ConnectionLog;
-import io.bowline.kafka.engine.connect.KafkaAnswers;
-import io.bowline.kafka.engine.connect.LoginWatch;
-import io.bowline.kafka.engine.connect.ReadAhead;
-import io.bowline.kafka.engine.connect.SafeSettings;
-import io.bowline.kafka.engine.connect.SecurityProbe;
-import io.bowline.kafka.engine.connect.SharedAdmin;
-import io.bowline.kafka.engine.receive.ClockWatch;
-import io.bowline.kafka.engine.receive.Compaction;
-import io.bowline.kafka.engine.receive.FirstCommits;
+import io.bowline.kafka.engine.admin.KafkaTopicGrowth;
+import io.bowline.kafka.engine.connect.ConnectionLossLogger;
+import io.bowline.kafka.engine.connect.KafkaAdminCalls;
+import io.bowline.kafka.engine.connect.KafkaClientSettings;
+import io.bowline.kafka.engine.connect.KafkaClientVersion;
+import io.bowline.kafka.engine.connect.LoginRefusalDetector;
+import io.bowline.kafka.engine.connect.ReadAheadLimits;
+import io.bowline.kafka.engine.connect.SecurityProtocolProbe;
+import io.bowline.kafka.engine.connect.SharedAdminClient;
+import io.bowline.kafka.engine.receive.ClockSetBackDetector;
+import io.bowline.kafka.engine.receive.CompactionDetector;
 import io.bowline.kafka.engine.receive.KafkaSubscription;
-import io.bowline.kafka.engine.receive.ReadingRequests;
-import io.bowline.kafka.engine.receive.SilentLanes;
-import io.bowline.kafka.engine.receive.TopicWatch;
-import io.bowline.kafka.engine.send.BatchLimits;
-import io.bowline.kafka.engine.send.CompressedCopies;
+import io.bowline.kafka.engine.receive.StartOffsetCommitter;
+import io.bowline.kafka.engine.receive.SubscribedTopicMonitor;
+import io.bowline.kafka.engine.receive.SubscriptionAdminRequests;
+import io.bowline.kafka.engine.receive.UnreadableLaneDetector;
+import io.bowline.kafka.engine.send.CompressingSender;
+import io.bowline.kafka.engine.send.KafkaProducerFactory;
 import io.bowline.kafka.engine.send.KafkaSender;
-import io.bowline.kafka.engine.send.KafkaSenders;
-import io.bowline.kafka.engine.send.ProducerOpener;
-import io.bowline.kafka.engine.send.RunSenders;
-import io.bowline.kafka.engine.send.SenderPair;
+import io.bowline.kafka.engine.send.KafkaSenderRouter;
+import io.bowline.kafka.engine.send.LargeBatchCheck;
+import io.bowline.kafka.engine.send.PipelinedRelaySenders;
+import io.bowline.kafka.engine.send.SendersByBatchSize;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
@@ -46,8 +46,8 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import io.bowline.transport.engine.ExpiringPositions;
-import io.bowline.transport.engine.ReadAheadMemory;
+import io.bowline.transport.engine.ExpiredPositionRecovery;
+import io.bowline.transport.engine.ReadAheadMemoryBudget;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -90,15 +90,17 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   private static final DescribeClusterOptions LOGIN_CHECK_OPTIONS =
       new DescribeClusterOptions().timeoutMs(LOGIN_CHECK_TIMEOUT_MILLIS);
 
-  /** How long an answer may be missing before {@link SecurityProbe} looks for the reason. */
+  /**
+   * How long an answer may be missing before {@link SecurityProtocolProbe} looks for the reason.
+   */
   private static final Duration SECURITY_PROBE_DELAY = Duration.ofSeconds(1);
 
   private final TransportConfig config;
-  private final SafeSettings settings;
-  private final ReadAheadMemory readAheadMemory;
-  private final SharedAdmin adminClient;
+  private final KafkaClientSettings settings;
+  private final ReadAheadMemoryBudget readAheadMemory;
+  private final SharedAdminClient adminClient;
   private final KafkaAdmin admin;
-  private final KafkaSenders senders;
+  private final KafkaSenderRouter senders;
   private final ConsumingConnection consumingConnection;
 
   /**
@@ -110,15 +112,16 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   /**
    * The admin requests that all subscriptions share. Null until the first subscription opens them.
    */
-  private ReadingRequests.@Nullable Shared readingRequests;
+  private SubscriptionAdminRequests.@Nullable SharedLookups subscriptionLookups;
 
   private volatile boolean closed;
 
-  private KafkaTransport(TransportConfig config, SafeSettings settings, SharedAdmin adminClient) {
+  private KafkaTransport(
+      TransportConfig config, KafkaClientSettings settings, SharedAdminClient adminClient) {
     this.config = config;
-    BrokerEvents logged = new ConnectionLog(config.address(), config.events());
+    BrokerEvents logged = new ConnectionLossLogger(config.address(), config.events());
     this.settings = settings;
-    this.readAheadMemory = new ReadAheadMemory(config.events());
+    this.readAheadMemory = new ReadAheadMemoryBudget(config.events());
     this.adminClient = adminClient;
     this.admin =
         new KafkaAdmin(
@@ -126,7 +129,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
             config.connectTimeout(),
             settings::maxRequestBytes,
             provision ->
-                new KafkaGrowth(
+                new KafkaTopicGrowth(
                     adminClient,
                     this,
                     this::updateLaneCount,
@@ -134,32 +137,36 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
                     config.connectTimeout(),
                     settings.laneCountCheckInterval()),
             () -> openClient(config, settings, () -> new KafkaConsumer<>(settings.forCursor())));
-    ProducerOpener producers = new ProducerOpener(settings, "", this::openProducer);
-    ProducerOpener ofRelays = new ProducerOpener(settings, "-outbox-0", this::openProducer);
-    BatchLimits limits = new BatchLimits(settings, admin::fetchMaxMessageBytes);
+    KafkaProducerFactory producers = new KafkaProducerFactory(settings, "", this::openProducer);
+    KafkaProducerFactory ofRelays =
+        new KafkaProducerFactory(settings, "-outbox-0", this::openProducer);
+    LargeBatchCheck limits = new LargeBatchCheck(settings, admin::fetchMaxMessageBytes);
     this.senders =
-        new KafkaSenders(
-            events -> createSenderPair(producers, limits, events),
-            events -> createSenderPair(ofRelays, limits, events),
+        new KafkaSenderRouter(
+            events -> createSendersByBatchSize(producers, limits, events),
+            events -> createSendersByBatchSize(ofRelays, limits, events),
             // The senders that pipeline an outbox relay's messages of one key report no events:
             // their failures must not stop the connection's other producers.
-            new RunSenders(
+            new PipelinedRelaySenders(
                 (number, large) ->
                     createSender(
-                        producers.relayRunProducerOpener(number, large),
+                        producers.pipelinedRelayProducerSupplier(number, large),
                         config.events(BrokerEvents.NONE),
-                        createCompressedCopies()),
-                limits::acceptsRelayRunBatches),
+                        createCompressingSender()),
+                limits::acceptsPipelinedRelayBatches),
             logged);
     this.consumingConnection = new ConsumingConnection(logged);
   }
 
-  private SenderPair createSenderPair(
-      ProducerOpener producers, BatchLimits limits, BrokerEvents events) {
-    return new SenderPair(
+  private SendersByBatchSize createSendersByBatchSize(
+      KafkaProducerFactory producers, LargeBatchCheck limits, BrokerEvents events) {
+    return new SendersByBatchSize(
         createSender(
-            producers::openWithDefaultBatches, config.events(events), createCompressedCopies()),
-        createSender(producers.largeBatchOpener(), config.events(events), createCompressedCopies()),
+            producers::openWithDefaultBatches, config.events(events), createCompressingSender()),
+        createSender(
+            producers.largeBatchProducerSupplier(),
+            config.events(events),
+            createCompressingSender()),
         limits::acceptsLargeBatches);
   }
 
@@ -167,8 +174,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     return openClient(config, settings, () -> new KafkaProducer<>(producerSettings));
   }
 
-  private CompressedCopies createCompressedCopies() {
-    return new CompressedCopies(
+  private CompressingSender createCompressingSender() {
+    return new CompressingSender(
         codec ->
             createSender(
                 () -> openProducer(settings.forCompressingProducer(codec)),
@@ -179,11 +186,12 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   private KafkaSender createSender(
       Supplier<Producer<byte[], byte[]>> producerFactory,
       TransportConfig senderConfig,
-      @Nullable CompressedCopies copies) {
+      @Nullable CompressingSender copies) {
     return new KafkaSender(
         producerFactory,
         senderConfig,
-        new LoginWatch(() -> adminClient.get().describeCluster(LOGIN_CHECK_OPTIONS).nodes()),
+        new LoginRefusalDetector(
+            () -> adminClient.get().describeCluster(LOGIN_CHECK_OPTIONS).nodes()),
         laneCountsByTopic::remove,
         copies,
         System::nanoTime);
@@ -191,10 +199,10 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   /** Connects to a broker; if that fails, everything is closed again. */
   static KafkaTransport open(TransportConfig config) {
-    ClientVersion.requireSafeVersion(config.address());
-    SafeSettings settings = SafeSettings.of(config);
-    SharedAdmin client =
-        new SharedAdmin(
+    KafkaClientVersion.requireSafeVersion(config.address());
+    KafkaClientSettings settings = KafkaClientSettings.of(config);
+    SharedAdminClient client =
+        new SharedAdminClient(
             () -> openClient(config, settings, () -> Admin.create(settings.forAdmin())), settings);
     try {
       awaitBroker(config, settings, client.get());
@@ -211,7 +219,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     }
   }
 
-  private static void awaitBroker(TransportConfig config, SafeSettings settings, Admin client) {
+  private static void awaitBroker(
+      TransportConfig config, KafkaClientSettings settings, Admin client) {
     String tried = "Reaching Kafka at " + formatHosts(config);
     KafkaFuture<?> answer = client.describeCluster().nodes();
     Duration whole = config.connectTimeout();
@@ -219,9 +228,9 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     if (awaitAnswer(answer, soon, tried)) {
       return;
     }
-    for (String host : config.address().hosts(SafeSettings.DEFAULT_PORT)) {
+    for (String host : config.address().hosts(KafkaClientSettings.DEFAULT_PORT)) {
       Optional<String> mismatch =
-          SecurityProbe.findProtocolMismatch(host, settings.securityProtocol());
+          SecurityProtocolProbe.findProtocolMismatch(host, settings.securityProtocol());
       if (mismatch.isPresent()) {
         throw new TransportException(Verdict.REFUSED, tried + " failed: " + mismatch.get() + ".");
       }
@@ -241,7 +250,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
    */
   private static boolean awaitAnswer(KafkaFuture<?> answer, Duration timeout, String operation) {
     try {
-      KafkaAnswers.await(answer, timeout, operation);
+      KafkaAdminCalls.await(answer, timeout, operation);
       return true;
     } catch (TransportException e) {
       if (e.verdict() == Verdict.REFUSED || Thread.currentThread().isInterrupted()) {
@@ -254,9 +263,9 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   /** Opens a Kafka client, which fails for invalid settings and for hosts without an address. */
   private static <T> T openClient(
-      TransportConfig config, SafeSettings settings, Supplier<T> clientFactory) {
+      TransportConfig config, KafkaClientSettings settings, Supplier<T> clientFactory) {
     try {
-      return ContextLoader.runWithLoaderOf(KafkaTransport.class, clientFactory);
+      return ContextClassLoaderSwitch.runWithLoaderOf(KafkaTransport.class, clientFactory);
     } catch (KafkaException e) {
       String unresolved = describeUnresolvedHosts(config);
       Verdict verdict = unresolved.isEmpty() ? Verdict.REFUSED : Verdict.UNKNOWN;
@@ -270,7 +279,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   private static String describeUnresolvedHosts(TransportConfig config) {
     List<String> names =
-        config.address().hosts(SafeSettings.DEFAULT_PORT).stream()
+        config.address().hosts(KafkaClientSettings.DEFAULT_PORT).stream()
             .map(host -> host.substring(0, host.lastIndexOf(':')))
             .filter(name -> !isResolvable(name))
             .toList();
@@ -286,7 +295,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   }
 
   private static String formatHosts(TransportConfig config) {
-    return String.join(",", config.address().hosts(SafeSettings.DEFAULT_PORT));
+    return String.join(",", config.address().hosts(KafkaClientSettings.DEFAULT_PORT));
   }
 
   @Override
@@ -327,7 +336,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   @Override
   public <C> Optional<C> capability(Class<C> type) {
-    if (type == ExpiringPositions.class) {
+    if (type == ExpiredPositionRecovery.class) {
       return Optional.of(type.cast(admin));
     }
     return type == Growable.class
@@ -348,10 +357,10 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   /**
    * Kafka keeps strict order by the sequence numbers of an idempotent producer: the broker stores
    * the batches of one producer and partition in their order. Three cases need more: {@code
-   * KafkaLane} covers a producer that the broker does not know yet; {@code KafkaSend} ends a
+   * PartitionSender} covers a producer that the broker does not know yet; {@code KafkaSend} ends a
    * producer that gave up a message and may store later ones; and {@link KafkaSender} opens a new
    * producer only after all sends of the old one have a result. The exception is a topic that is
-   * deleted and created again under sends in flight: see {@code KafkaLane}.
+   * deleted and created again under sends in flight: see {@code PartitionSender}.
    */
   @Override
   public boolean keepsStrictOrder() {
@@ -365,7 +374,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
 
   @Override
   public void prepareRuns(String topic, int lane) {
-    senders.prepareRelayRuns(topic, lane);
+    senders.preparePipelinedSends(topic, lane);
   }
 
   /**
@@ -386,17 +395,18 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
   public Subscription subscribe(SubscriptionSpec spec, LaneListener listener) {
     requireOpen("Subscribing to topic " + spec.topic());
     laneCountsByTopic.remove(spec.topic());
-    ReadingRequests requests = new ReadingRequests(sharedReadingRequests(), spec);
+    SubscriptionAdminRequests requests =
+        new SubscriptionAdminRequests(getOrOpenSubscriptionLookups(), spec);
     // These requests are sent together, since each answer may take a long round trip.
     Future<String> cluster = admin.clusterId();
     Future<?> access = requests.startInitialLookups();
     TopicDescription topic = admin.describeTopic(spec.topic());
     requests.awaitGroupAccessCheck(access);
     String clusterId =
-        KafkaAnswers.await(cluster, config.connectTimeout(), "Looking up the cluster's id");
+        KafkaAdminCalls.await(cluster, config.connectTimeout(), "Looking up the cluster's id");
     int count = topic.partitions().size();
-    MemoryBudget.Share memory = readAheadMemory.newSubscriptionShare();
-    ReadAhead usual = ReadAhead.forGuaranteedBytes(memory.guaranteedBytes(), count);
+    MemoryBudget.MemoryQuota memory = readAheadMemory.newSubscriptionQuota();
+    ReadAheadLimits usual = ReadAheadLimits.forGuaranteedBytes(memory.guaranteedBytes(), count);
     KafkaSubscription subscription =
         new KafkaSubscription(
             values ->
@@ -413,11 +423,13 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
             memory,
             listener,
             config.connectTimeout(),
-            new TopicWatch(clusterId, topic.topicId(), requests::lookUpTopic, consumingConnection),
+            new SubscribedTopicMonitor(
+                clusterId, topic.topicId(), requests::lookUpTopic, consumingConnection),
             requests::lookUpLanes,
-            new SilentLanes(requests::lookUpEndOffsets),
-            new Compaction(requests::lookUpCleanupPolicy, requests::hasTransactions, spec.topic()),
-            new ClockWatch(System::currentTimeMillis, settings.sessionTimeout()),
+            new UnreadableLaneDetector(requests::lookUpEndOffsets),
+            new CompactionDetector(
+                requests::lookUpCleanupPolicy, requests::hasTransactions, spec.topic()),
+            new ClockSetBackDetector(System::currentTimeMillis, settings.sessionTimeout()),
             requests::lookUpProgress);
     try {
       subscription.start();
@@ -432,17 +444,17 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
    * Returns the admin requests that all subscriptions share. The first call opens a second admin
    * client for the checks of running consumers, so that no caller queues behind those checks.
    */
-  private synchronized ReadingRequests.Shared sharedReadingRequests() {
+  private synchronized SubscriptionAdminRequests.SharedLookups getOrOpenSubscriptionLookups() {
     requireOpen("Subscribing");
-    if (readingRequests == null) {
-      SharedAdmin background =
-          new SharedAdmin(
+    if (subscriptionLookups == null) {
+      SharedAdminClient background =
+          new SharedAdminClient(
               () -> openClient(config, settings, () -> Admin.create(settings.forBackgroundAdmin())),
               settings);
       admin.useForBacklogLookups(background);
-      readingRequests = new ReadingRequests.Shared(adminClient, background);
+      subscriptionLookups = new SubscriptionAdminRequests.SharedLookups(adminClient, background);
     }
-    return readingRequests;
+    return subscriptionLookups;
   }
 
   @Override
@@ -453,7 +465,7 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
         () ->
             openClient(
                 config, settings, () -> new KafkaConsumer<>(settings.forConsumer(spec, count)));
-    return new FirstCommits(adminClient, spec, config.connectTimeout(), members)
+    return new StartOffsetCommitter(adminClient, spec, config.connectTimeout(), members)
         .commitStartIfNewGroup(count, startTime);
   }
 
@@ -475,8 +487,8 @@ final class KafkaTransport implements Transport, GroupStarting, TopicDeleting {
     closed = true;
     senders.close();
     synchronized (this) {
-      if (readingRequests != null) {
-        readingRequests.backgroundAdmin().close(Duration.ZERO);
+      if (subscriptionLookups != null) {
+        subscriptionLookups.backgroundAdmin().close(Duration.ZERO);
       }
     }
     adminClient.close(config.connectTimeout());

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.engine.Causes;
-import io.bowline.kafka.engine.connect.SafeSettings;
+import io.bowline.engine.CauseChain;
+import io.bowline.kafka.engine.connect.KafkaClientSettings;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
@@ -42,7 +42,7 @@ final class ConnectionPropertiesTest {
   }
 
   private static Map<String, Object> producer(Map<String, String> changed) {
-    return SafeSettings.of(config("h:9092", changed)).forProducer();
+    return KafkaClientSettings.of(config("h:9092", changed)).forProducer();
   }
 
   @ParameterizedTest
@@ -140,7 +140,7 @@ final class ConnectionPropertiesTest {
       for (String cause : causes) {
         assertTrue(refused.toString().contains(cause), refused::toString);
       }
-      assertFalse(Causes.of(refused).toString().contains("hush"), refused::toString);
+      assertFalse(CauseChain.of(refused).toString().contains("hush"), refused::toString);
     }
   }
 }

@@ -7,9 +7,9 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.GrowthConformance;
 import io.bowline.testkit.ServerFixture;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.scenario.GrowingTopic;
-import io.bowline.testkit.engine.servers.GivenServer;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.scenario.TopicGrowthScenario;
+import io.bowline.testkit.engine.servers.ExternalServer;
 import io.bowline.testkit.servers.LocalKafkaCluster;
 import io.bowline.transport.Growth;
 import io.bowline.transport.TransportConfig;
@@ -29,7 +29,7 @@ final class KafkaClusterGrowthIT extends GrowthConformance {
 
   @Override
   protected BrokerFixture broker() {
-    return new ServerFixture(new GivenServer(cluster.address())) {
+    return new ServerFixture(new ExternalServer(cluster.address())) {
       @Override
       public TransportConfig config() {
         return super.config()
@@ -45,8 +45,8 @@ final class KafkaClusterGrowthIT extends GrowthConformance {
 
   @Test
   void keysKeepTheirOrderWhenABrokerDiesDuringOneGrowthAndMissesTheNext() {
-    try (Environment env = new Environment(broker())) {
-      GrowingTopic topic = new GrowingTopic(env);
+    try (BrokerTestEnvironment env = new BrokerTestEnvironment(broker())) {
+      TopicGrowthScenario topic = new TopicGrowthScenario(env);
       ReliableProducer producer = topic.producerBuilder(env.transport()).open();
       topic.sendRoundAndGetSlowKeyLane(producer);
       topic.startMember();
@@ -60,12 +60,12 @@ final class KafkaClusterGrowthIT extends GrowthConformance {
                 topic.sendUntilLaneCountIsUsed(producer, lanes);
               }
             };
-        env.transport().admin().grow(topic.name(), lanes, Duration.ZERO, meanwhile);
+        env.transport().admin().grow(topic.topicName(), lanes, Duration.ZERO, meanwhile);
       }
       topic.awaitWaitingLanes(3);
       restart();
       topic.sendRoundAndGetSlowKeyLane(producer);
-      topic.releaseAndAssertKeyOrder(topic.place.group());
+      topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
       assertEquals(0, topic.metricSum("bowline.producer.unprotected.moves"));
     }
   }

@@ -9,7 +9,7 @@ import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -35,7 +35,7 @@ final class KafkaCompactionIT {
   void aCompactedTopicIsKnownBeforeItsFirstDelivery() {
     kafka.set(topic, "cleanup.policy", "compact,delete");
     try (Member member = new Member(transport, topic, topic + "-g")) {
-      assertTrue(Capabilities.lossFacts(member.subscription).isCompacted());
+      assertTrue(TransportCapabilityLookup.lossFacts(member.subscription).isCompacted());
     }
   }
 
@@ -45,7 +45,7 @@ final class KafkaCompactionIT {
     kafka.store(topic, 0, "b");
     try (Member member = new Member(transport, topic, topic + "-g")) {
       member.receive("b");
-      assertFalse(Capabilities.lossFacts(member.subscription).isCompacted());
+      assertFalse(TransportCapabilityLookup.lossFacts(member.subscription).isCompacted());
     }
   }
 
@@ -55,12 +55,12 @@ final class KafkaCompactionIT {
     kafka.store(topic, 0, "a");
     try (Member member = new Member(transport, topic, topic + "-g")) {
       member.receive("a");
-      assertFalse(Capabilities.lossFacts(member.subscription).isCompacted());
+      assertFalse(TransportCapabilityLookup.lossFacts(member.subscription).isCompacted());
       kafka.set(topic, "cleanup.policy", "compact");
       kafka.storeInTransaction(topic, "b");
       kafka.store(topic, 0, "c");
       member.receive("c");
-      assertTrue(Capabilities.lossFacts(member.subscription).isCompacted());
+      assertTrue(TransportCapabilityLookup.lossFacts(member.subscription).isCompacted());
     }
   }
 }

@@ -3,13 +3,13 @@ package io.bowline.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.kafka.engine.audit.TopicFindings;
+import io.bowline.kafka.engine.audit.KafkaTopicChecks;
 import io.bowline.testkit.BrokerFault;
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.OutageConformance;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.ServerFixture;
-import io.bowline.testkit.engine.servers.GivenServer;
+import io.bowline.testkit.engine.servers.ExternalServer;
 import io.bowline.testkit.servers.LocalKafkaCluster;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Transport;
@@ -59,7 +59,7 @@ final class KafkaOutageIT extends OutageConformance {
   protected BrokerFixture broker() {
     cluster.kill(3);
     PlainKafka.await(() -> listedNodes().equals(List.of(1, 2)));
-    return new ServerFixture(new GivenServer(cluster.address())) {
+    return new ServerFixture(new ExternalServer(cluster.address())) {
       @Override
       public Optional<BrokerFault> topicOutage(String topic) {
         return outage(topic, any -> true);
@@ -92,7 +92,7 @@ final class KafkaOutageIT extends OutageConformance {
         sendRuns(transport, healthy, 500).forEach(CompletableFuture::join);
         assertEquals(List.of(), stuck.stream().filter(CompletableFuture::isDone).toList());
       } finally {
-        failing.forEach(topic -> kafka.set(topic, TopicFindings.MIN_IN_SYNC_SETTING, "1"));
+        failing.forEach(topic -> kafka.set(topic, KafkaTopicChecks.MIN_IN_SYNC_SETTING, "1"));
       }
       stuck.forEach(CompletableFuture::join);
     } finally {
@@ -106,7 +106,7 @@ final class KafkaOutageIT extends OutageConformance {
     IntStream.range(0, lanes).forEach(lane -> replicas.put(lane, List.of(1, follower)));
     NewTopic topic =
         new NewTopic(PlainKafka.name(), replicas)
-            .configs(Map.of(TopicFindings.MIN_IN_SYNC_SETTING, "2"));
+            .configs(Map.of(KafkaTopicChecks.MIN_IN_SYNC_SETTING, "2"));
     PlainKafka.get(kafka.admin.createTopics(List.of(topic)).all());
     return topic.name();
   }
@@ -138,7 +138,7 @@ final class KafkaOutageIT extends OutageConformance {
     return Optional.of(
         BrokerFault.of(
             () -> strike(topic, lanes),
-            () -> kafka.set(topic, TopicFindings.MIN_IN_SYNC_SETTING, "2")));
+            () -> kafka.set(topic, KafkaTopicChecks.MIN_IN_SYNC_SETTING, "2")));
   }
 
   /** A partition needs no more replicas in sync than it has, so the healthy ones keep two. */
@@ -151,7 +151,7 @@ final class KafkaOutageIT extends OutageConformance {
         PlainKafka.get(kafka.admin.alterPartitionReassignments(change).all());
       }
     }
-    kafka.set(topic, TopicFindings.MIN_IN_SYNC_SETTING, "3");
+    kafka.set(topic, KafkaTopicChecks.MIN_IN_SYNC_SETTING, "3");
     try (KafkaProducer<byte[], byte[]> producer =
         kafka.producer(Map.of("retries", 0, "enable.idempotence", false))) {
       all.stream()

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.bowline.kafka.engine.connect.SafeSettings;
-import io.bowline.kafka.engine.connect.SharedAdmin;
-import io.bowline.kafka.engine.receive.ReadingRequests;
+import io.bowline.kafka.engine.connect.KafkaClientSettings;
+import io.bowline.kafka.engine.connect.SharedAdminClient;
+import io.bowline.kafka.engine.receive.SubscriptionAdminRequests;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.JavaCommand;
@@ -159,15 +159,17 @@ final class KafkaReadFailuresIT {
   void theEndOfALaneIsBeforeItsOpenTransaction() {
     open(server.address(), "classic").close();
     kafka.store(topic, 0, "a");
-    SafeSettings settings = SafeSettings.of(Patience.config(server.address()));
-    SharedAdmin admin = new SharedAdmin(() -> Admin.create(settings.forAdmin()), settings);
+    KafkaClientSettings settings = KafkaClientSettings.of(Patience.config(server.address()));
+    SharedAdminClient admin =
+        new SharedAdminClient(() -> Admin.create(settings.forAdmin()), settings);
     try (KafkaProducer<byte[], byte[]> open = kafka.producer(Map.of("transactional.id", topic))) {
       open.initTransactions();
       open.beginTransaction();
       PlainKafka.write(open, new ProducerRecord<>(topic, 0, null, new byte[1]));
       Map<Integer, CompletableFuture<Long>> ends =
-          new ReadingRequests(
-                  new ReadingRequests.Shared(admin, admin), new SubscriptionSpec(topic, topic, 1))
+          new SubscriptionAdminRequests(
+                  new SubscriptionAdminRequests.SharedLookups(admin, admin),
+                  new SubscriptionSpec(topic, topic, 1))
               .lookUpEndOffsets(Set.of(0));
       assertEquals(1, PlainKafka.get(Objects.requireNonNull(ends.get(0))));
     } finally {

@@ -22,7 +22,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
 import io.bowline.transport.Transports;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -291,7 +291,7 @@ final class KafkaReadingIT {
   }
 
   private boolean startAtNewest(String of) {
-    return Capabilities.groupStarting(transport)
+    return TransportCapabilityLookup.groupStarting(transport)
         .start(new SubscriptionSpec(of, group, 100), Optional.empty());
   }
 

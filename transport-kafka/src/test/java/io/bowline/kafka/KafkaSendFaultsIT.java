@@ -3,7 +3,7 @@ package io.bowline.kafka;
 
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.SendFaults;
-import io.bowline.testkit.engine.scenario.WithdrawalScenario;
+import io.bowline.testkit.engine.scenario.SendWithdrawalScenario;
 import io.bowline.testkit.servers.Servers;
 import org.junit.jupiter.api.Test;
 
@@ -16,6 +16,6 @@ final class KafkaSendFaultsIT extends SendFaults {
 
   @Test
   void aWithdrawnMessageIsNotStoredAfterAReconnectButOthersAre() {
-    WithdrawalScenario.assertWithdrawnIsNotStored(broker(), /* failsWhileDisconnected= */ true);
+    SendWithdrawalScenario.assertWithdrawnIsNotStored(broker(), /* failsWhileDisconnected= */ true);
   }
 }

@@ -3,7 +3,7 @@ package io.bowline.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.kafka.engine.connect.KafkaSettings;
+import io.bowline.kafka.engine.connect.TopicOrBrokerConfig;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.PlainClient;
 import io.bowline.transport.Outgoing;
@@ -115,7 +115,8 @@ public final class PlainKafka implements PlainClient {
     get(admin.incrementalAlterConfigs(Map.of(resource, List.of(change))).all());
     await(
         () ->
-            new KafkaSettings(get(admin.describeConfigs(List.of(resource)).all()).get(resource))
+            new TopicOrBrokerConfig(
+                    get(admin.describeConfigs(List.of(resource)).all()).get(resource))
                 .text(name)
                 .equals(Optional.of(value)));
   }

@@ -9,7 +9,7 @@ import io.bowline.consumer.TypeRoutes;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.broker.Migration;
+import io.bowline.testkit.engine.broker.LibraryMigrationScenario;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.TopicSpec;
@@ -36,7 +36,7 @@ import org.springframework.kafka.support.serializer.JacksonJsonSerializer;
 import tools.jackson.databind.json.JsonMapper;
 
 /** From Spring Kafka with its JSON serializers, with the same group id. */
-final class SpringKafkaMigrationIT implements Migration.Pair {
+final class SpringKafkaMigrationIT implements LibraryMigrationScenario.OldAndNewClients {
   private static final int PARTITIONS = 4;
   private static final String DEFAULT_TYPE = "spring.json.value.default.type";
   private static final String STRATEGY = "partition.assignment.strategy";
@@ -90,7 +90,7 @@ final class SpringKafkaMigrationIT implements Migration.Pair {
   @Test
   void aPairMovesConsumerFirstAndOnlyANewGroupSkipsWhatWaits() throws Exception {
     sendByOldProducer("key", "-1");
-    new Migration(bowline, this).migrateConsumerFirst();
+    new LibraryMigrationScenario(bowline, this).migrateConsumerFirst();
 
     CompletableFuture<String> first = new CompletableFuture<>();
     bowline
@@ -106,13 +106,13 @@ final class SpringKafkaMigrationIT implements Migration.Pair {
   void aPairMovesProducerFirstWithADefaultTypeAndBothConsumersAtOnce() throws Exception {
     oldConsumer.put(DEFAULT_TYPE, Order.class.getName());
     overlap = true;
-    new Migration(bowline, this).migrateProducerFirst();
+    new LibraryMigrationScenario(bowline, this).migrateProducerFirst();
   }
 
   @Test
   @Tag("long")
   void aPairMovesProducerFirstWithTheTypeHeader() throws Exception {
-    new Migration(bowline, this).migrateProducerFirst();
+    new LibraryMigrationScenario(bowline, this).migrateProducerFirst();
   }
 
   @Test
@@ -122,7 +122,7 @@ final class SpringKafkaMigrationIT implements Migration.Pair {
     bowline.close();
     bowline = connect("&" + STRATEGY + "=" + RoundRobinAssignor.class.getName());
     overlap = true;
-    new Migration(bowline, this).migrateConsumerFirst();
+    new LibraryMigrationScenario(bowline, this).migrateConsumerFirst();
   }
 
   @Override

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.kafka.engine.TlsFiles;
-import io.bowline.kafka.engine.connect.SafeSettings;
+import io.bowline.kafka.engine.connect.KafkaClientSettings;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.tls.TestCertificates;
 import io.bowline.transport.TransportConfig;
@@ -40,7 +40,7 @@ final class TlsFilesTest {
     config = Patience.config("kafka://localhost?security.protocol=SSL").properties(properties);
   }
 
-  private static SslEngineFactory client(SafeSettings settings) {
+  private static SslEngineFactory client(KafkaClientSettings settings) {
     Map<String, Object> all = settings.forAdmin();
     all.putAll(new AdminClientConfig(all).values());
     SslEngineFactory engines = new TlsFiles.Engines();
@@ -59,7 +59,7 @@ final class TlsFilesTest {
 
   @Test
   void aRenewedKeyIsUsedAlthoughItsFileLooksUnmodified() throws Exception {
-    SslEngineFactory client = client(SafeSettings.of(config));
+    SslEngineFactory client = client(KafkaClientSettings.of(config));
     Certificate before = identity(client);
     var modified = Files.getLastModifiedTime(mounted);
     renew();
@@ -69,13 +69,13 @@ final class TlsFilesTest {
 
   @Test
   void unchangedFilesAreLoadedOnceForAllClients() {
-    SafeSettings settings = SafeSettings.of(config);
+    KafkaClientSettings settings = KafkaClientSettings.of(config);
     assertSame(client(settings).keystore(), client(settings).keystore());
   }
 
   @Test
   void aHalfWrittenOrMissingFileLeavesOldAndNewClientsWorking() throws Exception {
-    SafeSettings settings = SafeSettings.of(config);
+    KafkaClientSettings settings = KafkaClientSettings.of(config);
     SslEngineFactory client = client(settings);
     Certificate before = identity(client);
     Files.write(mounted, Arrays.copyOf(Files.readAllBytes(mounted), 100));
@@ -89,13 +89,13 @@ final class TlsFilesTest {
   @Test
   void aFileThatIsMissingAtTheStartIsAnError() throws IOException {
     Files.delete(mounted);
-    assertThrows(KafkaException.class, () -> client(SafeSettings.of(config)));
+    assertThrows(KafkaException.class, () -> client(KafkaClientSettings.of(config)));
   }
 
   @Test
   void theFactoryOfTheUserIsKept() {
     String name = "ssl.engine.factory.class";
     assertEquals(
-        "Own", SafeSettings.of(config.properties(Map.of(name, "Own"))).forAdmin().get(name));
+        "Own", KafkaClientSettings.of(config.properties(Map.of(name, "Own"))).forAdmin().get(name));
   }
 }

@@ -4,28 +4,28 @@ package io.bowline.rabbitmq;
 import com.rabbitmq.client.Connection;
 import io.bowline.rabbitmq.engine.admin.RabbitAdmin;
 import io.bowline.rabbitmq.engine.audit.RabbitAudit;
-import io.bowline.rabbitmq.engine.connect.ConsumingConnections.Reservation;
+import io.bowline.rabbitmq.engine.connect.ConsumerConnectionPool.ChannelReservation;
 import io.bowline.rabbitmq.engine.connect.RabbitConnections;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
-import io.bowline.rabbitmq.engine.connect.RequestChannels;
-import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
+import io.bowline.rabbitmq.engine.connect.ReconnectingConnection;
+import io.bowline.rabbitmq.engine.connect.RequestChannelPool;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
-import io.bowline.rabbitmq.engine.receive.DeadLetterExchanges;
+import io.bowline.rabbitmq.engine.receive.DeadLetterExchangeSender;
+import io.bowline.rabbitmq.engine.receive.PrefetchSpillFiles;
 import io.bowline.rabbitmq.engine.receive.RabbitSubscription;
-import io.bowline.rabbitmq.engine.receive.SpillFiles;
-import io.bowline.rabbitmq.engine.send.RabbitLetters;
+import io.bowline.rabbitmq.engine.send.RabbitDeadLetterQueues;
 import io.bowline.rabbitmq.engine.send.RabbitPublisher;
-import io.bowline.rabbitmq.engine.topology.DeletionRecord;
-import io.bowline.rabbitmq.engine.topology.GroupQueues;
-import io.bowline.rabbitmq.engine.topology.GroupQueues.Keys;
-import io.bowline.rabbitmq.engine.topology.GroupQueues.Membership;
-import io.bowline.rabbitmq.engine.topology.HeaderValues;
-import io.bowline.rabbitmq.engine.topology.NamedQueue;
-import io.bowline.rabbitmq.engine.topology.QueueKind;
-import io.bowline.rabbitmq.engine.topology.RabbitTopics;
-import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
-import io.bowline.rabbitmq.engine.topology.TagBindings;
+import io.bowline.rabbitmq.engine.topology.AmqpHeaderValueCodec;
+import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
+import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner.BindingKeys;
+import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner.GroupQueueAccess;
+import io.bowline.rabbitmq.engine.topology.QueueDeletionRecord;
+import io.bowline.rabbitmq.engine.topology.QueueTraits;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
+import io.bowline.rabbitmq.engine.topology.TagFilterBinder;
+import io.bowline.rabbitmq.engine.topology.UserNamedQueue;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.GroupStarting;
 import io.bowline.transport.HeaderCodec;
@@ -41,7 +41,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import io.bowline.transport.engine.ReadAheadMemory;
+import io.bowline.transport.engine.ReadAheadMemoryBudget;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Instant;
 import java.util.List;
@@ -58,36 +58,37 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   private static final Logger log = LoggerFactory.getLogger(RabbitTransport.class);
 
   private final RabbitSettings settings;
-  private final ReadAheadMemory readAheadMemory;
+  private final ReadAheadMemoryBudget readAheadMemory;
   private final RabbitConnections connections;
-  private final RabbitTopics topics;
-  private final GroupQueues groups;
-  private final RabbitLetters deadLetterQueues;
+  private final RabbitTopicLookup topics;
+  private final GroupQueueProvisioner groups;
+  private final RabbitDeadLetterQueues deadLetterQueues;
   private final RabbitAudit audit;
   private final RabbitAdmin admin;
   private final RabbitPublisher publisher;
-  private final DeadLetterExchanges deadLetterExchanges;
-  private final SpillFiles spillFiles;
+  private final DeadLetterExchangeSender deadLetterSender;
+  private final PrefetchSpillFiles spillFiles;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   private RabbitTransport(RabbitSettings settings) {
     this.settings = settings;
     this.connections = new RabbitConnections(settings);
-    this.readAheadMemory = new ReadAheadMemory(settings.events());
+    this.readAheadMemory = new ReadAheadMemoryBudget(settings.events());
     this.topics =
-        new RabbitTopics(
-            new RequestChannels(
+        new RabbitTopicLookup(
+            new RequestChannelPool(
                 connections.consuming().primaryConnection(),
                 connections.budget(),
                 settings.connectTimeout()),
             settings);
-    this.groups = new GroupQueues(topics, settings.queueExpiry(), settings.queueMapping());
-    this.deadLetterQueues = new RabbitLetters(topics, groups, settings.queueMapping());
+    this.groups =
+        new GroupQueueProvisioner(topics, settings.queueExpiry(), settings.queueMapping());
+    this.deadLetterQueues = new RabbitDeadLetterQueues(topics, groups, settings.queueMapping());
     this.audit = new RabbitAudit(topics, settings);
-    this.deadLetterExchanges =
-        new DeadLetterExchanges(
-            connections.deadLetters(), settings.confirmTimeout(), audit::deadLetterRoute);
-    this.spillFiles = new SpillFiles(settings.maxSpillFileBytes());
+    this.deadLetterSender =
+        new DeadLetterExchangeSender(
+            connections.deadLetterConnection(), settings.confirmTimeout(), audit::deadLetterRoute);
+    this.spillFiles = new PrefetchSpillFiles(settings.maxSpillFileBytes());
     this.admin = new RabbitAdmin(topics, groups, audit, settings.queueMapping());
     this.publisher =
         new RabbitPublisher(connections.publishing(), topics, deadLetterQueues, settings);
@@ -95,7 +96,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
 
   static RabbitTransport open(RabbitSettings settings) {
     RabbitTransport transport = new RabbitTransport(settings);
-    SupervisedConnection first = transport.connections.consuming().primaryConnection();
+    ReconnectingConnection first = transport.connections.consuming().primaryConnection();
     try {
       first.start();
       first.awaitConnection(settings.connectTimeout());
@@ -145,12 +146,12 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
 
   @Override
   public byte[] encode(Object value) {
-    return HeaderValues.encode(value);
+    return AmqpHeaderValueCodec.encode(value);
   }
 
   @Override
   public Object decode(byte[] encoded) {
-    return HeaderValues.decode(encoded);
+    return AmqpHeaderValueCodec.decode(encoded);
   }
 
   @Override
@@ -162,41 +163,43 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   private RabbitSubscription joinGroup(SubscriptionSpec spec, LaneListener listener) {
     Optional<String> named = settings.queueMapping().queueOfGroup(spec.topic(), spec.group());
     if (named.isPresent()) {
-      return joinNamedQueue(spec, new NamedQueue(named.get()), listener);
+      return joinNamedQueue(spec, new UserNamedQueue(named.get()), listener);
     }
-    Topic topic = topics.reloadTopic(spec.topic());
+    TopicLayout topic = topics.reloadTopic(spec.topic());
     if (topic.queue() != null) {
       throw new TransportException(
           Verdict.REFUSED,
           "Group '%s' cannot subscribe to '%s', which is the queue of another group: name an exchange"
               .formatted(spec.group(), spec.topic()));
     }
-    TagBindings bindings = new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags());
+    TagFilterBinder bindings =
+        new TagFilterBinder(topics, topic, spec.group(), spec.topic(), spec.tags());
     boolean byTags =
-        groups.mayCreate(spec.topic(), spec.group()) && bindings.markQueueTagBoundIfMissing();
-    List<QueueKind> queues =
-        groups.ensureQueues(spec.topic(), spec.group(), topic, byTags ? Keys.NONE : Keys.ALL);
-    groups.lateGroups().warnIfAddedLate(spec);
+        groups.mayCreateQueues(spec.topic(), spec.group()) && bindings.markQueueTagBoundIfMissing();
+    List<QueueTraits> queues =
+        groups.ensureQueues(
+            spec.topic(), spec.group(), topic, byTags ? BindingKeys.NONE : BindingKeys.ALL);
+    groups.lateGroupWarner().warnIfAddedLate(spec);
     boolean filtered = bindings.addBindings(queues.get(0));
-    Membership membership =
-        new Membership(
+    GroupQueueAccess membership =
+        new GroupQueueAccess(
             () -> groups.findMissingLanes(spec.topic(), spec.group(), topic.lanes()),
             () -> recreateQueues(spec, topic.lanes()),
             () -> audit.queues(spec.topic()),
             groups
                 .deletionRecord(spec.topic(), spec.group())
-                .filter(DeletionRecord::showsDeletion));
+                .filter(QueueDeletionRecord::showsDeletion));
     return openSubscription(membership, toConsumeTarget(spec, queues, named), filtered, listener);
   }
 
   private RabbitSubscription joinNamedQueue(
-      SubscriptionSpec spec, NamedQueue queue, LaneListener listener) {
+      SubscriptionSpec spec, UserNamedQueue queue, LaneListener listener) {
     String what = "look for queue " + queue.name();
-    QueueKind kind =
+    QueueTraits kind =
         topics.withChannel(
             what, channels -> queue.inspectForConsumer(channels, spec.topic(), spec.group()));
-    Membership membership =
-        new Membership(
+    GroupQueueAccess membership =
+        new GroupQueueAccess(
             () -> topics.withChannel(what, queue::isDeleted) ? Set.of(0) : Set.of(),
             () -> topics.withChannel(what, queue::requireExists),
             () -> audit.queues(spec.topic()),
@@ -209,7 +212,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
   }
 
   private ConsumeTarget toConsumeTarget(
-      SubscriptionSpec spec, List<QueueKind> queues, Optional<String> namedQueue) {
+      SubscriptionSpec spec, List<QueueTraits> queues, Optional<String> namedQueue) {
     int usual = Math.min(settings.usualPrefetch(), spec.maxUnsettled());
     int most = Math.min(settings.maxPrefetch(), spec.maxUnsettled());
     return new ConsumeTarget(
@@ -220,15 +223,15 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
         most,
         namedQueue,
         settings.queueMapping().keepsOriginalMessageIds(spec.topic(), spec.group()),
-        deadLetterExchanges);
+        deadLetterSender);
   }
 
   private RabbitSubscription openSubscription(
-      Membership membership,
+      GroupQueueAccess membership,
       ConsumeTarget target,
       boolean isFilteredByTags,
       LaneListener listener) {
-    Reservation channels =
+    ChannelReservation channels =
         connections.consuming().reserveChannels(target.lanes(), settings.connectTimeout());
     Supplier<RabbitSubscription> opening =
         () -> {
@@ -241,7 +244,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
                   target,
                   isFilteredByTags,
                   spillFiles,
-                  readAheadMemory.newSubscriptionShare(),
+                  readAheadMemory.newSubscriptionQuota(),
                   listener);
           subscription.open(connection);
           return subscription;
@@ -256,7 +259,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
 
   /** Creates the queues again, unless the topic has changed. */
   private void recreateQueues(SubscriptionSpec spec, int expectedLaneCount) {
-    Topic topic = topics.reloadTopic(spec.topic());
+    TopicLayout topic = topics.reloadTopic(spec.topic());
     if (topic.lanes() != expectedLaneCount) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -265,8 +268,9 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
     }
     // The queues are bound with all routing keys, since the filters of the other members are
     // unknown.
-    List<QueueKind> queues = groups.ensureQueues(spec.topic(), spec.group(), topic, Keys.ALL);
-    new TagBindings(topics, topic, spec.group(), spec.topic(), spec.tags())
+    List<QueueTraits> queues =
+        groups.ensureQueues(spec.topic(), spec.group(), topic, BindingKeys.ALL);
+    new TagFilterBinder(topics, topic, spec.group(), spec.topic(), spec.tags())
         .addBindings(queues.get(0));
   }
 
@@ -283,7 +287,7 @@ final class RabbitTransport implements Transport, GroupStarting, TopicDeleting, 
           "Group %s of topic %s cannot start at %s: RabbitMQ keeps no messages for a group before its queues exist. Use fromNewest(), or create the group earlier by ensure"
               .formatted(spec.group(), spec.topic(), startTime.get()));
     }
-    groups.lateGroups().suppressLateWarning(spec);
+    groups.lateGroupWarner().suppressLateWarning(spec);
     // The subscription creates missing queues, which begin with the next message.
     int lanes = lanes(spec.topic());
     RabbitNames.requireValidNames(spec.topic(), spec.group());

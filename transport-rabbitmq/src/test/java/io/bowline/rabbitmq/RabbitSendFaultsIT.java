@@ -3,7 +3,7 @@ package io.bowline.rabbitmq;
 
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.SendFaults;
-import io.bowline.testkit.engine.scenario.WithdrawalScenario;
+import io.bowline.testkit.engine.scenario.SendWithdrawalScenario;
 import io.bowline.testkit.servers.Servers;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -18,6 +18,7 @@ final class RabbitSendFaultsIT extends SendFaults {
 
   @Test
   void aWithdrawnMessageIsNotStoredAfterAReconnectButOthersAre() {
-    WithdrawalScenario.assertWithdrawnIsNotStored(broker(), /* failsWhileDisconnected= */ false);
+    SendWithdrawalScenario.assertWithdrawnIsNotStored(
+        broker(), /* failsWhileDisconnected= */ false);
   }
 }

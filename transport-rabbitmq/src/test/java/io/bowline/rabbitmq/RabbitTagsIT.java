@@ -29,7 +29,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
@@ -228,7 +228,7 @@ final class RabbitTagsIT {
     SubscriptionSpec spec =
         new SubscriptionSpec(exchange, "g", 10, 10, Duration.ZERO, TagFilter.of(List.of(pattern)));
     try (Subscription member = env.transport().subscribe(spec, new RabbitEnvironment.Diary())) {
-      return Capabilities.lossFacts(member).isFiltered();
+      return TransportCapabilityLookup.lossFacts(member).isFiltered();
     }
   }
 

@@ -8,7 +8,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.message.Message;
 import io.bowline.rabbitmq.engine.connect.RabbitEnvironment;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.broker.Migration;
+import io.bowline.testkit.engine.broker.LibraryMigrationScenario;
 import io.bowline.testkit.memory.InMemoryDedupeStore;
 import java.io.IOException;
 import java.util.Map;
@@ -47,7 +47,7 @@ final class SpringAmqpMigrationIT {
   @Test
   void aPairWithAnExchangeMovesConsumerFirst() throws Exception {
     try (Bowline bowline = withExchange()) {
-      new Migration(bowline, new SpringPair(bowline, true)).migrateConsumerFirst();
+      new LibraryMigrationScenario(bowline, new SpringPair(bowline, true)).migrateConsumerFirst();
     }
   }
 
@@ -55,7 +55,7 @@ final class SpringAmqpMigrationIT {
   @Tag("long")
   void aPairWithAnExchangeMovesProducerFirst() throws Exception {
     try (Bowline bowline = withExchange()) {
-      new Migration(bowline, new SpringPair(bowline, true)).migrateProducerFirst();
+      new LibraryMigrationScenario(bowline, new SpringPair(bowline, true)).migrateProducerFirst();
     }
   }
 
@@ -63,14 +63,14 @@ final class SpringAmqpMigrationIT {
   @Tag("long")
   void aPairWithOnlyAQueueMovesConsumerFirst() throws Exception {
     try (Bowline bowline = withOnlyAQueue()) {
-      new Migration(bowline, new SpringPair(bowline, false)).migrateConsumerFirst();
+      new LibraryMigrationScenario(bowline, new SpringPair(bowline, false)).migrateConsumerFirst();
     }
   }
 
   @Test
   void aPairWithOnlyAQueueMovesProducerFirst() throws Exception {
     try (Bowline bowline = withOnlyAQueue()) {
-      new Migration(bowline, new SpringPair(bowline, false)).migrateProducerFirst();
+      new LibraryMigrationScenario(bowline, new SpringPair(bowline, false)).migrateProducerFirst();
     }
   }
 
@@ -84,7 +84,7 @@ final class SpringAmqpMigrationIT {
     return Patience.connect(address + "&queue." + topic + "=" + queue);
   }
 
-  private final class SpringPair implements Migration.Pair {
+  private final class SpringPair implements LibraryMigrationScenario.OldAndNewClients {
     private final Bowline bowline;
     private final boolean hasExchange;
 

@@ -4,22 +4,22 @@ package io.bowline.rocketmq;
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.OncePerMinute;
-import io.bowline.rocketmq.engine.admin.TopicAdmin;
+import io.bowline.rocketmq.engine.admin.RocketTopicAdmin;
 import io.bowline.rocketmq.engine.connect.NamespaceCheck;
+import io.bowline.rocketmq.engine.connect.ProxyTopicRoute;
 import io.bowline.rocketmq.engine.connect.RocketClient;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
-import io.bowline.rocketmq.engine.connect.Route;
-import io.bowline.rocketmq.engine.group.GroupNews;
 import io.bowline.rocketmq.engine.group.ProxyConsumer;
-import io.bowline.rocketmq.engine.group.RocketMember;
-import io.bowline.rocketmq.engine.message.RocketMessages;
-import io.bowline.rocketmq.engine.message.RocketMessages.SubscribedTopic;
+import io.bowline.rocketmq.engine.group.RetryAndLossMailbox;
+import io.bowline.rocketmq.engine.group.RocketGroupMember;
+import io.bowline.rocketmq.engine.message.RocketMessageConverter;
+import io.bowline.rocketmq.engine.message.RocketMessageConverter.SubscribedTopic;
 import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.rocketmq.engine.message.RocketTags;
-import io.bowline.rocketmq.engine.receive.Intake;
-import io.bowline.rocketmq.engine.receive.Receivers;
+import io.bowline.rocketmq.engine.receive.LongPollReceiver;
+import io.bowline.rocketmq.engine.receive.RocketReceiveLimits;
 import io.bowline.rocketmq.engine.receive.RocketSubscription;
-import io.bowline.rocketmq.engine.route.TopicRoutes;
+import io.bowline.rocketmq.engine.route.TopicRouteCache;
 import io.bowline.rocketmq.engine.send.ProxyProducer;
 import io.bowline.rocketmq.engine.send.RocketSender;
 import io.bowline.transport.Backlog;
@@ -44,7 +44,7 @@ import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.EnsuredGroups;
-import io.bowline.transport.engine.ReadAheadMemory;
+import io.bowline.transport.engine.ReadAheadMemoryBudget;
 import io.bowline.transport.engine.ReleasingSubscription;
 import java.time.Instant;
 import java.util.List;
@@ -65,34 +65,34 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
   private static final Logger log = LoggerFactory.getLogger(RocketTransport.class);
 
   private final RocketSettings settings;
-  private final ReadAheadMemory readAheadMemory;
+  private final ReadAheadMemoryBudget readAheadMemory;
   private final RocketClient client;
-  private final TopicAdmin admin;
-  private final RocketMessages messageConverter;
+  private final RocketTopicAdmin admin;
+  private final RocketMessageConverter messageConverter;
   private final RocketSender sender;
   private final OncePerMinute warningThrottle = new OncePerMinute();
   private final ConsumingConnection connection;
   private final ConcurrentMap<String, Integer> laneCountsByTopic = new ConcurrentHashMap<>();
-  private final TopicRoutes routes;
+  private final TopicRouteCache routes;
   private final NamespaceCheck namespaceCheck;
   private final EnsuredGroups ensuredGroups = new EnsuredGroups();
   private volatile boolean closed;
 
-  private RocketTransport(RocketSettings settings, RocketClient client, TopicAdmin admin) {
+  private RocketTransport(RocketSettings settings, RocketClient client, RocketTopicAdmin admin) {
     this.settings = settings;
     this.client = client;
     this.admin = admin;
-    messageConverter = new RocketMessages(client.provider());
-    readAheadMemory = new ReadAheadMemory(settings.events());
+    messageConverter = new RocketMessageConverter(client.provider());
+    readAheadMemory = new ReadAheadMemoryBudget(settings.events());
     connection = new ConsumingConnection(settings.events());
-    routes = new TopicRoutes(client, admin);
+    routes = new TopicRouteCache(client, admin);
     namespaceCheck = new NamespaceCheck(client);
     sender = new RocketSender(settings, messageConverter, new ProxyProducer(client, routes));
   }
 
   static RocketTransport open(RocketSettings settings) {
     RocketClient client = new RocketClient(settings);
-    TopicAdmin admin = TopicAdmin.of(settings, client);
+    RocketTopicAdmin admin = RocketTopicAdmin.of(settings, client);
     try {
       client.requireReachable();
     } catch (RuntimeException e) {
@@ -188,38 +188,38 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
     String topic = RocketNames.toBrokerTopic(spec.topic());
     String group = RocketNames.toBrokerGroup(spec.group());
     SubscribedTopic subscribed = new SubscribedTopic(spec.topic(), lanes(spec.topic()));
-    Route route = routes.awaitFreshPlacement(topic).route();
+    ProxyTopicRoute route = routes.awaitFreshPlacement(topic).route();
     namespaceCheck.checkWithTopic(topic);
     Predicate<String> prepared = admin.prepareGroup(topic, group);
     ProxyConsumer consumer = new ProxyConsumer(client, topic, group, spec.tags());
-    RocketMember member =
-        new RocketMember(
+    RocketGroupMember member =
+        new RocketGroupMember(
             consumer,
             subscribed,
             spec.group(),
             RocketTags.isAppliedByBroker(spec.tags()),
             settings,
             warningThrottle,
-            new Preparation(topic, group));
+            new GroupSetupScheduler(topic, group));
     int receives = Math.min(settings.maxOpenReceivesPerMaster(), spec.maxUnsettled());
     int batch = Math.min(RocketSettings.MAX_MESSAGES_PER_RECEIVE, spec.maxUnsettled() / receives);
-    Receivers.Plan plan = new Receivers.Plan(receives, batch, prepared);
-    Receivers receivers =
-        new Receivers(member, routes.routeOf(topic), plan, connection, client.workers());
-    GroupNews news = new GroupNews(receivers::wakePollingThread);
+    LongPollReceiver.ReceivePlan plan = new LongPollReceiver.ReceivePlan(receives, batch, prepared);
+    LongPollReceiver receivers =
+        new LongPollReceiver(member, routes.routeOf(topic), plan, connection, client.workers());
+    RetryAndLossMailbox news = new RetryAndLossMailbox(receivers::wakePollingThread);
     try {
       consumer.join(route);
-      admin.startGroupWatch(member, messageConverter, news);
+      admin.startRetryAndLossMonitor(member, messageConverter, news);
     } catch (RuntimeException e) {
       consumer.close();
       throw e;
     }
-    Intake intake =
-        Intake.of(
+    RocketReceiveLimits intake =
+        RocketReceiveLimits.of(
             spec.maxUnsettled(),
             settings.invisibleTime(),
             receives,
-            readAheadMemory.newSubscriptionShare());
+            readAheadMemory.newSubscriptionQuota());
     RocketSubscription subscription =
         new RocketSubscription(member, receivers, intake, news, messageConverter, listener);
     subscription.start();
@@ -230,14 +230,15 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
    * Repeats the setup of a member's group at the brokers, in the background and one setup at a
    * time.
    */
-  private final class Preparation implements Supplier<CompletableFuture<Predicate<String>>> {
+  private final class GroupSetupScheduler
+      implements Supplier<CompletableFuture<Predicate<String>>> {
     private final String topic;
     private final String group;
     private CompletableFuture<Predicate<String>> lastPreparation =
         CompletableFuture.completedFuture(master -> false);
     private boolean preparationQueued;
 
-    Preparation(String topic, String group) {
+    GroupSetupScheduler(String topic, String group) {
       this.topic = topic;
       this.group = group;
     }
@@ -295,11 +296,11 @@ final class RocketTransport implements Transport, GroupStarting, TopicDeleting, 
 
   @Override
   public BrokerAdmin admin() {
-    return new Remembering();
+    return new CachingBrokerAdmin();
   }
 
   /** An admin that remembers the topics and groups that it has ensured. */
-  private final class Remembering implements BrokerAdmin {
+  private final class CachingBrokerAdmin implements BrokerAdmin {
     @Override
     public Provisioning provide(TopicSpec spec, Mode mode) {
       Provisioning found = admin.provide(spec, mode);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
-import io.bowline.rocketmq.engine.connect.ClientJar;
+import io.bowline.rocketmq.engine.connect.RocketClientJarCheck;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
@@ -19,10 +19,10 @@ public final class RocketTransportProvider implements TransportProvider {
   public Transport open(TransportConfig config) {
     RocketSettings settings = RocketSettings.of(config);
     try {
-      ClientJar.requireCompatible();
+      RocketClientJarCheck.requireCompatible();
       return RocketTransport.open(settings);
     } catch (LinkageError e) {
-      throw ClientJar.incompatibleJarFailure(e);
+      throw RocketClientJarCheck.incompatibleJarFailure(e);
     }
   }
 

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.Bowline;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.message.Message;
-import io.bowline.rocketmq.engine.broker.GroupQueue;
-import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.broker.GroupQueueClient;
+import io.bowline.rocketmq.engine.broker.OrderedGroupSetup;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.broker.Migration;
+import io.bowline.testkit.engine.broker.LibraryMigrationScenario;
 import io.bowline.testkit.servers.Servers;
 import java.util.List;
 import java.util.Queue;
@@ -61,28 +61,28 @@ final class ClassicMigrationIT {
 
   @Test
   void anOrderlyPairMovesConsumerFirst() throws Exception {
-    new Migration(bowline, new ClassicPair(true)).migrateConsumerFirst();
+    new LibraryMigrationScenario(bowline, new ClassicPair(true)).migrateConsumerFirst();
   }
 
   @Test
   @Tag("long")
   void anOrderlyPairMovesProducerFirst() throws Exception {
-    new Migration(bowline, new ClassicPair(true)).migrateProducerFirst();
+    new LibraryMigrationScenario(bowline, new ClassicPair(true)).migrateProducerFirst();
   }
 
   @Test
   @Tag("long")
   void aConcurrentPairMovesConsumerFirst() throws Exception {
-    new Migration(bowline, new ClassicPair(false)).migrateConsumerFirst();
+    new LibraryMigrationScenario(bowline, new ClassicPair(false)).migrateConsumerFirst();
   }
 
   @Test
   @Tag("long")
   void aConcurrentPairMovesProducerFirst() throws Exception {
-    new Migration(bowline, new ClassicPair(false)).migrateProducerFirst();
+    new LibraryMigrationScenario(bowline, new ClassicPair(false)).migrateProducerFirst();
   }
 
-  private final class ClassicPair implements Migration.Pair {
+  private final class ClassicPair implements LibraryMigrationScenario.OldAndNewClients {
     private final boolean orderly;
     private final Queue<MessageExt> handled = new ConcurrentLinkedQueue<>();
     private long unacknowledged;
@@ -141,9 +141,9 @@ final class ClassicMigrationIT {
     @Override
     public ConsumerBuilder prepareNewConsumer() throws Exception {
       if (orderly) {
-        classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
+        classic.group(group, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
       }
-      for (GroupQueue queue : GroupQueue.findAll(operator.tools, topic, group)) {
+      for (GroupQueueClient queue : GroupQueueClient.findAll(operator.tools, topic, group)) {
         long next = queue.fetchPosition().orElse(0);
         unacknowledged +=
             handled.stream()

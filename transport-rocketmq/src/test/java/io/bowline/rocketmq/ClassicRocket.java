@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
-import io.bowline.rocketmq.engine.broker.Brokers;
-import io.bowline.rocketmq.engine.broker.GroupQueue;
+import io.bowline.rocketmq.engine.broker.GroupQueueClient;
+import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
 import io.bowline.testkit.Patience;
 import java.util.HashMap;
 import java.util.List;
@@ -46,7 +46,7 @@ public record ClassicRocket(DefaultMQAdminExt tools, String master) {
     tools.createAndUpdateTopicConfig(master, config);
     Patience.until(
         "the name server knows the topic",
-        () -> !unchecked(() -> Brokers.ofTopic(tools, topic)).isEmpty());
+        () -> !unchecked(() -> RocketBrokerLookup.brokersOfTopic(tools, topic)).isEmpty());
   }
 
   /** A started producer, which the caller shuts down. */
@@ -90,9 +90,9 @@ public record ClassicRocket(DefaultMQAdminExt tools, String master) {
 
   /** Answers RECONSUME_LATER for a message, and waits until it is in the group's retry topic. */
   void retry(String topic, String group, long... offsets) throws Exception {
-    GroupQueue from = queue(topic, group);
-    GroupQueue to = queue("%RETRY%" + group, group);
-    long before = GroupQueue.findAll(tools, "%RETRY%" + group, group).isEmpty() ? 0 : end(to);
+    GroupQueueClient from = queue(topic, group);
+    GroupQueueClient to = queue("%RETRY%" + group, group);
+    long before = GroupQueueClient.findAll(tools, "%RETRY%" + group, group).isEmpty() ? 0 : end(to);
     for (long offset : offsets) {
       Patience.until("the message is indexed", () -> end(from) > offset);
       List<MessageExt> failed = from.read(offset, 1).messages();
@@ -104,14 +104,15 @@ public record ClassicRocket(DefaultMQAdminExt tools, String master) {
         "the retries are due, and their topic is registered",
         () ->
             end(to) == before + offsets.length
-                && !unchecked(() -> GroupQueue.findAll(tools, "%RETRY%" + group, group)).isEmpty());
+                && !unchecked(() -> GroupQueueClient.findAll(tools, "%RETRY%" + group, group))
+                    .isEmpty());
   }
 
-  GroupQueue queue(String topic, String group) {
-    return new GroupQueue(tools, master, new MessageQueue(topic, BROKER, 0), group);
+  GroupQueueClient queue(String topic, String group) {
+    return new GroupQueueClient(tools, master, new MessageQueue(topic, BROKER, 0), group);
   }
 
-  private static long end(GroupQueue queue) {
+  private static long end(GroupQueueClient queue) {
     return unchecked(() -> queue.read(0, 1).endOffset());
   }
 

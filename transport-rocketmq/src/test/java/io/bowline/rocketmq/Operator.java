@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq;
 
-import io.bowline.rocketmq.engine.broker.Brokers;
+import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.BrokerAddress;
 import java.util.Properties;
@@ -41,7 +41,7 @@ public final class Operator implements AutoCloseable {
       tools.start();
       master =
           tools.examineBrokerClusterInfo().getBrokerAddrTable().values().stream()
-              .map(Brokers::requireMaster)
+              .map(RocketBrokerLookup::requireMaster)
               .findFirst()
               .orElseThrow();
     } catch (Exception e) {

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.broker.OrderedGroupSetup;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketReplica;
@@ -73,7 +73,7 @@ final class RocketBrokersIT {
       transport.subscribe(SPEC, Reading.ANY_LANE).close();
       SubscriptionGroupConfig found =
           operator.tools.examineSubscriptionGroupConfig(there, "billing");
-      assertTrue(GroupSetup.isOrderedWithoutRetryLimit(found), found::toString);
+      assertTrue(OrderedGroupSetup.isOrderedWithoutRetryLimit(found), found::toString);
       joined.kill();
     }
   }

@@ -11,8 +11,8 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
-import io.bowline.rocketmq.engine.broker.Brokers;
-import io.bowline.rocketmq.engine.broker.OrderedTopic;
+import io.bowline.rocketmq.engine.broker.FifoTopicConfig;
+import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
 import io.bowline.rocketmq.engine.connect.RocketClient;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
 import io.bowline.testkit.Patience;
@@ -179,16 +179,17 @@ final class RocketClusterIT {
   void aRunningMemberReadsAnAddedMasterFromItsFirstMessage() throws Exception {
     try (Operator operator = new Operator(cluster.address())) {
       var brokers = operator.tools.examineBrokerClusterInfo().getBrokerAddrTable();
-      String added = Brokers.requireMaster(brokers.get("broker-b"));
+      String added = RocketBrokerLookup.requireMaster(brokers.get("broker-b"));
       Properties skipping = new Properties();
       skipping.setProperty(
           "initPopOffsetByCheckMsgInMem", "false"); // as if they had left its memory
       operator.tools.updateBrokerConfig(added, skipping);
       operator.tools.createAndUpdateTopicConfig(
-          Brokers.requireMaster(brokers.get("broker-a")), OrderedTopic.newConfig(topic, 2, 64));
+          RocketBrokerLookup.requireMaster(brokers.get("broker-a")),
+          FifoTopicConfig.newConfig(topic, 2, 64));
       awaitMasters(1);
       consume();
-      operator.tools.createAndUpdateTopicConfig(added, OrderedTopic.newConfig(topic, 2, 64));
+      operator.tools.createAndUpdateTopicConfig(added, FifoTopicConfig.newConfig(topic, 2, 64));
       awaitMasters(2);
     }
     try (Bowline other = Patience.connect(cluster.address())) {

@@ -19,9 +19,9 @@ import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.retrystore.InMemoryRetryStore;
-import io.bowline.rocketmq.engine.broker.GroupPositions;
-import io.bowline.rocketmq.engine.broker.GroupSetup;
-import io.bowline.rocketmq.engine.broker.LaneRecord;
+import io.bowline.rocketmq.engine.broker.BrokerGroupClient;
+import io.bowline.rocketmq.engine.broker.LaneCountRecord;
+import io.bowline.rocketmq.engine.broker.OrderedGroupSetup;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Delivery;
@@ -30,7 +30,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -155,14 +155,14 @@ final class RocketExistingIT {
 
   @Test
   void numbersFromANormalTopicAreNotCheckedForGaps() throws Exception {
-    classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
+    classic.group(group, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
     sendNumbers();
     try (Transport transport = new RocketTransportProvider().open(Patience.config(ADDRESS));
         Subscription member =
             transport.subscribe(new SubscriptionSpec(topic, group, 100), Reading.ANY_LANE)) {
       List<Delivery> got = Reading.receive(member, some -> some.size() >= MESSAGES);
 
-      assertFalse(Capabilities.lossFacts(member).deliversInTurns());
+      assertFalse(TransportCapabilityLookup.lossFacts(member).deliversInTurns());
       assertEquals(1, got.stream().map(Delivery::lane).distinct().count(), "lanes of one key");
     }
   }
@@ -201,7 +201,7 @@ final class RocketExistingIT {
   }
 
   private void keepsTheOrderOfAQueue(ConsumerBuilder builder) throws Exception {
-    classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
+    classic.group(group, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
     List<String> texts = IntStream.range(0, MESSAGES).mapToObj(Integer::toString).toList();
     for (String text : texts) {
       classic.send(topic, text.getBytes(UTF_8), Map.of("UNIQ_KEY", "A" + text), 0);
@@ -231,8 +231,8 @@ final class RocketExistingIT {
       classic.topic(topic, "FIFO");
       producer.send(Message.to(topic).key("key").text("fifo")).join();
     }
-    classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
-    new GroupPositions(operator.tools, operator.master).ensureOldestStartPositions(topic, group);
+    classic.group(group, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
+    new BrokerGroupClient(operator.tools, operator.master).ensureOldestStartPositions(topic, group);
     awaitBacklog(topic, group, 2);
   }
 
@@ -256,7 +256,7 @@ final class RocketExistingIT {
     return List.of(
         operator.tools.examineTopicConfig(operator.master, topic).toString(),
         operator.tools.examineSubscriptionGroupConfig(operator.master, group).toString(),
-        LaneRecord.readLaneCount(operator.tools, topic).toString());
+        LaneCountRecord.readLaneCount(operator.tools, topic).toString());
   }
 
   private List<String> warningsOfType() {

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.broker.OrderedGroupSetup;
 import io.bowline.rocketmq.engine.message.RocketDelivery;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
@@ -18,7 +18,7 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +68,7 @@ final class RocketLanesIT {
 
   private void create(boolean ordered) throws Exception {
     new ClassicRocket(operator.tools, operator.master)
-        .group(group, ordered, GroupSetup.UNREACHABLE_RETRY_LIMIT);
+        .group(group, ordered, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
     transport.admin().ensure(TopicSpec.of(topic).lanes(LANES));
   }
 
@@ -118,14 +118,14 @@ final class RocketLanesIT {
   void inAnOrderedGroupALaneWithoutRoomHoldsUpItsQueueAndNoOther() throws Exception {
     create(true);
     try (Subscription member = subscribe(transport, 32_000)) {
-      assertEquals(LANES, Capabilities.lanePausing(member).laneCount());
+      assertEquals(LANES, TransportCapabilityLookup.lanePausing(member).laneCount());
       send(LANES, i -> i, 1);
       acceptUntil(member, lane -> 100, () -> got.size() == LANES);
       String held = queue(got.stream().filter(each -> each.lane() == 0).findAny().orElseThrow());
       Set<Integer> elsewhere =
           lanes(got.stream().filter(each -> !queue(each).equals(held)).toList());
       assertTrue(elsewhere.size() < LANES - 1, "lane 0 shares its queue");
-      assertEquals(Optional.empty(), Capabilities.lanePausing(member).laneLimit(0));
+      assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(0));
       got.clear();
 
       send(100, i -> 0, 1);
@@ -135,13 +135,16 @@ final class RocketLanesIT {
           RocketLanesIT::allButFirst,
           () ->
               got.size() >= elsewhere.size()
-                  && Capabilities.lanePausing(member).laneLimit(0).isPresent());
+                  && TransportCapabilityLookup.lanePausing(member).laneLimit(0).isPresent());
       assertEquals(elsewhere, lanes(got));
       assertTrue(
-          Capabilities.lanePausing(member).laneLimit(0).orElseThrow().contains("queue " + held));
+          TransportCapabilityLookup.lanePausing(member)
+              .laneLimit(0)
+              .orElseThrow()
+              .contains("queue " + held));
       assertEquals(
           Optional.empty(),
-          Capabilities.lanePausing(member).laneLimit(elsewhere.iterator().next()));
+          TransportCapabilityLookup.lanePausing(member).laneLimit(elsewhere.iterator().next()));
 
       acceptUntil(member, lane -> 100, () -> got.size() == 100 + LANES - 1);
       List<Long> offsets =
@@ -183,7 +186,7 @@ final class RocketLanesIT {
       send(LANES - 1, i -> i + 1, 1);
       acceptUntil(member, RocketLanesIT::allButFirst, () -> got.size() >= LANES - 1);
       assertEquals(IntStream.range(1, LANES).boxed().collect(Collectors.toSet()), lanes(got));
-      assertEquals(Optional.empty(), Capabilities.lanePausing(member).laneLimit(0));
+      assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(0));
 
       acceptUntil(member, lane -> 100, () -> got.size() == 400 + LANES - 1);
       assertTrue(got.stream().allMatch(each -> each.attempt() == 1));
@@ -200,9 +203,9 @@ final class RocketLanesIT {
       acceptUntil(
           member,
           RocketLanesIT::allButFirst,
-          () -> Capabilities.lanePausing(member).laneLimit(0).isPresent());
+          () -> TransportCapabilityLookup.lanePausing(member).laneLimit(0).isPresent());
       assertTrue(
-          Capabilities.lanePausing(member)
+          TransportCapabilityLookup.lanePausing(member)
               .laneLimit(0)
               .orElseThrow()
               .contains("2,000 RocketMQ leases"));
@@ -222,10 +225,14 @@ final class RocketLanesIT {
       acceptUntil(
           member,
           RocketLanesIT::allButFirst,
-          () -> Capabilities.lanePausing(member).laneLimit(0).isPresent());
-      assertTrue(Capabilities.lanePausing(member).laneLimit(0).orElseThrow().contains("32 MiB"));
+          () -> TransportCapabilityLookup.lanePausing(member).laneLimit(0).isPresent());
+      assertTrue(
+          TransportCapabilityLookup.lanePausing(member)
+              .laneLimit(0)
+              .orElseThrow()
+              .contains("32 MiB"));
       acceptUntil(member, lane -> 100, () -> got.size() == 40);
-      assertEquals(Optional.empty(), Capabilities.lanePausing(member).laneLimit(0));
+      assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(0));
     }
   }
 

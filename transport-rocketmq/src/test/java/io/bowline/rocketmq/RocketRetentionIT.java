@@ -5,7 +5,7 @@ import static io.bowline.rocketmq.ClassicRocket.unchecked;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.gap.Gap.Cause;
-import io.bowline.rocketmq.engine.broker.GroupQueue;
+import io.bowline.rocketmq.engine.broker.GroupQueueClient;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;
@@ -68,8 +68,8 @@ final class RocketRetentionIT {
     }
     operator.set("fileReservedTime", "0");
     operator.tools.deleteExpiredCommitLogByAddr(operator.master);
-    GroupQueue queue = classic.queue(TOPIC, "with");
-    GroupQueue quiet = classic.queue(QUIET, "with");
+    GroupQueueClient queue = classic.queue(TOPIC, "with");
+    GroupQueueClient quiet = classic.queue(QUIET, "with");
     Patience.until(
         "a file is deleted, which a broker does from a minute after its start",
         () ->

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.gap.Gap.Cause;
-import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.broker.OrderedGroupSetup;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Backlog;
@@ -20,7 +20,7 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.Transport;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -98,7 +98,7 @@ final class RocketRetryTopicsIT {
     try (Subscription first = subscribe(topic)) {
       returned = polled(first, MANY);
     }
-    classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
+    classic.group(group, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
     awaitBacklog(left -> left.messages() == MANY && left.heldBack().contains(retryTopic));
 
     try (Subscription second = subscribe(topic)) {
@@ -122,7 +122,7 @@ final class RocketRetryTopicsIT {
       List<Delivery> got = Reading.receive(member, some -> some.size() >= MANY);
       assertEquals(IntStream.range(0, MANY).mapToObj(i -> "m" + i).toList(), texts(got));
       assertEquals(2, got.get(0).attempt());
-      assertFalse(Capabilities.lossFacts(member).deliversInTurns());
+      assertFalse(TransportCapabilityLookup.lossFacts(member).deliversInTurns());
     }
     assertEquals(0, transport.admin().backlog(topic, group).messages());
     assertEquals(List.of(), losses.all);
@@ -131,7 +131,7 @@ final class RocketRetryTopicsIT {
   @Test
   @Tag("long")
   void aRetryIsTheSameMessageAsItsFirstDelivery() throws Exception {
-    create(topic, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
+    create(topic, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
     ByteArrayOutputStream packed = new ByteArrayOutputStream();
     try (DeflaterOutputStream out = new DeflaterOutputStream(packed)) {
       out.write("large".getBytes(UTF_8));
@@ -154,7 +154,7 @@ final class RocketRetryTopicsIT {
   @Test
   @Tag("long")
   void aRetryIsKeptUntilItIsAccepted() throws Exception {
-    create(topic, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
+    create(topic, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
     classic.retry(
         topic, group, sendClassic(topic, "a"), sendClassic(topic, "b"), sendClassic(topic, "c"));
     try (Subscription first = subscribe(topic)) {
@@ -173,8 +173,8 @@ final class RocketRetryTopicsIT {
 
   @Test
   void retriesBehindOneOfAnUnreadTopicAreReportedUntilThatTopicHasAConsumer() throws Exception {
-    create(topic, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
-    create(other, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
+    create(topic, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
+    create(other, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
     classic.retry(other, group, sendClassic(other, "foreign"));
     classic.retry(topic, group, sendClassic(topic, "ours"));
 

@@ -11,9 +11,9 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.bowline.gap.Gap.Cause;
-import io.bowline.rocketmq.engine.broker.GroupQueue;
-import io.bowline.rocketmq.engine.broker.GroupSetup;
-import io.bowline.rocketmq.engine.group.RocketMember;
+import io.bowline.rocketmq.engine.broker.GroupQueueClient;
+import io.bowline.rocketmq.engine.broker.OrderedGroupSetup;
+import io.bowline.rocketmq.engine.group.RocketGroupMember;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;
@@ -65,7 +65,7 @@ final class RocketSecuredRetriesIT {
   private final String popTopic = "%RETRY%" + group + "_" + topic;
   private final SubscriptionSpec spec = new SubscriptionSpec(topic, group, 100);
   private final ReportedLosses losses = new ReportedLosses();
-  private final Logger log = (Logger) LoggerFactory.getLogger(RocketMember.class);
+  private final Logger log = (Logger) LoggerFactory.getLogger(RocketGroupMember.class);
   private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
 
   @BeforeAll
@@ -143,7 +143,7 @@ final class RocketSecuredRetriesIT {
       classic.send(topic, new byte[1], Map.of("UNIQ_KEY", "later" + i), 0);
     }
 
-    GroupQueue retries = classic.queue(popTopic, group);
+    GroupQueueClient retries = classic.queue(popTopic, group);
     for (int i = 0; i < 20; i++) {
       assertEquals(1, retries.peekPopRetries(topic, 0, 1).messages().size());
     }
@@ -223,7 +223,7 @@ final class RocketSecuredRetriesIT {
             returned.addAll(first.poll(MANY, Duration.ofMillis(200)));
             return returned.size() == MANY;
           });
-      classic.group(group, true, GroupSetup.UNREACHABLE_RETRY_LIMIT);
+      classic.group(group, true, OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
     }
     Patience.until(
         "all wait in the retry topic",

@@ -3,7 +3,7 @@ package io.bowline.rocketmq;
 
 import io.bowline.testkit.BrokerFixture;
 import io.bowline.testkit.SendFaults;
-import io.bowline.testkit.engine.scenario.WithdrawalScenario;
+import io.bowline.testkit.engine.scenario.SendWithdrawalScenario;
 import io.bowline.testkit.servers.LocalRocket;
 import io.bowline.testkit.servers.LocalRocketSetup;
 import org.junit.jupiter.api.AfterAll;
@@ -30,6 +30,6 @@ final class RocketSendFaultsIT extends SendFaults {
 
   @Test
   void aWithdrawnMessageIsNotStoredAfterAReconnectButOthersAre() {
-    WithdrawalScenario.assertWithdrawnIsNotStored(broker(), /* failsWhileDisconnected= */ true);
+    SendWithdrawalScenario.assertWithdrawnIsNotStored(broker(), /* failsWhileDisconnected= */ true);
   }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.effects;
 
-import io.bowline.benchmarks.harness.Operation;
-import io.bowline.benchmarks.harness.Scenario;
-import io.bowline.benchmarks.harness.Workers;
-import io.bowline.benchmarks.measure.Entry;
-import io.bowline.benchmarks.servers.Database;
+import io.bowline.benchmarks.harness.BenchmarkScenario;
+import io.bowline.benchmarks.harness.BenchmarkWorkerPool;
+import io.bowline.benchmarks.harness.MeasuredOperation;
+import io.bowline.benchmarks.measure.NamedContestant;
+import io.bowline.benchmarks.servers.BenchmarkDatabase;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.jdbc.JdbcInbox;
@@ -19,24 +19,24 @@ import java.util.List;
 import java.util.stream.LongStream;
 
 /** A business transaction without and with an inbox. */
-final class InboxScenario implements Scenario {
+final class InboxScenario implements BenchmarkScenario {
   private static final int WORKERS = 8;
   private static final int BATCH_SIZE = 10;
   private static final String NO_INBOX_LABEL = "the transaction alone";
 
-  private final Workers workers = new Workers(WORKERS);
+  private final BenchmarkWorkerPool workers = new BenchmarkWorkerPool(WORKERS);
   private final String databaseProduct;
   private final int statementsPerTransaction;
-  private final Database database;
-  private final BeanTables tables;
+  private final BenchmarkDatabase database;
+  private final BenchmarkAccountTables tables;
   private final JdbcInbox inbox;
 
   private InboxScenario(String databaseProduct, BrokerServer server, int reads)
       throws SQLException {
     this.databaseProduct = databaseProduct;
     this.statementsPerTransaction = 2 + reads;
-    this.database = new Database(server, WORKERS);
-    this.tables = new BeanTables(database, reads);
+    this.database = new BenchmarkDatabase(server, WORKERS);
+    this.tables = new BenchmarkAccountTables(database, reads);
     this.inbox = JdbcInbox.in(database.dataSource(), tables.group()).purgeByHand().open();
   }
 
@@ -59,26 +59,27 @@ final class InboxScenario implements Scenario {
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> contestants() {
+  public List<NamedContestant<BenchmarkScenario.Measurer>> contestants() {
     return List.of(
-        Entry.baseline(NO_INBOX_LABEL, workers.measurementOf(() -> tables::deductInTransaction)),
-        new Entry<>(
+        NamedContestant.baseline(
+            NO_INBOX_LABEL, workers.measurementOf(() -> tables::deductInTransaction)),
+        new NamedContestant<>(
             "Bowline's inbox",
             NO_INBOX_LABEL,
             workers.measurementOf(() -> singleMessageOperation(inbox))),
-        new Entry<>(
+        new NamedContestant<>(
             "Bowline's inbox, %d messages in a transaction".formatted(BATCH_SIZE),
             NO_INBOX_LABEL,
             workers.measurementOf(() -> batchOperation(inbox))));
   }
 
-  private Operation singleMessageOperation(JdbcInbox inbox) {
+  private MeasuredOperation singleMessageOperation(JdbcInbox inbox) {
     Handler handler = inbox.handler(tables::deduct);
     return number -> handler.handle(tables.message(number));
   }
 
   /** Batches whose rows are changed in the same order by all workers, to prevent deadlocks. */
-  private Operation batchOperation(JdbcInbox inbox) {
+  private MeasuredOperation batchOperation(JdbcInbox inbox) {
     BatchHandler handler =
         inbox.batchHandler(
             (messages, connection) -> {
@@ -86,7 +87,7 @@ final class InboxScenario implements Scenario {
                 tables.deduct(message, connection);
               }
             });
-    return new Operation() {
+    return new MeasuredOperation() {
       @Override
       public void processItem(long number) throws Exception {
         handler.handle(
@@ -94,7 +95,7 @@ final class InboxScenario implements Scenario {
                     // No other worker uses these numbers.
                     -(number + 1) * BATCH_SIZE, -number * BATCH_SIZE)
                 .boxed()
-                .sorted(Comparator.comparing(BeanTables::accountOfMessage))
+                .sorted(Comparator.comparing(BenchmarkAccountTables::accountOfMessage))
                 .map(tables::message)
                 .toList());
       }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.effects;
 
-import io.bowline.benchmarks.harness.Messages;
-import io.bowline.benchmarks.harness.Scenario;
-import io.bowline.benchmarks.measure.Entry;
-import io.bowline.benchmarks.measure.Meter;
-import io.bowline.benchmarks.measure.Turn;
-import io.bowline.benchmarks.measure.Waits;
-import io.bowline.benchmarks.servers.Database;
-import io.bowline.benchmarks.servers.Kafka;
+import io.bowline.benchmarks.harness.BenchmarkMessages;
+import io.bowline.benchmarks.harness.BenchmarkScenario;
+import io.bowline.benchmarks.measure.MeasurementResult;
+import io.bowline.benchmarks.measure.NamedContestant;
+import io.bowline.benchmarks.measure.PreciseWaiter;
+import io.bowline.benchmarks.measure.ResourceUsageMeter;
+import io.bowline.benchmarks.servers.BenchmarkDatabase;
+import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
@@ -41,7 +41,7 @@ import org.apache.kafka.common.TopicPartition;
  * From Kafka to PostgreSQL: an update and an insert for each message, whose key is its account. All
  * contestants have the same number of threads and connections, and read the same log.
  */
-final class KafkaInboxScenario implements Scenario {
+final class KafkaInboxScenario implements BenchmarkScenario {
   /** The number of threads, and also of partitions and of connections. */
   private static final int THREADS = 8;
 
@@ -55,16 +55,16 @@ final class KafkaInboxScenario implements Scenario {
   private static final String INSERT_SEEN_IDS_SQL =
       "insert into seen (id) select unnest(?) on conflict do nothing returning id";
 
-  private final Kafka kafka = new Kafka();
-  private final Database database = Database.startDurablePostgres(THREADS);
-  private final BeanTables tables = new BeanTables(database, 0);
+  private final KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker();
+  private final BenchmarkDatabase database = BenchmarkDatabase.startDurablePostgres(THREADS);
+  private final BenchmarkAccountTables tables = new BenchmarkAccountTables(database, 0);
   private final String topic = kafka.replaceTopic(THREADS);
   private final long messageCount;
   private final LongAdder committedCount = new LongAdder();
   private int nextGroupNumber;
 
   /** Starts one of the compared consumers as a member of the given group. */
-  private interface Reader {
+  private interface ConsumerStarter {
     AutoCloseable open(String group);
   }
 
@@ -72,21 +72,22 @@ final class KafkaInboxScenario implements Scenario {
    * Applies the messages of one poll to the database. The map has the numeric key of each message,
    * by its id.
    */
-  private interface Poll {
+  private interface PolledBatchHandler {
     void apply(Map<String, Long> numbers) throws SQLException;
   }
 
-  KafkaInboxScenario(Duration turnDuration) throws Exception {
-    messageCount = Math.max(10_000, MESSAGES_PER_SECOND * turnDuration.toMillis() / 1_000);
+  KafkaInboxScenario(Duration measurementDuration) throws Exception {
+    messageCount = Math.max(10_000, MESSAGES_PER_SECOND * measurementDuration.toMillis() / 1_000);
     database.execute("create table seen (id text primary key, at timestamptz default now())");
     // The inbox has such an index too, for purging.
     database.execute("create index on seen (at)");
-    byte[] body = Messages.body(1_024);
+    byte[] body = BenchmarkMessages.body(1_024);
     Random random = new Random(42);
-    Messages.sendAll(
+    BenchmarkMessages.sendAll(
         kafka.bowline.producer("benchmark").window(10_000, 16L << 20),
         messageCount,
-        number -> Message.to(topic).key("" + random.nextInt(BeanTables.ACCOUNTS)).body(body));
+        number ->
+            Message.to(topic).key("" + random.nextInt(BenchmarkAccountTables.ACCOUNTS)).body(body));
   }
 
   @Override
@@ -95,7 +96,7 @@ final class KafkaInboxScenario implements Scenario {
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> contestants() {
+  public List<NamedContestant<BenchmarkScenario.Measurer>> contestants() {
     InboxBatchHandler inLoop =
         (batch, connection) -> {
           for (Received message : batch) {
@@ -107,7 +108,7 @@ final class KafkaInboxScenario implements Scenario {
             tables.deductAll(
                 connection, batch.stream().map(KafkaInboxScenario::keyAsNumber).toList());
     return List.of(
-        Entry.baseline(
+        NamedContestant.baseline(
             BASELINE_LABEL, measurementOf(plainClientReader(this::applyDeduplicatedBatch))),
         comparedToBaseline(
             "plain threads, a transaction per message, no deduplication",
@@ -132,31 +133,33 @@ final class KafkaInboxScenario implements Scenario {
     return Long.parseLong(message.key().orElseThrow());
   }
 
-  private Entry<Scenario.Turner> comparedToBaseline(String name, Reader reader) {
-    return new Entry<>(name, BASELINE_LABEL, measurementOf(reader));
+  private NamedContestant<BenchmarkScenario.Measurer> comparedToBaseline(
+      String name, ConsumerStarter reader) {
+    return new NamedContestant<>(name, BASELINE_LABEL, measurementOf(reader));
   }
 
   /** Measures from the first commit, for the given time or to the end of the log. */
-  private Scenario.Turner measurementOf(Reader reader) {
+  private BenchmarkScenario.Measurer measurementOf(ConsumerStarter reader) {
     return time -> {
       database.execute("truncate seen, bowline_inbox, deduction");
       database.vacuumAndCheckpoint();
       committedCount.reset();
       AutoCloseable reading = reader.open(tables.group() + "-" + nextGroupNumber++);
       try (reading) {
-        if (!Waits.awaitCondition(
+        if (!PreciseWaiter.awaitCondition(
             () -> committedCount.sum() > 0, CHECK_INTERVAL, Patience.limit())) {
           throw new IllegalStateException("No message of " + topic + " took effect");
         }
-        Meter meter = new Meter();
+        ResourceUsageMeter meter = new ResourceUsageMeter();
         long before = committedCount.sum();
-        Waits.awaitCondition(() -> committedCount.sum() >= messageCount, CHECK_INTERVAL, time);
-        return new Turn(Math.max(1, committedCount.sum() - before), meter.read());
+        PreciseWaiter.awaitCondition(
+            () -> committedCount.sum() >= messageCount, CHECK_INTERVAL, time);
+        return new MeasurementResult(Math.max(1, committedCount.sum() - before), meter.read());
       }
     };
   }
 
-  private Reader inboxReader(
+  private ConsumerStarter inboxReader(
       InboxBatchHandler work, BiFunction<ConsumerBuilder, BatchHandler, ReliableConsumer> start) {
     return group -> {
       JdbcInbox inbox = JdbcInbox.in(database.dataSource(), group).purgeByHand().open();
@@ -206,7 +209,7 @@ final class KafkaInboxScenario implements Scenario {
   }
 
   /** A thread for each partition, which commits its offset after each poll. */
-  private Reader plainClientReader(Poll work) {
+  private ConsumerStarter plainClientReader(PolledBatchHandler work) {
     return group -> {
       AtomicBoolean closed = new AtomicBoolean();
       ExecutorService threads = Executors.newFixedThreadPool(THREADS);
@@ -226,7 +229,8 @@ final class KafkaInboxScenario implements Scenario {
   }
 
   private boolean pollUntilClosed(
-      TopicPartition partition, String group, Poll work, AtomicBoolean closed) throws SQLException {
+      TopicPartition partition, String group, PolledBatchHandler work, AtomicBoolean closed)
+      throws SQLException {
     try (KafkaConsumer<String, byte[]> consumer = kafka.openPlainConsumer(group)) {
       consumer.assign(List.of(partition));
       while (!closed.get()) {

@@ -2,7 +2,7 @@
 package io.bowline.benchmarks.letters;
 
 import io.bowline.Bowline;
-import io.bowline.benchmarks.measure.Options;
+import io.bowline.benchmarks.measure.BenchmarkOptions;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.producer.ReliableProducer;
@@ -37,18 +37,18 @@ public final class SummaryScenario {
   private static final String SAMPLE_STACK_TRACE =
       "at shop.billing.Ledger.book(Ledger.java:120) < ".repeat(20);
 
-  private record Seconds(double elapsed, double processor) {}
+  private record ProcessTimes(double elapsedSeconds, double cpuSeconds) {}
 
   private SummaryScenario() {}
 
   /** Prints the table; short runs use a hundredth of the letters. */
-  public static void run(Options options, PrintStream out)
+  public static void run(BenchmarkOptions options, PrintStream out)
       throws IOException, InterruptedException {
     String address = Servers.kafka().address();
     String topic = "dead-" + UUID.randomUUID();
     int size = options.bodySizes().get(0);
     int few =
-        options.turnDuration().compareTo(Duration.ofSeconds(1)) < 0
+        options.measurementDuration().compareTo(Duration.ofSeconds(1)) < 0
             ? DEAD_LETTER_COUNT / 100
             : DEAD_LETTER_COUNT;
     out.printf("%n## Summary of dead letters on Kafka, heap of 128 MiB%n%n");
@@ -58,7 +58,7 @@ public final class SummaryScenario {
     for (int letters : List.of(few, 10 * few)) {
       sendDeadLetters(address, topic, stored, letters, new byte[size]);
       stored = letters;
-      List<Seconds> rounds = new ArrayList<>();
+      List<ProcessTimes> rounds = new ArrayList<>();
       while (rounds.size() < Math.min(MAX_ROUNDS, options.rounds())) {
         rounds.add(measureSummaryInNewJvm(address, topic, letters));
       }
@@ -66,12 +66,13 @@ public final class SummaryScenario {
           "| %d | %,d | %s | %s |%n",
           size,
           letters,
-          formatMedianAndRange(rounds, Seconds::elapsed),
-          formatMedianAndRange(rounds, Seconds::processor));
+          formatMedianAndRange(rounds, ProcessTimes::elapsedSeconds),
+          formatMedianAndRange(rounds, ProcessTimes::cpuSeconds));
     }
   }
 
-  private static String formatMedianAndRange(List<Seconds> rounds, ToDoubleFunction<Seconds> part) {
+  private static String formatMedianAndRange(
+      List<ProcessTimes> rounds, ToDoubleFunction<ProcessTimes> part) {
     double[] sorted = rounds.stream().mapToDouble(part).sorted().toArray();
     return "%.1f (%.1f to %.1f)"
         .formatted(sorted[sorted.length / 2], sorted[0], sorted[sorted.length - 1]);
@@ -120,7 +121,7 @@ public final class SummaryScenario {
                 SAMPLE_STACK_TRACE));
   }
 
-  private static Seconds measureSummaryInNewJvm(String address, String topic, int letters)
+  private static ProcessTimes measureSummaryInNewJvm(String address, String topic, int letters)
       throws IOException, InterruptedException {
     long start = System.nanoTime();
     Process process =
@@ -141,7 +142,7 @@ public final class SummaryScenario {
       if (process.waitFor() != 0) {
         throw new IllegalStateException("The summary ended with status " + process.exitValue());
       }
-      return new Seconds((System.nanoTime() - start) / 1e9, Long.parseLong(millis) / 1e3);
+      return new ProcessTimes((System.nanoTime() - start) / 1e9, Long.parseLong(millis) / 1e3);
     } finally {
       process.destroyForcibly();
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.micro;
 
-import io.bowline.gap.engine.ArrivalKind;
 import io.bowline.gap.engine.GapDetector;
+import io.bowline.gap.engine.SequenceCheckResult;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
@@ -85,7 +85,7 @@ public class GapBenchmark extends MicroBenchmark {
 
   /** Measures how the gap detector processes the arrival of one message. */
   @Benchmark
-  public ArrivalKind observe() {
+  public SequenceCheckResult observe() {
     if (nextMessageIndex == MESSAGES) {
       nextMessageIndex = 0;
       detector = newDetector();

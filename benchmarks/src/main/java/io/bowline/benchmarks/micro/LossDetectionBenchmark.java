@@ -2,8 +2,8 @@
 package io.bowline.benchmarks.micro;
 
 import io.bowline.gap.BodyCheck;
-import io.bowline.gap.engine.ArrivalKind;
 import io.bowline.gap.engine.GapDetector;
+import io.bowline.gap.engine.SequenceCheckResult;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
@@ -85,13 +85,13 @@ public class LossDetectionBenchmark extends MicroBenchmark {
 
   /** Measures writing the stamp, plus the consumer's body check and gap detection. */
   @Benchmark
-  public ArrivalKind stampingAndDetection(Blackhole saved) {
+  public SequenceCheckResult stampingAndDetection(Blackhole saved) {
     long number = sentCount++;
     int lane = (int) (number % LANES);
     String key = keys[(int) (number % KEYS)];
     Received message = Received.of(origins[lane], key, stampHeaders(number), bodyContent);
     saved.consume(check.look(message));
-    ArrivalKind sight = detector.onMessageArrived(lane, message, false, 1_000);
+    SequenceCheckResult sight = detector.onMessageArrived(lane, message, false, 1_000);
     detector.markCompleted(lane, message, false);
     if (number % MESSAGES_PER_SAVE == 0) {
       saved.consume(detector.takeChangedStates());

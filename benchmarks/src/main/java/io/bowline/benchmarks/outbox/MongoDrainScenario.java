@@ -7,8 +7,8 @@ import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.Filters;
 import com.mongodb.client.model.Sorts;
-import io.bowline.benchmarks.harness.Scenario;
-import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.harness.BenchmarkScenario;
+import io.bowline.benchmarks.measure.NamedContestant;
 import io.bowline.message.Message;
 import io.bowline.mongodb.MongoOutbox;
 import io.bowline.mongodb.MongoSchema;
@@ -31,11 +31,11 @@ import org.bson.types.Binary;
 import org.jspecify.annotations.Nullable;
 
 /** One relay drains an outbox on MongoDB, compared with a poller that keeps no order. */
-final class MongoDrainScenario implements Scenario {
+final class MongoDrainScenario implements BenchmarkScenario {
   private static final String NAIVE_POLLER_LABEL = "naive poller, no order";
   private static final String DATABASE = "bench";
   private static final int BATCH_SIZE = 500;
-  private static final int BACKLOG_PER_TURN_SECOND = 10_000;
+  private static final int BACKLOG_PER_MEASURED_SECOND = 10_000;
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final OutboxFixture fixture = new OutboxFixture();
@@ -45,20 +45,23 @@ final class MongoDrainScenario implements Scenario {
   @Override
   public String title() {
     return "Draining from MongoDB to Kafka, 1 KiB, %,d keys, %d partitions"
-        .formatted(Load.KEY_COUNT, OutboxFixture.LANES);
+        .formatted(OutboxBenchmarkMessages.KEY_COUNT, OutboxFixture.LANES);
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> contestants() {
+  public List<NamedContestant<BenchmarkScenario.Measurer>> contestants() {
     return List.of(
-        Entry.baseline(NAIVE_POLLER_LABEL, measurementOf((same, topic) -> new Poller(topic))),
-        new Entry<>(
-            "Bowline", NAIVE_POLLER_LABEL, measurementOf((same, topic) -> new Relay(topic))));
+        NamedContestant.baseline(
+            NAIVE_POLLER_LABEL, measurementOf((same, topic) -> new NaiveMongoPoller(topic))),
+        new NamedContestant<>(
+            "Bowline",
+            NAIVE_POLLER_LABEL,
+            measurementOf((same, topic) -> new BowlineMongoRelay(topic))));
   }
 
-  private Scenario.Turner measurementOf(Drain.Opener opener) {
+  private BenchmarkScenario.Measurer measurementOf(OutboxUnderTest.Opener opener) {
     return time ->
-        DrainScenario.fillAndMeasureDrain(fixture, opener, time, BACKLOG_PER_TURN_SECOND);
+        OutboxDrainScenario.fillAndMeasureDrain(fixture, opener, time, BACKLOG_PER_MEASURED_SECOND);
   }
 
   private MongoCollection<Document> collection(String name) {
@@ -66,13 +69,13 @@ final class MongoDrainScenario implements Scenario {
   }
 
   /** Reads 500 documents, sends them all at once, waits for the broker, and deletes them. */
-  private final class Poller implements Drain {
+  private final class NaiveMongoPoller implements OutboxUnderTest {
     private final MongoCollection<Document> rows = collection("naive");
     private final KafkaProducer<String, byte[]> producer =
-        NaivePoller.openProducer(fixture.kafka.bootstrapServers, Map.of());
+        NaiveOutboxPoller.openProducer(fixture.kafka.bootstrapServers, Map.of());
     private final String topic;
 
-    Poller(String topic) {
+    NaiveMongoPoller(String topic) {
       this.topic = topic;
     }
 
@@ -80,7 +83,10 @@ final class MongoDrainScenario implements Scenario {
     public void fill(int messages) {
       rows.insertMany(
           IntStream.range(0, messages)
-              .mapToObj(number -> new Document("key", Load.key(number)).append("body", Load.body()))
+              .mapToObj(
+                  number ->
+                      new Document("key", OutboxBenchmarkMessages.key(number))
+                          .append("body", OutboxBenchmarkMessages.body()))
               .toList());
       producer.partitionsFor(topic);
     }
@@ -117,12 +123,12 @@ final class MongoDrainScenario implements Scenario {
   }
 
   /** One relay of Bowline with default settings. */
-  private final class Relay implements Drain {
+  private final class BowlineMongoRelay implements OutboxUnderTest {
     private final MongoOutbox outbox;
     private final String topic;
     private @Nullable OutboxRelay relay;
 
-    Relay(String topic) {
+    BowlineMongoRelay(String topic) {
       this.topic = topic;
       this.outbox = MongoOutbox.in(client, DATABASE, topic);
     }
@@ -136,7 +142,7 @@ final class MongoDrainScenario implements Scenario {
       for (int from = 0; from < messages; from += BATCH_SIZE) {
         List<Message> some =
             IntStream.range(from, Math.min(messages, from + BATCH_SIZE))
-                .mapToObj(number -> Load.message(topic, number))
+                .mapToObj(number -> OutboxBenchmarkMessages.message(topic, number))
                 .toList();
         outbox.inTransaction(session -> outbox.append(session, some));
       }

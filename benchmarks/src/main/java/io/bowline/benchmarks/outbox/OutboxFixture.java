@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.outbox;
 
-import io.bowline.benchmarks.servers.Database;
-import io.bowline.benchmarks.servers.Kafka;
+import io.bowline.benchmarks.servers.BenchmarkDatabase;
+import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -15,8 +15,8 @@ final class OutboxFixture implements AutoCloseable {
 
   private static final int CONNECTIONS = 16;
 
-  final Database database = Database.startDurablePostgres(CONNECTIONS);
-  final Kafka kafka = new Kafka();
+  final BenchmarkDatabase database = BenchmarkDatabase.startDurablePostgres(CONNECTIONS);
+  final KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker();
 
   /** The number of messages in a topic. */
   long countMessagesInTopic(String topic) throws Exception {

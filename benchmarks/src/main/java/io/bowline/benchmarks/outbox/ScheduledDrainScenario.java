@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.outbox;
 
-import io.bowline.benchmarks.harness.Scenario;
-import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.harness.BenchmarkScenario;
+import io.bowline.benchmarks.measure.NamedContestant;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.Message;
 import java.time.Duration;
@@ -10,11 +10,11 @@ import java.time.Instant;
 import java.util.List;
 
 /** One relay drains an outbox in which many scheduled messages wait, compared with one without. */
-final class ScheduledDrainScenario implements Scenario {
+final class ScheduledDrainScenario implements BenchmarkScenario {
   private static final String NO_SCHEDULING_LABEL = "without scheduling";
 
   /** The number of scheduled messages for each second of a measurement. */
-  private static final int SCHEDULED_PER_TURN_SECOND = 250_000;
+  private static final int SCHEDULED_PER_MEASURED_SECOND = 250_000;
 
   /**
    * Copies one scheduled row many times, because scheduling each message separately would take
@@ -34,7 +34,7 @@ final class ScheduledDrainScenario implements Scenario {
   private final int scheduledCount;
 
   ScheduledDrainScenario(Duration time) {
-    scheduledCount = (int) (time.toMillis() * SCHEDULED_PER_TURN_SECOND / 1_000);
+    scheduledCount = (int) (time.toMillis() * SCHEDULED_PER_MEASURED_SECOND / 1_000);
   }
 
   @Override
@@ -43,22 +43,25 @@ final class ScheduledDrainScenario implements Scenario {
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> contestants() {
+  public List<NamedContestant<BenchmarkScenario.Measurer>> contestants() {
     return List.of(
-        Entry.baseline(NO_SCHEDULING_LABEL, measurementOf(plainOutbox)),
-        new Entry<>(
+        NamedContestant.baseline(NO_SCHEDULING_LABEL, measurementOf(plainOutbox)),
+        new NamedContestant<>(
             "with scheduled messages", NO_SCHEDULING_LABEL, measurementOf(schedulingOutbox)));
   }
 
-  private Scenario.Turner measurementOf(JdbcOutbox outbox) {
+  private BenchmarkScenario.Measurer measurementOf(JdbcOutbox outbox) {
     return time -> {
-      scheduleOnce();
-      return DrainScenario.fillAndMeasureDrain(
-          fixture, BowlineDrain.of(outbox), time, DrainScenario.FAST_BACKLOG_PER_SECOND);
+      ensureScheduledMessages();
+      return OutboxDrainScenario.fillAndMeasureDrain(
+          fixture,
+          BowlineOutboxAdapter.of(outbox),
+          time,
+          OutboxDrainScenario.FAST_BACKLOG_PER_SECOND);
     };
   }
 
-  private void scheduleOnce() throws Exception {
+  private void ensureScheduledMessages() throws Exception {
     if (schedulingOutbox.countScheduled(1) == 0) {
       Message message = Message.to("reminders").key("user-7").text("A reminder");
       Instant tomorrow = Instant.now().plus(Duration.ofDays(1));

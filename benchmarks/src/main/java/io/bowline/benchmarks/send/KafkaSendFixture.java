@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
-import io.bowline.benchmarks.measure.Entry;
-import io.bowline.benchmarks.send.BareKafka.With;
-import io.bowline.benchmarks.servers.Kafka;
+import io.bowline.benchmarks.measure.NamedContestant;
+import io.bowline.benchmarks.send.PlainKafkaProducerAdapter.AddedOverhead;
+import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.observation.DefaultMeterObservationHandler;
 import io.micrometer.observation.ObservationHandler;
@@ -19,13 +19,13 @@ import org.apache.kafka.common.config.ConfigResource;
  * One Kafka broker. Each measurement has its own topic, which is deleted afterwards to free the
  * disk.
  */
-final class KafkaSendFixture implements SendFixture {
+final class KafkaSendFixture implements SendBenchmarkFixture {
   private static final int WINDOW = 10_000;
   private static final String SPRING_LABEL = "Spring";
   private static final String METERS_ONLY_LABEL = "meters only";
   private static final int LANES = 8;
 
-  private final Kafka kafka = new Kafka();
+  private final KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker();
 
   KafkaSendFixture() throws Exception {
     // By default a deleted topic takes its disk space for another minute.
@@ -43,23 +43,31 @@ final class KafkaSendFixture implements SendFixture {
   }
 
   @Override
-  public List<Discipline> disciplines() {
-    Entry<Contestant.Opener> spring =
-        Entry.baseline(SPRING_LABEL, SpringKafka.opener(kafka.bootstrapServers, Map.of(), WINDOW));
+  public List<Comparison> comparisons() {
+    NamedContestant<ProducerUnderTest.Opener> spring =
+        NamedContestant.baseline(
+            SPRING_LABEL,
+            SpringKafkaProducerAdapter.opener(kafka.bootstrapServers, Map.of(), WINDOW));
     var bare =
-        new Entry<>(
+        new NamedContestant<>(
             "bare",
             SPRING_LABEL,
-            BareKafka.opener(kafka.bootstrapServers, Map.of(), WINDOW, With.NOTHING));
-    var tuned = new Entry<>("bare, tuned", SPRING_LABEL, tunedPlainClient(With.NOTHING));
+            PlainKafkaProducerAdapter.opener(
+                kafka.bootstrapServers, Map.of(), WINDOW, AddedOverhead.NOTHING));
+    var tuned =
+        new NamedContestant<>("bare, tuned", SPRING_LABEL, tunedPlainClient(AddedOverhead.NOTHING));
     var bowline =
-        new Entry<>("Bowline", SPRING_LABEL, BowlineContestant.opener(kafka.address, WINDOW));
+        new NamedContestant<>(
+            "Bowline", SPRING_LABEL, BowlineProducerAdapter.opener(kafka.address, WINDOW));
     var sendAll =
-        new Entry<>("Bowline, sendAll", SPRING_LABEL, BowlineBatches.opener(kafka.address, WINDOW));
+        new NamedContestant<>(
+            "Bowline, sendAll",
+            SPRING_LABEL,
+            BowlineBatchProducerAdapter.opener(kafka.address, WINDOW));
     return List.of(
-        new Discipline("pipelined", false, List.of(spring, bare, tuned, bowline, sendAll)),
-        new Discipline("one by one", true, List.of(spring, bare, tuned, bowline)),
-        new Discipline(
+        new Comparison("pipelined", false, List.of(spring, bare, tuned, bowline, sendAll)),
+        new Comparison("one by one", true, List.of(spring, bare, tuned, bowline)),
+        new Comparison(
             "with metrics",
             false,
             List.of(
@@ -86,37 +94,41 @@ final class KafkaSendFixture implements SendFixture {
                                 .includeActiveObservationLongTaskTimer(true)
                                 .build(),
                             context -> true)))),
-        new Discipline(
+        new Comparison(
             "what a layer above the client needs",
             false,
             List.of(
-                Entry.baseline("bare", tunedPlainClient(With.NOTHING)),
-                new Entry<>("bare, header", "bare", tunedPlainClient(With.HEADER)),
-                new Entry<>("bare, future", "bare", tunedPlainClient(With.FUTURE)),
-                new Entry<>(
-                    "bare, header and future", "bare", tunedPlainClient(With.HEADER_AND_FUTURE)),
-                new Entry<>(
+                NamedContestant.baseline("bare", tunedPlainClient(AddedOverhead.NOTHING)),
+                new NamedContestant<>(
+                    "bare, header", "bare", tunedPlainClient(AddedOverhead.HEADER)),
+                new NamedContestant<>(
+                    "bare, future", "bare", tunedPlainClient(AddedOverhead.FUTURE)),
+                new NamedContestant<>(
+                    "bare, header and future",
+                    "bare",
+                    tunedPlainClient(AddedOverhead.HEADER_AND_FUTURE)),
+                new NamedContestant<>(
                     "bare, short header and future",
                     "bare",
-                    tunedPlainClient(With.SHORT_HEADER_AND_FUTURE)))));
+                    tunedPlainClient(AddedOverhead.SHORT_HEADER_AND_FUTURE)))));
   }
 
-  private Entry<Contestant.Opener> contestantWithMetrics(
+  private NamedContestant<ProducerUnderTest.Opener> contestantWithMetrics(
       String name, Function<MeterRegistry, List<ObservationHandler<?>>> handlers) {
-    return new Entry<>(
+    return new NamedContestant<>(
         name,
         METERS_ONLY_LABEL,
-        BowlineContestant.openerWithMetrics(kafka.address, WINDOW, handlers));
+        BowlineProducerAdapter.openerWithMetrics(kafka.address, WINDOW, handlers));
   }
 
   /** The bare client with the settings that Bowline gives it. */
-  private Contestant.Opener tunedPlainClient(With extras) {
-    return BareKafka.opener(
+  private ProducerUnderTest.Opener tunedPlainClient(AddedOverhead extras) {
+    return PlainKafkaProducerAdapter.opener(
         kafka.bootstrapServers, Map.of("linger.ms", 0, "batch.size", 128 << 10), WINDOW, extras);
   }
 
   @Override
-  public String freshTopic(Discipline discipline) throws Exception {
+  public String freshTopic(Comparison comparison) throws Exception {
     return kafka.replaceTopic(LANES);
   }
 

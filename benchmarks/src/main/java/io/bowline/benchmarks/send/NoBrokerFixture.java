@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
-import io.bowline.benchmarks.measure.Entry;
+import io.bowline.benchmarks.measure.NamedContestant;
 import java.util.List;
 
 /** No broker: measures the cost of Bowline's own code. */
-final class NoBrokerFixture implements SendFixture {
+final class NoBrokerFixture implements SendBenchmarkFixture {
   private static final int WINDOW = 10_000;
 
   @Override
@@ -14,20 +14,21 @@ final class NoBrokerFixture implements SendFixture {
   }
 
   @Override
-  public List<Discipline> disciplines() {
-    List<Entry<Contestant.Opener>> entries =
+  public List<Comparison> comparisons() {
+    List<NamedContestant<ProducerUnderTest.Opener>> entries =
         List.of(
-            Entry.baseline(
-                "Bowline, confirmed at once", BowlineContestant.opener("none://at-once", WINDOW)),
-            Entry.baseline(
+            NamedContestant.baseline(
+                "Bowline, confirmed at once",
+                BowlineProducerAdapter.opener("none://at-once", WINDOW)),
+            NamedContestant.baseline(
                 "Bowline, confirmed by a thread",
-                BowlineContestant.opener("none://threaded", WINDOW)));
+                BowlineProducerAdapter.opener("none://threaded", WINDOW)));
     return List.of(
-        new Discipline("pipelined", false, entries), new Discipline("one by one", true, entries));
+        new Comparison("pipelined", false, entries), new Comparison("one by one", true, entries));
   }
 
   @Override
-  public String freshTopic(Discipline discipline) {
+  public String freshTopic(Comparison comparison) {
     return "benchmark";
   }
 

@@ -19,6 +19,8 @@ public final class NoBrokerProvider implements TransportProvider {
   @Override
   public Transport open(TransportConfig config) {
     boolean atOnce = config.address().hosts(1).get(0).startsWith("at-once");
-    return atOnce ? NoBroker.confirmingImmediately() : NoBroker.confirmingOnThread();
+    return atOnce
+        ? NoBrokerTransport.confirmingImmediately()
+        : NoBrokerTransport.confirmingOnThread();
   }
 }

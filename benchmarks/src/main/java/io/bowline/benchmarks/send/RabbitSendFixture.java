@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.send;
 
-import io.bowline.benchmarks.measure.Entry;
-import io.bowline.benchmarks.servers.Rabbit;
+import io.bowline.benchmarks.measure.NamedContestant;
+import io.bowline.benchmarks.servers.RabbitBenchmarkBroker;
 import io.bowline.producer.Order;
 import java.util.List;
 
 /** One RabbitMQ node: a topic of several quorum queues, emptied before each measurement. */
-final class RabbitSendFixture implements SendFixture {
+final class RabbitSendFixture implements SendBenchmarkFixture {
   private static final int LANES = 4;
   private static final String TOPIC = "benchmark";
 
-  private final Rabbit rabbit = new Rabbit();
+  private final RabbitBenchmarkBroker rabbit = new RabbitBenchmarkBroker();
 
   @Override
   public String title() {
@@ -19,26 +19,29 @@ final class RabbitSendFixture implements SendFixture {
   }
 
   @Override
-  public List<Discipline> disciplines() {
+  public List<Comparison> comparisons() {
     return List.of(
-        new Discipline("pipelined, window 1,000", false, contestantsWithWindow(1_000)),
-        new Discipline("pipelined, window 10,000", false, contestantsWithWindow(10_000)),
-        new Discipline("one by one", true, contestantsWithWindow(1_000)));
+        new Comparison("pipelined, window 1,000", false, contestantsWithWindow(1_000)),
+        new Comparison("pipelined, window 10,000", false, contestantsWithWindow(10_000)),
+        new Comparison("one by one", true, contestantsWithWindow(1_000)));
   }
 
-  private List<Entry<Contestant.Opener>> contestantsWithWindow(int window) {
+  private List<NamedContestant<ProducerUnderTest.Opener>> contestantsWithWindow(int window) {
     return List.of(
-        Entry.baseline("Spring", SpringRabbit.opener(rabbit, LANES, window)),
-        new Entry<>("bare", "Spring", BareRabbit.opener(rabbit.address, LANES, window)),
-        new Entry<>("Bowline", "Spring", BowlineContestant.opener(rabbit.address, window)),
-        new Entry<>(
+        NamedContestant.baseline(
+            "Spring", SpringRabbitProducerAdapter.opener(rabbit, LANES, window)),
+        new NamedContestant<>(
+            "bare", "Spring", PlainRabbitProducerAdapter.opener(rabbit.address, LANES, window)),
+        new NamedContestant<>(
+            "Bowline", "Spring", BowlineProducerAdapter.opener(rabbit.address, window)),
+        new NamedContestant<>(
             "Bowline, pipelined order",
             "Spring",
-            BowlineContestant.opener(rabbit.address, window, Order.PIPELINED)));
+            BowlineProducerAdapter.opener(rabbit.address, window, Order.PIPELINED)));
   }
 
   @Override
-  public String freshTopic(Discipline discipline) throws Exception {
+  public String freshTopic(Comparison comparison) throws Exception {
     rabbit.ensureEmptyTopic(TOPIC, LANES);
     return TOPIC;
   }

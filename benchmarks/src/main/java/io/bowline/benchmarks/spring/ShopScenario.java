@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.benchmarks.spring;
 
-import io.bowline.benchmarks.harness.Scenario;
+import io.bowline.benchmarks.harness.BenchmarkScenario;
 import io.bowline.benchmarks.harness.ScenarioRunner;
-import io.bowline.benchmarks.measure.Entry;
-import io.bowline.benchmarks.measure.Meter;
-import io.bowline.benchmarks.measure.ModuleApart;
-import io.bowline.benchmarks.measure.Options;
-import io.bowline.benchmarks.measure.Turn;
-import io.bowline.benchmarks.servers.Database;
-import io.bowline.benchmarks.servers.Kafka;
+import io.bowline.benchmarks.measure.BenchmarkOptions;
+import io.bowline.benchmarks.measure.IsolatedModuleLoader;
+import io.bowline.benchmarks.measure.MeasurementResult;
+import io.bowline.benchmarks.measure.NamedContestant;
+import io.bowline.benchmarks.measure.ResourceUsageMeter;
+import io.bowline.benchmarks.servers.BenchmarkDatabase;
+import io.bowline.benchmarks.servers.KafkaBenchmarkBroker;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
@@ -28,7 +28,7 @@ import java.util.stream.Collectors;
  * Compares Spring Boot services under the same workload, one at a time. Each starts before its
  * first measurement and then keeps running, so that it is as warm as a service in production.
  */
-public final class ShopScenario implements Scenario {
+public final class ShopScenario implements BenchmarkScenario {
   private static final String HAND_WRITTEN_KIND = "hand-written";
   private static final String STARTER_KIND = "starter";
   private static final int CALLER_THREADS = 5;
@@ -36,54 +36,55 @@ public final class ShopScenario implements Scenario {
   /** The size of a backlog, for each second of a measurement. */
   private static final int BACKLOG_PER_SECOND = 1_000;
 
-  private static final Service HAND_WRITTEN =
-      new Service(HAND_WRITTEN_KIND, HAND_WRITTEN_KIND, List.of());
-  private static final Service STARTER_WITH_DEFAULTS =
-      new Service("Bowline's starter", STARTER_KIND, List.of());
-  private static final Service STARTER_SHARING_TRANSACTIONS =
-      new Service(
+  private static final ServiceVariant HAND_WRITTEN =
+      new ServiceVariant(HAND_WRITTEN_KIND, HAND_WRITTEN_KIND, List.of());
+  private static final ServiceVariant STARTER_WITH_DEFAULTS =
+      new ServiceVariant("Bowline's starter", STARTER_KIND, List.of());
+  private static final ServiceVariant STARTER_SHARING_TRANSACTIONS =
+      new ServiceVariant(
           "Bowline's starter, 16 messages in a transaction",
           STARTER_KIND,
           List.of("bowline.listener.messages-per-transaction=16"));
-  private static final List<Service> END_TO_END_SERVICES =
+  private static final List<ServiceVariant> END_TO_END_SERVICES =
       List.of(
           HAND_WRITTEN,
           STARTER_WITH_DEFAULTS,
-          new Service(
+          new ServiceVariant(
               "Bowline's starter, as recommended",
               STARTER_KIND,
               List.of("bowline.listener.gap-store=true")),
-          new Service("gruelbox", "gruelbox", List.of()),
-          new Service("Spring Modulith", "modulith", List.of()));
+          new ServiceVariant("gruelbox", "gruelbox", List.of()),
+          new ServiceVariant("Spring Modulith", "modulith", List.of()));
 
   private final String title;
-  private final List<Service> services;
-  private final Work work;
-  private final ModuleApart module = new ModuleApart("spring");
-  private final Database database = Database.startDurablePostgres(2);
-  private final Kafka kafka = new Kafka();
-  private final Map<Service, RunningShop> runningShops = new LinkedHashMap<>();
+  private final List<ServiceVariant> services;
+  private final OrderSubmitter orderSubmitter;
+  private final IsolatedModuleLoader module = new IsolatedModuleLoader("spring");
+  private final BenchmarkDatabase database = BenchmarkDatabase.startDurablePostgres(2);
+  private final KafkaBenchmarkBroker kafka = new KafkaBenchmarkBroker();
+  private final Map<ServiceVariant, ShopServiceInstance> runningShops = new LinkedHashMap<>();
 
   /** The round trips to the database for each order, in the last measurement of each service. */
-  private final Map<Service, Double> databaseRoundTripsPerOrder = new LinkedHashMap<>();
+  private final Map<ServiceVariant, Double> databaseRoundTripsPerOrder = new LinkedHashMap<>();
 
-  private final Map<Service, Double> produceRequestsPerOrder = new LinkedHashMap<>();
+  private final Map<ServiceVariant, Double> produceRequestsPerOrder = new LinkedHashMap<>();
 
-  private record Service(String name, String kind, List<String> properties) {}
+  private record ServiceVariant(String name, String kind, List<String> properties) {}
 
   /** Gives a service the orders of one measurement, and returns how many. */
-  private interface Work {
-    long submitOrders(RunningShop shop, Duration time) throws Exception;
+  private interface OrderSubmitter {
+    long submitOrders(ShopServiceInstance shop, Duration time) throws Exception;
   }
 
-  private ShopScenario(String title, List<Service> services, Work work) throws IOException {
+  private ShopScenario(String title, List<ServiceVariant> services, OrderSubmitter orderSubmitter)
+      throws IOException {
     this.title = title;
     this.services = services;
-    this.work = work;
+    this.orderSubmitter = orderSubmitter;
   }
 
   /** Measures the whole path of an order, and a backlog. */
-  public static void run(Options options, PrintStream out) throws Exception {
+  public static void run(BenchmarkOptions options, PrintStream out) throws Exception {
     out.printf("%n## A Spring Boot service%n");
     ScenarioRunner runner = new ScenarioRunner(options, out, "orders/s");
     ExecutorService callers = Executors.newFixedThreadPool(CALLER_THREADS);
@@ -105,8 +106,8 @@ public final class ShopScenario implements Scenario {
                 ShopScenario::sendBacklog));
   }
 
-  private static long placeOrdersFor(RunningShop shop, Duration time, ExecutorService callers)
-      throws Exception {
+  private static long placeOrdersFor(
+      ShopServiceInstance shop, Duration time, ExecutorService callers) throws Exception {
     long end = System.nanoTime() + time.toNanos();
     Callable<Long> caller =
         () -> {
@@ -124,7 +125,7 @@ public final class ShopScenario implements Scenario {
     return orders;
   }
 
-  private static long sendBacklog(RunningShop shop, Duration time) throws Exception {
+  private static long sendBacklog(ShopServiceInstance shop, Duration time) throws Exception {
     int orders = (int) Math.max(100, time.toMillis() * BACKLOG_PER_SECOND / 1_000);
     shop.send(orders);
     return orders;
@@ -136,30 +137,30 @@ public final class ShopScenario implements Scenario {
   }
 
   @Override
-  public List<Entry<Scenario.Turner>> contestants() {
+  public List<NamedContestant<BenchmarkScenario.Measurer>> contestants() {
     return services.stream()
         .map(
             service ->
-                new Entry<Scenario.Turner>(
-                    service.name, HAND_WRITTEN_KIND, time -> measureTurn(service, time)))
+                new NamedContestant<BenchmarkScenario.Measurer>(
+                    service.name, HAND_WRITTEN_KIND, time -> measureOnce(service, time)))
         .toList();
   }
 
-  private Turn measureTurn(Service service, Duration time) throws Exception {
-    RunningShop shop = runningShops.get(service);
+  private MeasurementResult measureOnce(ServiceVariant service, Duration time) throws Exception {
+    ShopServiceInstance shop = runningShops.get(service);
     if (shop == null) {
-      shop = new RunningShop(module, database, kafka, service.kind, service.properties);
+      shop = new ShopServiceInstance(module, database, kafka, service.kind, service.properties);
       runningShops.put(service, shop);
     }
     long billed = shop.billedCount();
     long asked = shop.databaseRoundTrips();
-    double requested = ProducerRequests.count();
-    Meter meter = new Meter();
-    long orders = work.submitOrders(shop, time);
+    double requested = ProducerRequestCounter.count();
+    ResourceUsageMeter meter = new ResourceUsageMeter();
+    long orders = orderSubmitter.submitOrders(shop, time);
     shop.awaitBilled(billed + orders);
-    Turn turn = new Turn(orders, meter.read());
+    MeasurementResult turn = new MeasurementResult(orders, meter.read());
     databaseRoundTripsPerOrder.put(service, (shop.databaseRoundTrips() - asked) / (double) orders);
-    produceRequestsPerOrder.put(service, (ProducerRequests.count() - requested) / orders);
+    produceRequestsPerOrder.put(service, (ProducerRequestCounter.count() - requested) / orders);
     shop.requireInvoices(billed + orders);
     return turn;
   }
@@ -171,7 +172,8 @@ public final class ShopScenario implements Scenario {
         + listByService("Produce requests for each order", "%.2f", produceRequestsPerOrder);
   }
 
-  private static String listByService(String label, String format, Map<Service, Double> figures) {
+  private static String listByService(
+      String label, String format, Map<ServiceVariant, Double> figures) {
     return figures.entrySet().stream()
         .map(one -> format.formatted(one.getValue()) + " (" + one.getKey().name + ")")
         .collect(Collectors.joining(", ", "\n" + label + ": ", ".\n"));
@@ -182,7 +184,7 @@ public final class ShopScenario implements Scenario {
     try (module;
         database;
         kafka) {
-      runningShops.values().forEach(RunningShop::close);
+      runningShops.values().forEach(ShopServiceInstance::close);
     } catch (IOException failure) {
       throw new UncheckedIOException(failure);
     }

@@ -224,14 +224,14 @@ final class ArchitectureTest {
   /** A class that may refer back to the class that owns it: mostly a node of its linked list. */
   private static final Map<String, String> PART_OF =
       Map.ofEntries(
-          Map.entry("held.InFlightMessage", "held.LaneMessages"),
-          Map.entry("held.KeyQueue", "held.LaneMessages"),
-          Map.entry("flow.LaneFlow", "flow.ProducerFlow"),
+          Map.entry("held.InFlightMessage", "held.AssignedLaneState"),
+          Map.entry("held.KeyQueue", "held.AssignedLaneState"),
+          Map.entry("flow.LaneInFlightLimiter", "flow.ProducerInFlightLimiter"),
           Map.entry("lane.LaneSend", "lane.KeySendQueue"),
-          Map.entry("lane.LaneWatermarks", "lane.LaneSender"),
+          Map.entry("lane.LaneWatermarkSender", "lane.LaneSender"),
           Map.entry("send.SendBatch", "send.PendingSend"),
           Map.entry("send.SendFuture", "send.PendingSend"),
-          Map.entry("sending.Stall", "sending.Destination"));
+          Map.entry("sending.RelaySendStall", "sending.RelayDestination"));
 
   /** Each transport's packages, and the packages of its client. */
   private static final Map<String, String> CLIENTS =

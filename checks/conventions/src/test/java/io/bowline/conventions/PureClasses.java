@@ -22,19 +22,19 @@ final class PureClasses {
       List.of(
           "io.bowline.retry.Retry",
           "io.bowline.gap.engine.GapDetector",
-          "io.bowline.gap.engine.KeyChain",
-          "io.bowline.gap.engine.LaneTrack",
-          "io.bowline.gap.engine.Completed",
-          "io.bowline.gap.engine.KeyTable",
-          "io.bowline.producer.engine.send.SendAttempts",
+          "io.bowline.gap.engine.KeyNumberTracker",
+          "io.bowline.gap.engine.ChainSequenceTracker",
+          "io.bowline.gap.engine.CompletedSequenceSet",
+          "io.bowline.gap.engine.LastKeyNumberTable",
+          "io.bowline.producer.engine.send.SendAttemptTracker",
           "io.bowline.producer.engine.lane.KeySendQueue",
-          "io.bowline.producer.engine.lane.KeySendQueues",
-          "io.bowline.producer.engine.lane.LaneChain",
+          "io.bowline.producer.engine.lane.KeySendQueueCache",
+          "io.bowline.producer.engine.lane.LaneSequenceAssigner",
           "io.bowline.consumer.engine.failure.FailurePolicy",
-          "io.bowline.consumer.engine.held.HeldMessages",
+          "io.bowline.consumer.engine.held.ConsumerMessageBuffer",
           "io.bowline.consumer.engine.held.KeyScheduler",
           "io.bowline.kafka.engine.receive.PartitionProgress",
-          "io.bowline.rocketmq.engine.receive.InvisibleLeases");
+          "io.bowline.rocketmq.engine.receive.MessageLeaseTracker");
 
   private static final Pattern SAYS_PURE = Pattern.compile("\\b[Pp]ure\\b");
   private static final Pattern MACHINERY =

@@ -105,14 +105,15 @@ final class TextRules {
         module.equals("spring-boot")
             && file.name()
                 .matches(
-                    "(KafkaLogging|ListenerArguments|ListenerParametersTest|NamedSerializer|SerializerPropertiesTest|SpringKafkaTlsIT|TypedKeysTest|ValueMessagesTest).java");
+                    "(KafkaInfoLogFilter|ListenerArgumentResolver|ListenerParametersTest|KafkaSerializerFactory|SerializerPropertiesTest|SpringKafkaTlsIT|TypedKeysTest|ValueMessageConverterTest).java");
     // Tests of the command line delete records and declare foreign exchanges, which no API does.
     boolean tools = module.equals("cli") && file.name().matches("(Kafka|Rabbit)Tools.java");
     // These use the serializers, converters and exceptions that a ported service already has.
     boolean ported =
         module.equals("spring-boot")
             && file.name()
-                .matches("(BatchFailures|BatchFailuresTest|KafkaFormat|RecordConverter).java");
+                .matches(
+                    "(BatchFailureTranslator|BatchFailuresTest|SpringKafkaValueFormat|RecordMessageConverterAdapter).java");
     if (harmless || ported || settings || asText || tools || file.name().startsWith("logback")) {
       return Stream.empty();
     }

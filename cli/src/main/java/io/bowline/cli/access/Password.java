@@ -4,7 +4,7 @@ package io.bowline.cli.access;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.cli.terminal.Terminal;
-import io.bowline.cli.terminal.TextFiles;
+import io.bowline.cli.terminal.TextFileReader;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.file.Files;
@@ -60,7 +60,7 @@ public record Password(String text, boolean givenByArgument) {
 
   private static String readFromFile(Path file) {
     try {
-      String text = TextFiles.read(file).replaceFirst("\\R++\\z", "");
+      String text = TextFileReader.read(file).replaceFirst("\\R++\\z", "");
       if (text.isEmpty()) {
         throw new IllegalArgumentException("There is no password in file " + file);
       }

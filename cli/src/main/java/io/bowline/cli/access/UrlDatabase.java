@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.access;
 
-import io.bowline.engine.TypedText;
+import io.bowline.engine.SettingTextCleaner;
 import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.Driver;
@@ -40,7 +40,7 @@ public final class UrlDatabase implements DataSource {
    */
   public UrlDatabase(
       String address, Optional<String> user, Optional<Password> password, Duration timeout) {
-    String typed = TypedText.cleanAddress(address);
+    String typed = SettingTextCleaner.cleanAddress(address);
     if (LOGIN_BEFORE_HOST.matcher(typed).lookingAt()) {
       throw new IllegalArgumentException(
           "The address of a database begins with jdbc: and has no login before its host. Write"

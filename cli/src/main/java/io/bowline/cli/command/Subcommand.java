@@ -1,39 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.command;
 
-import io.bowline.cli.access.Access;
-import io.bowline.cli.access.StoreAccess;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.access.BrokerConnectionOptions;
+import io.bowline.cli.access.StoreConnectionOptions;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Mixin;
 
-/** A command that prints a result and returns its {@linkplain Exit exit status}. */
+/** A command that prints a result and returns its {@linkplain ExitStatus exit status}. */
 public abstract class Subcommand implements Callable<Integer> {
-  @Mixin public final Output output;
+  @Mixin public final CommandOutput output;
 
   public Subcommand(Terminal terminal) {
-    output = new Output(terminal);
+    output = new CommandOutput(terminal);
   }
 
   /** A command whose first argument is the address of a broker. */
-  public abstract static class OnBroker extends Subcommand {
-    @Mixin public final Access access;
+  public abstract static class BrokerCommand extends Subcommand {
+    @Mixin public final BrokerConnectionOptions brokerOptions;
 
-    public OnBroker(Terminal terminal) {
+    public BrokerCommand(Terminal terminal) {
       super(terminal);
-      access = new Access(terminal);
+      brokerOptions = new BrokerConnectionOptions(terminal);
     }
   }
 
   /** A command whose first argument is the address of a store. */
-  public abstract static class OnStore extends Subcommand {
-    @Mixin public final StoreAccess store;
+  public abstract static class StoreCommand extends Subcommand {
+    @Mixin public final StoreConnectionOptions store;
 
-    public OnStore(Terminal terminal) {
+    public StoreCommand(Terminal terminal) {
       super(terminal);
-      store = new StoreAccess(terminal);
+      store = new StoreConnectionOptions(terminal);
     }
   }
 }

@@ -17,16 +17,16 @@ import java.util.stream.Collectors;
 final class AuditPage {
   private static final Duration TILE_CACHE_TIME = Duration.ofMinutes(1);
 
-  private final Broker broker;
-  private final Monitor monitor;
+  private final LazyBrokerConnection broker;
+  private final ConsoleBacklogPoller monitor;
 
-  AuditPage(Broker broker, Monitor monitor) {
+  AuditPage(LazyBrokerConnection broker, ConsoleBacklogPoller monitor) {
     this.broker = broker;
     this.monitor = monitor;
   }
 
-  private Optional<AuditReport> readAudit(Page page, Duration cacheTime) {
-    Topology topology = monitor.awaitTopology(page);
+  private Optional<AuditReport> readAudit(PageContext page, Duration cacheTime) {
+    ConsoleTopology topology = monitor.awaitTopology(page);
     List<Audited> topics = topology.topics().stream().map(Audited::topic).toList();
     return topics.isEmpty()
         ? Optional.empty()
@@ -34,8 +34,8 @@ final class AuditPage {
             broker.queryCache, topics, cacheTime, () -> broker.getOrConnect().audit(topics));
   }
 
-  Map<String, Object> overviewTile(Page page) {
-    Tile tile = new Tile(page);
+  Map<String, Object> overviewTile(PageContext page) {
+    OverviewTile tile = new OverviewTile(page);
     int doubts = page.incompleteAnswerCount();
     return readAudit(page, TILE_CACHE_TIME)
         .map(report -> verdictTile(report, page.incompleteAnswerCount() == doubts))
@@ -61,7 +61,7 @@ final class AuditPage {
             + " failed"
             + (open == 0 ? "" : ", " + open + " unverified")
             + (coversAllTopics ? "" : ", not all topics");
-    return Tile.of(
+    return OverviewTile.of(
         "Audit",
         "/audit",
         verdict,
@@ -69,14 +69,14 @@ final class AuditPage {
         loses ? "bad" : report.isFine() && coversAllTopics ? "good" : "warn");
   }
 
-  View view(Page page) {
+  PageView view(PageContext page) {
     int doubts = page.incompleteAnswerCount();
-    Optional<AuditReport> report = readAudit(page, Page.DEFAULT_CACHE_TIME);
+    Optional<AuditReport> report = readAudit(page, PageContext.DEFAULT_CACHE_TIME);
     boolean allTopics = page.incompleteAnswerCount() == doubts;
-    return new View(
+    return new PageView(
         "audit",
         "Audit",
-        View.model(
+        PageView.model(
             "verdict", report.map(found -> verdictTile(found, allTopics)).orElse(null),
             "topics",
                 report.stream()
@@ -85,7 +85,7 @@ final class AuditPage {
                     .toList()));
   }
 
-  private static Map<String, Object> topicModel(Page page, TopicAudit topic) {
+  private static Map<String, Object> topicModel(PageContext page, TopicAudit topic) {
     Map<Boolean, List<Map<String, Object>>> passed =
         topic.findings().stream()
             .sorted(Comparator.comparing(finding -> finding.check().severity()))
@@ -95,19 +95,19 @@ final class AuditPage {
                     Collectors.mapping(
                         finding -> findingModel(page, finding), Collectors.toList())));
     List<Map<String, Object>> good = passed.getOrDefault(true, List.of());
-    return View.model(
-        "topic", Shown.formatName(topic.topic()),
+    return PageView.model(
+        "topic", PageFormatter.formatName(topic.topic()),
         "durability", topic.durability().name().toLowerCase(Locale.ROOT).replace('_', ' '),
         "open", passed.get(false),
         "passed", good,
-        "passedCount", good.isEmpty() ? null : Shown.formatCount(good.size(), "check"));
+        "passedCount", good.isEmpty() ? null : PageFormatter.formatCount(good.size(), "check"));
   }
 
-  private static Map<String, Object> findingModel(Page page, Finding finding) {
+  private static Map<String, Object> findingModel(PageContext page, Finding finding) {
     boolean critical =
         finding.status() == Finding.Status.FAIL
             && finding.check().severity() == Finding.Severity.CRITICAL;
-    return View.model(
+    return PageView.model(
         "status", finding.status().name().toLowerCase(Locale.ROOT),
         "severity", finding.check().severity().name().toLowerCase(Locale.ROOT),
         "level",

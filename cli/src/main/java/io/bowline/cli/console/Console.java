@@ -34,13 +34,14 @@ public final class Console implements AutoCloseable {
   private final HttpServer server;
   private final ExecutorService threads =
       Threads.newPool("bowline-console", THREAD_COUNT, Duration.ofMinutes(1));
-  private final Guard guard;
-  private final Site site;
+  private final ConsoleAccessGuard guard;
+  private final ConsoleRouter site;
 
-  private Console(HttpServer server, ConsoleSettings settings, IntFunction<Guard> guardOfPort) {
+  private Console(
+      HttpServer server, ConsoleSettings settings, IntFunction<ConsoleAccessGuard> guardOfPort) {
     this.server = server;
     this.guard = guardOfPort.apply(server.getAddress().getPort());
-    this.site = new Site(settings, guard.rootPath());
+    this.site = new ConsoleRouter(settings, guard.rootPath());
   }
 
   /**
@@ -49,10 +50,12 @@ public final class Console implements AutoCloseable {
    * @throws IllegalArgumentException if the port cannot be used
    */
   public static Console start(ConsoleSettings settings) {
-    return start(settings, LOOPBACK, port -> new LinkGuard(port, settings.operator().orElse("")));
+    return start(
+        settings, LOOPBACK, port -> new TokenLinkGuard(port, settings.operator().orElse("")));
   }
 
-  static Console start(ConsoleSettings settings, String host, IntFunction<Guard> guardOfPort) {
+  static Console start(
+      ConsoleSettings settings, String host, IntFunction<ConsoleAccessGuard> guardOfPort) {
     SERVER_LIMIT_PROPERTIES.forEach(System.getProperties()::putIfAbsent);
     HttpServer server;
     try {
@@ -84,20 +87,23 @@ public final class Console implements AutoCloseable {
     }
   }
 
-  private Response buildResponse(HttpExchange exchange) throws IOException {
+  private ConsoleResponse buildResponse(HttpExchange exchange) throws IOException {
     try {
-      Optional<Response> direct = guard.admitOrRespond(exchange);
+      Optional<ConsoleResponse> direct = guard.admitOrRespond(exchange);
       if (direct.isPresent()) {
         return direct.get();
       }
       String page = exchange.getRequestURI().getRawPath().substring(guard.rootPath().length());
-      return site.answer(
-          exchange.getRequestMethod(), page, new Parameters(exchange), guard.userName(exchange));
+      return site.handleRequest(
+          exchange.getRequestMethod(),
+          page,
+          new HttpRequestParameters(exchange),
+          guard.userName(exchange));
     } catch (Refusal refusal) {
-      return Response.of(refusal.httpStatus(), "text/plain", refusal.getMessage() + "\n");
+      return ConsoleResponse.of(refusal.httpStatus(), "text/plain", refusal.getMessage() + "\n");
     } catch (RuntimeException unexpected) {
       log.warn("A page of the console failed: {}", unexpected.toString(), unexpected);
-      return Response.of(500, "text/plain", "The page failed. The terminal shows why.\n");
+      return ConsoleResponse.of(500, "text/plain", "The page failed. The terminal shows why.\n");
     }
   }
 

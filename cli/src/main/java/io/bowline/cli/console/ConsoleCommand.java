@@ -2,12 +2,12 @@
 package io.bowline.cli.console;
 
 import io.bowline.Bowline;
-import io.bowline.cli.access.StoreLogin;
-import io.bowline.cli.access.StoreOptions;
+import io.bowline.cli.access.MultiStoreOptions;
+import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Stop;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.CommandStopSignal;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.Unreachable;
 import io.bowline.cli.terminal.WrongUsage;
@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
       "",
       "  bowline console kafka://localhost:9092 --store jdbc:postgresql://db/beans --allow-changes"
     })
-public final class ConsoleCommand extends Subcommand.OnBroker {
+public final class ConsoleCommand extends Subcommand.BrokerCommand {
 
   /** How long running changes may take to end after Ctrl-C: 1 min. */
   private static final Duration SHUTDOWN_TIMEOUT = Duration.ofMinutes(1);
@@ -67,7 +67,7 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       description = "A dead-letter topic that is not found otherwise; may be repeated.")
   private List<String> deadLetterTopics = new ArrayList<>();
 
-  @Mixin private final StoreOptions stores = new StoreOptions();
+  @Mixin private final MultiStoreOptions stores = new MultiStoreOptions();
 
   @Option(
       names = "--key-sequences",
@@ -86,7 +86,7 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       description = "Your name for the log of changes; the user of this process by default.")
   private @Nullable String operatorName;
 
-  @Mixin private final ListenOptions listenOptions = new ListenOptions();
+  @Mixin private final ConsoleListenOptions listenOptions = new ConsoleListenOptions();
 
   @Option(
       names = "--every",
@@ -107,13 +107,13 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
     Function<ConsoleSettings, Console> starter =
         listenOptions.consoleStarter(operatorName, terminal.secrets());
     ConsoleSettings settings = WrongUsage.wrapIllegalArgument(this::buildSettings);
-    try (Stop stop = Stop.listenForCtrlC(SHUTDOWN_TIMEOUT);
+    try (CommandStopSignal stop = CommandStopSignal.listenForCtrlC(SHUTDOWN_TIMEOUT);
         Console console = WrongUsage.wrapIllegalArgument(() -> starter.apply(settings))) {
       output.printToStderr(
           "The console is %s. Open this link, and end it with Ctrl-C."
               .formatted(allowChanges ? "allowed to make changes" : "read-only"));
       if (output.isJson()) {
-        output.printJsonLine(Output.fields("link", console.link()));
+        output.printJsonLine(CommandOutput.fields("link", console.link()));
       } else {
         // The link is printed without masking secrets: a password that equals a part of it
         // would make it unusable.
@@ -125,7 +125,7 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
       }
       Thread.interrupted(); // clears the flag, so that closing waits for running changes
     }
-    return Exit.FINE;
+    return ExitStatus.OK;
   }
 
   private ConsoleSettings buildSettings() {
@@ -143,9 +143,9 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
         operatorName == null
             ? ChangeLog.processUser()
             : Names.required("name of the operator", operatorName);
-    List<StoreLogin> logins = stores.logins(terminal, access.timeout());
+    List<StoreConnector> logins = stores.createConnectors(terminal, brokerOptions.timeout());
     return new ConsoleSettings(
-        access.address(),
+        brokerOptions.address(),
         connectNowOrLater(),
         List.copyOf(logins),
         new ConsoleSettings.Named(topics, groups, deadLetterTopics, proposedKeySequenceSource),
@@ -161,12 +161,12 @@ public final class ConsoleCommand extends Subcommand.OnBroker {
    */
   private Supplier<Bowline> connectNowOrLater() {
     try {
-      Bowline connected = access.connect();
+      Bowline connected = brokerOptions.connect();
       return () -> connected;
     } catch (Unreachable away) {
       output.printToStderr(String.valueOf(away.getMessage()));
       output.printToStderr("The console keeps trying to connect.");
-      return access::connect;
+      return brokerOptions::connect;
     }
   }
 }

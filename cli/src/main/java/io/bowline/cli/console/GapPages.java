@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.console;
 
-import io.bowline.cli.repair.GapFacts;
+import io.bowline.cli.repair.GroupGapSnapshot;
 import io.bowline.cli.repair.Operator;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.ReportedGaps;
-import io.bowline.cli.terminal.Unchecked;
-import io.bowline.engine.UserText;
+import io.bowline.cli.terminal.SkippedCheck;
+import io.bowline.engine.LogSafeText;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
-import io.bowline.gap.engine.ResentGaps;
+import io.bowline.gap.engine.GapResendHistory;
 import io.bowline.jdbc.Resent;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -24,54 +24,58 @@ import java.util.function.Supplier;
 final class GapPages {
   private static final int MAX_GAPS_SHOWN = 100;
 
-  private final Stores stores;
-  private final Monitor monitor;
+  private final ConsoleStores stores;
+  private final ConsoleBacklogPoller monitor;
   private final OutboxPages outboxes;
 
   /** The open gaps of a group whose members use this store. */
-  private record OfGroup(Stores.Opened store, Group group, GapFacts facts) {
+  private record GroupGaps(
+      ConsoleStores.CachedStore store, ConsoleTopicGroup group, GroupGapSnapshot facts) {
     List<Gap> gaps() {
       return facts.openGaps();
     }
   }
 
-  GapPages(Stores stores, Monitor monitor, OutboxPages outboxes) {
+  GapPages(ConsoleStores stores, ConsoleBacklogPoller monitor, OutboxPages outboxes) {
     this.stores = stores;
     this.monitor = monitor;
     this.outboxes = outboxes;
   }
 
-  private List<OfGroup> readAllGaps(Page page) {
-    List<OfGroup> all = new ArrayList<>();
-    for (Stores.Opened store : stores.all()) {
-      List<Group> groups = monitor.awaitTopology(page).groups();
-      Supplier<List<OfGroup>> question =
+  private List<GroupGaps> readAllGaps(PageContext page) {
+    List<GroupGaps> all = new ArrayList<>();
+    for (ConsoleStores.CachedStore store : stores.all()) {
+      List<ConsoleTopicGroup> groups = monitor.awaitTopology(page).groups();
+      Supplier<List<GroupGaps>> question =
           () -> store.store().gaps(saved -> readGapsOfStore(store, saved, groups));
       page.queryWithCache(
-              store.backend(), List.of("gaps", groups), Page.DEFAULT_CACHE_TIME, question)
+              store.queryCache(), List.of("gaps", groups), PageContext.DEFAULT_CACHE_TIME, question)
           .ifPresent(all::addAll);
     }
     return all;
   }
 
-  private static List<OfGroup> readGapsOfStore(
-      Stores.Opened store, GapStore gapStore, List<Group> groups) {
+  private static List<GroupGaps> readGapsOfStore(
+      ConsoleStores.CachedStore store, GapStore gapStore, List<ConsoleTopicGroup> groups) {
     return groups.stream()
         .map(
             group ->
-                new OfGroup(store, group, GapFacts.read(gapStore, group.topic(), group.name())))
+                new GroupGaps(
+                    store,
+                    group,
+                    GroupGapSnapshot.read(gapStore, group.topic(), group.groupName())))
         .filter(one -> one.facts.isGroupInStore())
         .toList();
   }
 
-  Map<String, Object> overviewTile(Page page) {
-    Tile tile = new Tile(page);
-    List<OfGroup> all = readAllGaps(page);
+  Map<String, Object> overviewTile(PageContext page) {
+    OverviewTile tile = new OverviewTile(page);
+    List<GroupGaps> all = readAllGaps(page);
     List<Gap> gaps = all.stream().flatMap(one -> one.gaps().stream()).toList();
     long reported = gaps.stream().filter(GapPages::isReportedAsLost).count();
     int without = groupsWithoutStore(page, all).size();
     String checked =
-        Shown.formatCount(all.size(), "group")
+        PageFormatter.formatCount(all.size(), "group")
             + " checked"
             + (without == 0 ? "" : ", " + without + " not");
     return all.isEmpty()
@@ -79,8 +83,8 @@ final class GapPages {
         : tile.problemCountModel("Gaps", "/gaps", reported, checked);
   }
 
-  private List<Group> groupsWithoutStore(Page page, List<OfGroup> checked) {
-    List<Group> rest = new ArrayList<>(monitor.awaitTopology(page).groups());
+  private List<ConsoleTopicGroup> groupsWithoutStore(PageContext page, List<GroupGaps> checked) {
+    List<ConsoleTopicGroup> rest = new ArrayList<>(monitor.awaitTopology(page).groups());
     checked.forEach(one -> rest.remove(one.group));
     return rest;
   }
@@ -89,9 +93,9 @@ final class GapPages {
     return gap.state() == Gap.State.GAP;
   }
 
-  View indexView(Page page) {
+  PageView indexView(PageContext page) {
     page.enableAutoRefresh();
-    List<OfGroup> all = readAllGaps(page);
+    List<GroupGaps> all = readAllGaps(page);
     List<Map<String, Object>> sources =
         all.stream().allMatch(one -> one.gaps().isEmpty())
             ? List.of()
@@ -99,22 +103,22 @@ final class GapPages {
                 .filter(one -> one.store().isSql())
                 .map(
                     one ->
-                        View.model(
+                        PageView.model(
                             "value",
                             one.store().index() + ":" + one.name(),
                             "name",
-                            Shown.formatName(one.name()),
+                            PageFormatter.formatName(one.name()),
                             "place",
-                            one.store().backend().displayAddress()))
+                            one.store().queryCache().displayAddress()))
                 .toList();
-    return new View(
+    return new PageView(
         "gaps",
         "Gaps",
-        View.model(
+        PageView.model(
             "groups",
             all.stream().map(GapPages::groupModel).toList(),
             "limit",
-            all.isEmpty() ? null : GapFacts.COVERAGE_NOTICE,
+            all.isEmpty() ? null : GroupGapSnapshot.COVERAGE_NOTICE,
             "others",
             all.isEmpty()
                 ? List.of()
@@ -125,13 +129,13 @@ final class GapPages {
             !sources.isEmpty()));
   }
 
-  private static Map<String, Object> groupModel(OfGroup groupGaps) {
+  private static Map<String, Object> groupModel(GroupGaps groupGaps) {
     return groupGaps.group.toModel(
         "unchecked",
-        groupGaps.facts.lossDetectionCaveats().stream().map(Unchecked::toString).toList(),
+        groupGaps.facts.lossDetectionCaveats().stream().map(SkippedCheck::toString).toList(),
         "cut",
         groupGaps.gaps().size() > MAX_GAPS_SHOWN
-            ? MAX_GAPS_SHOWN + " of " + Shown.formatNumber(groupGaps.gaps().size())
+            ? MAX_GAPS_SHOWN + " of " + PageFormatter.formatNumber(groupGaps.gaps().size())
             : null,
         "gaps",
         groupGaps.gaps().stream()
@@ -140,8 +144,8 @@ final class GapPages {
             .toList());
   }
 
-  private static Map<String, Object> gapRow(OfGroup groupGaps, Gap gap) {
-    Function<String, Link> link =
+  private static Map<String, Object> gapRow(GroupGaps groupGaps, Gap gap) {
+    Function<String, ConsoleLink> link =
         path ->
             groupGaps
                 .group
@@ -149,7 +153,7 @@ final class GapPages {
                 .withParameter("store", groupGaps.store.index())
                 .withParameter("gap", ReportedGaps.id(gap));
     boolean numbered = gap.cause() == Gap.Cause.UNKNOWN;
-    return View.model(
+    return PageView.model(
         "id",
         ReportedGaps.id(gap),
         "reported",
@@ -157,17 +161,17 @@ final class GapPages {
         "count",
         describeMessageCount(gap),
         "source",
-        Shown.formatName(gap.source()),
+        PageFormatter.formatName(gap.source()),
         "lane",
         gap.lane(),
         "numbers",
         numbered && gap.from() > 0 ? gap.from() + " to " + gap.to() : null,
         "since",
-        Shown.timeModel(gap.since()),
+        PageFormatter.timeModel(gap.since()),
         "resent",
-        groupGaps.facts.resent().lastResentAt(gap).map(Shown::timeModel).orElse(null),
+        groupGaps.facts.resentGaps().lastResentAt(gap).map(PageFormatter::timeModel).orElse(null),
         "keys",
-        gap.keys().stream().map(numbers -> Shown.formatName(numbers.toString())).toList(),
+        gap.keys().stream().map(numbers -> PageFormatter.formatName(numbers.toString())).toList(),
         "unnamed",
         !ReportedGaps.namesAll(gap),
         "resend",
@@ -180,44 +184,46 @@ final class GapPages {
     if (gap.cause() != Gap.Cause.UNKNOWN) {
       return gap.to() == 0
           ? "an unknown number of messages"
-          : "up to " + Shown.formatCount(gap.to(), "message");
+          : "up to " + PageFormatter.formatCount(gap.to(), "message");
     }
     long ofKeys = gap.keys().stream().mapToLong(key -> key.to() - key.from() + 1).sum();
-    return Shown.formatCount(gap.from() == 0 ? ofKeys : gap.to() - gap.from() + 1, "message");
+    return PageFormatter.formatCount(
+        gap.from() == 0 ? ofKeys : gap.to() - gap.from() + 1, "message");
   }
 
   /**
    * Returns a supplier that reads the requested gap anew each time, and fails if the gap has
    * changed.
    */
-  private Supplier<Gap> currentGapReader(Parameters parameters) {
+  private Supplier<Gap> currentGapReader(HttpRequestParameters parameters) {
     Store store = stores.selectedBy(parameters).store();
-    Group group = Group.of(parameters);
+    ConsoleTopicGroup group = ConsoleTopicGroup.of(parameters);
     List<String> id = List.of(parameters.required("gap"));
     return () ->
-        store.gaps(saved -> ReportedGaps.chosen(saved, group.topic(), group.name(), id).get(0));
+        store.gaps(
+            saved -> ReportedGaps.chosen(saved, group.topic(), group.groupName(), id).get(0));
   }
 
-  Plan.Request dismissRequest(Parameters parameters) {
+  ChangePlan.Request dismissRequest(HttpRequestParameters parameters) {
     Store store = stores.selectedBy(parameters).store();
     Supplier<Gap> current = currentGapReader(parameters);
     String reason = parameters.required("reason");
-    return new Plan.Request(
-        new Link("/gaps"),
+    return new ChangePlan.Request(
+        new ConsoleLink("/gaps"),
         who -> {
           Gap gap = current.get();
-          Supplier<Plan.Result> change =
+          Supplier<ChangePlan.Result> change =
               () -> {
                 if (!store.gaps(saved -> saved.dismiss(current.get(), who, reason))) {
                   throw new IllegalStateException("The gap has changed since the dry run");
                 }
-                return Plan.Result.of(
+                return ChangePlan.Result.of(
                     "The gap is dismissed. Running members follow within about 10 s.");
               };
           String effect =
               "Group %s no longer reports them as lost. Nothing is sent again."
-                  .formatted(Shown.formatName(gap.group()));
-          return new Plan(
+                  .formatted(PageFormatter.formatName(gap.group()));
+          return new ChangePlan(
               "Dismiss the gap of " + describeMessageCount(gap),
               effect,
               List.of(),
@@ -227,7 +233,7 @@ final class GapPages {
         });
   }
 
-  Plan.Request resendRequest(Parameters parameters) {
+  ChangePlan.Request resendRequest(HttpRequestParameters parameters) {
     Supplier<Gap> current = currentGapReader(parameters);
     String outbox = parameters.required("outbox");
     OutboxRepair repair =
@@ -240,10 +246,11 @@ final class GapPages {
                         store.store().outboxes(), outbox.substring(outbox.indexOf(':') + 1)))
             .orElseThrow(() -> new Refusal(404, "There is no such outbox."));
     Store store = stores.selectedBy(parameters).store();
-    return new Plan.Request(new Link("/gaps"), who -> planResend(repair, store, current, who));
+    return new ChangePlan.Request(
+        new ConsoleLink("/gaps"), who -> planResend(repair, store, current, who));
   }
 
-  private static Plan planResend(
+  private static ChangePlan planResend(
       OutboxRepair repair, Store store, Supplier<Gap> gapReader, String operatorName) {
     Gap gap = gapReader.get();
     Supplier<Resent<Gap.KeyNumbers>> dryRun =
@@ -251,9 +258,10 @@ final class GapPages {
     Resent<Gap.KeyNumbers> planned = dryRun.get();
     Supplier<Optional<Instant>> resent =
         () ->
-            store.gaps(saved -> ResentGaps.read(saved, gap.topic(), gap.group()).lastResentAt(gap));
+            store.gaps(
+                saved -> GapResendHistory.read(saved, gap.topic(), gap.group()).lastResentAt(gap));
     Optional<Instant> before = resent.get();
-    Supplier<Plan.Result> change =
+    Supplier<ChangePlan.Result> change =
         () -> {
           if (!gapReader.get().keys().equals(gap.keys())
               || !resent.get().equals(before)
@@ -265,29 +273,31 @@ final class GapPages {
           List<String> warnings = resendWarnings(done);
           if (done.missing().isEmpty()) {
             store
-                .gaps(saved -> GapFacts.recordResendOrReturnWarning(saved, gap))
+                .gaps(saved -> GroupGapSnapshot.recordResendOrReturnWarning(saved, gap))
                 .ifPresent(warnings::add);
           }
-          return new Plan.Result(
-              Shown.formatCount(done.resent().size(), "message")
+          return new ChangePlan.Result(
+              PageFormatter.formatCount(done.resent().size(), "message")
                   + " sent again. Dismiss the gap once they are processed.",
               warnings);
         };
     String effect =
         "All groups of topic %s receive them, after newer messages of their keys. The gap stays open."
-            .formatted(Shown.formatName(gap.topic()));
+            .formatted(PageFormatter.formatName(gap.topic()));
     List<String> warnings = resendWarnings(planned);
     before.ifPresent(at -> warnings.add(0, "This gap was already resent at " + at + "."));
-    return Plan.of("Resend", planned.resent().size(), effect, change).withWarnings(warnings);
+    return ChangePlan.of("Resend", planned.resent().size(), effect, change).withWarnings(warnings);
   }
 
   private static List<String> resendWarnings(Resent<Gap.KeyNumbers> result) {
     List<String> warnings = new ArrayList<>();
     if (!result.waiting().isEmpty()) {
-      warnings.add("Still in the outbox: " + Shown.formatCount(result.waiting().size(), "message"));
+      warnings.add(
+          "Still in the outbox: " + PageFormatter.formatCount(result.waiting().size(), "message"));
     }
     if (!result.missing().isEmpty()) {
-      warnings.add("The outbox has not kept the numbers " + UserText.formatList(result.missing()));
+      warnings.add(
+          "The outbox has not kept the numbers " + LogSafeText.formatList(result.missing()));
     }
     return warnings;
   }

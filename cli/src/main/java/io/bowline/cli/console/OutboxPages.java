@@ -32,35 +32,35 @@ final class OutboxPages {
   private static final int MAX_SCHEDULED_COUNTED = 100_000;
   private static final int MAX_MESSAGES_SHOWN = 5;
 
-  private final Stores stores;
+  private final ConsoleStores stores;
   private final String proposedKeySequenceSource;
 
   /**
    * An outbox of a store; the scheduled messages are null if the database has no table for them.
    */
-  record Outbox(
-      Stores.Opened store,
+  record OutboxSnapshot(
+      ConsoleStores.CachedStore store,
       String name,
       Pending pending,
       List<Parked> parked,
-      @Nullable Later scheduled) {}
+      @Nullable ScheduledSummary scheduled) {}
 
   /** A summary of the scheduled messages of an outbox. */
-  record Later(long count, Duration overdue, List<Scheduled> firstMessages) {}
+  record ScheduledSummary(long count, Duration overdue, List<Scheduled> firstMessages) {}
 
-  OutboxPages(Stores stores, String proposedKeySequenceSource) {
+  OutboxPages(ConsoleStores stores, String proposedKeySequenceSource) {
     this.stores = stores;
     this.proposedKeySequenceSource = proposedKeySequenceSource;
   }
 
-  List<Outbox> readAllOutboxes(Page page) {
-    List<Outbox> all = new ArrayList<>();
-    for (Stores.Opened store : stores.sqlAndMongoStores()) {
-      List<Outbox> found =
+  List<OutboxSnapshot> readAllOutboxes(PageContext page) {
+    List<OutboxSnapshot> all = new ArrayList<>();
+    for (ConsoleStores.CachedStore store : stores.sqlAndMongoStores()) {
+      List<OutboxSnapshot> found =
           page.queryWithCache(
-                  store.backend(),
+                  store.queryCache(),
                   "outboxes",
-                  Page.DEFAULT_CACHE_TIME,
+                  PageContext.DEFAULT_CACHE_TIME,
                   () -> readOutboxesOfStore(store))
               .orElse(List.of());
       if (found.size() == MAX_OUTBOXES_SHOWN) {
@@ -72,13 +72,13 @@ final class OutboxPages {
     return all;
   }
 
-  private static List<Outbox> readOutboxesOfStore(Stores.Opened store) {
+  private static List<OutboxSnapshot> readOutboxesOfStore(ConsoleStores.CachedStore store) {
     Outboxes outboxes = store.store().outboxes();
     return outboxes.names(MAX_OUTBOXES_SHOWN).stream()
         .map(name -> outboxes.open(name, null))
         .map(
             one ->
-                new Outbox(
+                new OutboxSnapshot(
                     store,
                     one.name(),
                     one.pending(),
@@ -87,9 +87,9 @@ final class OutboxPages {
         .toList();
   }
 
-  private static @Nullable Later readScheduled(JdbcOutbox outbox) {
+  private static @Nullable ScheduledSummary readScheduled(JdbcOutbox outbox) {
     try {
-      return new Later(
+      return new ScheduledSummary(
           outbox.countScheduled(MAX_SCHEDULED_COUNTED),
           outbox.overdue(),
           outbox.scheduled(MAX_SCHEDULED_SHOWN));
@@ -101,44 +101,44 @@ final class OutboxPages {
     }
   }
 
-  Map<String, Object> overviewTile(Page page) {
-    Tile tile = new Tile(page);
-    List<Outbox> all = readAllOutboxes(page);
+  Map<String, Object> overviewTile(PageContext page) {
+    OverviewTile tile = new OverviewTile(page);
+    List<OutboxSnapshot> all = readAllOutboxes(page);
     long parked = all.stream().mapToLong(one -> one.pending.parked()).sum();
     long waiting = all.stream().mapToLong(one -> one.pending.rows()).sum();
     return all.isEmpty()
         ? tile.unknownCountModel("Parked in outbox", "/outbox", "no outbox")
         : tile.problemCountModel(
-            "Parked in outbox", "/outbox", parked, Shown.formatNumber(waiting) + " unsent");
+            "Parked in outbox", "/outbox", parked, PageFormatter.formatNumber(waiting) + " unsent");
   }
 
-  View indexView(Page page) {
+  PageView indexView(PageContext page) {
     page.enableAutoRefresh();
-    return new View(
+    return new PageView(
         "outboxes",
         "Outbox",
-        View.model(
+        PageView.model(
             "outboxes",
             readAllOutboxes(page).stream().map(one -> outboxModel(page, one)).toList()));
   }
 
-  private static Map<String, Object> outboxModel(Page page, Outbox outbox) {
+  private static Map<String, Object> outboxModel(PageContext page, OutboxSnapshot outbox) {
     Pending pending = outbox.pending;
-    return View.model(
+    return PageView.model(
         "name",
-        Shown.formatName(outbox.name),
+        PageFormatter.formatName(outbox.name),
         "place",
-        outbox.store.backend().displayAddress(),
+        outbox.store.queryCache().displayAddress(),
         "waiting",
         (pending.rows() < Pending.MOST_COUNTED ? "" : "at least ")
-            + Shown.formatCount(pending.rows(), "message"),
+            + PageFormatter.formatCount(pending.rows(), "message"),
         "oldest",
         pending.oldest().toSeconds() == 0 ? null : Spans.shown(pending.oldest()),
         "any",
         !outbox.parked.isEmpty(),
         "cut",
         outbox.parked.size() < pending.parked()
-            ? outbox.parked.size() + " of " + Shown.formatNumber(pending.parked())
+            ? outbox.parked.size() + " of " + PageFormatter.formatNumber(pending.parked())
             : null,
         "parked",
         outbox.parked.stream()
@@ -150,11 +150,11 @@ final class OutboxPages {
             : scheduledModel(outbox.scheduled));
   }
 
-  private static Map<String, Object> scheduledModel(Later scheduled) {
-    return View.model(
+  private static Map<String, Object> scheduledModel(ScheduledSummary scheduled) {
+    return PageView.model(
         "count",
         (scheduled.count < MAX_SCHEDULED_COUNTED ? "" : "at least ")
-            + Shown.formatCount(scheduled.count, "message"),
+            + PageFormatter.formatCount(scheduled.count, "message"),
         "overdue",
         scheduled.overdue.toMinutes() == 0 ? null : Spans.shown(scheduled.overdue),
         "cut",
@@ -163,43 +163,44 @@ final class OutboxPages {
         scheduled.firstMessages.stream()
             .map(
                 one ->
-                    View.model(
+                    PageView.model(
                         "due",
-                        Shown.timeModel(one.due()),
+                        PageFormatter.timeModel(one.due()),
                         "id",
-                        Shown.formatName(one.messageId()),
+                        PageFormatter.formatName(one.messageId()),
                         "topic",
-                        Shown.formatName(one.topic()),
+                        PageFormatter.formatName(one.topic()),
                         "key",
-                        Shown.formatName(one.key())))
+                        PageFormatter.formatName(one.key())))
             .toList());
   }
 
   private static Map<String, Object> parkedKeyRow(
-      Page page, Stores.Opened store, String outbox, Parked key) {
-    return View.model(
-        "topic", Shown.formatName(key.topic()),
-        "key", key.key().isEmpty() ? "(no key)" : Shown.formatName(key.key()),
+      PageContext page, ConsoleStores.CachedStore store, String outbox, Parked key) {
+    return PageView.model(
+        "topic", PageFormatter.formatName(key.topic()),
+        "key", key.key().isEmpty() ? "(no key)" : PageFormatter.formatName(key.key()),
         "held", key.held(),
-        "since", Shown.timeModel(key.since()),
+        "since", PageFormatter.timeModel(key.since()),
         "reason", page.formatter.formatLine(key.reason()),
         "link", linkToKey("/outbox/key", store, outbox, key));
   }
 
-  private static Link linkToKey(String path, Stores.Opened store, String outbox, Parked key) {
-    return new Link(path)
+  private static ConsoleLink linkToKey(
+      String path, ConsoleStores.CachedStore store, String outbox, Parked key) {
+    return new ConsoleLink(path)
         .withParameter("store", store.index())
         .withParameter("outbox", outbox)
         .withParameter("parked", key.token());
   }
 
-  private OutboxRepair openRepair(Parameters parameters) {
+  private OutboxRepair openRepair(HttpRequestParameters parameters) {
     return new OutboxRepair(
         stores.selectedBy(parameters).store().outboxes(), parameters.required("outbox"));
   }
 
-  View keyView(Page page) {
-    Stores.Opened store = stores.selectedBy(page.parameters);
+  PageView keyView(PageContext page) {
+    ConsoleStores.CachedStore store = stores.selectedBy(page.parameters);
     OutboxRepair repair = openRepair(page.parameters);
     String name = page.parameters.required("outbox");
     String token = page.parameters.required("parked");
@@ -211,23 +212,30 @@ final class OutboxPages {
                 .map(key -> keyDetailsModel(page, store, name, repair, key));
     Optional<Map<String, Object>> found =
         page.queryWithCache(
-                store.backend(), List.of("parked", name, token), Page.DEFAULT_CACHE_TIME, question)
+                store.queryCache(),
+                List.of("parked", name, token),
+                PageContext.DEFAULT_CACHE_TIME,
+                question)
             .flatMap(one -> one);
-    return new View(
+    return new PageView(
         "parked",
-        "Parked in outbox " + Shown.formatName(name),
-        View.model("found", found.orElse(null)));
+        "Parked in outbox " + PageFormatter.formatName(name),
+        PageView.model("found", found.orElse(null)));
   }
 
   private Map<String, Object> keyDetailsModel(
-      Page page, Stores.Opened store, String name, OutboxRepair repair, Parked key) {
+      PageContext page,
+      ConsoleStores.CachedStore store,
+      String name,
+      OutboxRepair repair,
+      Parked key) {
     OutboxRepair.Messages messages = repair.messages(key);
-    Function<String, Link> action =
+    Function<String, ConsoleLink> action =
         path -> linkToKey(path, store, name, key).withParameter("id", key.messageId());
     List<Map<String, Object>> first = new ArrayList<>();
     for (Message message : messages.first().stream().limit(MAX_MESSAGES_SHOWN).toList()) {
       Map<String, Object> model = page.formatter.messageModel(message.headers(), message.body());
-      model.put("id", Shown.formatName(message.id().orElse(null)));
+      model.put("id", PageFormatter.formatName(message.id().orElse(null)));
       if (message.id().equals(Optional.of(key.messageId()))) {
         model.put("correct", action.apply("/outbox/correct"));
       }
@@ -235,9 +243,10 @@ final class OutboxPages {
     }
     Map<String, Object> model = parkedKeyRow(page, store, name, key);
     model.putAll(
-        View.model(
+        PageView.model(
             "messages",
-            (messages.complete() ? "" : "at least ") + Shown.formatNumber(messages.first().size()),
+            (messages.complete() ? "" : "at least ")
+                + PageFormatter.formatNumber(messages.first().size()),
             "first",
             first,
             "more",
@@ -253,7 +262,7 @@ final class OutboxPages {
     return model;
   }
 
-  Plan.Request retryRequest(Parameters parameters) {
+  ChangePlan.Request retryRequest(HttpRequestParameters parameters) {
     OutboxRepair repair = openRepair(parameters);
     String token = parameters.required("parked");
     String source = parameters.optional("source");
@@ -262,7 +271,7 @@ final class OutboxPages {
           Parked key = repair.parked(token);
           repair.retry(key, source, new Operator(who, true));
           OutboxRepair.Messages messages = repair.messages(key);
-          Supplier<Plan.Result> change =
+          Supplier<ChangePlan.Result> change =
               () ->
                   resultOrFail(
                       isUnchangedSinceDryRun(repair, key)
@@ -270,30 +279,31 @@ final class OutboxPages {
                       "The key is released.");
           String effect =
               "Key %s of topic %s is released: a relay sends its messages in their order."
-                  .formatted(Shown.formatName(key.key()), Shown.formatName(key.topic()));
+                  .formatted(
+                      PageFormatter.formatName(key.key()), PageFormatter.formatName(key.topic()));
           // A key that was parked by hand may have no message, and must still be released.
           String action =
               "Retry "
                   + (messages.complete() ? "" : "at least ")
-                  + Shown.formatCount(messages.first().size(), "message");
+                  + PageFormatter.formatCount(messages.first().size(), "message");
           List<String> warnings =
               key.held() ? List.of("It was parked by hand: " + key.reason()) : List.of();
-          return new Plan(action, effect, warnings, null, false, change);
+          return new ChangePlan(action, effect, warnings, null, false, change);
         });
   }
 
-  Plan.Request dropRequest(Parameters parameters) {
+  ChangePlan.Request dropRequest(HttpRequestParameters parameters) {
     OutboxRepair repair = openRepair(parameters);
     String token = parameters.required("parked");
     String id = parameters.requiredAllowingBlank("id");
     String effect =
         "Message %s is deleted: no group receives it, although its change is committed. The later messages of its key are sent."
-            .formatted(Shown.formatName(id));
+            .formatted(PageFormatter.formatName(id));
     return changeRequest(
         who -> {
           Parked key = repair.refused(token, id);
           OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
-          return Plan.of(
+          return ChangePlan.of(
                   "Drop",
                   1,
                   effect,
@@ -305,20 +315,20 @@ final class OutboxPages {
         });
   }
 
-  Plan.Request correctRequest(Parameters parameters) {
+  ChangePlan.Request correctRequest(HttpRequestParameters parameters) {
     OutboxRepair repair = openRepair(parameters);
     String token = parameters.required("parked");
     String id = parameters.requiredAllowingBlank("id");
     byte[] body = parameters.editedBody();
     String effect =
         "Message %s is sent with this body, and then the later messages of its key."
-            .formatted(Shown.formatName(id));
+            .formatted(PageFormatter.formatName(id));
     return changeRequest(
         who -> {
           Parked key = repair.refused(token, id);
           OutboxStore outbox = repair.numberedStore(key, parameters.optional("source"));
           Message corrected = repair.messages(key).withId(id).body(body);
-          return Plan.of(
+          return ChangePlan.of(
                   "Correct and send",
                   1,
                   effect,
@@ -339,14 +349,14 @@ final class OutboxPages {
     return repair.parked(key.token()).equals(key);
   }
 
-  private static Plan.Request changeRequest(Plan.DryRun dryRun) {
-    return new Plan.Request(new Link("/outbox"), dryRun);
+  private static ChangePlan.Request changeRequest(ChangePlan.DryRun dryRun) {
+    return new ChangePlan.Request(new ConsoleLink("/outbox"), dryRun);
   }
 
-  private static Plan.Result resultOrFail(boolean succeeded, String summary) {
+  private static ChangePlan.Result resultOrFail(boolean succeeded, String summary) {
     if (!succeeded) {
       throw new IllegalStateException("The key has changed since the dry run: look at it again");
     }
-    return Plan.Result.of(summary);
+    return ChangePlan.Result.of(summary);
   }
 }

@@ -11,15 +11,16 @@ import java.util.function.Function;
 
 /** The first page: what needs an operator, and the backlog of each group. Thread-safe. */
 final class OverviewPage {
-  private final Monitor monitor;
-  private final List<Function<Page, Map<String, Object>>> tiles;
+  private final ConsoleBacklogPoller monitor;
+  private final List<Function<PageContext, Map<String, Object>>> tiles;
 
-  OverviewPage(Monitor monitor, List<Function<Page, Map<String, Object>>> tiles) {
+  OverviewPage(
+      ConsoleBacklogPoller monitor, List<Function<PageContext, Map<String, Object>>> tiles) {
     this.monitor = monitor;
     this.tiles = tiles;
   }
 
-  View view(Page page) {
+  PageView view(PageContext page) {
     page.enableAutoRefresh();
     int doubts = page.incompleteAnswerCount();
     var unused = monitor.awaitTopology(page);
@@ -28,10 +29,10 @@ final class OverviewPage {
         monitor.backlogHistories().entrySet().stream()
             .map(one -> groupModel(page, one.getKey(), one.getValue()))
             .toList();
-    return new View(
+    return new PageView(
         "overview",
         "Overview",
-        View.model(
+        PageView.model(
             "tiles",
             tiles.stream().map(tile -> tile.apply(page)).toList(),
             "groups",
@@ -40,7 +41,8 @@ final class OverviewPage {
             listed));
   }
 
-  private static Map<String, Object> groupModel(Page page, Group group, History history) {
+  private static Map<String, Object> groupModel(
+      PageContext page, ConsoleTopicGroup group, BacklogHistory history) {
     Optional<Backlog> now =
         Optional.ofNullable(history.lastKnownBacklog())
             .filter(last -> history.hasLastCountSucceeded());
@@ -53,7 +55,7 @@ final class OverviewPage {
         "problem",
             page.formatter.formatLine(
                 now.map(Backlog::heldBack).orElse(history.lastRefusalReason())),
-        "chart", Chart.toModel(history.samples()));
+        "chart", BacklogChart.toModel(history.samples()));
   }
 
   private static String formatMessageCount(Backlog backlog) {
@@ -64,6 +66,6 @@ final class OverviewPage {
           case ESTIMATE, UNKNOWN -> "≈ ";
           case EXACT -> "";
         };
-    return bound + Shown.formatNumber(backlog.messages());
+    return bound + PageFormatter.formatNumber(backlog.messages());
   }
 }

@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /** Admits the users that a proxy has authenticated. The proxy is known by a secret. Thread-safe. */
-final class ProxyGuard extends Guard {
+final class ProxyGuard extends ConsoleAccessGuard {
   static final String SECRET_HEADER = "Bowline-Proxy-Secret";
 
   private static final String HEALTH_PATH = "/health";
@@ -47,10 +47,10 @@ final class ProxyGuard extends Guard {
   }
 
   @Override
-  Optional<Response> admitOrRespond(HttpExchange exchange) {
+  Optional<ConsoleResponse> admitOrRespond(HttpExchange exchange) {
     String path = exchange.getRequestURI().getRawPath();
     if (path.equals(HEALTH_PATH) || path.equals(rootPath + HEALTH_PATH)) {
-      return Optional.of(Response.of(200, "text/plain", "ok\n"));
+      return Optional.of(ConsoleResponse.of(200, "text/plain", "ok\n"));
     }
     if (!constantTimeEquals(secret, singleHeaderValue(exchange, SECRET_HEADER))) {
       throw new Refusal(
@@ -80,7 +80,7 @@ final class ProxyGuard extends Guard {
       throw foreignOriginRefusal();
     }
     if (path.equals(rootPath)) {
-      return Optional.of(Response.redirect(rootPath, new Link("/")));
+      return Optional.of(ConsoleResponse.redirect(rootPath, new ConsoleLink("/")));
     }
     if (!path.startsWith(rootPath + "/")) {
       throw new Refusal(

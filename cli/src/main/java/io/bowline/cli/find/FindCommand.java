@@ -2,15 +2,15 @@
 package io.bowline.cli.find;
 
 import io.bowline.Bowline;
-import io.bowline.cli.access.StoreLogin;
-import io.bowline.cli.access.StoreOptions;
+import io.bowline.cli.access.MultiStoreOptions;
+import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.find.Whereabouts.Place;
-import io.bowline.cli.terminal.Escapes;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.find.MessageSearchState.MessageLocation;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.EscapedArgumentOption;
 import io.bowline.cli.terminal.ProgressLine;
-import io.bowline.cli.terminal.Table;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.terminal.Unreachable;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Names;
@@ -57,7 +57,7 @@ import picocli.CommandLine.Parameters;
       "  bowline find kafka://localhost:9092 beans.deduct --key u7 --store"
           + " jdbc:postgresql://db/beans"
     })
-public final class FindCommand extends Subcommand.OnBroker {
+public final class FindCommand extends Subcommand.BrokerCommand {
   private static final int MAX_LIMIT = 1_000;
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
@@ -72,7 +72,7 @@ public final class FindCommand extends Subcommand.OnBroker {
       description = "The key; on Kafka only its lane is read.")
   private @Nullable String key;
 
-  @Mixin private final Escapes escapes = new Escapes();
+  @Mixin private final EscapedArgumentOption escapes = new EscapedArgumentOption();
 
   @Option(
       names = "--all-lanes",
@@ -100,7 +100,7 @@ public final class FindCommand extends Subcommand.OnBroker {
       description = "On RabbitMQ, reads dead letters as GROUP.replay. That counts as a delivery.")
   private boolean joinReplayGroup;
 
-  @Mixin private final StoreOptions storeOptions = new StoreOptions();
+  @Mixin private final MultiStoreOptions storeOptions = new MultiStoreOptions();
 
   @Option(
       names = "--limit",
@@ -125,9 +125,10 @@ public final class FindCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    Whereabouts findings = WrongUsage.wrapIllegalArgument(this::buildRequest);
-    List<StoreLogin> logins =
-        WrongUsage.wrapIllegalArgument(() -> storeOptions.logins(terminal, access.timeout()));
+    MessageSearchState findings = WrongUsage.wrapIllegalArgument(this::createSearchState);
+    List<StoreConnector> logins =
+        WrongUsage.wrapIllegalArgument(
+            () -> storeOptions.createConnectors(terminal, brokerOptions.timeout()));
     List<StoreSearch> searches =
         IntStream.range(0, logins.size())
             .mapToObj(
@@ -161,7 +162,7 @@ public final class FindCommand extends Subcommand.OnBroker {
     return findings.exitStatus();
   }
 
-  private Whereabouts buildRequest() {
+  private MessageSearchState createSearchState() {
     if (id == null && key == null) {
       throw new WrongUsage("Give --id, --key or both");
     }
@@ -170,7 +171,7 @@ public final class FindCommand extends Subcommand.OnBroker {
     }
     WrongUsage.requireWithin("--limit", limit, 1, MAX_LIMIT);
     groups.forEach(group -> Names.required("group", group));
-    return new Whereabouts(
+    return new MessageSearchState(
         Names.required("topic", topic),
         id == null ? null : Names.required("message id", escapes.unescape(id)),
         key == null ? null : escapes.unescape(key),
@@ -181,9 +182,9 @@ public final class FindCommand extends Subcommand.OnBroker {
    * Connects to the broker, or records the failure and returns null, so that the stores are
    * searched even while the broker is down.
    */
-  private @Nullable Bowline tryConnect(Whereabouts findings) {
+  private @Nullable Bowline tryConnect(MessageSearchState findings) {
     try {
-      return access.connect();
+      return brokerOptions.connect();
     } catch (Unreachable away) {
       findings.recordFailure("the broker", away);
       return null;
@@ -194,20 +195,20 @@ public final class FindCommand extends Subcommand.OnBroker {
    * Reads the dead letters and then the topic. The topic is last, so that it has the copy of each
    * letter that was seen to be replayed.
    */
-  private void readTopics(Bowline bowline, TopicSearch messages, Whereabouts findings) {
+  private void readTopics(Bowline bowline, TopicSearch messages, MessageSearchState findings) {
     try (ProgressLine progress = new ProgressLine(terminal, output)) {
-      TopicScan scan = new TopicScan(progress, readTimeout);
-      List<LetterSearch> letters =
+      TimeLimitedTopicReader scan = new TimeLimitedTopicReader(progress, readTimeout);
+      List<DeadLetterSearch> letters =
           deadLetterTopics(bowline, findings).stream()
-              .map(dead -> new LetterSearch(bowline, findings, scan, dead))
+              .map(dead -> new DeadLetterSearch(bowline, findings, scan, dead))
               .toList();
       letters.forEach(search -> search.read(messages.groups(), joinReplayGroup));
       messages.readMessages(scan, allLanes);
-      letters.forEach(search -> search.reportLetters(messages));
+      letters.forEach(search -> search.addLettersToFindings(messages));
     }
   }
 
-  private List<String> deadLetterTopics(Bowline bowline, Whereabouts findings) {
+  private List<String> deadLetterTopics(Bowline bowline, MessageSearchState findings) {
     if (noDeadLetters || !namedDeadLetterTopics.isEmpty()) {
       return namedDeadLetterTopics.stream().distinct().toList();
     }
@@ -232,12 +233,12 @@ public final class FindCommand extends Subcommand.OnBroker {
    * be read only by group and message id.
    */
   private void searchInboxesAndDedupeStores(
-      Whereabouts findings,
+      MessageSearchState findings,
       List<StoreSearch> searches,
       Set<String> knownGroups,
       boolean topicWasRead) {
     findings.sortedLocations().stream()
-        .map(Place::group)
+        .map(MessageLocation::group)
         .filter(Objects::nonNull)
         .forEach(knownGroups::add);
     Set<String> ids = findings.idsToLookUpInStores();
@@ -253,10 +254,10 @@ public final class FindCommand extends Subcommand.OnBroker {
     }
   }
 
-  private void printMessageLocations(Whereabouts findings) {
-    List<Place> places = findings.sortedLocations();
-    Table table = new Table("ID", "KEY", "GROUP", "STATE", "AT", "WHERE", "REASON");
-    for (Place place : places) {
+  private void printMessageLocations(MessageSearchState findings) {
+    List<MessageLocation> places = findings.sortedLocations();
+    TextTable table = new TextTable("ID", "KEY", "GROUP", "STATE", "AT", "WHERE", "REASON");
+    for (MessageLocation place : places) {
       table.addRow(
           place.id(),
           place.key(),
@@ -287,8 +288,8 @@ public final class FindCommand extends Subcommand.OnBroker {
     }
   }
 
-  private Map<String, @Nullable Object> toJson(Whereabouts findings) {
-    return Output.fields(
+  private Map<String, @Nullable Object> toJson(MessageSearchState findings) {
+    return CommandOutput.fields(
         "topic", topic,
         "complete", findings.uncheckedParts().isEmpty(),
         "places", findings.sortedLocations().stream().map(this::toJson).toList(),
@@ -296,8 +297,8 @@ public final class FindCommand extends Subcommand.OnBroker {
         "unchecked", output.uncheckedToJson(findings.uncheckedParts()));
   }
 
-  private Map<String, @Nullable Object> toJson(Place place) {
-    return Output.fields(
+  private Map<String, @Nullable Object> toJson(MessageLocation place) {
+    return CommandOutput.fields(
         "id", place.id(),
         "key", place.key().orElse(null),
         "state", place.state().name(),

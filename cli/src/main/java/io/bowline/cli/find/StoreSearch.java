@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
-import io.bowline.cli.access.StoreLogin;
-import io.bowline.cli.find.Whereabouts.Place;
-import io.bowline.cli.find.Whereabouts.State;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.access.StoreConnector;
+import io.bowline.cli.find.MessageSearchState.MessageLocation;
+import io.bowline.cli.find.MessageSearchState.State;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.jdbc.JdbcMessageSearch;
@@ -19,23 +19,23 @@ import java.util.function.Supplier;
 
 /** The part of {@code bowline find} that reads one store. */
 abstract class StoreSearch {
-  final Whereabouts findings;
+  final MessageSearchState findings;
 
   /** Names the store by its position among the arguments, since its address may contain secrets. */
   final String storeLabel;
 
-  private StoreSearch(Whereabouts findings, String storeLabel) {
+  private StoreSearch(MessageSearchState findings, String storeLabel) {
     this.findings = findings;
     this.storeLabel = storeLabel;
   }
 
-  static StoreSearch of(Whereabouts findings, String name, StoreLogin store) {
+  static StoreSearch of(MessageSearchState findings, String name, StoreConnector store) {
     return switch (store.kind()) {
       case SQL ->
-          new InDatabase(
+          new SqlSearch(
               findings, name, JdbcMessageSearch.in(store.database(), findings.searchedTopic));
-      case MONGODB -> new InMongo(findings, name);
-      case REDIS -> new InRedis(findings, name, store.redisAddress());
+      case MONGODB -> new MongoSearch(findings, name);
+      case REDIS -> new RedisSearch(findings, name, store.redisAddress());
     };
   }
 
@@ -48,12 +48,12 @@ abstract class StoreSearch {
   /** Looks up whether groups have processed the messages that were found. */
   abstract void searchProcessedIds(Set<String> groups, Set<String> ids);
 
-  private static final class InDatabase extends StoreSearch {
+  private static final class SqlSearch extends StoreSearch {
     private final JdbcMessageSearch search;
     private boolean mayHaveBowlineTables;
     private boolean unreachable;
 
-    InDatabase(Whereabouts findings, String name, JdbcMessageSearch search) {
+    SqlSearch(MessageSearchState findings, String name, JdbcMessageSearch search) {
       super(findings, name);
       this.search = search;
     }
@@ -117,15 +117,15 @@ abstract class StoreSearch {
         return found;
       } catch (RuntimeException failed) {
         mayHaveBowlineTables = true; // a failed query does not show that the tables are missing
-        unreachable = Exit.of(failed) == Exit.UNREACHABLE;
+        unreachable = ExitStatus.of(failed) == ExitStatus.UNREACHABLE;
         throw failed;
       }
     }
 
-    private Place toPlace(Found found, String location) {
+    private MessageLocation toPlace(Found found, String location) {
       State state = State.valueOf(found.place().name());
       return state.compareTo(State.STORED) < 0
-          ? new Place(
+          ? new MessageLocation(
               state,
               found.id(),
               found.key(),
@@ -133,13 +133,13 @@ abstract class StoreSearch {
               found.at(),
               "outbox " + found.holder() + " in " + storeLabel,
               found.reason())
-          : new Place(
+          : new MessageLocation(
               state, found.id(), found.key(), found.holder(), found.at(), location, found.reason());
     }
   }
 
-  private static final class InMongo extends StoreSearch {
-    InMongo(Whereabouts findings, String name) {
+  private static final class MongoSearch extends StoreSearch {
+    MongoSearch(MessageSearchState findings, String name) {
       super(findings, name);
     }
 
@@ -150,10 +150,10 @@ abstract class StoreSearch {
     }
   }
 
-  private static final class InRedis extends StoreSearch {
+  private static final class RedisSearch extends StoreSearch {
     private final String address;
 
-    InRedis(Whereabouts findings, String name, String address) {
+    RedisSearch(MessageSearchState findings, String name, String address) {
       super(findings, name);
       this.address = address;
     }
@@ -173,7 +173,7 @@ abstract class StoreSearch {
                     .forEach(
                         id ->
                             findings.add(
-                                new Place(
+                                new MessageLocation(
                                     State.APPLIED, id, Optional.empty(), group, null, where, "")));
               }
               return true;

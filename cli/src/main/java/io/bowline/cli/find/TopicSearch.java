@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.find;
 
-import io.bowline.cli.find.Whereabouts.Place;
-import io.bowline.cli.find.Whereabouts.State;
+import io.bowline.cli.find.MessageSearchState.MessageLocation;
+import io.bowline.cli.find.MessageSearchState.State;
 import io.bowline.cli.topics.TailCommand;
 import io.bowline.engine.Plural;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Stamp;
-import io.bowline.message.engine.LetterFacts;
+import io.bowline.message.engine.DeadLetterHeaderReader;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TopicSpec;
@@ -27,7 +27,7 @@ import java.util.function.Predicate;
 final class TopicSearch {
 
   private final BrokerAdmin admin;
-  private final Whereabouts findings;
+  private final MessageSearchState findings;
   private final String topic;
   private final Set<String> groups = new TreeSet<>();
   private final Map<String, Predicate<Origin>> unacknowledgedByGroup = new TreeMap<>();
@@ -36,10 +36,10 @@ final class TopicSearch {
    * The newest messages that match the search. They are sorted by lane first, since keys move to
    * higher lanes when a topic grows.
    */
-  private final NavigableSet<Copy> newestMatches =
+  private final NavigableSet<MatchedMessage> newestMatches =
       new TreeSet<>(
-          Comparator.<Copy>comparingInt(copy -> copy.origin.lane())
-              .thenComparing(Copy::matchIndex));
+          Comparator.<MatchedMessage>comparingInt(copy -> copy.origin.lane())
+              .thenComparing(MatchedMessage::matchIndex));
 
   private long matchCount;
   private boolean topicFullyRead;
@@ -52,7 +52,7 @@ final class TopicSearch {
    * @param source of its producer, which is the reading group for a replay
    * @param onlyForOneGroup whether it was replayed to one group only
    */
-  private record Copy(
+  private record MatchedMessage(
       long matchIndex,
       String id,
       Optional<String> key,
@@ -67,7 +67,7 @@ final class TopicSearch {
     }
   }
 
-  TopicSearch(BrokerAdmin admin, Whereabouts findings) {
+  TopicSearch(BrokerAdmin admin, MessageSearchState findings) {
     this.admin = admin;
     this.findings = findings;
     this.topic = findings.searchedTopic;
@@ -130,7 +130,7 @@ final class TopicSearch {
   }
 
   /** Reads what the broker retains of the topic. */
-  void readMessages(TopicScan scan, boolean allLanes) {
+  void readMessages(TimeLimitedTopicReader scan, boolean allLanes) {
     Optional<String> reader = unacknowledgedByGroup.keySet().stream().findFirst();
     String key = allLanes ? null : findings.searchedKey;
     topicFullyRead =
@@ -166,36 +166,36 @@ final class TopicSearch {
   private void recordIfMatching(Received message) {
     if (findings.matches(message)) {
       newestMatches.add(
-          new Copy(
+          new MatchedMessage(
               ++matchCount,
               message.id(),
               message.key(),
               message.origin(),
-              LetterFacts.replayCount(message),
+              DeadLetterHeaderReader.replayCount(message),
               message.stamp().map(Stamp::source).orElse(""),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_FOR),
               message.headers().containsKey(DeadLetterHeaders.REPLAY_NOT_FOR),
-              Whereabouts.candidateIdsFromHeaders(message)));
+              MessageSearchState.candidateIdsFromHeaders(message)));
       if (matchCount > findings.maxMatchesPerLocation) {
         newestMatches.pollFirst();
       }
     }
   }
 
-  private void addMatchToFindings(Copy copy) {
+  private void addMatchToFindings(MatchedMessage copy) {
     findings.addHeaderIds(copy.id, copy.headerIds);
     String where =
         "lane %d, position %s%s"
             .formatted(
                 copy.origin.lane(), copy.origin.position(), copy.replays > 0 ? ", a replay" : "");
     if (unacknowledgedByGroup.isEmpty()) {
-      findings.add(new Place(State.STORED, copy.id, copy.key, null, null, where, ""));
+      findings.add(new MessageLocation(State.STORED, copy.id, copy.key, null, null, where, ""));
     }
     unacknowledgedByGroup.forEach(
         (group, waits) -> {
           if (copy.isReplayOf(group) ? !copy.onlyForOtherGroups : !copy.onlyForOneGroup) {
             State state = waits.test(copy.origin) ? State.WAITING : State.ACKNOWLEDGED;
-            findings.add(new Place(state, copy.id, copy.key, group, null, where, ""));
+            findings.add(new MessageLocation(state, copy.id, copy.key, group, null, where, ""));
           }
         });
   }
@@ -207,7 +207,7 @@ final class TopicSearch {
    * @param replays how often the failed message had been replayed
    */
   State stateOfRemovedLetter(String id, String group, int replays) {
-    List<Copy> same = newestMatches.stream().filter(copy -> copy.id.equals(id)).toList();
+    List<MatchedMessage> same = newestMatches.stream().filter(copy -> copy.id.equals(id)).toList();
     if (same.stream().anyMatch(copy -> copy.isReplayOf(group) && copy.replays == replays + 1)) {
       return State.REPLAYED;
     }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.gaps;
 
-import io.bowline.cli.command.Change;
+import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.repair.ReportedGaps;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** A command of {@code bowline gap}: acts on some reported gaps of a group. */
-abstract class GapCommand extends Subcommand.OnStore {
+abstract class GapCommand extends Subcommand.StoreCommand {
   /** The line about the JSON output in the help of each {@code gap} command. */
   static final String JSON_HELP = "JSON: topic, group, dryRun, gaps[] with id, done and detail.";
 
@@ -32,12 +32,12 @@ abstract class GapCommand extends Subcommand.OnStore {
   private String group = "";
 
   @ArgGroup(multiplicity = "1")
-  private Choice gapSelection = new Choice();
+  private GapSelection gapSelection = new GapSelection();
 
-  @Mixin final Change changeOptions = new Change();
+  @Mixin final ChangeOptions changeOptions = new ChangeOptions();
 
   /** The options that select gaps, of which exactly one must be given. */
-  private static final class Choice {
+  private static final class GapSelection {
     @Option(names = "--all", required = true, description = "All reported gaps.")
     private boolean all;
 
@@ -69,15 +69,15 @@ abstract class GapCommand extends Subcommand.OnStore {
       Outcome outcome = action.apply(gaps, gap);
       String id = ReportedGaps.id(gap);
       fine &= outcome.done;
-      results.add(Output.fields("id", id, "done", outcome.done, "detail", outcome.detail));
+      results.add(CommandOutput.fields("id", id, "done", outcome.done, "detail", outcome.detail));
       if (!output.isJson()) {
         output.print("Gap %s: %s".formatted(id, outcome.detail));
       }
     }
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "topic", topic, "group", group, "dryRun", changeOptions.isDryRun(), "gaps", results),
         () -> output.print(Plural.of(results.size(), "gap")));
-    return Exit.of(fine);
+    return ExitStatus.of(fine);
   }
 }

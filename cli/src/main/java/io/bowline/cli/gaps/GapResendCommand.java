@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.gaps;
 
-import io.bowline.cli.access.StoreLogin;
-import io.bowline.cli.command.LetterChoice;
+import io.bowline.cli.access.StoreConnector;
+import io.bowline.cli.command.DeadLetterFilterOptions;
 import io.bowline.cli.console.Store;
-import io.bowline.cli.repair.GapFacts;
+import io.bowline.cli.repair.GroupGapSnapshot;
 import io.bowline.cli.repair.OutboxRepair;
 import io.bowline.cli.repair.Outboxes;
 import io.bowline.cli.repair.ReportedGaps;
@@ -14,7 +14,7 @@ import io.bowline.engine.Plural;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
 import io.bowline.gap.GapStore;
-import io.bowline.gap.engine.ResentGaps;
+import io.bowline.gap.engine.GapResendHistory;
 import io.bowline.jdbc.JdbcMessageSearch;
 import io.bowline.jdbc.Resent;
 import io.bowline.producer.Outcome;
@@ -83,7 +83,7 @@ public final class GapResendCommand extends GapCommand {
   @Option(
       names = "--since",
       paramLabel = "TIME",
-      converter = LetterChoice.Time.class,
+      converter = DeadLetterFilterOptions.TimeConverter.class,
       description =
           "For gaps without keys: what was sent since 2026-03-01T12:00Z, or with 2h since 2h ago.")
   private @Nullable Instant since;
@@ -91,7 +91,7 @@ public final class GapResendCommand extends GapCommand {
   @Option(
       names = "--until",
       paramLabel = "TIME",
-      converter = LetterChoice.Time.class,
+      converter = DeadLetterFilterOptions.TimeConverter.class,
       description = "The end of that time; a minute after the gap was noticed by default.")
   private @Nullable Instant until;
 
@@ -110,10 +110,10 @@ public final class GapResendCommand extends GapCommand {
     if (until != null && (since == null || !since.isBefore(until))) {
       throw new WrongUsage("--until needs an earlier --since");
     }
-    StoreLogin sender =
+    StoreConnector sender =
         outboxAddress == null
-            ? store.login()
-            : store.loginForOtherStore(outboxAddress, outboxPasswordFile);
+            ? store.connector()
+            : store.connectorForOtherStore(outboxAddress, outboxPasswordFile);
     sender.database("kept sent messages");
     Outboxes outboxes = sender.outboxes();
     var unused = WrongUsage.wrapIllegalArgument(() -> outboxes.open(outboxName, keySequenceSource));
@@ -123,7 +123,8 @@ public final class GapResendCommand extends GapCommand {
   }
 
   private Outcome resendUnlessAlreadyResent(OutboxRepair repair, GapStore gaps, Gap gap) {
-    Optional<Instant> before = ResentGaps.read(gaps, gap.topic(), gap.group()).lastResentAt(gap);
+    Optional<Instant> before =
+        GapResendHistory.read(gaps, gap.topic(), gap.group()).lastResentAt(gap);
     if (before.isPresent() && !resendAgain) {
       return new Outcome(
           true,
@@ -134,7 +135,7 @@ public final class GapResendCommand extends GapCommand {
     if (!outcome.done() || changeOptions.isDryRun()) {
       return outcome;
     }
-    return GapFacts.recordResendOrReturnWarning(gaps, gap)
+    return GroupGapSnapshot.recordResendOrReturnWarning(gaps, gap)
         .map(warning -> new Outcome(true, outcome.detail() + ". " + warning))
         .orElse(outcome);
   }
@@ -176,8 +177,8 @@ public final class GapResendCommand extends GapCommand {
   }
 
   private List<String> findProcessedIds(Gap gap, List<String> ids) {
-    return store.login().kind() == Store.Kind.SQL
-        ? JdbcMessageSearch.in(store.login().database(), gap.topic())
+    return store.connector().kind() == Store.Kind.SQL
+        ? JdbcMessageSearch.in(store.connector().database(), gap.topic())
             .inbox(List.of(gap.group()), ids)
             .orElse(List.of())
             .stream()

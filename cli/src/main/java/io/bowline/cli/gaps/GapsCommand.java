@@ -2,12 +2,12 @@
 package io.bowline.cli.gaps;
 
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.repair.GapFacts;
+import io.bowline.cli.repair.GroupGapSnapshot;
 import io.bowline.cli.repair.ReportedGaps;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.Plural;
 import io.bowline.gap.ChainState;
@@ -48,7 +48,7 @@ import picocli.CommandLine.Parameters;
       "  bowline gaps jdbc:postgresql://db/beans --store-user me beans.deduct bean-service",
       "  bowline gaps redis://localhost:6379 beans.deduct bean-service --chains"
     })
-public final class GapsCommand extends Subcommand.OnStore {
+public final class GapsCommand extends Subcommand.StoreCommand {
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
 
@@ -68,7 +68,7 @@ public final class GapsCommand extends Subcommand.OnStore {
 
   @Override
   public Integer call() {
-    GapFacts facts = store.queryGapStore(all -> GapFacts.read(all, topic, group));
+    GroupGapSnapshot facts = store.queryGapStore(all -> GroupGapSnapshot.read(all, topic, group));
     boolean fine =
         facts.isGroupInStore()
             && facts.openGaps().stream().noneMatch(GapsCommand::isReportedAsLost);
@@ -80,23 +80,24 @@ public final class GapsCommand extends Subcommand.OnStore {
       output.print(ReportedGaps.unknown(topic, group));
     }
     output.printUnchecked(facts.lossDetectionCaveats());
-    return Exit.of(fine);
+    return ExitStatus.of(fine);
   }
 
   private static boolean isReportedAsLost(Gap gap) {
     return gap.state() == Gap.State.GAP;
   }
 
-  private void printGaps(GapFacts facts) {
+  private void printGaps(GroupGapSnapshot facts) {
     Map<Integer, List<ChainState>> lanes = facts.chainsByLane();
     List<Gap> missed = facts.openGaps();
     if (!missed.isEmpty()) {
-      Table table = new Table("STATE", "LANE", "SOURCE", "EPOCH", "NUMBERS", "FOR", "ID", "KEYS");
+      TextTable table =
+          new TextTable("STATE", "LANE", "SOURCE", "EPOCH", "NUMBERS", "FOR", "ID", "KEYS");
       missed.forEach(one -> addGapRow(table, one));
       output.print(table);
       for (Gap one : missed) {
         facts
-            .resent()
+            .resentGaps()
             .lastResentAt(one)
             .ifPresent(
                 at ->
@@ -112,7 +113,8 @@ public final class GapsCommand extends Subcommand.OnStore {
       }
     }
     if (showChains) {
-      Table table = new Table("LANE", "SOURCE", "EPOCH", "COMPLETED", "SET ASIDE", "DUPLICATES");
+      TextTable table =
+          new TextTable("LANE", "SOURCE", "EPOCH", "COMPLETED", "SET ASIDE", "DUPLICATES");
       lanes.forEach((lane, all) -> all.forEach(chain -> addChainRow(table, lane, chain)));
       output.print(table);
     }
@@ -125,12 +127,15 @@ public final class GapsCommand extends Subcommand.OnStore {
                 Plural.of(facts.chains().size(), "chain"),
                 Plural.of(lanes.size(), "lane"));
     boolean certain = missed.isEmpty() && facts.lossDetectionCaveats().isEmpty();
-    output.print(GapFacts.COVERAGE_NOTICE);
+    output.print(GroupGapSnapshot.COVERAGE_NOTICE);
     output.print(
-        gaps > 0 ? Output.Colour.RED : certain ? Output.Colour.GREEN : Output.Colour.YELLOW, line);
+        gaps > 0
+            ? CommandOutput.Colour.RED
+            : certain ? CommandOutput.Colour.GREEN : CommandOutput.Colour.YELLOW,
+        line);
   }
 
-  private void addGapRow(Table table, Gap gap) {
+  private void addGapRow(TextTable table, Gap gap) {
     boolean numbered = gap.cause() == Gap.Cause.UNKNOWN;
     String messages =
         gap.to() == 0 ? "(count unknown)" : "(up to " + Plural.of(gap.to(), "message") + ")";
@@ -147,7 +152,7 @@ public final class GapsCommand extends Subcommand.OnStore {
             : gap.keys().stream().map(KeyNumbers::toString).collect(Collectors.joining(" ")));
   }
 
-  private static void addChainRow(Table table, int lane, ChainState chain) {
+  private static void addChainRow(TextTable table, int lane, ChainState chain) {
     table.addRow(
         lane,
         chain.source(),
@@ -161,12 +166,12 @@ public final class GapsCommand extends Subcommand.OnStore {
     return from == to ? "" + from : from + ".." + to;
   }
 
-  private Map<String, @Nullable Object> toJson(GapFacts facts, boolean fine) {
+  private Map<String, @Nullable Object> toJson(GroupGapSnapshot facts, boolean fine) {
     List<Map<String, @Nullable Object>> all = new ArrayList<>();
     facts
         .chainsByLane()
         .forEach((lane, chains) -> chains.forEach(chain -> all.add(toJson(lane, chain))));
-    return Output.fields(
+    return CommandOutput.fields(
         "topic",
         topic,
         "group",
@@ -182,7 +187,7 @@ public final class GapsCommand extends Subcommand.OnStore {
   }
 
   private static Map<String, @Nullable Object> toJson(int lane, ChainState chain) {
-    return Output.fields(
+    return CommandOutput.fields(
         "lane",
         lane,
         "source",
@@ -197,8 +202,8 @@ public final class GapsCommand extends Subcommand.OnStore {
         chain.counts().duplicates());
   }
 
-  private static Map<String, @Nullable Object> toJson(Gap gap, GapFacts facts) {
-    return Output.fields(
+  private static Map<String, @Nullable Object> toJson(Gap gap, GroupGapSnapshot facts) {
+    return CommandOutput.fields(
         "id",
         ReportedGaps.id(gap),
         "state",
@@ -218,10 +223,10 @@ public final class GapsCommand extends Subcommand.OnStore {
         "since",
         gap.since().toString(),
         "resentAt",
-        facts.resent().lastResentAt(gap).map(Instant::toString).orElse(null),
+        facts.resentGaps().lastResentAt(gap).map(Instant::toString).orElse(null),
         "keys",
         gap.keys().stream()
-            .map(key -> Output.fields("key", key.key(), "from", key.from(), "to", key.to()))
+            .map(key -> CommandOutput.fields("key", key.key(), "from", key.from(), "to", key.to()))
             .toList());
   }
 }

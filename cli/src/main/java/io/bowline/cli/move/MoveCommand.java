@@ -3,24 +3,24 @@ package io.bowline.cli.move;
 
 import io.bowline.Bowline;
 import io.bowline.audit.Finding;
-import io.bowline.cli.access.Access;
-import io.bowline.cli.access.StoreLogin;
-import io.bowline.cli.access.StoreOptions;
-import io.bowline.cli.access.TwoBrokers;
-import io.bowline.cli.command.Change;
+import io.bowline.cli.access.BrokerConnectionOptions;
+import io.bowline.cli.access.BrokerPairOptions;
+import io.bowline.cli.access.MultiStoreOptions;
+import io.bowline.cli.access.StoreConnector;
+import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.FindingView;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.cli.terminal.FindingFormatter;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Plural;
-import io.bowline.engine.TypedText;
+import io.bowline.engine.SettingTextCleaner;
 import io.bowline.move.engine.BrokerIdentity;
-import io.bowline.move.engine.Placement;
-import io.bowline.move.engine.Placement.State;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
+import io.bowline.move.engine.TopicBrokerPlacement.MoveState;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Cluster;
 import io.bowline.transport.TopicSpec;
@@ -59,7 +59,7 @@ import picocli.CommandLine.Parameters;
 public final class MoveCommand extends Subcommand {
   private final Terminal terminal;
 
-  @Mixin private final TwoBrokers brokers;
+  @Mixin private final BrokerPairOptions brokers;
 
   @Parameters(
       index = "2..*",
@@ -68,7 +68,7 @@ public final class MoveCommand extends Subcommand {
       description = "The topics that move together.")
   private Set<String> topics = new LinkedHashSet<>();
 
-  @Mixin private final StoreOptions stores = new StoreOptions();
+  @Mixin private final MultiStoreOptions stores = new MultiStoreOptions();
 
   @Option(
       names = "--group",
@@ -128,20 +128,20 @@ public final class MoveCommand extends Subcommand {
       description = "Moves nothing, and lets the services use the topics on any broker.")
   private boolean keepBothBrokers;
 
-  @Mixin private final Change changeOptions = new Change();
+  @Mixin private final ChangeOptions changeOptions = new ChangeOptions();
 
   public MoveCommand(Terminal terminal) {
     super(terminal);
     this.terminal = terminal;
-    this.brokers = new TwoBrokers(terminal);
+    this.brokers = new BrokerPairOptions(terminal);
   }
 
   @Override
   public Integer call() throws InterruptedException {
     checkOptions();
     List<PlacementStore> records =
-        stores.logins(terminal, brokers.oldBroker().timeout()).stream()
-            .map(StoreLogin::openPlacementStore)
+        stores.createConnectors(terminal, brokers.oldBroker().timeout()).stream()
+            .map(StoreConnector::openPlacementStore)
             .toList();
     if (oldIsGone) {
       return abandonOldBroker(records);
@@ -170,25 +170,26 @@ public final class MoveCommand extends Subcommand {
         lanes == null ? OptionalInt.empty() : OptionalInt.of(lanes));
   }
 
-  private Services servicesBetween(
+  private BrokerMovePlacements placementsForMove(
       List<PlacementStore> placementStores, BrokerIdentity from, BrokerIdentity to) {
     if (!keepBothBrokers && from.match(to).isSame()) {
       throw new WrongUsage(
           "%s and %s are the same broker, by their hosts or their cluster's id. A new host name needs no move"
               .formatted(from, to));
     }
-    return new Services(placementStores, topics, from, to);
+    return new BrokerMovePlacements(placementStores, topics, from, to);
   }
 
   private int runMove(List<PlacementStore> placementStores) throws InterruptedException {
     try (Bowline old = brokers.oldBroker().connect();
         Bowline fresh = brokers.newBroker().connect()) {
-      Broker from = Broker.of(old);
-      Broker to = Broker.of(fresh);
-      Services services = servicesBetween(placementStores, from.identity(), to.identity());
+      BrokerMoveEndpoint from = BrokerMoveEndpoint.of(old);
+      BrokerMoveEndpoint to = BrokerMoveEndpoint.of(fresh);
+      BrokerMovePlacements services =
+          placementsForMove(placementStores, from.identity(), to.identity());
       try {
-        Move move =
-            new Move(
+        BrokerMoveRunner move =
+            new BrokerMoveRunner(
                 buildRequest(),
                 from,
                 to,
@@ -218,7 +219,8 @@ public final class MoveCommand extends Subcommand {
    * Describes the state of a failed move. The store may be what has failed, so its second failure
    * must not hide the first.
    */
-  private static String describeStateAfterFailure(Services services, RuntimeException failure) {
+  private static String describeStateAfterFailure(
+      BrokerMovePlacements services, RuntimeException failure) {
     try {
       return describeState(services);
     } catch (RuntimeException unread) {
@@ -227,7 +229,7 @@ public final class MoveCommand extends Subcommand {
     }
   }
 
-  private static String describeState(Services services) {
+  private static String describeState(BrokerMovePlacements services) {
     if (services.allHaveMoved()) {
       return "The services belong to the new broker already. Keep the old one until a repetition of"
           + " the command succeeds.";
@@ -235,13 +237,15 @@ public final class MoveCommand extends Subcommand {
     if (services.anyHasMoved()) {
       return "Services may work on the new broker already. Repeat the command to finish the move.";
     }
-    return services.placementsOfMovingTopics().stream().anyMatch(one -> one.state() == State.MOVING)
+    return services.placementsOfMovingTopics().stream()
+            .anyMatch(one -> one.state() == MoveState.MOVING)
         ? "Nothing has been moved, and the relays stay held. Repeat the command, or"
             + " run it with --cancel."
         : "Nothing has been moved.";
   }
 
-  private int reportMove(Move move, long letters, Broker from, Broker to) {
+  private int reportMove(
+      BrokerMoveRunner move, long letters, BrokerMoveEndpoint from, BrokerMoveEndpoint to) {
     MovePlan plan = move.plan();
     List<Finding> findings = move.findings();
     Set<String> staying = move.topicsStayingOnOldBroker();
@@ -251,7 +255,7 @@ public final class MoveCommand extends Subcommand {
                 plan.outboxes().stream().map(outbox -> "the relays of outbox " + outbox))
             .toList();
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "topics",
             topics,
             "groups",
@@ -269,9 +273,9 @@ public final class MoveCommand extends Subcommand {
             "fine",
             isFine(findings),
             "findings",
-            findings.stream().map(FindingView::toJson).toList()),
+            findings.stream().map(FindingFormatter::toJson).toList()),
         () -> {
-          findings.forEach(finding -> FindingView.print(output, finding));
+          findings.forEach(finding -> FindingFormatter.print(output, finding));
           if (changeOptions.isDryRun()) {
             output.print(describeVerdict(findings) + "; nothing was changed");
             return;
@@ -287,9 +291,9 @@ public final class MoveCommand extends Subcommand {
     boolean unsure =
         findings.stream().anyMatch(one -> one.check().severity() == Finding.Severity.CRITICAL);
     if (hasFailed(findings)) {
-      return Exit.FINDINGS;
+      return ExitStatus.PROBLEMS_FOUND;
     }
-    return move.wasAlreadyMoved() && unsure ? Exit.INCONCLUSIVE : Exit.FINE;
+    return move.wasAlreadyMoved() && unsure ? ExitStatus.INCONCLUSIVE : ExitStatus.OK;
   }
 
   private static boolean isFine(List<Finding> findings) {
@@ -307,7 +311,8 @@ public final class MoveCommand extends Subcommand {
     return isFine(findings) ? "The checks have passed" : "Not everything could be checked";
   }
 
-  private String adviceOnOldBroker(Move move, Broker from, Set<String> staying) {
+  private String adviceOnOldBroker(
+      BrokerMoveRunner move, BrokerMoveEndpoint from, Set<String> staying) {
     if (!isFine(move.findings())) {
       return "Before you switch the old broker off, check what is UNVERIFIABLE above"
           + (move.wasAlreadyMoved() ? "" : ", and repeat this command");
@@ -327,11 +332,11 @@ public final class MoveCommand extends Subcommand {
 
   private int abandonOldBroker(List<PlacementStore> placementStores) {
     try (Bowline fresh = brokers.newBroker().connect()) {
-      Broker to = Broker.of(fresh);
+      BrokerMoveEndpoint to = BrokerMoveEndpoint.of(fresh);
       Stream<BrokerIdentity> others =
           recordedBrokers(placementStores).filter(known -> !known.match(to.identity()).isSame());
-      Services services =
-          servicesBetween(
+      BrokerMovePlacements services =
+          placementsForMove(
               placementStores,
               identifyWithoutConnecting(brokers.oldBroker(), others),
               to.identity());
@@ -339,7 +344,7 @@ public final class MoveCommand extends Subcommand {
       if (!changeOptions.isDryRun()) {
         plan.createTopicsAndGroups(to);
       }
-      List<Placement> changed =
+      List<TopicBrokerPlacement> changed =
           changePlacementsUnlessDryRun(
               services,
               one ->
@@ -360,16 +365,17 @@ public final class MoveCommand extends Subcommand {
     // may once have led to the old one.
     Stream<BrokerIdentity> targets =
         readPlacements(placementStores)
-            .filter(one -> one.state() == State.MOVING)
+            .filter(one -> one.state() == MoveState.MOVING)
             .flatMap(one -> Stream.ofNullable(one.otherBrokerOfMove()));
-    Services services =
-        servicesBetween(
+    BrokerMovePlacements services =
+        placementsForMove(
             placementStores,
             identifyWithoutConnecting(brokers.oldBroker(), recordedBrokers(placementStores)),
             identifyWithoutConnecting(
                 brokers.newBroker(), Stream.concat(targets, recordedBrokers(placementStores))));
     if (keepBothBrokers) {
-      List<Placement> changed = services.allowTopicsOnAnyBroker(groups, changeOptions.isDryRun());
+      List<TopicBrokerPlacement> changed =
+          services.allowTopicsOnAnyBroker(groups, changeOptions.isDryRun());
       requireAnyPlacement(services, changed);
       return reportChanged(changed, "on any broker", List.of());
     }
@@ -378,10 +384,10 @@ public final class MoveCommand extends Subcommand {
           "Services may work on the new broker already. Finish the move, and then move back with"
               + " the addresses swapped");
     }
-    List<Placement> changed =
+    List<TopicBrokerPlacement> changed =
         changePlacementsUnlessDryRun(
             services,
-            one -> one.state() == State.MOVING ? one.withState(State.SETTLED, null) : one);
+            one -> one.state() == MoveState.MOVING ? one.withState(MoveState.SETTLED, null) : one);
     requireAnyPlacement(services, changed);
     return reportChanged(
         changed,
@@ -393,24 +399,24 @@ public final class MoveCommand extends Subcommand {
    * Looks for messages on the new broker. The move is cancelled whatever is found, and also if that
    * broker is unreachable.
    */
-  private List<Finding> findLeftoversOnNewBroker(List<Placement> recorded) {
+  private List<Finding> findLeftoversOnNewBroker(List<TopicBrokerPlacement> recorded) {
     try (Bowline fresh = brokers.newBroker().connect()) {
-      Broker to = Broker.of(fresh);
-      return Leftovers.checkAfterCancel(
+      BrokerMoveEndpoint to = BrokerMoveEndpoint.of(fresh);
+      return StrandedMessageCheck.checkAfterCancel(
           to, MovePlan.findCreatedTopics(buildRequest(), to, recorded));
     } catch (RuntimeException failure) {
       return List.of(
-          Leftovers.uncheckedNewBrokerFinding(
+          StrandedMessageCheck.uncheckedNewBrokerFinding(
               String.valueOf(output.hideSecrets(failure.getMessage()))));
     }
   }
 
-  private static Stream<Placement> readPlacements(List<PlacementStore> placementStores) {
+  private static Stream<TopicBrokerPlacement> readPlacements(List<PlacementStore> placementStores) {
     return placementStores.stream().flatMap(store -> store.readAll().stream());
   }
 
   private static Stream<BrokerIdentity> recordedBrokers(List<PlacementStore> placementStores) {
-    return readPlacements(placementStores).map(Placement::broker);
+    return readPlacements(placementStores).map(TopicBrokerPlacement::broker);
   }
 
   /**
@@ -418,24 +424,25 @@ public final class MoveCommand extends Subcommand {
    * else by the address alone.
    */
   private static BrokerIdentity identifyWithoutConnecting(
-      Access access, Stream<BrokerIdentity> recorded) {
+      BrokerConnectionOptions access, Stream<BrokerIdentity> recorded) {
     BrokerAddress address =
         WrongUsage.wrapIllegalArgument(
-            () -> BrokerAddress.parse(TypedText.cleanAddress(access.address())));
+            () -> BrokerAddress.parse(SettingTextCleaner.cleanAddress(access.address())));
     String namespace =
         address.query().getOrDefault("namespace", address.path().equals("/") ? "" : address.path());
     BrokerIdentity named = BrokerIdentity.of(address, new Cluster(namespace, Set.of(), Set.of()));
     return recorded.filter(known -> known.match(named).isSame()).findFirst().orElse(named);
   }
 
-  private List<Placement> changePlacementsUnlessDryRun(
-      Services services, UnaryOperator<Placement> update) {
+  private List<TopicBrokerPlacement> changePlacementsUnlessDryRun(
+      BrokerMovePlacements services, UnaryOperator<TopicBrokerPlacement> update) {
     return changeOptions.isDryRun()
         ? services.placementsChangedBy(update)
         : services.changePlacements(update);
   }
 
-  private void requireAnyPlacement(Services services, List<Placement> changed) {
+  private void requireAnyPlacement(
+      BrokerMovePlacements services, List<TopicBrokerPlacement> changed) {
     if (changed.isEmpty() && services.placementsOfMovingTopics().isEmpty()) {
       throw new IllegalStateException(
           "No --store has a record of %s on these brokers: check the names and addresses"
@@ -443,7 +450,8 @@ public final class MoveCommand extends Subcommand {
     }
   }
 
-  private int reportChanged(List<Placement> changed, String where, List<Finding> findings) {
+  private int reportChanged(
+      List<TopicBrokerPlacement> changed, String where, List<Finding> findings) {
     List<String> owners =
         changed.stream().map(one -> one.owner().toString()).distinct().sorted().toList();
     if (!changeOptions.isDryRun() && !owners.isEmpty()) {
@@ -451,7 +459,7 @@ public final class MoveCommand extends Subcommand {
     }
     String verb = changeOptions.isDryRun() ? "would continue" : "continues";
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "topics",
             topics,
             "changed",
@@ -461,15 +469,15 @@ public final class MoveCommand extends Subcommand {
             "fine",
             isFine(findings),
             "findings",
-            findings.stream().map(FindingView::toJson).toList()),
+            findings.stream().map(FindingFormatter::toJson).toList()),
         () -> {
           owners.forEach(owner -> output.print("The %s %s %s".formatted(owner, verb, where)));
           if (owners.isEmpty()) {
             output.print("Nothing had to be changed");
           }
-          findings.forEach(finding -> FindingView.print(output, finding));
+          findings.forEach(finding -> FindingFormatter.print(output, finding));
         });
-    return Exit.of(!hasFailed(findings));
+    return ExitStatus.of(!hasFailed(findings));
   }
 
   private void logChange(String description) {

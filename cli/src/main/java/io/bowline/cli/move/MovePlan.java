@@ -6,7 +6,7 @@ import io.bowline.audit.Finding.Check;
 import io.bowline.cli.topics.TailCommand;
 import io.bowline.engine.Plural;
 import io.bowline.engine.ReplayGroups;
-import io.bowline.move.engine.Placement;
+import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.transport.Provisioning;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
@@ -49,9 +49,13 @@ record MovePlan(
    *
    * @throws RuntimeException if the move cannot be made
    */
-  static MovePlan of(Request request, Broker from, Broker to, Services services) {
+  static MovePlan of(
+      Request request,
+      BrokerMoveEndpoint from,
+      BrokerMoveEndpoint to,
+      BrokerMovePlacements services) {
     services.requireNoOtherMove();
-    List<Placement> readers = groupPlacements(request, services);
+    List<TopicBrokerPlacement> readers = groupPlacements(request, services);
     Map<String, Set<String>> letters = collectLetterTopics(request, readers, Set.of());
     List<TopicSpec> topics = new ArrayList<>();
     List<Finding> findings = new ArrayList<>();
@@ -77,10 +81,11 @@ record MovePlan(
   }
 
   /** Builds the plan from the stores' records, without asking the old broker. */
-  static MovePlan fromStoresOnly(Request request, Broker to, Services services) {
-    List<Placement> readers = groupPlacements(request, services);
+  static MovePlan fromStoresOnly(
+      Request request, BrokerMoveEndpoint to, BrokerMovePlacements services) {
+    List<TopicBrokerPlacement> readers = groupPlacements(request, services);
     Map<String, TopicSpec> topics = new TreeMap<>();
-    for (Placement placed : services.placementsOfMovingTopics()) {
+    for (TopicBrokerPlacement placed : services.placementsOfMovingTopics()) {
       String topic = placed.topic();
       Set<String> groups = new TreeSet<>(request.groups);
       readers.stream()
@@ -99,7 +104,8 @@ record MovePlan(
   }
 
   /** The topics and groups that an unfinished move has created on the new broker. */
-  static List<TopicSpec> findCreatedTopics(Request request, Broker to, List<Placement> recorded) {
+  static List<TopicSpec> findCreatedTopics(
+      Request request, BrokerMoveEndpoint to, List<TopicBrokerPlacement> recorded) {
     List<TopicSpec> topics = new ArrayList<>();
     for (String topic : request.topics) {
       Set<String> groups = new TreeSet<>(request.groups);
@@ -121,7 +127,7 @@ record MovePlan(
     return topics;
   }
 
-  private static List<Finding> checkStores(Request request, Services services) {
+  private static List<Finding> checkStores(Request request, BrokerMovePlacements services) {
     List<Integer> unconcerned = services.unaffectedStoreNumbers(request.outboxes);
     if (!unconcerned.isEmpty() && unconcerned.size() == services.storeCount()) {
       throw new IllegalStateException(
@@ -148,7 +154,8 @@ record MovePlan(
         "");
   }
 
-  private static List<Placement> groupPlacements(Request request, Services services) {
+  private static List<TopicBrokerPlacement> groupPlacements(
+      Request request, BrokerMovePlacements services) {
     return services.placementsOfMovingTopics().stream()
         .filter(
             one -> !one.owner().isOutbox() && !request.skippedGroups.contains(one.owner().name()))
@@ -156,10 +163,10 @@ record MovePlan(
   }
 
   private static Map<String, Set<String>> collectLetterTopics(
-      Request request, List<Placement> readers, Set<String> groupsOfNamedTopics) {
+      Request request, List<TopicBrokerPlacement> readers, Set<String> groupsOfNamedTopics) {
     Map<String, Set<String>> letters = new TreeMap<>();
     request.deadLetterTopics.forEach(dead -> letters.put(dead, new TreeSet<>(groupsOfNamedTopics)));
-    for (Placement one : readers) {
+    for (TopicBrokerPlacement one : readers) {
       one.deadLetterAndShedTopics()
           .forEach(
               dead ->
@@ -172,7 +179,8 @@ record MovePlan(
    * Returns a topic's lanes on the new broker: as many as it has there already, or else as were
    * asked for, or else as before.
    */
-  static int chooseLaneCount(Request request, String topic, int oldLaneCount, Broker to) {
+  static int chooseLaneCount(
+      Request request, String topic, int oldLaneCount, BrokerMoveEndpoint to) {
     int lanes = to.laneCount(topic).orElse(request.lanes.orElse(oldLaneCount));
     if (lanes != request.lanes.orElse(lanes)) {
       throw new IllegalStateException(
@@ -183,7 +191,7 @@ record MovePlan(
   }
 
   private static Set<String> findGroups(
-      Request request, Broker from, String topic, List<Finding> findings) {
+      Request request, BrokerMoveEndpoint from, String topic, List<Finding> findings) {
     Set<String> groups = new TreeSet<>();
     try {
       groups.addAll(from.admin().groups(topic));
@@ -209,14 +217,15 @@ record MovePlan(
   }
 
   private static boolean isCreatedByMoveOrTail(String group) {
-    return group.startsWith(Broker.MOVE_PRODUCER_SOURCE + ".") || TailCommand.isTailGroup(group);
+    return group.startsWith(BrokerMoveEndpoint.MOVE_PRODUCER_SOURCE + ".")
+        || TailCommand.isTailGroup(group);
   }
 
   /**
    * Whether the broker has the group. Brokers refuse a missing group just as they refuse a missing
    * permission, so a provisioning plan distinguishes the two.
    */
-  private static boolean hasGroup(Broker broker, String topic, String group) {
+  private static boolean hasGroup(BrokerMoveEndpoint broker, String topic, String group) {
     try {
       return broker.admin().knowsGroup(topic, group);
     } catch (TransportException refused) {
@@ -235,7 +244,7 @@ record MovePlan(
    * Adds the groups of the named dead-letter topics. A log may have letters of a group that has
    * never replayed, whereas a group's queues exist before its first letter.
    */
-  private void addGroupsOfDeadLetterTopics(Request request, Broker from) {
+  private void addGroupsOfDeadLetterTopics(Request request, BrokerMoveEndpoint from) {
     for (String dead : request.deadLetterTopics) {
       groups().stream()
           .filter(
@@ -256,7 +265,8 @@ record MovePlan(
    * Fails if an outbox also sends to a topic that does not move. A topic that the old broker lacks
    * is ignored, since it has no consumers there.
    */
-  static void requireAllOutboxTopicsMove(Request request, Broker from, Services services) {
+  static void requireAllOutboxTopicsMove(
+      Request request, BrokerMoveEndpoint from, BrokerMovePlacements services) {
     services
         .unmovedTopicsByOutbox(request.outboxes)
         .forEach(
@@ -275,7 +285,7 @@ record MovePlan(
    * Whether a broker has a topic of an outbox. A failure names the outbox, since an outbox accepts
    * any topic name, and the operator may not know this one.
    */
-  private static boolean hasTopic(Broker broker, String outbox, String topic) {
+  private static boolean hasTopic(BrokerMoveEndpoint broker, String outbox, String topic) {
     try {
       return broker.laneCount(topic).isPresent();
     } catch (TransportException failure) {
@@ -312,7 +322,7 @@ record MovePlan(
    * Creates the planned topics and groups on a broker. Each group gets its position now, or {@code
    * fromNewest()} would skip what is sent before the group starts.
    */
-  void createTopicsAndGroups(Broker broker) {
+  void createTopicsAndGroups(BrokerMoveEndpoint broker) {
     requiredTopicSpecs().forEach(broker.admin()::ensure);
     for (TopicSpec topic : broker.hasSharedLog() ? topics : List.<TopicSpec>of()) {
       for (String group : topic.groups()) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.outbox;
 
-import io.bowline.cli.command.Change;
+import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.repair.OutboxRepair;
-import io.bowline.cli.terminal.BodyInput;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.cli.terminal.MessageBodyInput;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Plural;
@@ -44,7 +44,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
       description = "The source of the key numbers, if the outbox has them.")
   @Nullable String keySequenceSource;
 
-  @Mixin final Change changeOptions = new Change();
+  @Mixin final ChangeOptions changeOptions = new ChangeOptions();
 
   OutboxChangeCommand(Terminal terminal) {
     super(terminal);
@@ -68,7 +68,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
       throw OutboxRepair.gone(refusedMessageId);
     }
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "outbox",
             outboxName,
             "messageId",
@@ -80,7 +80,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
                 "Message %s to %s %s %s, and its key released"
                     .formatted(
                         refusedMessageId, key.topic(), changeOptions.verbIsOrWouldBe(), effect)));
-    return Exit.FINE;
+    return ExitStatus.OK;
   }
 
   /**
@@ -98,8 +98,8 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
         "",
         "  bowline outbox drop jdbc:postgresql://db/beans trades 9f0c… 019a… --dry-run"
       })
-  public static final class Drop extends OutboxChangeCommand {
-    public Drop(Terminal terminal) {
+  public static final class DropCommand extends OutboxChangeCommand {
+    public DropCommand(Terminal terminal) {
       super(terminal);
     }
 
@@ -128,7 +128,7 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
         "",
         "  bowline outbox correct jdbc:postgresql://db/beans trades 9f0c… 019a… --file body.json"
       })
-  public static final class Correct extends OutboxChangeCommand {
+  public static final class CorrectCommand extends OutboxChangeCommand {
     @Option(
         names = "--file",
         paramLabel = "FILE",
@@ -147,11 +147,11 @@ public abstract class OutboxChangeCommand extends OutboxCommand {
         description = "Removes a header; may be repeated.")
     private List<String> headersToRemove = new ArrayList<>();
 
-    private final BodyInput input;
+    private final MessageBodyInput input;
 
-    public Correct(Terminal terminal) {
+    public CorrectCommand(Terminal terminal) {
       super(terminal);
-      input = new BodyInput(terminal);
+      input = new MessageBodyInput(terminal);
     }
 
     @Override

@@ -10,7 +10,7 @@ import java.util.Locale;
 import picocli.CommandLine.Parameters;
 
 /** A command of {@code bowline outbox}. */
-abstract class OutboxCommand extends Subcommand.OnStore {
+abstract class OutboxCommand extends Subcommand.StoreCommand {
   /** The most parked keys that one command reads. */
   static final int MAX_PARKED_KEYS_READ = 10_000;
 

@@ -2,10 +2,10 @@
 package io.bowline.cli.outbox;
 
 import io.bowline.cli.repair.OutboxRepair;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.Plural;
@@ -60,12 +60,12 @@ public final class OutboxListCommand extends OutboxCommand {
     } else {
       output.print(OutboxRepair.unknown(outboxName));
     }
-    return Exit.of(known && pending.parked() == 0);
+    return ExitStatus.of(known && pending.parked() == 0);
   }
 
   private void printOutbox(Pending pending, List<Parked> parked) {
     if (!parked.isEmpty()) {
-      Table table = new Table("TOKEN", "TOPIC", "KEY", "MESSAGE", "SINCE", "REASON");
+      TextTable table = new TextTable("TOKEN", "TOPIC", "KEY", "MESSAGE", "SINCE", "REASON");
       parked.forEach(
           one ->
               table.addRow(
@@ -93,7 +93,8 @@ public final class OutboxListCommand extends OutboxCommand {
     if (parked.size() < pending.parked()) {
       line += "; --limit lists more";
     }
-    Output.Colour colour = pending.parked() > 0 ? Output.Colour.RED : Output.Colour.GREEN;
+    CommandOutput.Colour colour =
+        pending.parked() > 0 ? CommandOutput.Colour.RED : CommandOutput.Colour.GREEN;
     output.print(colour, line);
   }
 
@@ -113,7 +114,7 @@ public final class OutboxListCommand extends OutboxCommand {
 
   private Map<String, @Nullable Object> toJson(
       boolean outboxExists, Pending pending, List<Parked> parked) {
-    return Output.fields(
+    return CommandOutput.fields(
         "outbox",
         outboxName,
         "known",
@@ -131,7 +132,7 @@ public final class OutboxListCommand extends OutboxCommand {
   }
 
   private static Map<String, @Nullable Object> toJson(Parked parkedKey) {
-    return Output.fields(
+    return CommandOutput.fields(
         "token",
         parkedKey.token(),
         "topic",

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.outbox;
 
-import io.bowline.cli.command.Change;
+import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.repair.Outboxes;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.outbox.OutboxStore;
@@ -43,7 +43,7 @@ public final class OutboxParkCommand extends OutboxCommand {
       description = "Who parks it and why; shown by list.")
   private String reason = "";
 
-  @Mixin private final Change changeOptions = new Change();
+  @Mixin private final ChangeOptions changeOptions = new ChangeOptions();
 
   public OutboxParkCommand(Terminal terminal) {
     super(terminal);
@@ -74,7 +74,7 @@ public final class OutboxParkCommand extends OutboxCommand {
     }
     String how = parked ? changeOptions.verbIsOrWouldBe() + " parked" : "was parked before";
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "outbox",
             outboxName,
             "topic",
@@ -88,6 +88,6 @@ public final class OutboxParkCommand extends OutboxCommand {
             "dryRun",
             changeOptions.isDryRun()),
         () -> output.print("Key %s of %s %s, with the token %s".formatted(key, topic, how, token)));
-    return Exit.of(parked);
+    return ExitStatus.of(parked);
   }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.outbox;
 
-import io.bowline.cli.command.Change;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.command.ChangeOptions;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.outbox.OutboxStore;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
     })
 public final class OutboxRetryCommand extends OutboxCommand {
   @ArgGroup(multiplicity = "1")
-  private Choice keySelection = new Choice();
+  private KeySelection keySelection = new KeySelection();
 
   @Option(
       names = "--key-sequences",
@@ -41,10 +41,10 @@ public final class OutboxRetryCommand extends OutboxCommand {
       description = "The source of the key numbers, if the outbox has them.")
   private @Nullable String keySequenceSource;
 
-  @Mixin private final Change changeOptions = new Change();
+  @Mixin private final ChangeOptions changeOptions = new ChangeOptions();
 
   /** The options that select parked keys, of which exactly one must be given. */
-  private static final class Choice {
+  private static final class KeySelection {
     @Option(
         names = "--all",
         required = true,
@@ -94,7 +94,7 @@ public final class OutboxRetryCommand extends OutboxCommand {
               .formatted(MAX_PARKED_KEYS_READ));
     }
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "outbox",
             outboxName,
             "dryRun",
@@ -104,7 +104,7 @@ public final class OutboxRetryCommand extends OutboxCommand {
             "tokens",
             done),
         () -> printResults(done));
-    return Exit.of(fine);
+    return ExitStatus.of(fine);
   }
 
   private void printResults(Map<String, Boolean> releasedByToken) {

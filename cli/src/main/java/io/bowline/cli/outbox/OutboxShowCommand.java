@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.outbox;
 
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.MessageView;
-import io.bowline.cli.terminal.Output;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.outbox.OutboxRow;
@@ -59,7 +59,7 @@ public final class OutboxShowCommand extends OutboxCommand {
     List<MessageView> shown =
         rows.stream().limit(limit).map(row -> new MessageView(row, maxBodyBytes)).toList();
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "outbox",
             outboxName,
             "token",
@@ -77,6 +77,6 @@ public final class OutboxShowCommand extends OutboxCommand {
           output.print("");
           output.print(shown.size() + (complete ? " messages" : " messages; more may follow"));
         });
-    return Exit.FINE;
+    return ExitStatus.OK;
   }
 }

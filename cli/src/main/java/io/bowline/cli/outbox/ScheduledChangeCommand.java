@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.outbox;
 
-import io.bowline.cli.command.Change;
+import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.repair.OutboxRepair;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Durations;
@@ -28,7 +28,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
   @Parameters(index = "2", paramLabel = "ID", description = "The id of the message.")
   private String id = "";
 
-  @Mixin private final Change options = new Change();
+  @Mixin private final ChangeOptions changeOptions = new ChangeOptions();
 
   ScheduledChangeCommand(Terminal terminal) {
     super(terminal);
@@ -44,19 +44,19 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
     }
     String effect = due == null ? "cancelled" : "due at " + due;
     if (changed) {
-      options
+      changeOptions
           .operator()
           .log("scheduled message %s of outbox %s is %s".formatted(id, outboxName, effect));
     }
-    String how = options.verbIsOrWouldBe() + " " + effect;
+    String how = changeOptions.verbIsOrWouldBe() + " " + effect;
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "outbox",
             outboxName,
             "messageId",
             id,
             "dryRun",
-            options.isDryRun(),
+            changeOptions.isDryRun(),
             "changed",
             changed,
             "due",
@@ -68,13 +68,13 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
                         id,
                         outboxName,
                         changed ? how : "is not scheduled: it is released, cancelled or unknown")));
-    return Exit.of(changed);
+    return ExitStatus.of(changed);
   }
 
   private boolean changeInTransaction(
       JdbcOutbox outbox, Connection connection, @Nullable Instant due) throws SQLException {
     try {
-      if (options.isDryRun()) {
+      if (changeOptions.isDryRun()) {
         return outbox.dueAt(connection, id).isPresent();
       }
       return due == null ? outbox.cancel(connection, id) : outbox.reschedule(connection, id, due);
@@ -94,8 +94,8 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
         "",
         "  bowline outbox cancel jdbc:postgresql://db/beans --store-user me trades reminder-7"
       })
-  public static final class Cancel extends ScheduledChangeCommand {
-    public Cancel(Terminal terminal) {
+  public static final class CancelCommand extends ScheduledChangeCommand {
+    public CancelCommand(Terminal terminal) {
       super(terminal);
     }
 
@@ -118,7 +118,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
             + " 2030-01-31T09:00Z",
         "  bowline outbox reschedule jdbc:postgresql://db/beans trades reminder-7 2h"
       })
-  public static final class Reschedule extends ScheduledChangeCommand {
+  public static final class RescheduleCommand extends ScheduledChangeCommand {
     @Parameters(
         index = "3",
         paramLabel = "WHEN",
@@ -126,7 +126,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
             "A time with its offset, a duration from now by this machine's clock, or: now")
     private String dueTimeText = "";
 
-    public Reschedule(Terminal terminal) {
+    public RescheduleCommand(Terminal terminal) {
       super(terminal);
     }
 
@@ -150,7 +150,7 @@ public abstract class ScheduledChangeCommand extends OutboxCommand {
       } catch (DateTimeParseException wrong) {
         throw new WrongUsage(
             "'%s' is not a time: write it like 2030-01-31T09:00Z, 2030-01-31T10:00+01:00, 2h or now"
-                .formatted(Output.escapeControls(dueTimeText)));
+                .formatted(CommandOutput.escapeControls(dueTimeText)));
       }
     }
   }

@@ -4,10 +4,10 @@ package io.bowline.cli.outbox;
 import static io.bowline.cli.terminal.WrongUsage.wrapIllegalArgument;
 
 import io.bowline.cli.repair.OutboxRepair;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.text.Spans;
 import io.bowline.engine.Plural;
 import io.bowline.jdbc.JdbcOutbox;
@@ -57,7 +57,7 @@ public final class ScheduledListCommand extends OutboxCommand {
     boolean known = count > 0 || store.outboxes().has(outboxName);
     boolean fine = known && overdue.compareTo(MAX_TOLERATED_OVERDUE) <= 0;
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "outbox",
             outboxName,
             "known",
@@ -73,7 +73,7 @@ public final class ScheduledListCommand extends OutboxCommand {
                 first,
                 known ? formatSummary(count, overdue) : OutboxRepair.unknown(outboxName),
                 fine));
-    return Exit.of(fine);
+    return ExitStatus.of(fine);
   }
 
   private String formatSummary(long count, Duration overdue) {
@@ -87,7 +87,7 @@ public final class ScheduledListCommand extends OutboxCommand {
 
   private void printScheduled(List<Scheduled> earliestMessages, String summary, boolean fine) {
     if (!earliestMessages.isEmpty()) {
-      Table table = new Table("DUE", "MESSAGE", "TOPIC", "KEY");
+      TextTable table = new TextTable("DUE", "MESSAGE", "TOPIC", "KEY");
       earliestMessages.forEach(
           one ->
               table.addRow(
@@ -97,11 +97,11 @@ public final class ScheduledListCommand extends OutboxCommand {
                   Optional.of(one.key()).filter(key -> !key.isEmpty())));
       output.print(table);
     }
-    output.print(fine ? Output.Colour.GREEN : Output.Colour.RED, summary);
+    output.print(fine ? CommandOutput.Colour.GREEN : CommandOutput.Colour.RED, summary);
   }
 
   private static Map<String, @Nullable Object> toJson(Scheduled message) {
-    return Output.fields(
+    return CommandOutput.fields(
         "messageId",
         message.messageId(),
         "topic",

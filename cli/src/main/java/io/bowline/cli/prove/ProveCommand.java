@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.prove;
 
-import io.bowline.cli.access.StoreLogin;
-import io.bowline.cli.access.StoreOptions;
+import io.bowline.cli.access.MultiStoreOptions;
+import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.console.Store;
-import io.bowline.cli.prove.check.Checker;
-import io.bowline.cli.prove.ledger.LedgerWriter;
-import io.bowline.cli.prove.report.Report;
-import io.bowline.cli.prove.service.RunCollections;
-import io.bowline.cli.prove.service.RunStores;
-import io.bowline.cli.prove.service.RunTables;
-import io.bowline.cli.prove.service.Workload;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.prove.check.GuaranteeChecker;
+import io.bowline.cli.prove.ledger.ProofLedgerWriter;
+import io.bowline.cli.prove.report.ProofReport;
+import io.bowline.cli.prove.service.MongoProofStores;
+import io.bowline.cli.prove.service.ProofStores;
+import io.bowline.cli.prove.service.ProofWorkload;
+import io.bowline.cli.prove.service.SqlProofStores;
+import io.bowline.cli.terminal.CommandStopSignal;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.ProgressLine;
-import io.bowline.cli.terminal.Stop;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import java.io.IOException;
@@ -53,7 +53,7 @@ import picocli.CommandLine.Spec;
       "",
       "  bowline prove kafka://localhost:9092 --duration 10m --store jdbc:postgresql://db/test"
     })
-public final class ProveCommand extends Subcommand.OnBroker {
+public final class ProveCommand extends Subcommand.BrokerCommand {
   /**
    * How long the shutdown waits after Ctrl-C. It is very long, since each remaining step has a
    * limit of its own.
@@ -65,10 +65,10 @@ public final class ProveCommand extends Subcommand.OnBroker {
   private final IntConsumer haltWithStatus;
 
   @Mixin private final ProveOptions options = new ProveOptions();
-  @Mixin private final StoreOptions stores = new StoreOptions();
+  @Mixin private final MultiStoreOptions stores = new MultiStoreOptions();
   @Spec private @Nullable CommandSpec spec;
 
-  @Option(names = Role.ROLE_OPTION_NAME, hidden = true)
+  @Option(names = ChildProcessRole.ROLE_OPTION_NAME, hidden = true)
   private @Nullable String childProcessRole;
 
   /**
@@ -87,21 +87,22 @@ public final class ProveCommand extends Subcommand.OnBroker {
   @Override
   public Integer call() throws IOException {
     if (childProcessRole != null) {
-      Role own = Role.parse(childProcessRole);
-      Workload workload = options.toWorkload(own.runId());
-      try (LedgerWriter ledger =
-          new LedgerWriter(
-              RunFolder.of(options, workload).ledgerFile(), own.name(), haltWithStatus)) {
-        own.runSenderOrMember(workload, access, storesOfRun(own.runId()), ledger, terminal.in());
+      ChildProcessRole own = ChildProcessRole.parse(childProcessRole);
+      ProofWorkload workload = options.toWorkload(own.runId());
+      try (ProofLedgerWriter ledger =
+          new ProofLedgerWriter(
+              ProofOutputFolder.of(options, workload).ledgerFile(), own.name(), haltWithStatus)) {
+        own.runSenderOrMember(
+            workload, brokerOptions, storesOfRun(own.runId()), ledger, terminal.in());
       }
-      return Exit.FINE;
+      return ExitStatus.OK;
     }
     options.validate();
     requireRegularFiles();
-    Workload workload = options.toWorkload(UUID.randomUUID().toString().substring(0, 8));
-    Optional<RunStores> database = storesOfRun(workload.runId());
-    RunFolder folder = RunFolder.of(options, workload);
-    try (Stop stop = Stop.listenForCtrlC(SHUTDOWN_TIMEOUT)) {
+    ProofWorkload workload = options.toWorkload(UUID.randomUUID().toString().substring(0, 8));
+    Optional<ProofStores> database = storesOfRun(workload.runId());
+    ProofOutputFolder folder = ProofOutputFolder.of(options, workload);
+    try (CommandStopSignal stop = CommandStopSignal.listenForCtrlC(SHUTDOWN_TIMEOUT)) {
       int status = runProof(workload, database, folder, stop);
       if (stop.isRequested()) {
         terminal.out().flush();
@@ -112,33 +113,39 @@ public final class ProveCommand extends Subcommand.OnBroker {
     }
   }
 
-  private int runProof(Workload workload, Optional<RunStores> database, RunFolder folder, Stop stop)
+  private int runProof(
+      ProofWorkload workload,
+      Optional<ProofStores> database,
+      ProofOutputFolder folder,
+      CommandStopSignal stop)
       throws IOException {
     List<String> arguments =
         Objects.requireNonNull(spec).root().commandLine().getParseResult().originalArgs();
-    Report report =
-        new Report(
+    ProofReport report =
+        new ProofReport(
             terminal.secrets(),
             options.toReportFields(),
-            access.brokerKind(),
+            brokerOptions.brokerKind(),
             database.isPresent());
     database.ifPresent(own -> report.setStoreKinds(own.describeStoreKinds()));
-    Checker checker = new Checker(folder.ledgerFile(), report.startTime(), database.isPresent());
-    try (Site site = new Site(access, workload, database, report)) {
+    GuaranteeChecker checker =
+        new GuaranteeChecker(folder.ledgerFile(), report.startTime(), database.isPresent());
+    try (ProofEnvironment site = new ProofEnvironment(brokerOptions, workload, database, report)) {
       folder.create();
-      Processes processes = new Processes(childMain, arguments, workload.runId(), folder, checker);
+      ChildProcessSupervisor processes =
+          new ChildProcessSupervisor(childMain, arguments, workload.runId(), folder, checker);
       try (ProgressLine line = new ProgressLine(terminal, output)) {
-        new Run(
+        new ProofRunner(
                 options,
                 processes,
                 checker,
                 report,
-                new Progress(output, line, folder, report),
+                new ProofProgressPrinter(output, line, folder, report),
                 stop)
             .executeOn(site);
       }
     }
-    folder.judgeAndSaveContradictions(checker, report);
+    folder.findAndSaveViolations(checker, report);
     boolean written = folder.tryWriteReport(report, output);
     output.printResult(
         report.toJson(),
@@ -151,9 +158,10 @@ public final class ProveCommand extends Subcommand.OnBroker {
     return report.exitStatus();
   }
 
-  private Optional<RunStores> storesOfRun(String runId) {
-    List<StoreLogin> logins =
-        WrongUsage.wrapIllegalArgument(() -> stores.logins(terminal, access.timeout()));
+  private Optional<ProofStores> storesOfRun(String runId) {
+    List<StoreConnector> logins =
+        WrongUsage.wrapIllegalArgument(
+            () -> stores.createConnectors(terminal, brokerOptions.timeout()));
     if (logins.size() > 1
         || logins.stream()
             .anyMatch(
@@ -167,8 +175,8 @@ public final class ProveCommand extends Subcommand.OnBroker {
         .map(
             login ->
                 login.kind() == Store.Kind.MONGODB
-                    ? new RunCollections(login.mongoClient(), runId)
-                    : new RunTables(login.database(), runId));
+                    ? new MongoProofStores(login.mongoClient(), runId)
+                    : new SqlProofStores(login.database(), runId));
   }
 
   private void requireRegularFiles() {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.prove;
 
-import io.bowline.cli.prove.check.Checker;
-import io.bowline.cli.prove.service.Workload;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.prove.check.GuaranteeChecker;
+import io.bowline.cli.prove.service.ProofWorkload;
+import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
 import io.bowline.transport.TopicSpec;
@@ -84,14 +84,15 @@ final class ProveOptions {
     return Objects.requireNonNullElse(progressTimeout, Duration.ofSeconds(interrupted ? 20 : 120));
   }
 
-  Workload toWorkload(String runId) {
-    return new Workload(
+  ProofWorkload toWorkload(String runId) {
+    return new ProofWorkload(
         topicAndGroupPrefix, runId, messagesPerSecond, keyCount, bodyBytes, lanes, batchSize);
   }
 
   void validate() {
     WrongUsage.requireWithin("--rate", messagesPerSecond, 1, 1_000_000);
-    WrongUsage.requireWithin("--keys", keyCount, Workload.SENDERS, Checker.MAX_KEYS);
+    WrongUsage.requireWithin(
+        "--keys", keyCount, ProofWorkload.SENDER_COUNT, GuaranteeChecker.MAX_KEYS);
     WrongUsage.requireWithin("--size", bodyBytes, 0, 16 << 20);
     WrongUsage.requireWithin("--members", memberCount, 1, 64);
     WrongUsage.requireWithin("--batch", batchSize, 1, 1_000);
@@ -105,7 +106,7 @@ final class ProveOptions {
           "--prefix takes up to 40 letters, digits, dots, hyphens and underscores, and begins with"
               + " a letter or digit");
     }
-    long most = Runtime.getRuntime().maxMemory() / 2 / Checker.HEAP_BYTES_PER_MESSAGE;
+    long most = Runtime.getRuntime().maxMemory() / 2 / GuaranteeChecker.HEAP_BYTES_PER_MESSAGE;
     if (messagesPerSecond * duration.toSeconds() > most) {
       throw new WrongUsage(
           "This heap can check %s messages, but %s would be sent. Lower --rate or --duration, or raise -Xmx in JDK_JAVA_OPTIONS"
@@ -114,7 +115,7 @@ final class ProveOptions {
   }
 
   Map<String, @Nullable Object> toReportFields() {
-    return Output.fields(
+    return CommandOutput.fields(
         "duration",
         Spans.shown(duration),
         "rate",

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.retries;
 
-import io.bowline.cli.command.Change;
+import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.repair.KeyRepair;
 import io.bowline.cli.repair.KeyRepair.Outcome;
-import io.bowline.cli.terminal.Escapes;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.EscapedArgumentOption;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.retrystore.StoredKeys;
 import java.util.List;
@@ -14,19 +14,19 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** A command of {@code bowline retries} that changes keys, or says why it cannot. */
-abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
+abstract class RetriesChangeCommand extends RetriesCommand.SingleGroupCommand {
   /** The line about the JSON output in the help of each command that changes keys. */
   static final String JSON_HELP =
       "JSON: topic, group, dryRun, complete, keys[] with key and refusal (null if it was changed).";
 
-  @Mixin private final Change options = new Change();
+  @Mixin private final ChangeOptions changeOptions = new ChangeOptions();
 
   RetriesChangeCommand(Terminal terminal) {
     super(terminal);
   }
 
   KeyRepair newKeyRepair(StoredKeys keys) {
-    return new KeyRepair(keys, topic, group, options.operator(), this::describeAbsentKey);
+    return new KeyRepair(keys, topic, group, changeOptions.operator(), this::describeAbsentKey);
   }
 
   /** Prints why a key was not changed, or else, unless the output is JSON, how it was changed. */
@@ -35,7 +35,8 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
       output.printToStderr(outcome.refusal());
     } else if (!output.isJson()) {
       output.print(
-          "Key %s %s %s".formatted(outcome.key(), options.verbIsOrWouldBe(), outcome.effect()));
+          "Key %s %s %s"
+              .formatted(outcome.key(), changeOptions.verbIsOrWouldBe(), outcome.effect()));
     }
     return outcome;
   }
@@ -48,25 +49,25 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
   int reportOutcomes(List<Outcome> outcomes, boolean complete) {
     if (output.isJson()) {
       output.printJsonDocument(
-          Output.fields(
+          CommandOutput.fields(
               "topic",
               topic,
               "group",
               group,
               "dryRun",
-              options.isDryRun(),
+              changeOptions.isDryRun(),
               "complete",
               complete,
               "keys",
               outcomes.stream()
-                  .map(one -> Output.fields("key", one.key(), "refusal", one.refusal()))
+                  .map(one -> CommandOutput.fields("key", one.key(), "refusal", one.refusal()))
                   .toList()));
     }
-    return Exit.of(complete && outcomes.stream().allMatch(one -> one.refusal() == null));
+    return ExitStatus.of(complete && outcomes.stream().allMatch(one -> one.refusal() == null));
   }
 
   /** A command that changes the first message of a parked key. */
-  abstract static class OnMessage extends RetriesChangeCommand {
+  abstract static class FirstMessageCommand extends RetriesChangeCommand {
     @Option(names = "--key", required = true, paramLabel = "KEY", description = "The parked key.")
     private String key = "";
 
@@ -77,9 +78,9 @@ abstract class RetriesChangeCommand extends RetriesCommand.OnGroup {
         description = "The id of its first message, so that a repeated command changes no other.")
     private String id = "";
 
-    @Mixin private final Escapes escapes = new Escapes();
+    @Mixin private final EscapedArgumentOption escapes = new EscapedArgumentOption();
 
-    OnMessage(Terminal terminal) {
+    FirstMessageCommand(Terminal terminal) {
       super(terminal);
     }
 

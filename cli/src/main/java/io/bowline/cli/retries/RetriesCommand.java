@@ -2,10 +2,10 @@
 package io.bowline.cli.retries;
 
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.Escapes;
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.EscapedArgumentOption;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKey;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Parameters;
 
 /** A command of {@code bowline retries}: on the stored keys of one topic. */
-abstract class RetriesCommand extends Subcommand.OnStore {
+abstract class RetriesCommand extends Subcommand.StoreCommand {
   /** The highest {@code --limit}, and the most keys that one command changes. */
   static final int MAX_LIMIT_OPTION = 10_000;
 
@@ -29,11 +29,11 @@ abstract class RetriesCommand extends Subcommand.OnStore {
   }
 
   /** A command on the stored keys of one group. */
-  abstract static class OnGroup extends RetriesCommand {
+  abstract static class SingleGroupCommand extends RetriesCommand {
     @Parameters(index = "2", paramLabel = "GROUP", description = "The group that reads it.")
     String group = "";
 
-    OnGroup(Terminal terminal) {
+    SingleGroupCommand(Terminal terminal) {
       super(terminal);
     }
 
@@ -47,7 +47,7 @@ abstract class RetriesCommand extends Subcommand.OnStore {
     /** Says that a key has nothing in the store. */
     String describeAbsentKey(String key) {
       return "Key %s has no stored message in group %s of %s".formatted(key, group, topic)
-          + Escapes.ESCAPED_OPTION_HINT;
+          + EscapedArgumentOption.ESCAPED_OPTION_HINT;
     }
   }
 
@@ -68,7 +68,7 @@ abstract class RetriesCommand extends Subcommand.OnStore {
               : "The retry store knows no group %s of topic %s, only %s"
                   .formatted(String.join(", ", unknown), topic, String.join(", ", known));
       throw new IllegalStateException(
-          Output.escapeControls(
+          CommandOutput.escapeControls(
               seen + ". A group is known once it has received a message with this store"));
     }
     return known;
@@ -90,9 +90,9 @@ abstract class RetriesCommand extends Subcommand.OnStore {
         .orElse(null);
   }
 
-  Table toTable(List<StoredKey> keys) {
-    Table table =
-        new Table("STATE", "KEY", "MESSAGES", "FIRST", "ATTEMPTS", "SINCE", "DUE", "REASON");
+  TextTable toTable(List<StoredKey> keys) {
+    TextTable table =
+        new TextTable("STATE", "KEY", "MESSAGES", "FIRST", "ATTEMPTS", "SINCE", "DUE", "REASON");
     for (StoredKey key : keys) {
       String due = formatDueTime(key);
       table.addRow(
@@ -109,7 +109,7 @@ abstract class RetriesCommand extends Subcommand.OnStore {
   }
 
   Map<String, @Nullable Object> keyToJson(StoredKey key) {
-    return Output.fields(
+    return CommandOutput.fields(
         "state", formatState(key),
         "key", key.key().orElse(null),
         "lane", key.lane(),

@@ -2,7 +2,7 @@
 package io.bowline.cli.retries;
 
 import io.bowline.cli.repair.KeyRepair;
-import io.bowline.cli.terminal.BodyInput;
+import io.bowline.cli.terminal.MessageBodyInput;
 import io.bowline.cli.terminal.Terminal;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -27,18 +27,18 @@ import picocli.CommandLine.Option;
       "  bowline retries edit jdbc:postgresql://db/beans beans.deduct bean-service \\",
       "      --key=user-7 --id=019a… --file corrected.json"
     })
-public final class RetriesEditCommand extends RetriesChangeCommand.OnMessage {
+public final class RetriesEditCommand extends RetriesChangeCommand.FirstMessageCommand {
   @Option(
       names = "--file",
       paramLabel = "FILE",
       description = "The new body; read from standard input if omitted.")
   private @Nullable Path bodyFile;
 
-  private final BodyInput input;
+  private final MessageBodyInput input;
 
   public RetriesEditCommand(Terminal terminal) {
     super(terminal);
-    input = new BodyInput(terminal);
+    input = new MessageBodyInput(terminal);
   }
 
   @Override

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.retries;
 
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Plural;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
       "",
       "  bowline retries list jdbc:postgresql://db/beans --store-user me beans.deduct bean-service"
     })
-public final class RetriesListCommand extends RetriesCommand.OnGroup {
+public final class RetriesListCommand extends RetriesCommand.SingleGroupCommand {
   @Option(names = "--parked", description = "Only the parked keys.")
   private boolean onlyParked;
 
@@ -66,7 +66,7 @@ public final class RetriesListCommand extends RetriesCommand.OnGroup {
     boolean complete = found.size() <= limit;
     List<StoredKey> listed = complete ? found : found.subList(0, limit);
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "topic",
             topic,
             "group",
@@ -76,7 +76,7 @@ public final class RetriesListCommand extends RetriesCommand.OnGroup {
             "keys",
             listed.stream().map(this::keyToJson).toList()),
         () -> printKeys(listed, complete));
-    return Exit.of(listed.stream().noneMatch(StoredKey::isParked));
+    return ExitStatus.of(listed.stream().noneMatch(StoredKey::isParked));
   }
 
   private void printKeys(List<StoredKey> listed, boolean complete) {

@@ -2,7 +2,7 @@
 package io.bowline.cli.retries;
 
 import io.bowline.cli.repair.KeyRepair.Outcome;
-import io.bowline.cli.terminal.Escapes;
+import io.bowline.cli.terminal.EscapedArgumentOption;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Plural;
@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
     })
 public final class RetriesRetryCommand extends RetriesChangeCommand {
   @ArgGroup(multiplicity = "1")
-  private Choice keySelection = new Choice();
+  private KeySelection keySelection = new KeySelection();
 
   @Option(
       names = "--limit",
@@ -41,10 +41,10 @@ public final class RetriesRetryCommand extends RetriesChangeCommand {
           "With --all: the N oldest keys; " + MAX_LIMIT_OPTION + " by default, and at most.")
   private @Nullable Integer limit;
 
-  @Mixin private final Escapes escapes = new Escapes();
+  @Mixin private final EscapedArgumentOption escapes = new EscapedArgumentOption();
 
   /** The options that select keys, of which exactly one must be given. */
-  private static final class Choice {
+  private static final class KeySelection {
     @Option(names = "--all", required = true, description = "All parked keys.")
     private boolean all;
 

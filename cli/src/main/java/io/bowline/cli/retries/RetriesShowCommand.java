@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.retries;
 
-import io.bowline.cli.terminal.Escapes;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.EscapedArgumentOption;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.MessageView;
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Table;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.engine.Plural;
 import io.bowline.message.Received;
@@ -37,11 +37,11 @@ import picocli.CommandLine.Option;
       "  bowline retries show jdbc:postgresql://db/beans beans.deduct bean-service --key=user-7"
           + " --bodies"
     })
-public final class RetriesShowCommand extends RetriesCommand.OnGroup {
+public final class RetriesShowCommand extends RetriesCommand.SingleGroupCommand {
   @Option(names = "--key", required = true, paramLabel = "KEY", description = "The key.")
   private String keyArgument = "";
 
-  @Mixin private final Escapes escapes = new Escapes();
+  @Mixin private final EscapedArgumentOption escapes = new EscapedArgumentOption();
 
   @Option(
       names = "--limit",
@@ -78,13 +78,13 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
     Optional<StoredKey> state = keys.find(key);
     List<StoredMessage> found = keys.messages(key, limit + 1);
     if (state.isEmpty() || found.isEmpty()) {
-      throw new IllegalStateException(Output.escapeControls(describeAbsentKey(key)));
+      throw new IllegalStateException(CommandOutput.escapeControls(describeAbsentKey(key)));
     }
     boolean complete = found.size() <= limit;
     List<StoredMessage> shown = complete ? found : found.subList(0, limit);
     if (output.isJson()) {
       output.printJsonDocument(
-          Output.fields(
+          CommandOutput.fields(
               "topic",
               topic,
               "group",
@@ -100,11 +100,11 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
       output.print("");
       printMessages(shown, complete);
     }
-    return Exit.FINE;
+    return ExitStatus.OK;
   }
 
   private void printMessages(List<StoredMessage> shown, boolean complete) {
-    Table table = new Table("ID", "STORED", "ATTEMPTS", "BYTES", "CHANGE");
+    TextTable table = new TextTable("ID", "STORED", "ATTEMPTS", "BYTES", "CHANGE");
     for (StoredMessage one : shown) {
       table.addRow(
           one.content().id(),
@@ -137,7 +137,7 @@ public final class RetriesShowCommand extends RetriesCommand.OnGroup {
 
   private Map<String, @Nullable Object> toJson(StoredMessage stored) {
     Map<String, @Nullable Object> fields =
-        Output.fields(
+        CommandOutput.fields(
             "id", stored.content().id(),
             "storedAt", stored.storedAt().toString(),
             "attempts", stored.content().attempts(),

@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
       "  bowline retries skip jdbc:postgresql://db/beans beans.deduct bean-service \\",
       "      --key=user-7 --id=019a…"
     })
-public final class RetriesSkipCommand extends RetriesChangeCommand.OnMessage {
+public final class RetriesSkipCommand extends RetriesChangeCommand.FirstMessageCommand {
   public RetriesSkipCommand(Terminal terminal) {
     super(terminal);
   }

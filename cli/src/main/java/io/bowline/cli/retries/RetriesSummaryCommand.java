@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.retries;
 
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.text.Spans;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys.Summary;
@@ -46,17 +46,17 @@ public final class RetriesSummaryCommand extends RetriesCommand {
       all.put(group, retries.keys(topic, group).summary());
     }
     output.printResult(
-        Output.fields(
+        CommandOutput.fields(
             "topic",
             topic,
             "groups",
             all.entrySet().stream().map(one -> toJson(one.getKey(), one.getValue())).toList()),
         () -> printSummaries(all));
-    return Exit.of(all.values().stream().allMatch(one -> one.parked() == 0));
+    return ExitStatus.of(all.values().stream().allMatch(one -> one.parked() == 0));
   }
 
   private void printSummaries(Map<String, Summary> summariesByGroup) {
-    Table table = new Table("GROUP", "KEYS", "PARKED", "MESSAGES", "OLDEST", "OVERDUE");
+    TextTable table = new TextTable("GROUP", "KEYS", "PARKED", "MESSAGES", "OLDEST", "OVERDUE");
     summariesByGroup.forEach(
         (group, one) ->
             table.addRow(
@@ -70,7 +70,7 @@ public final class RetriesSummaryCommand extends RetriesCommand {
   }
 
   private static Map<String, @Nullable Object> toJson(String group, Summary summary) {
-    return Output.fields(
+    return CommandOutput.fields(
         "group", group,
         "keys", summary.keys(),
         "parked", summary.parked(),

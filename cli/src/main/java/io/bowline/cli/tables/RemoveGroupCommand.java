@@ -3,13 +3,13 @@ package io.bowline.cli.tables;
 
 import io.bowline.Bowline;
 import io.bowline.audit.Fact;
-import io.bowline.cli.access.StoreLogin;
-import io.bowline.cli.access.StoreOptions;
+import io.bowline.cli.access.MultiStoreOptions;
+import io.bowline.cli.access.StoreConnector;
 import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
-import io.bowline.jdbc.engine.tables.StoreTables;
-import io.bowline.jdbc.engine.tables.StoreTables.Rows;
+import io.bowline.jdbc.engine.tables.StoreTableAdmin;
+import io.bowline.jdbc.engine.tables.StoreTableAdmin.RowSummary;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.time.Instant;
@@ -35,12 +35,12 @@ import picocli.CommandLine.Parameters;
       "running group no longer uses, give --table and --unused. If the broker cannot report",
       "consumers, as RocketMQ cannot, give --unused. Exit status 1 if it is refused or finds no"
           + " row.",
-      Removal.JSON_HELP,
+      UnusedRowRemover.JSON_HELP,
       "",
       "  bowline tables remove-group kafka://localhost:9092 beans.deduct old-service \\",
       "      --store jdbc:postgresql://db/beans --store-user me --dry-run"
     })
-public final class RemoveGroupCommand extends Subcommand.OnBroker {
+public final class RemoveGroupCommand extends Subcommand.BrokerCommand {
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
 
@@ -53,8 +53,8 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
       description = "Only this table, such as bowline_dedupe; may be repeated.")
   private Set<String> selectedTables = new LinkedHashSet<>();
 
-  @Mixin private final StoreOptions stores = new StoreOptions();
-  @Mixin private final Removal removal = new Removal();
+  @Mixin private final MultiStoreOptions stores = new MultiStoreOptions();
+  @Mixin private final UnusedRowRemover rowRemover = new UnusedRowRemover();
 
   private final Terminal terminal;
 
@@ -65,24 +65,25 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    List<StoreLogin> logins = stores.logins(terminal, access.timeout());
+    List<StoreConnector> logins = stores.createConnectors(terminal, brokerOptions.timeout());
     if (logins.size() != 1) {
       throw new WrongUsage("Give one --store, with the jdbc: address of the group's database");
     }
-    if (!StoreTables.groupTableNames().containsAll(selectedTables)) {
-      throw new WrongUsage("--table is one of " + String.join(", ", StoreTables.groupTableNames()));
+    if (!StoreTableAdmin.groupTableNames().containsAll(selectedTables)) {
+      throw new WrongUsage(
+          "--table is one of " + String.join(", ", StoreTableAdmin.groupTableNames()));
     }
-    StoreTables tables = new StoreTables(logins.get(0).database("tables"));
+    StoreTableAdmin tables = new StoreTableAdmin(logins.get(0).database("tables"));
     String whose = "group " + group + " of " + topic;
     refuseIfRunning(whose);
-    List<Rows> found =
-        StoreTables.groupTableNames().stream()
+    List<RowSummary> found =
+        StoreTableAdmin.groupTableNames().stream()
             .filter(table -> selectedTables.isEmpty() || selectedTables.contains(table))
             .flatMap(table -> tables.summarizeGroup(table, topic, group).stream())
             .toList();
     Instant now = tables.readDatabaseTime();
     int status =
-        removal.removeIfIdle(
+        rowRemover.removeIfIdle(
             output,
             whose,
             found,
@@ -96,13 +97,13 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
 
   private void refuseIfRunning(String groupDescription) {
     Fact<Boolean> running = hasMembers();
-    if (running.value().isEmpty() && !removal.hasOperatorConfirmedUnused()) {
+    if (running.value().isEmpty() && !rowRemover.hasOperatorConfirmedUnused()) {
       throw new IllegalStateException(
           "Nothing is removed: whether %s has a consumer is unknown (%s). If it has none, add --unused"
               .formatted(groupDescription, running.why()));
     }
     if (running.value().orElse(false)
-        && (selectedTables.isEmpty() || !removal.hasOperatorConfirmedUnused())) {
+        && (selectedTables.isEmpty() || !rowRemover.hasOperatorConfirmedUnused())) {
       throw new IllegalStateException(
           ("Nothing is removed: %s has a running consumer. If it no longer uses one of its stores,"
                   + " name that by --table, and add --unused")
@@ -115,7 +116,7 @@ public final class RemoveGroupCommand extends Subcommand.OnBroker {
    * or the group may have been deleted, or this may be another broker.
    */
   private Fact<Boolean> hasMembers() {
-    try (Bowline bowline = access.connect()) {
+    try (Bowline bowline = brokerOptions.connect()) {
       Fact<Boolean> running = bowline.admin().hasMembers(topic, group);
       return running.value().orElse(true) || bowline.admin().groups(topic).contains(group)
           ? running

@@ -5,8 +5,8 @@ import io.bowline.cli.command.Subcommand;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.jdbc.engine.tables.StoreTables;
-import io.bowline.jdbc.engine.tables.StoreTables.Rows;
+import io.bowline.jdbc.engine.tables.StoreTableAdmin;
+import io.bowline.jdbc.engine.tables.StoreTableAdmin.RowSummary;
 import java.util.List;
 import javax.sql.DataSource;
 import picocli.CommandLine.Command;
@@ -24,15 +24,15 @@ import picocli.CommandLine.Parameters;
       "",
       "Afterwards they cannot be resent. Messages that wait are not touched. While a relay of the",
       "outbox runs, give --unused. Exit status 1 if it is refused or finds no row.",
-      Removal.JSON_HELP,
+      UnusedRowRemover.JSON_HELP,
       "",
       "  bowline tables remove-sent jdbc:postgresql://db/trades --store-user me trades --dry-run"
     })
-public final class RemoveSentCommand extends Subcommand.OnStore {
+public final class RemoveSentCommand extends Subcommand.StoreCommand {
   @Parameters(index = "1", paramLabel = "NAME", description = "The name of the outbox.")
   private String outboxName = "";
 
-  @Mixin private final Removal removal = new Removal();
+  @Mixin private final UnusedRowRemover rowRemover = new UnusedRowRemover();
 
   public RemoveSentCommand(Terminal terminal) {
     super(terminal);
@@ -42,16 +42,16 @@ public final class RemoveSentCommand extends Subcommand.OnStore {
   public Integer call() {
     DataSource database = store.database("kept sent messages");
     JdbcOutbox outbox = WrongUsage.wrapIllegalArgument(() -> JdbcOutbox.in(database, outboxName));
-    StoreTables tables = new StoreTables(database);
-    List<Rows> kept = tables.summarizeSent(outboxName);
+    StoreTableAdmin tables = new StoreTableAdmin(database);
+    List<RowSummary> kept = tables.summarizeSent(outboxName);
     if (!kept.isEmpty()
-        && !removal.hasOperatorConfirmedUnused()
+        && !rowRemover.hasOperatorConfirmedUnused()
         && tables.hasRunningRelay(outboxName)) {
       throw new IllegalStateException(
           "Nothing is removed: outbox %s has a running relay. If that has no keepSent, add --unused"
               .formatted(outboxName));
     }
-    return removal.removeIfIdle(
+    return rowRemover.removeIfIdle(
         output,
         "outbox " + outboxName,
         kept,

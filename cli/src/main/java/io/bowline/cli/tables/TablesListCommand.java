@@ -2,13 +2,13 @@
 package io.bowline.cli.tables;
 
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
-import io.bowline.jdbc.engine.tables.StoreTables;
-import io.bowline.jdbc.engine.tables.StoreTables.Rows;
-import io.bowline.jdbc.engine.tables.StoreTables.Size;
+import io.bowline.cli.terminal.TextTable;
+import io.bowline.jdbc.engine.tables.StoreTableAdmin;
+import io.bowline.jdbc.engine.tables.StoreTableAdmin.RowSummary;
+import io.bowline.jdbc.engine.tables.StoreTableAdmin.TableSize;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
@@ -32,32 +32,32 @@ import picocli.CommandLine.Command;
       "",
       "  bowline tables list jdbc:postgresql://db/beans --store-user me"
     })
-public final class TablesListCommand extends Subcommand.OnStore {
+public final class TablesListCommand extends Subcommand.StoreCommand {
   public TablesListCommand(Terminal terminal) {
     super(terminal);
   }
 
   @Override
   public Integer call() {
-    List<Size> sizes = new StoreTables(store.database("tables")).measureSizes();
+    List<TableSize> sizes = new StoreTableAdmin(store.database("tables")).measureSizes();
     output.printResult(
-        Output.fields("tables", sizes.stream().map(TablesListCommand::toJson).toList()),
+        CommandOutput.fields("tables", sizes.stream().map(TablesListCommand::toJson).toList()),
         () -> printSizes(sizes));
-    return Exit.of(!sizes.isEmpty());
+    return ExitStatus.of(!sizes.isEmpty());
   }
 
-  private void printSizes(List<Size> sizes) {
+  private void printSizes(List<TableSize> sizes) {
     if (sizes.isEmpty()) {
       output.print("This account can read no table of Bowline here: check database and schema");
       return;
     }
-    Table table = new Table("TABLE", "SIZE", "OWNER", "TOPIC", "ROWS", "OLDEST", "NEWEST");
-    for (Size size : sizes) {
+    TextTable table = new TextTable("TABLE", "SIZE", "OWNER", "TOPIC", "ROWS", "OLDEST", "NEWEST");
+    for (TableSize size : sizes) {
       String bytes = String.format(Locale.ROOT, "%.1f MB", size.bytes() / 1e6);
       if (size.rows().isEmpty()) {
         table.addRow(size.table(), bytes, "-", "-", 0, "-", "-");
       }
-      for (Rows rows : size.rows()) {
+      for (RowSummary rows : size.rows()) {
         table.addRow(
             size.table(),
             bytes,
@@ -72,8 +72,8 @@ public final class TablesListCommand extends Subcommand.OnStore {
     output.print(table);
   }
 
-  private static Map<String, @Nullable Object> toJson(Size size) {
-    return Output.fields(
+  private static Map<String, @Nullable Object> toJson(TableSize size) {
+    return CommandOutput.fields(
         "table",
         size.table(),
         "bytes",
@@ -82,8 +82,8 @@ public final class TablesListCommand extends Subcommand.OnStore {
         size.rows().stream().map(TablesListCommand::toJson).toList());
   }
 
-  private static Map<String, @Nullable Object> toJson(Rows rows) {
-    return Output.fields(
+  private static Map<String, @Nullable Object> toJson(RowSummary rows) {
+    return CommandOutput.fields(
         "owner",
         rows.owner().isEmpty() ? null : rows.owner(),
         "topic",

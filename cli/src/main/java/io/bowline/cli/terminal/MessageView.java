@@ -76,13 +76,16 @@ public final class MessageView {
    */
   private String formatKey() {
     return key == null || key.equals("-")
-        ? Table.formatKey(Optional.ofNullable(key))
-        : Output.escapeControls(key);
+        ? TextTable.formatKey(Optional.ofNullable(key))
+        : CommandOutput.escapeControls(key);
   }
 
   /** One line with key and body. */
   public String formatLine() {
-    return formatKey() + "\t" + Output.escapeControls(body.shown()) + (body.isCut() ? "…" : "");
+    return formatKey()
+        + "\t"
+        + CommandOutput.escapeControls(body.shown())
+        + (body.isCut() ? "…" : "");
   }
 
   /** Formats the whole message on several lines. */
@@ -103,14 +106,15 @@ public final class MessageView {
   }
 
   private static void appendField(StringBuilder page, String name, String value) {
-    page.append(Output.escapeControls(name))
+    page.append(CommandOutput.escapeControls(name))
         .append(": ")
-        .append(Output.escapeControls(value))
+        .append(CommandOutput.escapeControls(value))
         .append('\n');
   }
 
   Map<String, @Nullable Object> toJson() {
-    Map<String, @Nullable Object> fields = Output.fields("id", id, "key", key, "topic", topic);
+    Map<String, @Nullable Object> fields =
+        CommandOutput.fields("id", id, "key", key, "topic", topic);
     fields.putAll(locationFields);
     fields.put("headers", headers);
     fields.put("body", body.shown());

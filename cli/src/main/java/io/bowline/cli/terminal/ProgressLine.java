@@ -17,7 +17,7 @@ public final class ProgressLine implements AutoCloseable {
   private long drawnAtNanos = System.nanoTime() - REDRAW_INTERVAL_NANOS;
   private boolean visible;
 
-  public ProgressLine(Terminal terminal, Output output) {
+  public ProgressLine(Terminal terminal, CommandOutput output) {
     this.terminal = terminal;
     this.canRedraw = output.isInteractiveText();
   }

@@ -27,7 +27,7 @@ public record Terminal(
     InputStream in,
     boolean interactive,
     Map<String, String> environment,
-    Secrets secrets) {
+    CliSecretMasker secrets) {
   /** The environment variables with the passwords of the broker and of a store. */
   public static final String BROKER_PASSWORD_VARIABLE = "BOWLINE_PASSWORD";
 
@@ -43,10 +43,10 @@ public record Terminal(
       InputStream in,
       boolean interactive,
       Map<String, String> environment) {
-    Secrets secrets = new Secrets();
+    CliSecretMasker secrets = new CliSecretMasker();
     secrets.add(environment.getOrDefault(BROKER_PASSWORD_VARIABLE, ""));
     secrets.add(environment.getOrDefault(STORE_PASSWORD_VARIABLE, ""));
-    PrintWriter hiding = new PrintWriter(new Diagnostics(err, secrets), true, UTF_8);
+    PrintWriter hiding = new PrintWriter(new SecretMaskingStream(err, secrets), true, UTF_8);
     return new Terminal(out, hiding, in, interactive, environment, secrets);
   }
 

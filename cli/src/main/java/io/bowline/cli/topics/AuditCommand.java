@@ -7,9 +7,9 @@ import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.FindingView;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.cli.terminal.FindingFormatter;
 import io.bowline.cli.terminal.Terminal;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,8 +38,8 @@ import picocli.CommandLine.Parameters;
           + " --dead-letters beans.dead --dedupe-window 7d",
       "  bowline audit 'rabbitmq://me@host/vhost?management=http://host:15672' beans.deduct"
     })
-public final class AuditCommand extends Subcommand.OnBroker {
-  @Mixin private final Use usageOptions = new Use();
+public final class AuditCommand extends Subcommand.BrokerCommand {
+  @Mixin private final TopicUsageOptions usageOptions = new TopicUsageOptions();
 
   @Parameters(
       index = "1..*",
@@ -57,14 +57,14 @@ public final class AuditCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    try (Bowline bowline = access.connect()) {
+    try (Bowline bowline = brokerOptions.connect()) {
       List<String> all = topics.isEmpty() ? bowline.admin().topics() : topics;
       if (all.isEmpty()) {
         output.printToStderr("The broker has no topics");
       }
       AuditReport report = bowline.audit(all.stream().map(usageOptions::toAudited).toList());
       output.printResult(toJson(report), () -> printReport(report));
-      return Exit.of(report.isFine());
+      return ExitStatus.of(report.isFine());
     }
   }
 
@@ -79,7 +79,7 @@ public final class AuditCommand extends Subcommand.OnBroker {
     for (TopicAudit topic : report.topics()) {
       output.print("Topic " + topic.topic() + ": " + topic.durability());
       for (Finding finding : findingsToShow(topic)) {
-        FindingView.print(output, finding);
+        FindingFormatter.print(output, finding);
       }
     }
     output.print(
@@ -91,7 +91,7 @@ public final class AuditCommand extends Subcommand.OnBroker {
   }
 
   private Map<String, @Nullable Object> toJson(AuditReport report) {
-    return Output.fields(
+    return CommandOutput.fields(
         "broker",
         report.broker(),
         "fine",
@@ -100,7 +100,7 @@ public final class AuditCommand extends Subcommand.OnBroker {
         report.topics().stream()
             .map(
                 topic ->
-                    Output.fields(
+                    CommandOutput.fields(
                         "topic",
                         topic.topic(),
                         "durability",
@@ -108,7 +108,7 @@ public final class AuditCommand extends Subcommand.OnBroker {
                         "fine",
                         topic.isFine(),
                         "findings",
-                        findingsToShow(topic).stream().map(FindingView::toJson).toList()))
+                        findingsToShow(topic).stream().map(FindingFormatter::toJson).toList()))
             .toList());
   }
 }

@@ -3,10 +3,10 @@ package io.bowline.cli.topics;
 
 import io.bowline.Bowline;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Stop;
+import io.bowline.cli.terminal.CommandStopSignal;
+import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.Terminal;
-import io.bowline.cli.terminal.Unchecked;
 import io.bowline.engine.Plural;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.TransportException;
@@ -40,7 +40,7 @@ import picocli.CommandLine.Parameters;
       "  bowline backlog kafka://localhost:9092 beans.deduct bean-service audit-log --watch",
       "  bowline backlog kafka://localhost:9092 beans.deduct bean-service --most 1000 || page-me"
     })
-public final class BacklogCommand extends Subcommand.OnBroker {
+public final class BacklogCommand extends Subcommand.BrokerCommand {
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
 
@@ -74,7 +74,7 @@ public final class BacklogCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    try (Bowline bowline = access.connect()) {
+    try (Bowline bowline = brokerOptions.connect()) {
       groups.forEach(group -> requireKnownGroup(bowline, group));
       if (groups.isEmpty()) {
         groups = listGroups(bowline);
@@ -83,7 +83,7 @@ public final class BacklogCommand extends Subcommand.OnBroker {
       List<Backlog> first = readBacklogs(bowline);
       table.show(first, findUncertainCounts(first), Duration.ZERO, watchInterval != null);
       return watchInterval == null
-          ? Exit.of(isWithinLimit(first))
+          ? ExitStatus.of(isWithinLimit(first))
           : watchBacklogs(bowline, table, watchInterval, isWithinLimit(first));
     }
   }
@@ -112,7 +112,7 @@ public final class BacklogCommand extends Subcommand.OnBroker {
     boolean within = wasFirstWithinLimit;
     boolean allCounted = true;
     long before = System.nanoTime();
-    try (Stop stop = Stop.listenForCtrlC()) {
+    try (CommandStopSignal stop = CommandStopSignal.listenForCtrlC()) {
       while (!output.hasWriteFailed() && !stop.awaitRequest(interval)) {
         try {
           List<Backlog> next = readBacklogs(bowline);
@@ -127,24 +127,26 @@ public final class BacklogCommand extends Subcommand.OnBroker {
         }
       }
     }
-    return within && maxAllowedBacklog != null && !allCounted ? Exit.UNREACHABLE : Exit.of(within);
+    return within && maxAllowedBacklog != null && !allCounted
+        ? ExitStatus.UNREACHABLE
+        : ExitStatus.of(within);
   }
 
   /**
    * Returns a caveat for each backlog whose count is too uncertain. A lower bound or an estimate
    * cannot show that a backlog is empty, or within a limit.
    */
-  private List<Unchecked> findUncertainCounts(List<Backlog> all) {
+  private List<SkippedCheck> findUncertainCounts(List<Backlog> all) {
     long bound = maxAllowedBacklog == null ? 0 : maxAllowedBacklog;
-    List<Unchecked> open = new ArrayList<>();
+    List<SkippedCheck> open = new ArrayList<>();
     for (Backlog backlog : all) {
       String what =
           "whether group %s has more than %s"
               .formatted(backlog.group(), Plural.of(bound, "message"));
       if (backlog.messages() <= bound && backlog.quality() == Backlog.Quality.AT_LEAST) {
-        open.add(new Unchecked(what, "the broker does not count those that members hold"));
+        open.add(new SkippedCheck(what, "the broker does not count those that members hold"));
       } else if (backlog.messages() <= bound && backlog.quality() == Backlog.Quality.ESTIMATE) {
-        open.add(new Unchecked(what, "the broker only estimates their number"));
+        open.add(new SkippedCheck(what, "the broker only estimates their number"));
       }
     }
     return open;

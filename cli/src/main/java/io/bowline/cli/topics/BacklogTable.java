@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.cli.topics;
 
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Table;
-import io.bowline.cli.terminal.Unchecked;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.SkippedCheck;
+import io.bowline.cli.terminal.TextTable;
 import io.bowline.cli.text.Spans;
 import io.bowline.transport.Backlog;
 import java.time.Duration;
@@ -18,13 +18,13 @@ import org.jspecify.annotations.Nullable;
 
 /** Shows backlogs repeatedly, with their changes. */
 final class BacklogTable {
-  private final Output output;
+  private final CommandOutput output;
   private final boolean showLanes;
   private Map<String, Long> previousCountsByGroup = Map.of();
   private final Set<String> printedRemarks = new HashSet<>();
   private int drawnLines;
 
-  BacklogTable(Output output, boolean showLanes) {
+  BacklogTable(CommandOutput output, boolean showLanes) {
     this.output = output;
     this.showLanes = showLanes;
   }
@@ -37,7 +37,7 @@ final class BacklogTable {
    */
   void show(
       List<Backlog> backlogs,
-      List<Unchecked> unchecked,
+      List<SkippedCheck> unchecked,
       Duration sinceLastOutput,
       boolean isWatching) {
     if (output.isJson()) {
@@ -51,8 +51,8 @@ final class BacklogTable {
   }
 
   /** Prints each remark once. */
-  private void printNewRemarks(List<Backlog> backlogs, List<Unchecked> unchecked) {
-    List<Unchecked> news =
+  private void printNewRemarks(List<Backlog> backlogs, List<SkippedCheck> unchecked) {
+    List<SkippedCheck> news =
         unchecked.stream().filter(one -> printedRemarks.add(one.what())).toList();
     output.printUnchecked(news);
     boolean any = !news.isEmpty();
@@ -83,7 +83,7 @@ final class BacklogTable {
   }
 
   private void drawTable(List<Backlog> backlogs, Duration sinceLastOutput) {
-    Table table = new Table("GROUP", "MESSAGES", "CHANGE", "QUALITY", "OLDEST");
+    TextTable table = new TextTable("GROUP", "MESSAGES", "CHANGE", "QUALITY", "OLDEST");
     for (Backlog one : backlogs) {
       table.addRow(
           one.group(),
@@ -117,11 +117,11 @@ final class BacklogTable {
 
   private void printJson(
       List<Backlog> backlogs,
-      List<Unchecked> unchecked,
+      List<SkippedCheck> unchecked,
       Duration sinceLastOutput,
       boolean isWatching) {
     Map<String, @Nullable Object> all =
-        Output.fields(
+        CommandOutput.fields(
             "at",
             Instant.now().toString(),
             "topic",
@@ -138,7 +138,7 @@ final class BacklogTable {
   }
 
   private Map<String, @Nullable Object> toJson(Backlog backlog, Duration sinceLastOutput) {
-    return Output.fields(
+    return CommandOutput.fields(
         "group",
         backlog.group(),
         "messages",

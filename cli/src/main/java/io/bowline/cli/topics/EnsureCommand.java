@@ -3,8 +3,8 @@ package io.bowline.cli.topics;
 
 import io.bowline.Bowline;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.transport.BrokerAdmin;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
       "  bowline ensure rabbitmq://localhost beans.deduct --lanes 8 --group bean-service \\",
       "      --dead-letters beans.dead"
     })
-public final class EnsureCommand extends Subcommand.OnBroker {
+public final class EnsureCommand extends Subcommand.BrokerCommand {
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
 
@@ -69,7 +69,7 @@ public final class EnsureCommand extends Subcommand.OnBroker {
   @Override
   public Integer call() {
     TopicSpec wanted = WrongUsage.wrapIllegalArgument(this::requestedSpec);
-    try (Bowline bowline = access.connect()) {
+    try (Bowline bowline = brokerOptions.connect()) {
       BrokerAdmin admin = bowline.admin();
       Provisioning provisioning = dryRun ? admin.plan(wanted) : admin.ensure(wanted);
       if (output.isJson()) {
@@ -78,7 +78,7 @@ public final class EnsureCommand extends Subcommand.OnBroker {
         provisioning.parts().forEach(this::printPart);
         output.print(describeCounts(provisioning));
       }
-      return Exit.of(provisioning.isAsAsked());
+      return ExitStatus.of(provisioning.isAsAsked());
     }
   }
 
@@ -88,11 +88,11 @@ public final class EnsureCommand extends Subcommand.OnBroker {
   }
 
   private void printPart(Part part) {
-    Output.Colour colour =
+    CommandOutput.Colour colour =
         switch (part.state()) {
-          case MADE, PRESENT -> Output.Colour.GREEN;
-          case MISSING, UNREAD -> Output.Colour.YELLOW;
-          case DIFFERENT -> Output.Colour.RED;
+          case MADE, PRESENT -> CommandOutput.Colour.GREEN;
+          case MISSING, UNREAD -> CommandOutput.Colour.YELLOW;
+          case DIFFERENT -> CommandOutput.Colour.RED;
         };
     output.printWithColouredFirstWord(colour, part.toString());
   }
@@ -117,7 +117,7 @@ public final class EnsureCommand extends Subcommand.OnBroker {
   }
 
   private Map<String, @Nullable Object> toJson(Provisioning provisioning) {
-    return Output.fields(
+    return CommandOutput.fields(
         "topic",
         provisioning.topic(),
         "lanes",
@@ -130,7 +130,7 @@ public final class EnsureCommand extends Subcommand.OnBroker {
         provisioning.parts().stream()
             .map(
                 part ->
-                    Output.fields(
+                    CommandOutput.fields(
                         "what", part.what(),
                         "state", part.state().name(),
                         "wanted", part.wanted(),

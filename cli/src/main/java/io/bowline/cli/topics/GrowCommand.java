@@ -2,12 +2,12 @@
 package io.bowline.cli.topics;
 
 import io.bowline.Bowline;
-import io.bowline.cli.command.Change;
+import io.bowline.cli.command.ChangeOptions;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.CommandStopSignal;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.ProgressLine;
-import io.bowline.cli.terminal.Stop;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Durations;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "",
       "  bowline grow kafka://localhost:9092 beans.deduct --lanes 16 --dry-run"
     })
-public final class GrowCommand extends Subcommand.OnBroker {
+public final class GrowCommand extends Subcommand.BrokerCommand {
   private final Terminal terminal;
 
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
@@ -56,7 +56,7 @@ public final class GrowCommand extends Subcommand.OnBroker {
       description = "How long producers get to move; 2m by default. They check every 30s.")
   private @Nullable Duration producerSwitchTime;
 
-  @Mixin private final Change changeOptions = new Change();
+  @Mixin private final ChangeOptions changeOptions = new ChangeOptions();
 
   private Growth.@Nullable State lastShownState;
 
@@ -67,7 +67,7 @@ public final class GrowCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    try (Bowline bowline = access.connect()) {
+    try (Bowline bowline = brokerOptions.connect()) {
       BrokerAdmin admin = bowline.admin();
       Growth planned = admin.planGrowth(topic, newLaneCount);
       Growable broker = admin.growable().orElseThrow();
@@ -81,7 +81,7 @@ public final class GrowCommand extends Subcommand.OnBroker {
       Growth result =
           needed && !changeOptions.isDryRun() ? growTopic(admin, planned, wait) : planned;
       output.printResult(toJson(result, needed), () -> output.print(describeResult(planned, wait)));
-      return Exit.FINE;
+      return ExitStatus.OK;
     }
   }
 
@@ -90,7 +90,8 @@ public final class GrowCommand extends Subcommand.OnBroker {
         changeOptions.operatorName(),
         Instant.now(),
         "grows topic %s from %s to %s lanes".formatted(topic, planned.from(), planned.to()));
-    Stop stop = Stop.interruptOnCtrlC(Thread.currentThread(), Duration.ZERO);
+    CommandStopSignal stop =
+        CommandStopSignal.interruptOnCtrlC(Thread.currentThread(), Duration.ZERO);
     try (stop;
         ProgressLine line = new ProgressLine(terminal, output)) {
       return admin.grow(
@@ -131,7 +132,7 @@ public final class GrowCommand extends Subcommand.OnBroker {
   }
 
   private Map<String, @Nullable Object> toJson(Growth growth, boolean wasGrowthNeeded) {
-    return Output.fields(
+    return CommandOutput.fields(
         "topic", topic,
         "from", growth.from(),
         "to", growth.to(),

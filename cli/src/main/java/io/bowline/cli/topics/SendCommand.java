@@ -3,9 +3,9 @@ package io.bowline.cli.topics;
 
 import io.bowline.Bowline;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.BodyInput;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.cli.terminal.MessageBodyInput;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.message.Message;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
       "  bowline send kafka://localhost:9092 beans.deduct 100 --key user-7",
       "  bowline send rabbitmq://localhost beans.deduct --key user-7 --header kind=test < body"
     })
-public final class SendCommand extends Subcommand.OnBroker {
+public final class SendCommand extends Subcommand.BrokerCommand {
   @Parameters(index = "1", paramLabel = "TOPIC", description = "The topic.")
   private String topic = "";
 
@@ -79,25 +79,25 @@ public final class SendCommand extends Subcommand.OnBroker {
   @Option(
       names = "--max-mib",
       paramLabel = "N",
-      defaultValue = "" + BodyInput.DEFAULT_MAX_BODY_MIB,
+      defaultValue = "" + MessageBodyInput.DEFAULT_MAX_BODY_MIB,
       description = "Refuses more than N MiB of standard input, ${DEFAULT-VALUE} by default.")
   private int maxStdinMib;
 
-  private final BodyInput input;
+  private final MessageBodyInput input;
 
   public SendCommand(Terminal terminal) {
     super(terminal);
-    input = new BodyInput(terminal);
+    input = new MessageBodyInput(terminal);
   }
 
   @Override
   public Integer call() {
     Message message = WrongUsage.wrapIllegalArgument(this::buildMessage);
-    if (deadline.compareTo(access.timeout()) < 0) {
+    if (deadline.compareTo(brokerOptions.timeout()) < 0) {
       throw new WrongUsage(
           "--deadline must not be shorter than --timeout, the limit of one attempt");
     }
-    try (Bowline bowline = access.connect();
+    try (Bowline bowline = brokerOptions.connect();
         ReliableProducer producer = bowline.producer(source).deadline(deadline).open()) {
       return reportConfirmed(producer.send(message).join());
     } catch (CompletionException failed) {
@@ -124,7 +124,7 @@ public final class SendCommand extends Subcommand.OnBroker {
   private int reportConfirmed(Receipt receipt) {
     if (output.isJson()) {
       output.printJsonDocument(
-          Output.fields(
+          CommandOutput.fields(
               "outcome",
               Outcome.CONFIRMED.name(),
               "id",
@@ -138,16 +138,16 @@ public final class SendCommand extends Subcommand.OnBroker {
     } else {
       String position = receipt.position().isEmpty() ? "" : ", position " + receipt.position();
       output.printWithColouredFirstWord(
-          Output.Colour.GREEN,
+          CommandOutput.Colour.GREEN,
           "CONFIRMED id %s in lane %d%s".formatted(receipt.messageId(), receipt.lane(), position));
     }
-    return Exit.FINE;
+    return ExitStatus.OK;
   }
 
   private int reportUnconfirmed(SendException failure) {
     if (output.isJson()) {
       output.printJsonDocument(
-          Output.fields(
+          CommandOutput.fields(
               "outcome",
               failure.outcome().name(),
               "id",
@@ -160,9 +160,9 @@ public final class SendCommand extends Subcommand.OnBroker {
               output.hideSecrets(failure.getMessage())));
     } else {
       output.printWithColouredFirstWord(
-          Output.Colour.RED, failure.outcome() + " id " + failure.messageId());
+          CommandOutput.Colour.RED, failure.outcome() + " id " + failure.messageId());
       output.printToStderr(String.valueOf(failure.getMessage()));
     }
-    return Exit.FINDINGS;
+    return ExitStatus.PROBLEMS_FOUND;
   }
 }

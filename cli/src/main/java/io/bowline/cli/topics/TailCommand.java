@@ -2,12 +2,12 @@
 package io.bowline.cli.topics;
 
 import io.bowline.Bowline;
-import io.bowline.cli.command.LetterChoice;
+import io.bowline.cli.command.DeadLetterFilterOptions;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.CommandStopSignal;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.MessageView;
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Stop;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.cli.terminal.WrongUsage;
 import io.bowline.cli.text.Spans;
@@ -19,7 +19,7 @@ import io.bowline.message.Received;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import io.bowline.transport.engine.UnroutedMessages;
+import io.bowline.transport.engine.UnroutedMessageCheck;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,7 +47,7 @@ import picocli.CommandLine.Parameters;
       "  bowline tail kafka://localhost:9092 beans.deduct --count 10",
       "  bowline tail kafka://localhost:9092 beans.deduct --key user-7 --json"
     })
-public final class TailCommand extends Subcommand.OnBroker {
+public final class TailCommand extends Subcommand.BrokerCommand {
   /**
    * How long RabbitMQ keeps this command's queue once it is unused: 5 min. Without an expiry,
    * unread messages would accumulate.
@@ -95,7 +95,7 @@ public final class TailCommand extends Subcommand.OnBroker {
   @Option(
       names = "--since",
       paramLabel = "TIME",
-      converter = LetterChoice.Time.class,
+      converter = DeadLetterFilterOptions.TimeConverter.class,
       description = "Begins at 2026-03-01T12:00Z, or 2h ago with 2h. Not on RabbitMQ.")
   private @Nullable Instant since;
 
@@ -129,11 +129,11 @@ public final class TailCommand extends Subcommand.OnBroker {
       throw new WrongUsage("Give either --newest or --since");
     }
     String[] patterns = tagPatterns();
-    if (group == null && access.brokerKind().equals("rabbitmq")) {
-      access.setDefaultProperty("queues.expire", QUEUE_EXPIRY_MILLIS);
+    if (group == null && brokerOptions.brokerKind().equals("rabbitmq")) {
+      brokerOptions.setDefaultProperty("queues.expire", QUEUE_EXPIRY_MILLIS);
     }
-    try (Bowline bowline = access.connect();
-        Stop stop = Stop.listenForCtrlC()) {
+    try (Bowline bowline = brokerOptions.connect();
+        CommandStopSignal stop = CommandStopSignal.listenForCtrlC()) {
       String reader =
           group == null ? GROUP_PREFIX + UuidV7Ids.system().next() : toTailGroup(bowline, group);
       requireSafeBinding(bowline, reader);
@@ -147,13 +147,13 @@ public final class TailCommand extends Subcommand.OnBroker {
       boolean enough = awaitStopOrIdle(stop);
       consumer.close();
       output.printToStderr(describeHowToDeleteGroup(reader));
-      return Exit.of(enough);
+      return ExitStatus.of(enough);
     }
   }
 
   private void requireSafeBinding(Bowline bowline, String tailGroup) {
     if (!bindToForeignExchange
-        && bowline.admin() instanceof UnroutedMessages broker
+        && bowline.admin() instanceof UnroutedMessageCheck broker
         && broker.newGroupMayTakeUnrouted(topic)
         && !isKnownGroup(bowline, tailGroup)) {
       throw new IllegalStateException(
@@ -212,7 +212,7 @@ public final class TailCommand extends Subcommand.OnBroker {
   }
 
   /** Waits until the command must stop. Returns false if nothing arrived for the idle timeout. */
-  private boolean awaitStopOrIdle(Stop stop) {
+  private boolean awaitStopOrIdle(CommandStopSignal stop) {
     while (!stop.awaitRequest(CHECK_INTERVAL)) {
       if (idleTimeout != null && System.nanoTime() - lastMessageNanos > idleTimeout.toNanos()) {
         output.printToStderr("Nothing arrived for " + Spans.shown(idleTimeout));
@@ -222,7 +222,7 @@ public final class TailCommand extends Subcommand.OnBroker {
     return true;
   }
 
-  private void onMessage(Received message, Stop stop) {
+  private void onMessage(Received message, CommandStopSignal stop) {
     if (printedCount.get() >= maxMessages) {
       throw new Postponed("Enough were shown");
     }
@@ -251,17 +251,17 @@ public final class TailCommand extends Subcommand.OnBroker {
 
   private String describeHowToDeleteGroup(String tailGroup) {
     String removal =
-        switch (access.brokerKind()) {
+        switch (brokerOptions.brokerKind()) {
           case "kafka" ->
               "Kafka deletes it after offsets.retention.minutes, or at once with"
                   + " kafka-consumer-groups.sh --delete --group "
-                  + Output.quoteForShell(tailGroup);
+                  + CommandOutput.quoteForShell(tailGroup);
           case "rabbitmq" ->
               group == null
                   ? "RabbitMQ deletes its queues in 5 minutes"
                   : "Its queues store messages until you delete them: rabbitmqctl delete_queue";
           case "rocketmq" ->
-              "Delete it with mqadmin deleteSubGroup -g " + Output.quoteForShell(tailGroup);
+              "Delete it with mqadmin deleteSubGroup -g " + CommandOutput.quoteForShell(tailGroup);
           default -> "No other program uses it";
         };
     return "Group %s of topic %s remains. %s".formatted(tailGroup, topic, removal);

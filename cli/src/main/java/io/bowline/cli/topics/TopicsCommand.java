@@ -3,12 +3,12 @@ package io.bowline.cli.topics;
 
 import io.bowline.Bowline;
 import io.bowline.cli.command.Subcommand;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Failures;
-import io.bowline.cli.terminal.Output;
-import io.bowline.cli.terminal.Table;
+import io.bowline.cli.terminal.CommandExceptionHandler;
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.cli.terminal.SkippedCheck;
 import io.bowline.cli.terminal.Terminal;
-import io.bowline.cli.terminal.Unchecked;
+import io.bowline.cli.terminal.TextTable;
 import io.bowline.engine.Plural;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Provisioning;
@@ -37,7 +37,7 @@ import picocli.CommandLine.Parameters;
       "  bowline topics kafka://localhost:9092",
       "  bowline topics rabbitmq://localhost:5672 beans.deduct"
     })
-public final class TopicsCommand extends Subcommand.OnBroker {
+public final class TopicsCommand extends Subcommand.BrokerCommand {
   @Parameters(
       index = "1..*",
       arity = "0..*",
@@ -45,12 +45,12 @@ public final class TopicsCommand extends Subcommand.OnBroker {
       description = "The topics; all that the broker lists by default.")
   private List<String> names = new ArrayList<>();
 
-  private final List<Unchecked> refusedQueries = new ArrayList<>();
+  private final List<SkippedCheck> refusedQueries = new ArrayList<>();
 
   /** A listed topic. Its lanes or groups are null if the broker has refused to name them. */
-  private record Topic(String name, @Nullable Integer lanes, @Nullable List<String> groups) {
+  private record TopicRow(String name, @Nullable Integer lanes, @Nullable List<String> groups) {
     Map<String, @Nullable Object> toJson() {
-      return Output.fields("topic", name, "lanes", lanes, "groups", groups);
+      return CommandOutput.fields("topic", name, "lanes", lanes, "groups", groups);
     }
   }
 
@@ -60,8 +60,8 @@ public final class TopicsCommand extends Subcommand.OnBroker {
 
   @Override
   public Integer call() {
-    List<Topic> topics;
-    try (Bowline bowline = access.connect()) {
+    List<TopicRow> topics;
+    try (Bowline bowline = brokerOptions.connect()) {
       List<String> all = names.isEmpty() ? bowline.admin().topics() : names;
       topics =
           all.stream()
@@ -71,19 +71,19 @@ public final class TopicsCommand extends Subcommand.OnBroker {
               .toList();
     }
     output.printResult(
-        Output.fields(
-            "topics", topics.stream().map(Topic::toJson).toList(),
+        CommandOutput.fields(
+            "topics", topics.stream().map(TopicRow::toJson).toList(),
             "unchecked", output.uncheckedToJson(refusedQueries)),
         () -> printTopics(topics));
     output.printUnchecked(refusedQueries);
-    return Exit.of(refusedQueries.isEmpty());
+    return ExitStatus.of(refusedQueries.isEmpty());
   }
 
-  private Topic describeTopic(BrokerAdmin admin, String name) {
+  private TopicRow describeTopic(BrokerAdmin admin, String name) {
     Integer lanes = queryOrRecordRefusal("topic " + name, () -> readLaneCount(admin, name));
     return lanes == null
-        ? new Topic(name, null, null)
-        : new Topic(
+        ? new TopicRow(name, null, null)
+        : new TopicRow(
             name, lanes, queryOrRecordRefusal("the groups of " + name, () -> admin.groups(name)));
   }
 
@@ -106,15 +106,15 @@ public final class TopicsCommand extends Subcommand.OnBroker {
       if (failure.verdict() != Verdict.REFUSED) {
         throw failure;
       }
-      Failures.logStackTrace(failure);
-      refusedQueries.add(new Unchecked(subject, String.valueOf(failure.getMessage())));
+      CommandExceptionHandler.logStackTrace(failure);
+      refusedQueries.add(new SkippedCheck(subject, String.valueOf(failure.getMessage())));
       return null;
     }
   }
 
-  private void printTopics(List<Topic> topics) {
-    Table table = new Table("TOPIC", "LANES", "GROUPS");
-    for (Topic topic : topics) {
+  private void printTopics(List<TopicRow> topics) {
+    TextTable table = new TextTable("TOPIC", "LANES", "GROUPS");
+    for (TopicRow topic : topics) {
       String groups =
           topic.groups == null
               ? "?"

@@ -12,7 +12,7 @@ import io.bowline.Bowline;
 import io.bowline.cli.ConsoleVisit;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.message.Message;
 import io.bowline.mongodb.MongoGapStore;
 import io.bowline.mongodb.MongoOutbox;
@@ -69,12 +69,20 @@ final class CommandLineMongoIT {
     append("second");
     String token = outbox.token("beans", "user-7");
 
-    says(Exit.FINDINGS, "There is no outbox", "outbox", "list", address, "traeds");
-    says(Exit.FINDINGS, token, "outbox", "list", address, "trades");
-    says(Exit.FINE, "body of second", "outbox", "show", address, "trades", token);
-    says(Exit.FINDINGS, "pass the source", "outbox", "drop", address, "trades", token, "first");
+    says(ExitStatus.PROBLEMS_FOUND, "There is no outbox", "outbox", "list", address, "traeds");
+    says(ExitStatus.PROBLEMS_FOUND, token, "outbox", "list", address, "trades");
+    says(ExitStatus.OK, "body of second", "outbox", "show", address, "trades", token);
     says(
-        Exit.FINDINGS,
+        ExitStatus.PROBLEMS_FOUND,
+        "pass the source",
+        "outbox",
+        "drop",
+        address,
+        "trades",
+        token,
+        "first");
+    says(
+        ExitStatus.PROBLEMS_FOUND,
         "has no counter",
         "outbox",
         "drop",
@@ -84,7 +92,7 @@ final class CommandLineMongoIT {
         "first",
         "--key-sequences=other");
     says(
-        Exit.FINE,
+        ExitStatus.OK,
         "dropped",
         "outbox",
         "drop",
@@ -93,10 +101,10 @@ final class CommandLineMongoIT {
         token,
         "first",
         "--key-sequences=trade-service");
-    says(Exit.FINE, "1 message waits", "outbox", "list", address, "trades");
+    says(ExitStatus.OK, "1 message waits", "outbox", "list", address, "trades");
 
     says(
-        Exit.FINE,
+        ExitStatus.OK,
         token,
         "outbox",
         "park",
@@ -106,10 +114,10 @@ final class CommandLineMongoIT {
         "user-7",
         "--reason=repair");
     JsonNode left =
-        says(Exit.FINE, "second", "outbox", "show", address, "trades", token, "--json").json();
+        says(ExitStatus.OK, "second", "outbox", "show", address, "trades", token, "--json").json();
     assertEquals(1, left.at("/messages/0/number").asInt());
     says(
-        Exit.FINE,
+        ExitStatus.OK,
         "1 of 1",
         "outbox",
         "retry",
@@ -123,9 +131,9 @@ final class CommandLineMongoIT {
   @Test
   void aGapIsListedAndDismissed() {
     Stores.miss(MongoGapStore.in(client, name), "beans", "service", true);
-    says(Exit.FINDINGS, "17..19", "gaps", address, "beans", "service");
+    says(ExitStatus.PROBLEMS_FOUND, "17..19", "gaps", address, "beans", "service");
     says(
-        Exit.FINE,
+        ExitStatus.OK,
         "dismissed",
         "gap",
         "dismiss",
@@ -134,9 +142,9 @@ final class CommandLineMongoIT {
         "service",
         "--all",
         "--reason=accepted");
-    says(Exit.FINE, "0 gaps", "gaps", address, "beans", "service");
+    says(ExitStatus.OK, "0 gaps", "gaps", address, "beans", "service");
     says(
-        Exit.FINDINGS,
+        ExitStatus.PROBLEMS_FOUND,
         "lacks the collections",
         "gaps",
         address.replace(name, "misspelled"),
@@ -176,7 +184,7 @@ final class CommandLineMongoIT {
       try (relay) {
         Patience.until("it is sent", () -> outbox.pending().rows() == 0);
         says(
-            Exit.FINE,
+            ExitStatus.OK,
             "the relays of outbox trades",
             "move",
             from,
@@ -198,11 +206,24 @@ final class CommandLineMongoIT {
 
   @Test
   void commandsThatNeedSqlNameWhatIsMissing() {
-    says(Exit.USAGE, "no tables on MongoDB", "tables", "list", address);
-    says(Exit.USAGE, "no retry store on MongoDB", "retries", "list", address, "beans", "service");
-    says(Exit.USAGE, "no scheduled messages on MongoDB", "outbox", "scheduled", address, "trades");
+    says(ExitStatus.WRONG_USAGE, "no tables on MongoDB", "tables", "list", address);
     says(
-        Exit.USAGE,
+        ExitStatus.WRONG_USAGE,
+        "no retry store on MongoDB",
+        "retries",
+        "list",
+        address,
+        "beans",
+        "service");
+    says(
+        ExitStatus.WRONG_USAGE,
+        "no scheduled messages on MongoDB",
+        "outbox",
+        "scheduled",
+        address,
+        "trades");
+    says(
+        ExitStatus.WRONG_USAGE,
         "no kept sent messages on MongoDB",
         "gap",
         "resend",
@@ -212,9 +233,14 @@ final class CommandLineMongoIT {
         "--all",
         "--outbox=trades");
     says(
-        Exit.USAGE, "ignore the option tlsCAFile", "gaps", address + "&tlsCAFile=ca.pem", "a", "b");
+        ExitStatus.WRONG_USAGE,
+        "ignore the option tlsCAFile",
+        "gaps",
+        address + "&tlsCAFile=ca.pem",
+        "a",
+        "b");
     says(
-        Exit.USAGE,
+        ExitStatus.WRONG_USAGE,
         "must name the database",
         "gaps",
         address.replace(name, ""),
@@ -228,14 +254,14 @@ final class CommandLineMongoIT {
     List<Result> results =
         List.of(
             says(
-                Exit.UNREACHABLE,
+                ExitStatus.UNREACHABLE,
                 "authenticating",
                 "outbox",
                 "list",
                 anonymous.replace("//", "//me:s3cr3t@"),
                 "trades"),
             says(
-                Exit.USAGE,
+                ExitStatus.WRONG_USAGE,
                 "",
                 "outbox",
                 "list",

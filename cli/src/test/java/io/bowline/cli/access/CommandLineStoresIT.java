@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.cli.Jar;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.jdbc.JdbcGapStore;
@@ -76,7 +76,7 @@ final class CommandLineStoresIT {
   }
 
   private static void gapIsFound(Result gaps) {
-    assertEquals(Exit.FINDINGS, gaps.status(), gaps.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, gaps.status(), gaps.err());
     assertTrue(gaps.out().contains("17..19"), gaps.out());
   }
 
@@ -98,10 +98,10 @@ final class CommandLineStoresIT {
   void aPostgresOutboxRetriesParkedMessages() throws Exception {
     String address = Servers.postgres().address();
     Stores.parkOne(JdbcOutbox.in(database(address), name));
-    assertEquals(Exit.FINDINGS, Jar.run("outbox", "list", address, name).status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, Jar.run("outbox", "list", address, name).status());
     Result retry = Jar.run("outbox", "retry", address, name, "--all");
-    assertEquals(Exit.FINE, retry.status(), retry.err());
-    assertEquals(Exit.FINE, Shell.run("outbox", "list", address, name).status());
+    assertEquals(ExitStatus.OK, retry.status(), retry.err());
+    assertEquals(ExitStatus.OK, Shell.run("outbox", "list", address, name).status());
   }
 
   @Test

@@ -11,7 +11,7 @@ import io.bowline.cli.ConsoleVisit;
 import io.bowline.cli.ConsoleVisit.Answer;
 import io.bowline.cli.LoggedChanges;
 import io.bowline.cli.Shell;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.gap.GapStore;
 import io.bowline.jdbc.JdbcGapStore;
@@ -478,8 +478,9 @@ final class ConsoleTest {
               "--by=me",
               "--every=0s")
           .map(wrong -> Shell.run("console", broker.address(), wrong))
-          .forEach(result -> assertEquals(Exit.USAGE, result.status(), result::toString));
-      assertEquals(Exit.USAGE, Shell.run("console", "nothing://").status());
+          .forEach(
+              result -> assertEquals(ExitStatus.WRONG_USAGE, result.status(), result::toString));
+      assertEquals(ExitStatus.WRONG_USAGE, Shell.run("console", "nothing://").status());
     }
   }
 }

@@ -10,7 +10,7 @@ import io.bowline.Bowline;
 import io.bowline.cli.LoggedChanges;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
@@ -101,18 +101,20 @@ final class RepairCommandsTest {
         Shell.run("outbox", "show", address, "trades", key.token(), "--limit=1", "--json").json();
     assertEquals("100", json.at("/messages/0/body").asText());
     assertFalse(json.get("complete").asBoolean());
-    assertEquals(Exit.FINDINGS, Shell.run("outbox", "show", address, "trades", "00").status());
+    assertEquals(
+        ExitStatus.PROBLEMS_FOUND, Shell.run("outbox", "show", address, "trades", "00").status());
   }
 
   @Test
   void aRefusedMessageIsDroppedOnceAndLogged() throws Exception {
     Parked key = park();
-    assertEquals(Exit.FINE, run("outbox drop", named(key) + " --dry-run").status());
-    assertEquals(Exit.FINDINGS, run("outbox drop", "trades " + key.token() + " other").status());
+    assertEquals(ExitStatus.OK, run("outbox drop", named(key) + " --dry-run").status());
+    assertEquals(
+        ExitStatus.PROBLEMS_FOUND, run("outbox drop", "trades " + key.token() + " other").status());
     assertEquals(List.of(), log.all());
     Result drop = run("outbox drop", named(key));
-    assertEquals(Exit.FINE, drop.status(), drop.err());
-    assertEquals(Exit.FINDINGS, run("outbox drop", named(key)).status());
+    assertEquals(ExitStatus.OK, drop.status(), drop.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, run("outbox drop", named(key)).status());
     assertEquals(List.of(), relay());
     assertEquals(List.of("dropped message " + key.messageId() + " of outbox trades"), log.all());
   }
@@ -120,11 +122,12 @@ final class RepairCommandsTest {
   @Test
   void aRefusedMessageIsCorrectedAndSent() throws Exception {
     String correct = "outbox correct %s %s --file - --header a=b".formatted(address, named(park()));
-    assertEquals(Exit.USAGE, Shell.run(correct.split(" ")).status(), "the input is empty");
+    assertEquals(
+        ExitStatus.WRONG_USAGE, Shell.run(correct.split(" ")).status(), "the input is empty");
     new Shell().input("dry").execute((correct + " --dry-run").split(" "));
     assertEquals(List.of(), relay());
     Result done = new Shell().input("7").execute(correct.split(" "));
-    assertEquals(Exit.FINE, done.status(), done.err());
+    assertEquals(ExitStatus.OK, done.status(), done.err());
     Message sent = relay().get(0);
     assertEquals('7', sent.body()[0]);
     assertEquals(Map.of("a", "b"), sent.headers());
@@ -140,16 +143,18 @@ final class RepairCommandsTest {
             .json()
             .at("/missing/0/id")
             .asText();
-    assertEquals(Exit.FINDINGS, run("gap dismiss", "beans srevice --all --reason r").status());
-    assertEquals(Exit.FINDINGS, run("gap dismiss", "beans service --id 0 --reason r").status());
     assertEquals(
-        Exit.FINE, run("gap dismiss", "beans service --all --reason r --dry-run").status());
+        ExitStatus.PROBLEMS_FOUND, run("gap dismiss", "beans srevice --all --reason r").status());
+    assertEquals(
+        ExitStatus.PROBLEMS_FOUND, run("gap dismiss", "beans service --id 0 --reason r").status());
+    assertEquals(
+        ExitStatus.OK, run("gap dismiss", "beans service --all --reason r --dry-run").status());
     assertEquals(2, gaps.gaps("beans", "service").size());
     Result one = run("gap dismiss", "beans service --reason r --id " + id);
-    assertEquals(Exit.FINE, one.status(), one.err());
+    assertEquals(ExitStatus.OK, one.status(), one.err());
     assertEquals(List.of(chain), gaps.gaps("beans", "service").stream().map(Gap::chain).toList());
-    assertEquals(Exit.FINE, run("gap dismiss", "beans service --all --reason r").status());
-    assertEquals(Exit.FINE, Shell.run("gaps", address, "beans", "service").status());
+    assertEquals(ExitStatus.OK, run("gap dismiss", "beans service --all --reason r").status());
+    assertEquals(ExitStatus.OK, Shell.run("gaps", address, "beans", "service").status());
     assertEquals(2, log.all().size());
   }
 
@@ -161,19 +166,19 @@ final class RepairCommandsTest {
     assertEquals(7, relay().size());
     String resend = "beans service --all --outbox trades --key-sequences trade-service";
     Stores.miss(gaps, "beans", "service", true);
-    assertEquals(Exit.FINDINGS, run("gap resend", resend).status(), "it names 2 of 3");
+    assertEquals(ExitStatus.PROBLEMS_FOUND, run("gap resend", resend).status(), "it names 2 of 3");
     Stores.miss(gaps, "beans", "service", true, 6);
     Result dry = run("gap resend", resend + " --dry-run --outbox-store " + address);
     assertTrue(dry.out().contains("3 messages would be sent again"), dry.toString());
     assertEquals(List.of(), relay());
-    assertEquals(Exit.FINE, run("gap resend", resend).status());
+    assertEquals(ExitStatus.OK, run("gap resend", resend).status());
     assertEquals(3, relay().size());
     assertEquals(1, log.all().size());
 
     assertTrue(Shell.run("gaps", address, "beans", "service").out().contains("was resent at"));
     assertTrue(run("gap resend", resend).out().contains("add --again"));
     assertEquals(List.of(), relay(), "a second operator sends nothing");
-    assertEquals(Exit.FINE, run("gap resend", resend + " --again").status());
+    assertEquals(ExitStatus.OK, run("gap resend", resend + " --again").status());
     assertEquals(3, relay().size());
   }
 
@@ -192,16 +197,19 @@ final class RepairCommandsTest {
     String resend = "beans service --all --outbox trades --key-sequences trade-service";
     Result refused = run("gap resend", resend);
     assertTrue(
-        refused.status() == Exit.FINDINGS && refused.out().contains("--since"), refused::toString);
+        refused.status() == ExitStatus.PROBLEMS_FOUND && refused.out().contains("--since"),
+        refused::toString);
     Result early = run("gap resend", resend + " --since 2h --until 1h");
     assertTrue(
-        early.status() == Exit.FINDINGS && early.out().contains("More were lost"), early::toString);
-    assertEquals(Exit.FINDINGS, run("gap resend", resend + "-typo --since 1h").status());
-    assertEquals(Exit.USAGE, run("gap resend", resend + " --until 1h").status());
+        early.status() == ExitStatus.PROBLEMS_FOUND && early.out().contains("More were lost"),
+        early::toString);
+    assertEquals(
+        ExitStatus.PROBLEMS_FOUND, run("gap resend", resend + "-typo --since 1h").status());
+    assertEquals(ExitStatus.WRONG_USAGE, run("gap resend", resend + " --until 1h").status());
     assertTrue(run("gap resend", resend + " --since 1h --dry-run").out().contains("3 messages"));
     assertEquals(List.of(), relay());
 
-    assertEquals(Exit.FINE, run("gap resend", resend + " --since 1h").status());
+    assertEquals(ExitStatus.OK, run("gap resend", resend + " --since 1h").status());
     assertEquals(
         List.of("a", "b", "c"), relay().stream().map(sent -> sent.id().orElseThrow()).toList());
     assertEquals(1, log.all().size());

@@ -9,7 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.cli.LoggedChanges;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.message.Message;
@@ -65,45 +65,48 @@ final class ScheduledCommandsTest {
 
   @Test
   void scheduledMessagesAreListed() {
-    String table = run(Exit.FINE, "scheduled").out();
+    String table = run(ExitStatus.OK, "scheduled").out();
     assertTrue(table.contains(FUTURE + "  reminder-7  beans"), table);
     assertFalse(table.contains("\u001b"), table);
-    JsonNode json = run(Exit.FINE, "scheduled", "--json").json();
+    JsonNode json = run(ExitStatus.OK, "scheduled", "--json").json();
     assertEquals(1, json.get("scheduled").asLong());
     assertEquals(FUTURE, json.get("messages").get(0).get("due").asText());
   }
 
   @Test
   void anOverdueMessageAndAnUnknownOutboxAreFindings() throws SQLException {
-    assertEquals(Exit.FINDINGS, Shell.run("outbox", "scheduled", address, "tardes").status());
+    assertEquals(
+        ExitStatus.PROBLEMS_FOUND, Shell.run("outbox", "scheduled", address, "tardes").status());
     execute("update bowline_outbox_scheduled set due_at = 0, scheduled_at = 0");
-    assertTrue(run(Exit.FINDINGS, "scheduled").out().contains("is overdue by"));
+    assertTrue(run(ExitStatus.PROBLEMS_FOUND, "scheduled").out().contains("is overdue by"));
   }
 
   @Test
   void aMessageIsRescheduledToATimeOrByADuration() {
-    run(Exit.FINE, "reschedule", "reminder-7", "2800-01-31T10:00+01:00");
+    run(ExitStatus.OK, "reschedule", "reminder-7", "2800-01-31T10:00+01:00");
     assertEquals(Instant.parse("2800-01-31T09:00:00Z"), due());
-    run(Exit.FINE, "reschedule", "reminder-7", "2d");
+    run(ExitStatus.OK, "reschedule", "reminder-7", "2d");
     assertEquals(1, Duration.between(Instant.now().plusSeconds(1), due()).toDays());
-    run(Exit.FINE, "reschedule", "reminder-7", "now");
+    run(ExitStatus.OK, "reschedule", "reminder-7", "now");
     assertFalse(due().isAfter(Instant.now()));
-    run(Exit.FINDINGS, "reschedule", "reminder-8", "now");
+    run(ExitStatus.PROBLEMS_FOUND, "reschedule", "reminder-8", "now");
   }
 
   @Test
   void aMessageIsCancelledOnce() {
-    assertTrue(run(Exit.FINE, "cancel", "reminder-7", "--json").json().get("changed").asBoolean());
+    assertTrue(
+        run(ExitStatus.OK, "cancel", "reminder-7", "--json").json().get("changed").asBoolean());
     assertEquals(0, outbox.countScheduled(9));
-    assertTrue(run(Exit.FINDINGS, "cancel", "reminder-7").out().contains("is not scheduled"));
+    assertTrue(
+        run(ExitStatus.PROBLEMS_FOUND, "cancel", "reminder-7").out().contains("is not scheduled"));
   }
 
   @Test
   void aChangeIsLoggedAndADryRunMakesNone() {
     try (LoggedChanges log = new LoggedChanges()) {
-      run(Exit.FINE, "cancel", "reminder-7", "--dry-run", log.by());
-      run(Exit.FINDINGS, "cancel", "reminder-8", "--dry-run", log.by());
-      run(Exit.FINE, "cancel", "reminder-7", log.by());
+      run(ExitStatus.OK, "cancel", "reminder-7", "--dry-run", log.by());
+      run(ExitStatus.PROBLEMS_FOUND, "cancel", "reminder-8", "--dry-run", log.by());
+      run(ExitStatus.OK, "cancel", "reminder-7", log.by());
       assertEquals(
           List.of("scheduled message reminder-7 of outbox trades is cancelled"), log.all());
     }
@@ -112,7 +115,7 @@ final class ScheduledCommandsTest {
   @Test
   void aChangeInAMisspelledOutboxSaysSo() {
     Result result = Shell.run("outbox", "cancel", address, "tardes", "reminder-7");
-    assertEquals(Exit.FINDINGS, result.status(), result.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, result.status(), result.err());
     assertTrue(result.err().contains("There is no outbox tardes"), result.err());
   }
 
@@ -122,18 +125,19 @@ final class ScheduledCommandsTest {
         new String[] {
           "soon", "1800000000", "2030-01-31T09:00", "3000-01-01T00:00Z", "999999999d"
         }) {
-      run(Exit.USAGE, "reschedule", "reminder-7", when);
+      run(ExitStatus.WRONG_USAGE, "reschedule", "reminder-7", when);
     }
-    run(Exit.USAGE, "cancel", " ");
-    run(Exit.USAGE, "scheduled", "--limit", "-1");
+    run(ExitStatus.WRONG_USAGE, "cancel", " ");
+    run(ExitStatus.WRONG_USAGE, "scheduled", "--limit", "-1");
     assertEquals(Instant.parse(FUTURE), due());
   }
 
   @Test
   void aMissingTableNamesItsScript() throws SQLException {
     execute("drop table bowline_outbox_scheduled");
-    assertTrue(run(Exit.FINDINGS, "scheduled").err().contains("scheduled-h2.sql"));
-    assertTrue(run(Exit.FINDINGS, "cancel", "reminder-7").err().contains("scheduled-h2.sql"));
+    assertTrue(run(ExitStatus.PROBLEMS_FOUND, "scheduled").err().contains("scheduled-h2.sql"));
+    assertTrue(
+        run(ExitStatus.PROBLEMS_FOUND, "cancel", "reminder-7").err().contains("scheduled-h2.sql"));
   }
 
   @Test
@@ -141,7 +145,7 @@ final class ScheduledCommandsTest {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       String away = "jdbc:postgresql://127.0.0.1:" + silent.getLocalPort() + "/beans";
       Result result = Shell.run("outbox", "cancel", away, "trades", "m", "--timeout", "1s");
-      assertEquals(Exit.UNREACHABLE, result.status(), result.err());
+      assertEquals(ExitStatus.UNREACHABLE, result.status(), result.err());
     }
   }
 }

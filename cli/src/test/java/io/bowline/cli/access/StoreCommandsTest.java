@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainState.Extent;
 import io.bowline.gap.Gap;
@@ -38,7 +38,7 @@ final class StoreCommandsTest {
     JdbcSchema.of(database).create();
     Stores.miss(JdbcGapStore.in(database), "beans", "service", true);
     Result gaps = Shell.run("gaps", address, "beans", "service", "--chains");
-    assertEquals(Exit.FINDINGS, gaps.status(), gaps.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, gaps.status(), gaps.err());
     assertTrue(gaps.out().contains("17..19"), gaps.out());
     assertTrue(gaps.out().contains("user-7:4..5"), gaps.out());
     assertTrue(gaps.out().contains("1 gap, 0 suspects, 1 chain in 1 lane"), gaps.out());
@@ -67,7 +67,7 @@ final class StoreCommandsTest {
     JdbcGapStore.in(database)
         .saveLoss(new Gap(chain, 1, 50, List.of(), Instant.now(), Gap.State.GAP));
     Result gaps = Shell.run("gaps", address, "beans", "service", "--json");
-    assertEquals(Exit.FINDINGS, gaps.status(), gaps.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, gaps.status(), gaps.err());
     JsonNode missing = gaps.json().get("missing").get(0);
     assertEquals("broker:retention", missing.get("source").asText());
     assertEquals(50, missing.get("count").asLong());
@@ -78,7 +78,7 @@ final class StoreCommandsTest {
     JdbcSchema.of(database).create();
     Stores.miss(JdbcGapStore.in(database), "beans", "service", false);
     Result gaps = Shell.run("gaps", address, "beans", "service");
-    assertEquals(Exit.FINE, gaps.status(), gaps.err());
+    assertEquals(ExitStatus.OK, gaps.status(), gaps.err());
     assertTrue(gaps.out().contains("SUSPECT"), gaps.out());
   }
 
@@ -87,7 +87,7 @@ final class StoreCommandsTest {
   void aGroupOfWhichNothingIsKnownIsAFinding() {
     JdbcSchema.of(database).create();
     Result gaps = Shell.run("gaps", address, "beans", "srevice");
-    assertEquals(Exit.FINDINGS, gaps.status(), gaps.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, gaps.status(), gaps.err());
     assertFalse(Shell.run("gaps", address, "b", "s", "--json").json().get("fine").asBoolean());
   }
 
@@ -96,17 +96,17 @@ final class StoreCommandsTest {
     JdbcSchema.of(database).create();
     Stores.parkOne(JdbcOutbox.in(database, "trades"));
     Result list = Shell.run("outbox", "list", address, "trades", "--json");
-    assertEquals(Exit.FINDINGS, list.status(), list.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, list.status(), list.err());
     assertEquals(2, list.json().get("messages").asLong());
     JsonNode parked = list.json().get("keys").get(0);
     assertEquals("user-7", parked.get("key").asText());
     assertEquals("too large", parked.get("reason").asText());
     String token = parked.get("token").asText();
     Result retry = Shell.run("outbox", "retry", address, "trades", "--token", token);
-    assertEquals(Exit.FINE, retry.status(), retry.err());
-    assertEquals(Exit.FINE, Shell.run("outbox", "list", address, "trades").status());
+    assertEquals(ExitStatus.OK, retry.status(), retry.err());
+    assertEquals(ExitStatus.OK, Shell.run("outbox", "list", address, "trades").status());
     Result again = Shell.run("outbox", "retry", address, "trades", "--token", token, "--json");
-    assertEquals(Exit.FINDINGS, again.status(), again.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, again.status(), again.err());
     assertFalse(again.json().get("tokens").get(token).asBoolean());
   }
 
@@ -115,13 +115,13 @@ final class StoreCommandsTest {
   void anOutboxOfWhichNothingIsKnownIsAFinding() {
     JdbcSchema.of(database).create();
     Result list = Shell.run("outbox", "list", address, "tardes");
-    assertEquals(Exit.FINDINGS, list.status(), list.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, list.status(), list.err());
     assertTrue(list.out().contains("tardes"), list.out());
     Result json = Shell.run("outbox", "list", address, "tardes", "--json");
     assertFalse(json.json().get("known").asBoolean(), json.out());
     JdbcOutbox.in(database, "trades").beat("relay", Duration.ofMinutes(1));
     Result idle = Shell.run("outbox", "list", address, "trades", "--json");
-    assertEquals(Exit.FINE, idle.status(), idle.err());
+    assertEquals(ExitStatus.OK, idle.status(), idle.err());
     assertTrue(idle.json().get("known").asBoolean(), idle.out());
   }
 
@@ -129,11 +129,13 @@ final class StoreCommandsTest {
   void aKeyIsParkedByHand() {
     JdbcSchema.of(database).create();
     String[] park = {"outbox", "park", address, "trades", "beans", "user-7", "--reason", "fixed"};
-    assertEquals(Exit.FINDINGS, Shell.run(park).status(), "the outbox is unknown");
-    assertEquals(Exit.FINDINGS, Shell.run("outbox", "retry", address, "trades", "--all").status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, Shell.run(park).status(), "the outbox is unknown");
+    assertEquals(
+        ExitStatus.PROBLEMS_FOUND,
+        Shell.run("outbox", "retry", address, "trades", "--all").status());
     JdbcOutbox.in(database, "trades").beat("relay", Duration.ofMinutes(1));
-    assertEquals(Exit.FINE, Shell.run(park).status());
-    assertEquals(Exit.FINDINGS, Shell.run(park).status());
+    assertEquals(ExitStatus.OK, Shell.run(park).status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, Shell.run(park).status());
     Result list = Shell.run("outbox", "list", address, "trades", "--json");
     assertEquals("fixed", list.json().get("keys").get(0).get("reason").asText());
   }
@@ -143,7 +145,7 @@ final class StoreCommandsTest {
     JdbcSchema.of(database).create();
     Stores.parkOne(JdbcOutbox.in(database, "trades"));
     Result retry = Shell.run("outbox", "retry", address, "trades", "--all");
-    assertEquals(Exit.FINE, retry.status(), retry.err());
+    assertEquals(ExitStatus.OK, retry.status(), retry.err());
     assertEquals(0, JdbcOutbox.in(database, "trades").pending().parked());
   }
 
@@ -183,10 +185,10 @@ final class StoreCommandsTest {
     Result missing = Shell.run("outbox", "retry", address, "trades", "--all");
     assertTrue(missing.err().contains("--key-sequences"), missing.err());
     String[] retry = {"outbox", "retry", address, "trades", "--all", "--key-sequences", "shpo"};
-    assertEquals(Exit.FINDINGS, Shell.run(retry).status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, Shell.run(retry).status());
     assertEquals(1, outbox.pending().parked());
     retry[6] = "shop";
-    assertEquals(Exit.FINE, Shell.run(retry).status());
+    assertEquals(ExitStatus.OK, Shell.run(retry).status());
   }
 
   @Test
@@ -202,7 +204,7 @@ final class StoreCommandsTest {
   @Test
   void aMissingTableIsExplained() {
     Result missing = Shell.run("outbox", "list", address, "trades");
-    assertEquals(Exit.FINDINGS, missing.status(), missing.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, missing.status(), missing.err());
     assertTrue(missing.err().contains("bowline_outbox"), missing.err());
     assertFalse(missing.err().contains("\tat "), missing.err());
   }
@@ -218,7 +220,7 @@ final class StoreCommandsTest {
             chain("barely-seen", new Extent(3, 2, false)));
     assertTrue(gaps.save(gaps.claim(new GroupLane("beans", "service", 0)), chains));
     Result text = Shell.run("gaps", address, "beans", "service");
-    assertEquals(Exit.FINE, text.status(), text.err());
+    assertEquals(ExitStatus.OK, text.status(), text.err());
     assertTrue(
         text.err().contains("NOT CHECKED: 1 chain: the group has received too few"), text.err());
     assertTrue(text.err().contains("NOT CHECKED: the first messages of 1 chain"), text.err());

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.Bowline;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcRetryStore;
@@ -124,7 +124,7 @@ public final class StoringGroup implements AutoCloseable {
         .store("bert", "bad bytes", "bert's second")
         .store("carl", "bad code");
     Result list = run("list", "--json");
-    assertEquals(Exit.FINDINGS, list.status(), list.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, list.status(), list.err());
     assertEquals(List.of("anna-1", "bert-1", "carl-1"), list.json().findValuesAsText("messageId"));
     assertEquals(
         List.of("bad", "anna's second"),
@@ -147,7 +147,7 @@ public final class StoringGroup implements AutoCloseable {
   }
 
   private static void succeeds(Result result) {
-    assertEquals(Exit.FINE, result.status(), result::toString);
+    assertEquals(ExitStatus.OK, result.status(), result::toString);
   }
 
   @Override

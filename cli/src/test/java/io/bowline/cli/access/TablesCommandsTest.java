@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcSchema;
 import io.bowline.testkit.Patience;
@@ -83,13 +83,13 @@ final class TablesCommandsTest {
   }
 
   private void assertRefused(Result result, String why) {
-    assertEquals(Exit.FINDINGS, result.status(), result::toString);
+    assertEquals(ExitStatus.PROBLEMS_FOUND, result.status(), result::toString);
     assertTrue(result.err().contains(why), result::toString);
     assertEquals(ALL, listed());
   }
 
   private void assertRemoved(Result result, String... gone) {
-    assertEquals(Exit.FINE, result.status(), result::toString);
+    assertEquals(ExitStatus.OK, result.status(), result::toString);
     assertEquals(ALL.stream().filter(rows -> !List.of(gone).contains(rows)).toList(), listed());
   }
 
@@ -101,7 +101,7 @@ final class TablesCommandsTest {
     Result removed = removeGroup("old");
     assertRemoved(removed, "bowline_inbox old 1", "bowline_dedupe old 1");
     assertTrue(removed.err().contains("retry store and gap store"), removed::toString);
-    assertEquals(Exit.FINDINGS, removeGroup("old").status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, removeGroup("old").status());
   }
 
   @Test
@@ -142,14 +142,14 @@ final class TablesCommandsTest {
   void aDatabaseWithoutAnOutboxHasNoKeptMessages() {
     String empty = "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1";
     Result result = Shell.run("tables", "remove-sent", empty, "shop");
-    assertEquals(Exit.FINDINGS, result.status(), result::toString);
+    assertEquals(ExitStatus.PROBLEMS_FOUND, result.status(), result::toString);
     assertTrue(result.out().startsWith("No row of outbox shop is found"), result::toString);
   }
 
   @Test
   void theListNamesEmptyTablesToo() {
     Result list = Shell.run("tables", "list", address);
-    assertEquals(Exit.FINE, list.status(), list::toString);
+    assertEquals(ExitStatus.OK, list.status(), list::toString);
     assertTrue(list.out().contains("bowline_retry_message"), list::toString);
   }
 }

@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.jdbc.JdbcInbox;
@@ -20,7 +20,7 @@ import io.bowline.message.Received;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.scenario.GrowingTopic;
+import io.bowline.testkit.engine.scenario.TopicGrowthScenario;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.time.Instant;
@@ -65,7 +65,7 @@ public final class TravellingOrders implements AutoCloseable {
 
   /** Sends three messages of a key, each to another lane as the topic grows; returns the key. */
   public String sendWhileGrowing() {
-    String key = GrowingTopic.SLOW_KEY;
+    String key = TopicGrowthScenario.SLOW_KEY;
     send(key, "first");
     bowline.admin().grow(topic, 4, Duration.ZERO, (growth, left) -> {});
     send(key, "second");
@@ -175,7 +175,7 @@ public final class TravellingOrders implements AutoCloseable {
             "parked OUTBOX_PARKED"),
         places(byKey),
         byKey::toString);
-    assertEquals(Exit.FINE, byKey.status(), byKey::toString);
+    assertEquals(ExitStatus.OK, byKey.status(), byKey::toString);
     assertEquals(
         List.of("late ACKNOWLEDGED", "late RETRYING"), places(find("--id=late", "--json")));
     assertEquals(groups, bowline.admin().groups(topic));

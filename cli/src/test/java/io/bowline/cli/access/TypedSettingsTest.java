@@ -10,9 +10,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Secrets;
-import io.bowline.cli.terminal.TextFiles;
+import io.bowline.cli.terminal.CliSecretMasker;
+import io.bowline.cli.terminal.ExitStatus;
+import io.bowline.cli.terminal.TextFileReader;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -51,7 +51,7 @@ final class TypedSettingsTest {
       assertEquals("grün", Password.read(file, null).orElseThrow().text());
 
       Files.writeString(file, mark + "a=grün" + end, charset);
-      assertEquals(Map.of("a", "grün"), TextFiles.readProperties(file));
+      assertEquals(Map.of("a", "grün"), TextFileReader.readProperties(file));
     }
   }
 
@@ -59,7 +59,7 @@ final class TypedSettingsTest {
   void aLineIsContinuedDespiteBlanksAfterItsBackslash() throws IOException {
     Path file = Files.writeString(folder.resolve("file"), "a=one \\ \r\n  two\r\nb=end\\ \r\n");
 
-    assertEquals(Map.of("a", "one two", "b", "end "), TextFiles.readProperties(file));
+    assertEquals(Map.of("a", "one two", "b", "end "), TextFileReader.readProperties(file));
   }
 
   @ParameterizedTest
@@ -69,7 +69,7 @@ final class TypedSettingsTest {
     Path file = Files.writeString(folder.resolve("file"), text.repeat(times));
 
     String refused =
-        assertThrows(IllegalArgumentException.class, () -> TextFiles.readProperties(file))
+        assertThrows(IllegalArgumentException.class, () -> TextFileReader.readProperties(file))
             .toString();
 
     assertTrue(refused.contains(cause) && refused.contains(file.toString()), refused);
@@ -93,14 +93,14 @@ final class TypedSettingsTest {
 
     Result result = Shell.run("@" + file);
 
-    assertEquals(Exit.FINE, result.status(), result.err());
+    assertEquals(ExitStatus.OK, result.status(), result.err());
   }
 
   @Test
   void aMisspelledFileOfH2IsNotCreated(@TempDir Path empty) throws IOException {
     Result result = Shell.run("gaps", "jdbc:h2:" + empty.resolve("none"), "orders", "billing");
 
-    assertNotEquals(Exit.FINE, result.status());
+    assertNotEquals(ExitStatus.OK, result.status());
     try (Stream<Path> files = Files.list(empty)) {
       assertEquals(List.of(), files.toList());
     }
@@ -110,7 +110,7 @@ final class TypedSettingsTest {
   @ValueSource(strings = {" %s\r", "\"%s\"", "'%s' "})
   void theAddressOfAStoreMayBeQuotedAndItsSecretIsStillHidden(String form) {
     Result clean = Shell.run("gaps", "jdbc:h2:mem:", "orders", "billing");
-    Secrets secrets = new Secrets();
+    CliSecretMasker secrets = new CliSecretMasker();
     secrets.addSecretsInArguments(List.of(form.formatted("AMQP://me:s3cret@h")));
 
     assertEquals(clean, Shell.run("gaps", form.formatted("JDBC:H2:mem:"), "orders", "billing"));

@@ -4,8 +4,8 @@ package io.bowline.cli.find;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.cli.access.TravellingOrders;
-import io.bowline.cli.find.Whereabouts.Place;
-import io.bowline.cli.terminal.Output;
+import io.bowline.cli.find.MessageSearchState.MessageLocation;
+import io.bowline.cli.terminal.CommandOutput;
 import io.bowline.cli.terminal.ProgressLine;
 import io.bowline.cli.terminal.Terminal;
 import io.bowline.testkit.memory.InMemoryBroker;
@@ -66,11 +66,11 @@ final class TopicSearchTest {
   private List<String> found(String key, int limit) {
     PrintWriter unread = new PrintWriter(Writer.nullWriter());
     Terminal terminal = Terminal.of(unread, unread, InputStream.nullInputStream(), false, Map.of());
-    ProgressLine progress = new ProgressLine(terminal, new Output(terminal));
-    Whereabouts findings = new Whereabouts(orders.topic, null, key, limit);
+    ProgressLine progress = new ProgressLine(terminal, new CommandOutput(terminal));
+    MessageSearchState findings = new MessageSearchState(orders.topic, null, key, limit);
     new TopicSearch(admin, findings)
-        .readMessages(new TopicScan(progress, Duration.ofDays(1)), false);
-    return findings.sortedLocations().stream().map(Place::id).toList();
+        .readMessages(new TimeLimitedTopicReader(progress, Duration.ofDays(1)), false);
+    return findings.sortedLocations().stream().map(MessageLocation::id).toList();
   }
 
   private record HighestLaneFirst(BacklogCursor cursor) implements BacklogCursor {

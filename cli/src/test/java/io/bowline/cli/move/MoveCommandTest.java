@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
@@ -21,9 +21,9 @@ import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.move.engine.BrokerIdentity;
-import io.bowline.move.engine.Placement;
-import io.bowline.move.engine.Placement.RollCall;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
+import io.bowline.move.engine.TopicBrokerPlacement.RollCallState;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retrystore.StoredKeys;
@@ -179,11 +179,11 @@ final class MoveCommandTest {
     assertTrue(after.health().reason().contains(command));
     // A relay reports its reason just before it withdraws from the store.
     Patience.until("the relay has withdrawn", () -> !move("--wait=1ms").err().contains("to pause"));
-    assertSays(Exit.FINDINGS, "group billing of orders to finish", move("--wait=1ms"));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "group billing of orders to finish", move("--wait=1ms"));
     assertEquals(1, outbox.pending().rows());
 
     before.resume();
-    assertSays(Exit.FINE, "the relays of outbox shop", move());
+    assertSays(ExitStatus.OK, "the relays of outbox shop", move());
 
     awaitHandled("1", "2");
     assertEquals(Health.Status.UP, after.health().status());
@@ -198,14 +198,14 @@ final class MoveCommandTest {
     OutboxRelay relay = relay(old);
     order("orders", "1");
     awaitSent();
-    assertSays(Exit.FINDINGS, "the relays stay held", move("--wait=1ms"));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "the relays stay held", move("--wait=1ms"));
     PlacementStore records = outbox.placements().orElseThrow();
     Patience.until(
         "the relay has left", () -> records.countRelaysByOutbox().equals(Map.of("shop", 0L)));
     assertTrue(relay.health().toString().contains("is being moved"));
     order("orders", "2");
 
-    assertSays(Exit.FINE, "outbox shop continues on the old broker", move("--cancel"));
+    assertSays(ExitStatus.OK, "outbox shop continues on the old broker", move("--cancel"));
 
     billing.resume();
     awaitHandled("1", "2");
@@ -214,12 +214,12 @@ final class MoveCommandTest {
   @Test
   void aRelayOfAnEarlierVersionIsWaitedFor() {
     outbox.beat("released", Duration.ofHours(1));
-    assertSays(Exit.FINDINGS, "upgrade or stop them", move("--wait=1ms"));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "upgrade or stop them", move("--wait=1ms"));
   }
 
   @Test
   void aMessageThatItsGroupHasFinishedStillCountsAsAnArrival() {
-    DrainProof proof = new DrainProof(Broker.of(old), ORDERS);
+    TopicDrainCheck proof = new TopicDrainCheck(BrokerMoveEndpoint.of(old), ORDERS);
     proof.watchArrivals();
     billing(old);
     send(old, "anna", "1");
@@ -237,18 +237,20 @@ final class MoveCommandTest {
     billing.close();
     relay.close();
     assertTrue(old.admin().backlog("orders", "billing").messages() > 0);
-    assertSays(Exit.FINE, "Moved orders", move());
-    assertSays(Exit.FINE, "\"deadLetters\"", move("--json"));
-    assertSays(Exit.FINE, "You may switch it off", move());
-    assertSays(Exit.FINE, "The checks have passed", move("--dry-run"));
-    assertSays(Exit.FINDINGS, "move back", move("--cancel"));
+    assertSays(ExitStatus.OK, "Moved orders", move());
+    assertSays(ExitStatus.OK, "\"deadLetters\"", move("--json"));
+    assertSays(ExitStatus.OK, "You may switch it off", move());
+    assertSays(ExitStatus.OK, "The checks have passed", move("--dry-run"));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "move back", move("--cancel"));
 
     send(old, "anna", "2");
 
-    assertSays(Exit.FINDINGS, "have arrived since the move", move("--dry-run"));
-    assertSays(Exit.FINDINGS, "arrived on identified://old since the move", move());
+    assertSays(ExitStatus.PROBLEMS_FOUND, "have arrived since the move", move("--dry-run"));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "arrived on identified://old since the move", move());
     assertSays(
-        Exit.FINE, "Moved", Shell.run("move", to, from, "orders", "--store", store, "--quiet=1ms"));
+        ExitStatus.OK,
+        "Moved",
+        Shell.run("move", to, from, "orders", "--store", store, "--quiet=1ms"));
     billing(old);
     awaitHandled("1", "2");
   }
@@ -263,11 +265,11 @@ final class MoveCommandTest {
 
     Result refused = move();
 
-    assertSays(Exit.FINDINGS, "Dead letter ", refused);
-    assertSays(Exit.FINDINGS, "Nothing has been moved.", refused);
+    assertSays(ExitStatus.PROBLEMS_FOUND, "Dead letter ", refused);
+    assertSays(ExitStatus.PROBLEMS_FOUND, "Nothing has been moved.", refused);
     assertEquals(2, letters(old));
     InMemoryBroker.named("new" + run).limitMessages(100_000);
-    assertSays(Exit.FINE, "with 2 dead letters", move());
+    assertSays(ExitStatus.OK, "with 2 dead letters", move());
     assertEquals(2, letters(fresh));
   }
 
@@ -275,7 +277,10 @@ final class MoveCommandTest {
   void aWaitingMessageThatIsTooLargeForTheNewBrokerIsNamed() throws Exception {
     outbox.beat("relay", Duration.ofSeconds(1));
     order("orders", "x".repeat(60_000));
-    assertSays(Exit.FINDINGS, "in outbox shop is larger than the 50000 bytes", move("--dry-run"));
+    assertSays(
+        ExitStatus.PROBLEMS_FOUND,
+        "in outbox shop is larger than the 50000 bytes",
+        move("--dry-run"));
   }
 
   @Test
@@ -288,16 +293,20 @@ final class MoveCommandTest {
     relay.close();
     var before = outbox.placements().orElseThrow().readAll();
 
-    assertSays(Exit.FINDINGS, "and no consumer", move("refunds", "--dry-run"));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "and no consumer", move("refunds", "--dry-run"));
     assertSays(
-        Exit.FINE, "Outboxes to hold: shop", move("refunds", "--dry-run", "--skip-group=billing"));
-    assertSays(Exit.FINE, "would continue", move("--old-is-gone", "--dry-run"));
-    assertSays(Exit.FINDINGS, "also sends to topic refunds", move());
-    assertSays(Exit.FINDINGS, "biling", move("refunds", "--group=biling"));
-    assertSays(Exit.FINDINGS, "refnuds", move("refnuds"));
-    assertSays(Exit.USAGE, "only one of", move("--cancel", "--old-is-gone"));
+        ExitStatus.OK,
+        "Outboxes to hold: shop",
+        move("refunds", "--dry-run", "--skip-group=billing"));
+    assertSays(ExitStatus.OK, "would continue", move("--old-is-gone", "--dry-run"));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "also sends to topic refunds", move());
+    assertSays(ExitStatus.PROBLEMS_FOUND, "biling", move("refunds", "--group=biling"));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "refnuds", move("refnuds"));
+    assertSays(ExitStatus.WRONG_USAGE, "only one of", move("--cancel", "--old-is-gone"));
     assertSays(
-        Exit.USAGE, "the same broker", Shell.run("move", from, address("alias", "old"), "orders"));
+        ExitStatus.WRONG_USAGE,
+        "the same broker",
+        Shell.run("move", from, address("alias", "old"), "orders"));
 
     assertEquals(before, outbox.placements().orElseThrow().readAll());
     assertEquals(List.of(), fresh.admin().topics());
@@ -320,7 +329,7 @@ final class MoveCommandTest {
     billing(old).close();
     InMemoryBroker.named("old" + run).kill();
     billing(fresh);
-    assertSays(Exit.FINE, "group billing of orders continues", move("--old-is-gone"));
+    assertSays(ExitStatus.OK, "group billing of orders continues", move("--old-is-gone"));
     send(fresh, "anna", "1");
     awaitHandled("1");
   }
@@ -369,7 +378,7 @@ final class MoveCommandTest {
     assertTrue(reason.contains("now leads to another cluster"), reason);
     assertTrue(reason.matches("(?s).*bowline.accept-broker-change.*bowline move.*"), reason);
     assertSays(
-        Exit.FINE,
+        ExitStatus.OK,
         "group billing of orders continues",
         Shell.run("move", switched, switched, "orders", "--store", store, "--old-is-gone"));
     send(fresh, "anna", "1");
@@ -400,7 +409,7 @@ final class MoveCommandTest {
   void aClusterCanBeRenamedWhileTheCheckIsOff() {
     billing(old).close();
     assertSays(
-        Exit.FINE,
+        ExitStatus.OK,
         "on any broker",
         Shell.run("move", from, from, "orders", "--store", store, "--keep-both"));
     IdentifiedMemory.REPLACED.put("old" + run, "renamed");
@@ -409,7 +418,7 @@ final class MoveCommandTest {
     }
 
     assertSays(
-        Exit.FINE,
+        ExitStatus.OK,
         "continues",
         Shell.run("move", from, from, "orders", "--store", store, "--old-is-gone"));
 
@@ -442,22 +451,23 @@ final class MoveCommandTest {
 
       assertTrue(reason.startsWith("it waits"), reason);
       before.resume();
-      assertSays(Exit.FINE, "Moved", move());
+      assertSays(ExitStatus.OK, "Moved", move());
       awaitHandled("1", "2");
     }
   }
 
   @Test
   void bothBrokersCanBeAllowedBeforeAGroupHasARecord() {
-    assertSays(Exit.FINE, "would continue", move("--keep-both", "--group=billing", "--dry-run"));
+    assertSays(
+        ExitStatus.OK, "would continue", move("--keep-both", "--group=billing", "--dry-run"));
     assertEquals(List.of(), outbox.placements().orElseThrow().readAll());
-    assertSays(Exit.FINE, "on any broker", move("--keep-both", "--group=billing"));
+    assertSays(ExitStatus.OK, "on any broker", move("--keep-both", "--group=billing"));
     try (JdbcInbox first = separateInbox();
         JdbcInbox second = separateInbox()) {
       assertEquals(Health.Status.UP, billingThrough(first, old).health().status());
       assertEquals(Health.Status.UP, billingThrough(second, withTopic(to)).health().status());
     }
-    assertSays(Exit.FINE, "0 dead letters of group billing in dead", move("--dry-run"));
+    assertSays(ExitStatus.OK, "0 dead letters of group billing in dead", move("--dry-run"));
   }
 
   @Test
@@ -469,7 +479,7 @@ final class MoveCommandTest {
       send(fresh, "anna", "1");
       awaitHandled("1");
       assertTrue(second.health().reason().contains("--keep-both"));
-      assertSays(Exit.FINE, "on any broker", move("--keep-both"));
+      assertSays(ExitStatus.OK, "on any broker", move("--keep-both"));
       Patience.until("it is UP", () -> second.health().status() == Health.Status.UP);
     }
   }
@@ -483,7 +493,7 @@ final class MoveCommandTest {
     relay(old);
     order("orders", "1");
     awaitSent();
-    assertSays(Exit.FINDINGS, "bowline_gap_chain", move());
+    assertSays(ExitStatus.PROBLEMS_FOUND, "bowline_gap_chain", move());
   }
 
   @ParameterizedTest
@@ -501,7 +511,7 @@ final class MoveCommandTest {
     ReliableConsumer before = parking.apply(old);
     keys.forEach(key -> send(old, key, "bad"));
     Patience.until("all are parked", () -> stored.summary().messages() == 20);
-    assertSays(Exit.FINE, "Moved", move("--lanes=" + lanes));
+    assertSays(ExitStatus.OK, "Moved", move("--lanes=" + lanes));
     before.close();
 
     ReliableConsumer after = parking.apply(fresh);
@@ -519,7 +529,7 @@ final class MoveCommandTest {
   }
 
   /** Production runs and has a dead letter; returns the address of a copy of its store. */
-  private String copyOfProduction(RollCall recorded) {
+  private String copyOfProduction(RollCallState recorded) {
     billing(old);
     send(old, "anna", "bad");
     send(old, "anna", "1");
@@ -535,12 +545,12 @@ final class MoveCommandTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "&anonymous=true"})
   void aMoveByACopiedStoreIsRefusedAndChangesNothing(String limits) {
-    String staging = copyOfProduction(RollCall.READY);
-    List<Placement> before = records(copy).readAll();
+    String staging = copyOfProduction(RollCallState.READY);
+    List<TopicBrokerPlacement> before = records(copy).readAll();
 
     Result refused = moveFrom(from + limits, staging, "--timeout=1s");
 
-    assertSays(Exit.FINDINGS, "If that store is a copy", refused);
+    assertSays(ExitStatus.PROBLEMS_FOUND, "If that store is a copy", refused);
     assertEquals(1, letters(old));
     assertEquals(List.of(), fresh.admin().topics());
     assertEquals(before, records(copy).readAll());
@@ -548,22 +558,22 @@ final class MoveCommandTest {
 
   @Test
   void aCopiedStoreOfAnEarlierVersionGetsNoDeadLetters() {
-    String staging = copyOfProduction(RollCall.UNSUPPORTED);
-    assertSays(Exit.FINDINGS, "may be a copy", moveFrom(from, staging, "--wait=1s"));
+    String staging = copyOfProduction(RollCallState.UNSUPPORTED);
+    assertSays(ExitStatus.PROBLEMS_FOUND, "may be a copy", moveFrom(from, staging, "--wait=1s"));
     assertEquals(List.of(1L, 0L), List.of(letters(old), letters(fresh)));
   }
 
   @Test
   void consumersOfAnEarlierVersionShowTheirStoreByLeaving() {
     billing(old);
-    Placement recorded = records(database).readAll().get(0);
-    records(database).compareAndSet(recorded, recorded.withRollCall(RollCall.UNSUPPORTED));
-    assertSays(Exit.FINE, "Moved orders", move());
+    TopicBrokerPlacement recorded = records(database).readAll().get(0);
+    records(database).compareAndSet(recorded, recorded.withRollCall(RollCallState.UNSUPPORTED));
+    assertSays(ExitStatus.OK, "Moved orders", move());
   }
 
   @Test
   void theFirstCommandThatAHoldAdvisesLeavesTheOtherBrokerAlone() {
-    String staging = copyOfProduction(RollCall.READY);
+    String staging = copyOfProduction(RollCallState.READY);
     String advice =
         withTopic(to)
             .consumer(ORDERS, "billing")
@@ -579,7 +589,7 @@ final class MoveCommandTest {
                     + " --old-is-gone"),
         advice);
 
-    assertSays(Exit.FINE, "continues", moveFrom(from, staging, "--old-is-gone"));
+    assertSays(ExitStatus.OK, "continues", moveFrom(from, staging, "--old-is-gone"));
 
     send(fresh, "anna", "2");
     awaitHandled("1", "2");
@@ -589,11 +599,12 @@ final class MoveCommandTest {
   @Test
   void aStoreWithoutARecordIsRefused() {
     JdbcSchema.of(copy).create();
-    assertSays(Exit.FINDINGS, "No --store has a record", moveFrom(from, store + "-copy"));
+    assertSays(
+        ExitStatus.PROBLEMS_FOUND, "No --store has a record", moveFrom(from, store + "-copy"));
     assertEquals(List.of(), fresh.admin().topics());
 
     billing(old).close();
-    assertSays(Exit.FINE, "--store number 2", move("--store", store + "-copy", "--dry-run"));
+    assertSays(ExitStatus.OK, "--store number 2", move("--store", store + "-copy", "--dry-run"));
   }
 
   @Test
@@ -607,7 +618,7 @@ final class MoveCommandTest {
 
     Result refused = Shell.run("move", from, alias, "orders", "--store", store, "--quiet=1ms");
 
-    assertSays(Exit.FINDINGS, "seem to be the same broker", refused);
+    assertSays(ExitStatus.PROBLEMS_FOUND, "seem to be the same broker", refused);
     assertEquals(1, letters(old));
   }
 
@@ -668,7 +679,7 @@ final class MoveCommandTest {
       billing(measured);
       relay(measured);
       Patience.until("both wait", () -> onHold(metrics).equals(List.of(1.0, 1.0)));
-      assertSays(Exit.FINE, "continues", move("--old-is-gone"));
+      assertSays(ExitStatus.OK, "continues", move("--old-is-gone"));
       Patience.until("both work", () -> onHold(metrics).equals(List.of(0.0, 0.0)));
     }
   }
@@ -727,7 +738,7 @@ final class MoveCommandTest {
   }
 
   private static BrokerIdentity identity(Bowline of) {
-    return Broker.of(of).identity();
+    return BrokerMoveEndpoint.of(of).identity();
   }
 
   /** Their connections may lead to both clusters. */
@@ -760,7 +771,7 @@ final class MoveCommandTest {
   @Test
   void anAcceptedChangeDoesNotUndoAMove() throws Exception {
     recordOldBroker();
-    assertSays(Exit.FINE, "Moved", move());
+    assertSays(ExitStatus.OK, "Moved", move());
     try (Bowline accepting = Bowline.at(from).acceptBrokerChange(true).connect()) {
       assertTrue(billing(accepting).health().reason().contains("Deploy this service"));
     }
@@ -769,17 +780,17 @@ final class MoveCommandTest {
   @Test
   void aDeletedTopicKeepsNoRelayOnTheOldBroker() throws Exception {
     recordOldBroker();
-    Placement deleted =
-        new Placement(
-            Placement.Owner.outbox("shop"),
+    TopicBrokerPlacement deleted =
+        new TopicBrokerPlacement(
+            TopicBrokerPlacement.GroupOrOutbox.outbox("shop"),
             "deleted",
-            Placement.State.SETTLED,
+            TopicBrokerPlacement.MoveState.SETTLED,
             identity(old),
             8,
             null,
             Set.of());
     records(database).compareAndSet(null, deleted);
-    assertSays(Exit.FINE, "Moved", move());
+    assertSays(ExitStatus.OK, "Moved", move());
 
     OutboxRelay late = relay(old);
 
@@ -787,7 +798,7 @@ final class MoveCommandTest {
         "it works or waits",
         () -> late.lanes() > 0 || late.health().toString().contains("Deploy this service"));
     assertEquals(0, late.lanes());
-    assertSays(Exit.FINE, "You may switch it off", move());
+    assertSays(ExitStatus.OK, "You may switch it off", move());
   }
 
   @Test
@@ -799,24 +810,24 @@ final class MoveCommandTest {
 
     Result waited = move("--wait=1ms");
 
-    assertSays(Exit.FINDINGS, "which has no consumer", waited);
+    assertSays(ExitStatus.PROBLEMS_FOUND, "which has no consumer", waited);
     assertTrue(
         records(database).readAll().stream()
-            .allMatch(one -> one.state() == Placement.State.SETTLED));
+            .allMatch(one -> one.state() == TopicBrokerPlacement.MoveState.SETTLED));
   }
 
   @Test
   void aCancellationNamesWhatIsOnTheNewBroker() {
     billing(old).close();
     send(old, "anna", "1");
-    assertSays(Exit.FINDINGS, "Nothing has been moved", move("--wait=1ms"));
-    assertSays(Exit.FINE, "\"fine\" : true", move("--cancel", "--json"));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "Nothing has been moved", move("--wait=1ms"));
+    assertSays(ExitStatus.OK, "\"fine\" : true", move("--cancel", "--json"));
 
     send(fresh, "till", "2");
-    assertSays(Exit.FINDINGS, "identified://new: up to 1 message", move("--cancel"));
+    assertSays(ExitStatus.PROBLEMS_FOUND, "identified://new: up to 1 message", move("--cancel"));
 
     InMemoryBroker.named("new" + run).kill();
-    assertSays(Exit.FINE, "UNVERIFIABLE", move("--cancel", "--timeout=1s"));
+    assertSays(ExitStatus.OK, "UNVERIFIABLE", move("--cancel", "--timeout=1s"));
   }
 
   @Test
@@ -826,9 +837,9 @@ final class MoveCommandTest {
     Function<String, Result> unlisted =
         option -> moveFrom(from + "&unlisted=true", store, "--group=billing", option);
 
-    assertSays(Exit.FINE, "Not everything could be checked", unlisted.apply("--dry-run"));
-    assertSays(Exit.FINE, "cannot be listed", unlisted.apply("--by=me"));
-    assertSays(Exit.INCONCLUSIVE, "\"status\" : \"UNVERIFIABLE\"", unlisted.apply("--json"));
+    assertSays(ExitStatus.OK, "Not everything could be checked", unlisted.apply("--dry-run"));
+    assertSays(ExitStatus.OK, "cannot be listed", unlisted.apply("--by=me"));
+    assertSays(ExitStatus.INCONCLUSIVE, "\"status\" : \"UNVERIFIABLE\"", unlisted.apply("--json"));
     assertFalse(unlisted.apply("--by=me").out().contains("You may switch it off"));
   }
 
@@ -836,8 +847,8 @@ final class MoveCommandTest {
   void aSkippedGroupWithholdsTheVerdict() {
     old.admin().ensure(ORDERS.groups("nightly"));
     billing(old).close();
-    assertSays(Exit.FINE, "Moved", move("--skip-group=nightly"));
-    assertSays(Exit.FINE, "check what is UNVERIFIABLE", move("--skip-group=nightly"));
+    assertSays(ExitStatus.OK, "Moved", move("--skip-group=nightly"));
+    assertSays(ExitStatus.OK, "check what is UNVERIFIABLE", move("--skip-group=nightly"));
   }
 
   @Test
@@ -856,10 +867,10 @@ final class MoveCommandTest {
       }
     }
 
-    assertSays(Exit.FINE, "with 1 dead letter\n", move());
+    assertSays(ExitStatus.OK, "with 1 dead letter\n", move());
 
     assertEquals(List.of(2L, 1L), List.of(letters(old), letters(fresh)));
-    assertSays(Exit.FINE, "Keep it running for payments", move());
+    assertSays(ExitStatus.OK, "Keep it running for payments", move());
   }
 
   @ParameterizedTest
@@ -875,9 +886,9 @@ final class MoveCommandTest {
                 ? scheduling.schedule(connection, reminder, Instant.now().plusSeconds(3_600))
                 : scheduling.append(connection, reminder));
 
-    assertSays(Exit.FINDINGS, "also sends to topic reminders", move());
+    assertSays(ExitStatus.PROBLEMS_FOUND, "also sends to topic reminders", move());
     assertSays(
-        Exit.FINDINGS,
+        ExitStatus.PROBLEMS_FOUND,
         "also sends to topic orders",
         Shell.run("move", from, to, "reminders", "--store", store));
   }

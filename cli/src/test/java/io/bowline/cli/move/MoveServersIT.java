@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.access.StoreLogin;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.access.StoreConnector;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.GapStore;
@@ -70,7 +70,8 @@ final class MoveServersIT {
 
   private static GapStore gapsIn(String address) {
     DataSource database =
-        new StoreLogin(address, Optional.empty(), Optional.empty(), Patience.connect()).database();
+        new StoreConnector(address, Optional.empty(), Optional.empty(), Patience.connect())
+            .database();
     JdbcSchema.of(database).create();
     JdbcOutbox.in(database, "idle").beat("stopped", Duration.ofSeconds(1)); // is held too
     return JdbcGapStore.in(database);
@@ -108,7 +109,7 @@ final class MoveServersIT {
                               + order.headers().get("city")));
       Patience.until("it waits", () -> early.health().status() == Health.Status.DEGRADED);
 
-      assertSays(Exit.FINE, "with 1 dead letter\n", move(from, to, topic, "--store", store));
+      assertSays(ExitStatus.OK, "with 1 dead letter\n", move(from, to, topic, "--store", store));
 
       fresh.replay(dead, "billing").all().run(Patience.limit());
       Patience.until("the letter is replayed", () -> !handled.isEmpty(), early::health);
@@ -143,8 +144,8 @@ final class MoveServersIT {
       rabbit.control("add_vhost", "other");
       rabbit.control("set_permissions", "-p", "other", "guest", "^$", ".*", ".*");
       Result refused = move(rabbit.address(), to, topic);
-      assertSays(Exit.FINDINGS, "set_permissions", refused);
-      assertSays(Exit.FINDINGS, "Nothing has been moved.", refused);
+      assertSays(ExitStatus.PROBLEMS_FOUND, "set_permissions", refused);
+      assertSays(ExitStatus.PROBLEMS_FOUND, "Nothing has been moved.", refused);
 
       rabbit.control("set_permissions", "-p", "other", "guest", ".*", ".*", ".*");
       aGroupMoves(rabbit.address(), to, store, gapsIn(store));
@@ -159,7 +160,7 @@ final class MoveServersIT {
             Servers.rabbitmq().address(),
             Servers.rocketmq().address())) {
       assertSays(
-          Exit.USAGE,
+          ExitStatus.WRONG_USAGE,
           "the same broker",
           move(address, address.replaceFirst("127.0.0.1", "localhost"), topic));
     }
@@ -171,16 +172,19 @@ final class MoveServersIT {
     String to = Servers.kafka().address();
     try (Bowline old = Patience.connect(from)) {
       old.admin().ensure(TopicSpec.of(topic + ":eu").lanes(1));
-      assertSays(Exit.FINDINGS, topic + ":eu", move(from, to, topic + ":eu", "--dry-run"));
+      assertSays(
+          ExitStatus.PROBLEMS_FOUND, topic + ":eu", move(from, to, topic + ":eu", "--dry-run"));
 
       old.admin().ensure(spec);
       assertSays(
-          Exit.FINDINGS, "name every group", move(from.replaceFirst("\\?.*", ""), to, topic));
+          ExitStatus.PROBLEMS_FOUND,
+          "name every group",
+          move(from.replaceFirst("\\?.*", ""), to, topic));
       byte[] body = new byte[3 << 20];
       new Random(1).nextBytes(body);
       deadLetter(old, Message.to(dead).id("large").body(body));
       assertSays(
-          Exit.FINDINGS,
+          ExitStatus.PROBLEMS_FOUND,
           "Dead letter large",
           move(from, to, topic, "--dead-letters", dead, "--dry-run"));
       assertEquals(1, old.replay(dead, "billing").summary(Patience.limit()).letters());
@@ -202,7 +206,7 @@ final class MoveServersIT {
 
       Result refused = move(from, "identified://new?cluster=" + topic, topic, "--store", store);
 
-      assertSays(Exit.FINDINGS, "Outbox shop has topic no topic!", refused);
+      assertSays(ExitStatus.PROBLEMS_FOUND, "Outbox shop has topic no topic!", refused);
     } finally {
       database.dispose();
     }
@@ -217,12 +221,12 @@ final class MoveServersIT {
       for (String group : List.of("billing", "billing@eu")) {
         old.consumer(topic, group).fromNewest().start(order -> {}).close();
       }
-      assertSays(Exit.FINDINGS, "billing@eu", move(from, to, topic, "--dry-run"));
+      assertSays(ExitStatus.PROBLEMS_FOUND, "billing@eu", move(from, to, topic, "--dry-run"));
 
       deadLetter(old, Message.to(dead).id("wordy").header("claims", "x".repeat(20_000)).text("1"));
       Result refused = move(from, to, topic, "--skip-group=billing@eu", "--dead-letters", dead);
-      assertSays(Exit.FINDINGS, "Dead letter wordy", refused);
-      assertSays(Exit.FINDINGS, "Nothing has been moved.", refused);
+      assertSays(ExitStatus.PROBLEMS_FOUND, "Dead letter wordy", refused);
+      assertSays(ExitStatus.PROBLEMS_FOUND, "Nothing has been moved.", refused);
       assertEquals(1, old.replay(dead, "billing").summary(Patience.limit()).letters());
     }
   }
@@ -264,7 +268,7 @@ final class MoveServersIT {
           () -> billing.health().reason().contains("now leads to another cluster"),
           billing::health);
       assertSays(
-          Exit.FINE, "Moved", move(first.address(), name.address(), topic, "--store", store));
+          ExitStatus.OK, "Moved", move(first.address(), name.address(), topic, "--store", store));
       Patience.until(
           "it asks for a restart",
           () -> billing.health().reason().contains("restart it"),
@@ -293,7 +297,7 @@ final class MoveServersIT {
     try (Bowline old = Patience.connect(Servers.rabbitmq().address());
         ReliableProducer producer = old.producer("till").open()) {
       old.admin().ensure(spec);
-      DrainProof proof = new DrainProof(Broker.of(old), spec);
+      TopicDrainCheck proof = new TopicDrainCheck(BrokerMoveEndpoint.of(old), spec);
       assertEquals(List.of(), proof.findUnfinishedGroups(false));
       assertTrue(proof.findNewArrivals().isEmpty());
 

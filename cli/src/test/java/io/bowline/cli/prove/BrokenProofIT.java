@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
 import io.bowline.cli.KafkaTools;
-import io.bowline.cli.prove.check.Promise;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.prove.check.CheckedGuarantee;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafka;
@@ -46,7 +46,7 @@ final class BrokenProofIT {
   private static void assertLost(RunningProof proof, String message) throws IOException {
     proof.awaitMore(50, "HANDLED");
     proof.pressCtrlC();
-    assertEquals("BROKEN", proof.report(Exit.FINDINGS).at("/checks/0/state").asText());
+    assertEquals("BROKEN", proof.report(ExitStatus.PROBLEMS_FOUND).at("/checks/0/state").asText());
     List<String> lost =
         Pattern.compile("Message (\\d+) .* stored nowhere")
             .matcher(proof.file("contradictions.txt"))
@@ -62,9 +62,9 @@ final class BrokenProofIT {
   /** The members had handled this message, so only the late group can miss it. */
   private static void assertNotStored(RunningProof proof, String message) throws IOException {
     proof.pressCtrlC();
-    JsonNode report = proof.report(Exit.FINDINGS);
-    assertEquals("BROKEN", RunningProof.state(report, Promise.STORED));
-    assertEquals("KEPT", RunningProof.state(report, Promise.GAPS_REAL), proof::output);
+    JsonNode report = proof.report(ExitStatus.PROBLEMS_FOUND);
+    assertEquals("BROKEN", RunningProof.state(report, CheckedGuarantee.STORED));
+    assertEquals("KEPT", RunningProof.state(report, CheckedGuarantee.GAPS_REAL), proof::output);
     assertTrue(
         Pattern.compile("Message " + message + " .* the late group did not find it")
             .matcher(proof.file("contradictions.txt"))

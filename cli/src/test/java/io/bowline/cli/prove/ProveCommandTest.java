@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.prove.report.Report;
-import io.bowline.cli.terminal.Exit;
-import io.bowline.cli.terminal.Secrets;
+import io.bowline.cli.prove.report.ProofReport;
+import io.bowline.cli.terminal.CliSecretMasker;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.servers.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -50,7 +50,7 @@ final class ProveCommandTest {
       })
   void aWrongOptionIsNamedBeforeAnythingIsCreated(String option) {
     Result result = Shell.run("prove", nowhere, option, "--out=" + folder.resolve("new"));
-    assertEquals(Exit.USAGE, result.status(), result::toString);
+    assertEquals(ExitStatus.WRONG_USAGE, result.status(), result::toString);
     assertTrue(result.err().contains(option.replaceFirst("=.*", "")), result::toString);
     assertFalse(Files.exists(folder.resolve("new")));
   }
@@ -59,14 +59,15 @@ final class ProveCommandTest {
   void anEarlierReportIsNotOverwritten() throws IOException {
     Path page = Files.writeString(folder.resolve("report.html"), "earlier");
     assertEquals(
-        Exit.USAGE, Shell.run("prove", nowhere, "--timeout=1s", "--out=" + folder).status());
+        ExitStatus.WRONG_USAGE,
+        Shell.run("prove", nowhere, "--timeout=1s", "--out=" + folder).status());
     assertEquals("earlier", Files.readString(page));
   }
 
   @Test
   void anAbsentBrokerIsInconclusiveAndHasAReport() throws IOException {
     Result result = Shell.run("prove", nowhere, "--timeout=1s", "--json", "--out=" + folder);
-    assertEquals(Exit.INCONCLUSIVE, result.status(), result::toString);
+    assertEquals(ExitStatus.INCONCLUSIVE, result.status(), result::toString);
     assertEquals(
         result.json(), new ObjectMapper().readTree(folder.resolve("report.json").toFile()));
     assertEquals(Set.of("UNCHECKED"), Set.copyOf(result.json().findValuesAsText("state")));
@@ -76,9 +77,9 @@ final class ProveCommandTest {
 
   @Test
   void textsStayTextAndLoseTheirSecrets() {
-    Secrets secrets = new Secrets();
+    CliSecretMasker secrets = new CliSecretMasker();
     secrets.addSecretsInArguments(List.of(nowhere));
-    Report report = new Report(secrets, Map.of(), "rabbitmq", false);
+    ProofReport report = new ProofReport(secrets, Map.of(), "rabbitmq", false);
     String text = "<b>s3cret-word";
     report.addEvent(text);
     report.markIncomplete(text);

@@ -9,8 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.bowline.Bowline;
 import io.bowline.cli.KafkaTools;
-import io.bowline.cli.prove.check.Promise;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.prove.check.CheckedGuarantee;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalRabbit;
@@ -64,7 +64,7 @@ final class ProveIT {
       proof.awaitMore(20, "sender-2 CONFIRMED");
       assertTrue(hasTables(database, proof));
       proof.pressCtrlC();
-      JsonNode report = proof.report(Exit.FINE);
+      JsonNode report = proof.report(ExitStatus.OK);
       JsonNode counts = report.get("counts");
       assertEquals(
           Set.copyOf(proof.messages("HANDLED")).size(),
@@ -72,7 +72,7 @@ final class ProveIT {
           proof::output);
       assertTrue(counts.get("deadLetters").asInt() > 0, proof::output);
       assertFalse(proof.output().contains("is restarted"), proof::output);
-      assertEquals("KEPT", RunningProof.state(report, Promise.STORED));
+      assertEquals("KEPT", RunningProof.state(report, CheckedGuarantee.STORED));
       assertFalse(report.get("audit").isEmpty());
       assertTrue(
           report.at("/versions/broker").asText().matches(".*\\d"),
@@ -144,7 +144,7 @@ final class ProveIT {
           "alter table prove_" + proof.id() + "_bowline_effect add check (message < 0) not valid");
       proof.awaitMore(40, "CONFIRMED");
       proof.pressCtrlC();
-      JsonNode report = proof.report(Exit.INCONCLUSIVE);
+      JsonNode report = proof.report(ExitStatus.INCONCLUSIVE);
       assertEquals(Set.of("KEPT"), Set.copyOf(report.findValuesAsText("state")));
       assertTrue(report.at("/counts/waiting").asInt() > 0, proof::output);
       assertTrue(proof.output().contains("had not recovered"), proof::output);
@@ -160,8 +160,8 @@ final class ProveIT {
           new RunningProof(folder, broker.address(), "--lanes=1", "--rate=50")) {
         proof.awaitMore(100, "HANDLED");
         proof.pressCtrlC();
-        JsonNode report = proof.report(Exit.INCONCLUSIVE);
-        assertEquals("UNCHECKED", RunningProof.state(report, Promise.STORED));
+        JsonNode report = proof.report(ExitStatus.INCONCLUSIVE);
+        assertEquals("UNCHECKED", RunningProof.state(report, CheckedGuarantee.STORED));
         assertTrue(report.get("unchecked").toString().contains("max-length"), proof::output);
       }
     }
@@ -173,7 +173,7 @@ final class ProveIT {
     try (RunningProof proof =
             new RunningProof(folder, Servers.kafka().address(), "--store=" + database);
         Bowline bowline = Patience.connect(Servers.kafka().address())) {
-      JsonNode report = proof.report(Exit.INCONCLUSIVE);
+      JsonNode report = proof.report(ExitStatus.INCONCLUSIVE);
       assertTrue(report.get("incomplete").toString().contains("misspelled"), proof::output);
       assertEquals("[]", report.get("leftBehind").toString());
       assertFalse(bowline.admin().topics().contains(proof.topic()));
@@ -186,7 +186,7 @@ final class ProveIT {
     try (RunningProof proof = new RunningProof(folder, Servers.rabbitmq().address())) {
       proof.awaitMore(50, "HANDLED");
       RunningProof.run("prlimit", "--fsize=1", "--pid=" + proof.child("member-1").pid());
-      JsonNode report = proof.report(Exit.INCONCLUSIVE);
+      JsonNode report = proof.report(ExitStatus.INCONCLUSIVE);
       assertTrue(report.get("incomplete").toString().contains("Free space"), proof::output);
       assertTrue(report.at("/counts/waiting").asInt() > 0, proof::output);
       assertEquals("[]", report.get("leftBehind").toString());
@@ -202,7 +202,7 @@ final class ProveIT {
       proof.awaitMore(50, "HANDLED");
       broker.kill();
       proof.pressCtrlC();
-      JsonNode report = proof.report(Exit.INCONCLUSIVE);
+      JsonNode report = proof.report(ExitStatus.INCONCLUSIVE);
       assertTrue(
           report.get("incomplete").toString().contains("The broker could not be read"),
           proof::output);
@@ -222,7 +222,7 @@ final class ProveIT {
                     .setting("default_permissions.write = .*"));
         RunningProof proof =
             new RunningProof(folder, broker.address(), "--store=" + Servers.postgres().address())) {
-      JsonNode report = proof.report(Exit.INCONCLUSIVE);
+      JsonNode report = proof.report(ExitStatus.INCONCLUSIVE);
       assertTrue(
           report.get("incomplete").toString().contains("must be allowed to create"), proof::output);
       assertEquals("[]", report.get("leftBehind").toString());

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalMongo;
 import io.bowline.testkit.servers.Servers;
@@ -57,7 +57,7 @@ final class ProveMongoIT {
       }
       proof.pressCtrlC();
 
-      JsonNode report = proof.report(Exit.FINE);
+      JsonNode report = proof.report(ExitStatus.OK);
       assertTrue(report.at("/counts/effects").asInt() > MESSAGES * 0.99, proof::output);
       assertEquals("[]", report.get("leftBehind").toString());
       try (MongoClient client = MongoClients.create(set.address())) {

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.bowline.cli.Main;
-import io.bowline.cli.prove.check.Promise;
+import io.bowline.cli.prove.check.CheckedGuarantee;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.JavaCommand;
 import java.io.IOException;
@@ -124,7 +124,7 @@ final class RunningProof implements AutoCloseable {
     return new ObjectMapper().readTree(file("report.json"));
   }
 
-  static String state(JsonNode report, Promise promise) {
+  static String state(JsonNode report, CheckedGuarantee promise) {
     int at = report.findValuesAsText("promise").indexOf(promise.name());
     return report.get("checks").get(at).get("state").asText();
   }

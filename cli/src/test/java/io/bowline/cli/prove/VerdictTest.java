@@ -10,10 +10,10 @@ import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
-import io.bowline.cli.prove.check.Checker;
-import io.bowline.cli.prove.check.Promise;
-import io.bowline.cli.prove.report.Report;
-import io.bowline.cli.terminal.Secrets;
+import io.bowline.cli.prove.check.CheckedGuarantee;
+import io.bowline.cli.prove.check.GuaranteeChecker;
+import io.bowline.cli.prove.report.ProofReport;
+import io.bowline.cli.terminal.CliSecretMasker;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -40,13 +40,14 @@ final class VerdictTest {
   private static final Duration READ_AT = Duration.ofSeconds(70);
 
   private final Path ledger;
-  private final Report report = new Report(new Secrets(), Map.of(), "kafka", true);
-  private final StorageLimits limits = new StorageLimits();
-  private final Checker checker;
+  private final ProofReport report =
+      new ProofReport(new CliSecretMasker(), Map.of(), "kafka", true);
+  private final BrokerRetentionLimits limits = new BrokerRetentionLimits();
+  private final GuaranteeChecker checker;
 
   VerdictTest(@TempDir Path folder) {
     ledger = folder.resolve("ledger.txt");
-    checker = new Checker(ledger, Instant.EPOCH, true);
+    checker = new GuaranteeChecker(ledger, Instant.EPOCH, true);
   }
 
   private void ran(String moreEntries) throws IOException {
@@ -101,8 +102,8 @@ final class VerdictTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Promise.class)
-  void eachPromiseAloneBreaksTheVerdict(Promise promise) throws IOException {
+  @EnumSource(CheckedGuarantee.class)
+  void eachPromiseAloneBreaksTheVerdict(CheckedGuarantee promise) throws IOException {
     ran(
         switch (promise) {
           case REJECTED_ABSENT -> "60000 sender-2 INTENDED 2 8, 60000 sender-2 ROLLED_BACK 2";
@@ -125,8 +126,8 @@ final class VerdictTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Promise.class)
-  void eachPromiseWithoutEvidenceIsNamedWithItsCause(Promise promise) throws IOException {
+  @EnumSource(CheckedGuarantee.class)
+  void eachPromiseWithoutEvidenceIsNamedWithItsCause(CheckedGuarantee promise) throws IOException {
     ran("");
     effects(0, 1);
     stored(0, 1);
@@ -157,7 +158,7 @@ final class VerdictTest {
   void anUnreadLateGroupProvesNeitherALossNorAFalseGap() throws IOException {
     ran("60000 member-1 GAP 9 0 1 1");
     effects(0, 1);
-    checker.recordMissingEvidence("The broker is away", Promise.STORED);
+    checker.recordMissingEvidence("The broker is away", CheckedGuarantee.STORED);
     assertEquals("INCONCLUSIVE GAPS_REAL=UNCHECKED STORED=UNCHECKED", verdict());
   }
 

@@ -45,11 +45,11 @@ final class BrokerCommandsTest {
   @Test
   void sentMessagesAreConfirmedAndCounted() {
     Result sent = Shell.run("send", address, "beans", "100", "--key", "user-7", "--json");
-    assertEquals(Exit.FINE, sent.status(), sent.err());
+    assertEquals(ExitStatus.OK, sent.status(), sent.err());
     assertEquals("CONFIRMED", sent.json().get("outcome").asText());
     Result left = Shell.run("backlog", address, "beans", "service", "--json");
     JsonNode group = left.json().get("groups").get(0);
-    assertEquals(Exit.FINE, left.status(), left.err());
+    assertEquals(ExitStatus.OK, left.status(), left.err());
     assertEquals(1, group.get("messages").asLong());
     assertTrue(group.has("quality") && group.has("ageSeconds") && group.has("lanes"), left.out());
   }
@@ -58,9 +58,9 @@ final class BrokerCommandsTest {
   void aBacklogAboveTheBoundIsAFinding() {
     Shell.run("send", address, "beans", "100");
     String[] ask = {"backlog", address, "beans", "service", "--most", "0"};
-    assertEquals(Exit.FINDINGS, Shell.run(ask).status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, Shell.run(ask).status());
     ask[5] = "1";
-    assertEquals(Exit.FINE, Shell.run(ask).status());
+    assertEquals(ExitStatus.OK, Shell.run(ask).status());
   }
 
   @Test
@@ -77,7 +77,7 @@ final class BrokerCommandsTest {
     Result tail = Shell.run("tail", address, "beans", "--tag", "order.*", "--count", "1");
     assertEquals("k\t200", tail.out().strip());
     Result wrong = Shell.run("tail", address, "beans", "--tag", "order*");
-    assertEquals(Exit.USAGE, wrong.status(), wrong.err());
+    assertEquals(ExitStatus.WRONG_USAGE, wrong.status(), wrong.err());
   }
 
   @Test
@@ -97,13 +97,14 @@ final class BrokerCommandsTest {
             .out()
             .strip());
     assertEquals(
-        Exit.USAGE, Shell.run("tail", address, "beans", "--newest", "--since", "1h").status());
+        ExitStatus.WRONG_USAGE,
+        Shell.run("tail", address, "beans", "--newest", "--since", "1h").status());
   }
 
   @Test
   void theBodyComesFromTheStandardInput() {
     Result sent = new Shell().input("from stdin").execute("send", address, "beans", "--id", "id-1");
-    assertEquals(Exit.FINE, sent.status(), sent.err());
+    assertEquals(ExitStatus.OK, sent.status(), sent.err());
     assertTrue(sent.out().startsWith("CONFIRMED id id-1 in lane "), sent.out());
     Result tail = Shell.run("tail", address, "beans", "--count", "1", "--json");
     assertEquals("from stdin", tail.json().get("body").asText());
@@ -115,12 +116,12 @@ final class BrokerCommandsTest {
   void aRefusedMessageIsRejectedAndAnUnansweredOneUnknown() {
     broker.failNext(1, Verdict.REFUSED);
     Result refused = Shell.run("send", address, "beans", "100", "--json");
-    assertEquals(Exit.FINDINGS, refused.status(), refused.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status(), refused.err());
     assertEquals("REJECTED", refused.json().get("outcome").asText());
     broker.failNext(100, Verdict.UNKNOWN);
     String[] hasty = {"send", address, "beans", "1", "--timeout", "1s", "--deadline", "3s"};
     Result unknown = Shell.run(hasty);
-    assertEquals(Exit.FINDINGS, unknown.status(), unknown.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, unknown.status(), unknown.err());
     assertTrue(unknown.out().startsWith("UNKNOWN id "), unknown.out());
   }
 
@@ -129,21 +130,21 @@ final class BrokerCommandsTest {
     broker.pause();
     Result away = Shell.run("audit", address, "beans", "--timeout", "100ms");
     broker.resume();
-    assertEquals(Exit.UNREACHABLE, away.status(), away.err());
+    assertEquals(ExitStatus.UNREACHABLE, away.status(), away.err());
     assertFalse(away.err().contains("\tat "), away.err());
   }
 
   @Test
   void aTopicThatIsNotThereIsRefused() {
     Result refused = Shell.run("backlog", address, "nothing", "service");
-    assertEquals(Exit.FINDINGS, refused.status(), refused.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status(), refused.err());
     assertTrue(refused.err().contains("nothing does not exist"), refused.err());
   }
 
   @Test
   void anUnreadableSettingIsAFinding() {
     Result audit = Shell.run("audit", address, "beans", "--json");
-    assertEquals(Exit.FINDINGS, audit.status(), audit.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, audit.status(), audit.err());
     assertFalse(audit.json().get("fine").asBoolean());
     JsonNode finding = audit.json().get("topics").get(0).get("findings").get(0);
     assertEquals("UNVERIFIABLE", finding.get("status").asText());
@@ -173,7 +174,7 @@ final class BrokerCommandsTest {
       "3d"
     };
     Result audit = Shell.run(ask);
-    assertEquals(Exit.FINDINGS, audit.status(), audit.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, audit.status(), audit.err());
     assertTrue(audit.out().contains("group of group service of topic beans"), audit.out());
     assertTrue(audit.out().contains("dead-letters of topic none"), audit.out());
     assertTrue(audit.out().contains("dedupe-window"), audit.out());
@@ -184,7 +185,7 @@ final class BrokerCommandsTest {
   @Test
   void withoutTopicAllAreLookedAt() {
     Result audit = Shell.run("audit", address, "--json");
-    assertEquals(Exit.FINDINGS, audit.status(), audit.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, audit.status(), audit.err());
     assertEquals("beans", audit.json().get("topics").get(0).get("topic").asText());
     assertEquals("dead", audit.json().get("topics").get(1).get("topic").asText());
   }
@@ -193,29 +194,29 @@ final class BrokerCommandsTest {
   void missingResourcesAreReportedAndThenCreated() {
     String[] plan = {"ensure", address, "new", "--lanes", "4", "--group", "g", "--dry-run"};
     Result missing = Shell.run(plan);
-    assertEquals(Exit.FINDINGS, missing.status(), missing.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, missing.status(), missing.err());
     assertTrue(missing.out().contains("MISSING"), missing.out());
-    assertEquals(Exit.FINDINGS, Shell.run("backlog", address, "new", "g").status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, Shell.run("backlog", address, "new", "g").status());
     Result made = Shell.run("ensure", address, "new", "--lanes", "4", "--group", "g", "--json");
-    assertEquals(Exit.FINE, made.status(), made.err());
+    assertEquals(ExitStatus.OK, made.status(), made.err());
     assertEquals("MADE", made.json().get("parts").get(0).get("state").asText(), made.out());
-    assertEquals(Exit.FINE, Shell.run(plan).status());
-    assertEquals(Exit.FINE, Shell.run("backlog", address, "new", "g").status());
+    assertEquals(ExitStatus.OK, Shell.run(plan).status());
+    assertEquals(ExitStatus.OK, Shell.run("backlog", address, "new", "g").status());
   }
 
   @Test
   void otherLanesAreRefused() {
     Result refused = Shell.run("ensure", address, "beans", "--lanes", "3");
-    assertEquals(Exit.FINDINGS, refused.status(), refused.out());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status(), refused.out());
     assertTrue(refused.err().contains("is 2, not 3"), refused.err());
     Result wrong = Shell.run("ensure", address, "beans", "--lanes", "0");
-    assertEquals(Exit.USAGE, wrong.status(), wrong.err());
+    assertEquals(ExitStatus.WRONG_USAGE, wrong.status(), wrong.err());
   }
 
   @Test
   void tailEndsWhenNothingComes() {
     Result idle = Shell.run("tail", address, "beans", "--idle", "200ms");
-    assertEquals(Exit.FINDINGS, idle.status(), idle.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, idle.status(), idle.err());
     assertTrue(idle.err().contains("Nothing arrived"), idle.err());
   }
 
@@ -232,7 +233,7 @@ final class BrokerCommandsTest {
   void tailRefusesTheGroupOfAService() {
     Shell.run("send", address, "beans", "100");
     Result tail = Shell.run("tail", address, "beans", "--group", "service", "--count", "1");
-    assertEquals(Exit.FINDINGS, tail.status(), tail.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, tail.status(), tail.err());
     assertEquals(1, broker.unaccepted("beans", "service"));
   }
 
@@ -244,27 +245,27 @@ final class BrokerCommandsTest {
     Shell.run("send", address, "beans", "200", "--key", "k");
     assertEquals(1, broker.unaccepted("beans", "bowline-tail-look"));
     Result endless = new Shell().fullDisk().execute("tail", address, "beans", "--group", "look");
-    assertEquals(Exit.FINDINGS, endless.status(), endless.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, endless.status(), endless.err());
     assertEquals("k\t200", Shell.run(tail).out().strip());
   }
 
   @Test
   void lostOutputFailsACommandAndEndsAWatch() {
     Result once = new Shell().fullDisk().execute("backlog", address, "beans", "service", "--json");
-    assertEquals(Exit.FINDINGS, once.status(), once.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, once.status(), once.err());
     assertTrue(once.err().contains("output is incomplete"), once.err());
     Result watch =
         new Shell().fullDisk().execute("backlog", address, "beans", "service", "--watch");
-    assertEquals(Exit.FINDINGS, watch.status(), watch.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, watch.status(), watch.err());
   }
 
   @Test
   void theBacklogOfAllGroupsIsShownIfNoneIsNamed() {
     Result all = Shell.run("backlog", address, "beans", "--json");
-    assertEquals(Exit.FINE, all.status(), all.err());
+    assertEquals(ExitStatus.OK, all.status(), all.err());
     assertEquals("service", all.json().at("/groups/0/group").asText());
     bowline.admin().ensure(TopicSpec.of("unread").lanes(1));
-    assertEquals(Exit.FINDINGS, Shell.run("backlog", address, "unread").status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, Shell.run("backlog", address, "unread").status());
   }
 
   @Test
@@ -272,7 +273,7 @@ final class BrokerCommandsTest {
       throws IOException {
     String file = "@" + Files.writeString(folder.resolve("words"), "'" + address + "' beans");
     Result sent = Shell.run("send", file, "--key", "@@bob", file, "--id", file);
-    assertEquals(Exit.FINE, sent.status(), sent.err());
+    assertEquals(ExitStatus.OK, sent.status(), sent.err());
     JsonNode stored = Shell.run("tail", file, "--count", "1", "--json").json();
     assertEquals("@@bob", stored.get("key").asText());
     assertEquals(file, stored.get("body").asText());
@@ -282,7 +283,7 @@ final class BrokerCommandsTest {
   @Test
   void aGarbledKeyIsNotSent() {
     Result sent = Shell.run("send", address, "beans", "100", "--key", "m\ufffd\ufffdller");
-    assertEquals(Exit.USAGE, sent.status(), sent.out());
+    assertEquals(ExitStatus.WRONG_USAGE, sent.status(), sent.out());
     assertTrue(sent.err().contains("LC_ALL=C.UTF-8"), sent.err());
     assertEquals(0, broker.unaccepted("beans", "service"));
   }
@@ -291,7 +292,7 @@ final class BrokerCommandsTest {
   void theInputOfSendIsBounded() {
     Shell shell = new Shell().input("x".repeat((1 << 20) + 1));
     Result sent = shell.execute("send", address, "beans", "--max-mib", "1");
-    assertEquals(Exit.USAGE, sent.status(), sent.out());
+    assertEquals(ExitStatus.WRONG_USAGE, sent.status(), sent.out());
     assertTrue(sent.err().contains("larger than 1 MiB"), sent.err());
   }
 
@@ -318,19 +319,19 @@ final class BrokerCommandsTest {
     kill("user-7", "bad-1");
     kill("user-8", "bad-2");
     Result list = Shell.run("dead-letters", "list", address, "dead", "service", "--quiet", "1s");
-    assertEquals(Exit.FINE, list.status(), list.err());
+    assertEquals(ExitStatus.OK, list.status(), list.err());
     assertTrue(list.out().contains("bad-1") && list.out().contains("no such bean"), list.out());
     Result show = letters("show", "bad-2");
     assertTrue(show.out().contains("header bowline-dead-group: service"), show.out());
     assertTrue(show.out().endsWith("\n100\n"), show.out());
-    assertEquals(Exit.FINDINGS, letters("show", "bad-3").status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, letters("show", "bad-3").status());
     Result dry = letters("replay", "--all", "--dry-run", "--json");
     assertEquals(2, dry.json().get("counts").get("REPLAYED").asInt(), dry.out());
     assertEquals(2, broker.unaccepted("dead", "service.replay"));
     Result replay = letters("replay", "--id", "bad-1", "--json");
-    assertEquals(Exit.FINE, replay.status(), replay.err());
+    assertEquals(ExitStatus.OK, replay.status(), replay.err());
     assertEquals(1, replay.json().get("counts").get("REPLAYED").asInt(), replay.out());
-    assertEquals(Exit.FINDINGS, letters("replay", "--id", "bad-3").status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, letters("replay", "--id", "bad-3").status());
   }
 
   /** It would see nothing of what died before, and seem empty. */
@@ -338,9 +339,10 @@ final class BrokerCommandsTest {
   void aMissingReaderGroupIsNotCreated() {
     String[] list = {"dead-letters", "list", address, "dead", "other", "--quiet", "1s"};
     Result refused = Shell.run(list);
-    assertEquals(Exit.FINDINGS, refused.status(), refused.out());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status(), refused.out());
     assertTrue(refused.err().contains("other.replay"), refused.err());
-    assertEquals(Exit.FINDINGS, Shell.run("backlog", address, "dead", "other.replay").status());
+    assertEquals(
+        ExitStatus.PROBLEMS_FOUND, Shell.run("backlog", address, "dead", "other.replay").status());
   }
 
   private Result letters(String what, String... more) {
@@ -371,11 +373,11 @@ final class BrokerCommandsTest {
   @Test
   void topicsAreListedWithTheirLanesAndGroups() {
     Result all = Shell.run("topics", address);
-    assertEquals(Exit.FINE, all.status(), all.err());
+    assertEquals(ExitStatus.OK, all.status(), all.err());
     assertTrue(
         all.out().matches("(?s).*beans +2 +service\\s+dead +2 +service.replay.*"), all.out());
     Result named = Shell.run("topics", address, "beans", "baens", "--json");
-    assertEquals(Exit.FINDINGS, named.status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, named.status());
     assertEquals(2, named.json().get("topics").get(1).get("lanes").asInt());
     assertEquals("topic baens", named.json().get("unchecked").get(0).get("what").asText());
   }

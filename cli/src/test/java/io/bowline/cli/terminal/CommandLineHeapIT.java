@@ -86,7 +86,7 @@ final class CommandLineHeapIT {
 
   private JsonNode fine(String... words) {
     Result result = run(words);
-    assertEquals(Exit.FINE, result.status(), () -> List.of(words) + ": " + result.err());
+    assertEquals(ExitStatus.OK, result.status(), () -> List.of(words) + ": " + result.err());
     return result.json();
   }
 
@@ -126,7 +126,8 @@ final class CommandLineHeapIT {
     assertEquals(38_000, letters("summary").get("letters").asInt());
     Result found = run("find", address, topic, "--key=hot", "--limit=1000");
     assertTrue(
-        found.status() == Exit.FINDINGS && found.err().contains("only the first 1000"), found::err);
+        found.status() == ExitStatus.PROBLEMS_FOUND && found.err().contains("only the first 1000"),
+        found::err);
   }
 
   private String ids(int from, int to) throws IOException {
@@ -140,7 +141,7 @@ final class CommandLineHeapIT {
   void largeInputIsSentOrRefusedWithItsCause() throws IOException {
     Files.write(input, noise(LARGE));
     assertEquals("CONFIRMED", fine("send", address, topic, "--json").get("outcome").asText());
-    Files.write(input, noise(BodyInput.DEFAULT_MAX_BODY_MIB << 20));
+    Files.write(input, noise(MessageBodyInput.DEFAULT_MAX_BODY_MIB << 20));
     Result large = run("send", address, topic);
     assertTrue(large.out().startsWith("REJECTED"), large::toString);
     Files.write(input, noise(200 << 20));
@@ -151,7 +152,7 @@ final class CommandLineHeapIT {
         .forEach(
             refused ->
                 assertTrue(
-                    refused.status() == Exit.USAGE && refused.err().contains("MiB"),
+                    refused.status() == ExitStatus.WRONG_USAGE && refused.err().contains("MiB"),
                     refused::toString));
   }
 }

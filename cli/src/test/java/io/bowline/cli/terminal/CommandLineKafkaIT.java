@@ -52,7 +52,7 @@ final class CommandLineKafkaIT {
   @Tag("long")
   void oneBrokerFailsForItsReplicationFactor() {
     Result audit = Jar.run(patient("audit", address, topic, "--json"));
-    assertEquals(Exit.FINDINGS, audit.status(), audit.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, audit.status(), audit.err());
     JsonNode findings = audit.json().get("topics").get(0).get("findings");
     assertTrue(
         StreamSupport.stream(findings.spliterator(), false)
@@ -68,7 +68,7 @@ final class CommandLineKafkaIT {
   void aTopicIsPlannedMadeAndThere() {
     String[] ensure = {"ensure", address, topic + "-2", "--dead-letters", dead, "--dry-run"};
     Result plan = Jar.run(patient(ensure));
-    assertEquals(Exit.FINDINGS, plan.status(), plan.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, plan.status(), plan.err());
     assertTrue(plan.out().contains("MISSING"), plan.out());
     Result made = Jar.run(patient("ensure", address, topic + "-2", "--dead-letters", dead));
     assertTrue(made.out().contains("MADE"), made.out() + made.err());
@@ -82,18 +82,18 @@ final class CommandLineKafkaIT {
   void sentMessagesAreCountedAndTailed() {
     Result sent =
         Jar.run(patient("send", address, topic, "100", "--key", "user-7", "--id", "id-1"));
-    assertEquals(Exit.FINE, sent.status(), sent.err());
+    assertEquals(ExitStatus.OK, sent.status(), sent.err());
     assertTrue(sent.out().startsWith("CONFIRMED id id-1 in lane "), sent.out());
     Result misspelled = Jar.run(patient("backlog", address, topic, "service"));
-    assertEquals(Exit.FINDINGS, misspelled.status(), misspelled.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, misspelled.status(), misspelled.err());
     assertTrue(misspelled.err().contains("has no members and no committed"), misspelled.err());
     Result tail =
         Jar.run(patient("tail", address, topic, "--count", "1", "--idle", "2m", "--group", "look"));
     assertEquals("user-7\t100", tail.out().strip(), tail.err());
     Result next = Shell.run(patient("send", address, topic, "200", "--key", "user-7"));
-    assertEquals(Exit.FINE, next.status(), next.err());
+    assertEquals(ExitStatus.OK, next.status(), next.err());
     Result backlog = Jar.run(patient("backlog", address, topic, "--most", "0"));
-    assertEquals(Exit.FINDINGS, backlog.status(), backlog.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, backlog.status(), backlog.err());
     assertTrue(backlog.out().contains("bowline-tail-look  1 "), backlog.out());
   }
 
@@ -125,7 +125,7 @@ final class CommandLineKafkaIT {
     String key = keyOfFirstLane();
     KafkaTools.send(address, topic, 1, key.getBytes(UTF_8));
     Result own = Shell.run(patient("find", address, topic, "--key=" + key));
-    assertEquals(Exit.FINDINGS, own.status(), own::toString);
+    assertEquals(ExitStatus.PROBLEMS_FOUND, own.status(), own::toString);
     Result all =
         Shell.run(patient("find", address, topic, "--key=" + key, "--all-lanes", "--json"));
     assertEquals("STORED", all.json().at("/places/0/state").asText(), all::toString);
@@ -155,7 +155,7 @@ final class CommandLineKafkaIT {
     String text = "0xff00";
     KafkaTools.send(address, topic, 1 - Lanes.of(text, 2), key);
     Result found = Shell.run(patient("find", address, topic, "--key=" + text));
-    assertTrue(found.status() == Exit.FINE && found.out().contains("STORED"), found::toString);
+    assertTrue(found.status() == ExitStatus.OK && found.out().contains("STORED"), found::toString);
   }
 
   @Test
@@ -174,11 +174,11 @@ final class CommandLineKafkaIT {
       }
     }
     String[] find = patient("find", address, topic, "--key=" + key);
-    assertEquals(Exit.FINE, Shell.run(find).status());
+    assertEquals(ExitStatus.OK, Shell.run(find).status());
     for (String expired : List.of(dead, topic)) {
       KafkaTools.deleteBefore(address, expired, 1);
       Result found = Shell.run(find);
-      assertEquals(Exit.FINDINGS, found.status(), found::toString);
+      assertEquals(ExitStatus.PROBLEMS_FOUND, found.status(), found::toString);
       assertTrue(found.err().contains("lost in lane 0 of " + expired + ":"), found::toString);
     }
   }
@@ -188,14 +188,14 @@ final class CommandLineKafkaIT {
   void deadLettersGoBack() {
     Result sent =
         Shell.run(patient("send", address, topic, "100", "--key", "user-7", "--id", "bad-1"));
-    assertEquals(Exit.FINE, sent.status(), sent.err());
+    assertEquals(ExitStatus.OK, sent.status(), sent.err());
     kill();
     Result list = Jar.run(patient("dead-letters", "list", address, dead, "service", "--json"));
     assertEquals("bad-1", list.json().get("letters").get(0).get("id").asText(), list.err());
     Result show = Shell.run(patient("dead-letters", "show", address, dead, "service", "bad-1"));
     assertTrue(show.out().contains("no such bean"), show.out());
     Result replay = Jar.run(patient("dead-letters", "replay", address, dead, "service", "--all"));
-    assertEquals(Exit.FINE, replay.status(), replay.err());
+    assertEquals(ExitStatus.OK, replay.status(), replay.err());
     assertTrue(replay.out().contains("1 replayed"), replay.out());
     Result left = Shell.run(patient("dead-letters", "list", address, dead, "service", "--json"));
     assertEquals(0, left.json().get("letters").size(), left.out());
@@ -232,10 +232,10 @@ final class CommandLineKafkaIT {
   @Test
   void wrongUsageAndAClosedPortHaveTheirStatus() {
     Result wrong = Jar.run("audit");
-    assertEquals(Exit.USAGE, wrong.status(), wrong.err());
+    assertEquals(ExitStatus.WRONG_USAGE, wrong.status(), wrong.err());
     assertTrue(wrong.err().contains("bowline audit --help"), wrong.err());
     Result away = Jar.run("audit", "kafka://127.0.0.1:1", topic, "--timeout", "1s");
-    assertEquals(Exit.UNREACHABLE, away.status(), away.err());
+    assertEquals(ExitStatus.UNREACHABLE, away.status(), away.err());
     assertEquals("", away.out());
 
     assertFalse(away.err().contains("\tat "), away.err());
@@ -247,7 +247,7 @@ final class CommandLineKafkaIT {
     assertFalse(Jar.run("--version").out().contains("not run from its jar"));
     for (String scheme : new String[] {"rabbitmq", "amqps", "rocketmq"}) {
       Result away = Jar.run("audit", scheme + "://127.0.0.1:1", topic, "--timeout", "1s");
-      assertEquals(Exit.UNREACHABLE, away.status(), away.err());
+      assertEquals(ExitStatus.UNREACHABLE, away.status(), away.err());
       assertFalse(away.err().contains("\tat "), away.err());
     }
   }
@@ -257,7 +257,7 @@ final class CommandLineKafkaIT {
     for (String database : new String[] {"postgresql", "mariadb"}) {
       String nowhere = "jdbc:" + database + "://127.0.0.1:1/beans";
       Result away = Jar.run("gaps", nowhere, topic, "service");
-      assertEquals(Exit.UNREACHABLE, away.status(), away.err());
+      assertEquals(ExitStatus.UNREACHABLE, away.status(), away.err());
     }
   }
 }

@@ -104,7 +104,7 @@ final class FindCommandTest {
   void withoutAGroupTheInboxIsNotCalledChecked() {
     orders.bowline.admin().ensure(TopicSpec.of("unread"));
     isIncomplete(
-        Exit.FINDINGS,
+        ExitStatus.PROBLEMS_FOUND,
         "Give --group",
         Shell.run(
             Shell.patient(
@@ -121,7 +121,7 @@ final class FindCommandTest {
   @Test
   void anUnknownIdIsNotFoundAndFails() {
     Result found = orders.find("--id=none");
-    assertEquals(Exit.FINDINGS, found.status());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, found.status());
     assertTrue(
         found.out().startsWith("Not found\nChecked: ") && found.err().isEmpty(), found::toString);
   }
@@ -130,17 +130,25 @@ final class FindCommandTest {
   void aPartThatCannotBeCheckedIsNamedAndTheOthersAnswer() {
     orders.send("anna", "a", "b", "c");
     Result limited = orders.find("--key=anna", "--limit=2", "--json");
-    isIncomplete(Exit.FINDINGS, "only the newest 2", limited);
+    isIncomplete(ExitStatus.PROBLEMS_FOUND, "only the newest 2", limited);
     assertEquals(List.of("b WAITING", "c WAITING"), places(limited));
-    isIncomplete(Exit.FINDINGS, "group biling", orders.find("--id=a", "--group=biling", "--json"));
     isIncomplete(
-        Exit.FINDINGS, "letters in typo", orders.find("--id=a", "--dead-letters=typo", "--json"));
+        ExitStatus.PROBLEMS_FOUND,
+        "group biling",
+        orders.find("--id=a", "--group=biling", "--json"));
     isIncomplete(
-        Exit.FINDINGS, "store 2: it has none", orders.find("--id=a", "--store", h2(), "--json"));
+        ExitStatus.PROBLEMS_FOUND,
+        "letters in typo",
+        orders.find("--id=a", "--dead-letters=typo", "--json"));
+    isIncomplete(
+        ExitStatus.PROBLEMS_FOUND,
+        "store 2: it has none",
+        orders.find("--id=a", "--store", h2(), "--json"));
     String absent = h2() + ";IFEXISTS=TRUE;PASSWORD=Sekr3t9";
     Result away = orders.find("--id=a", "--store", absent, "--json");
     assertEquals(List.of("a WAITING"), places(away));
-    assertTrue(away.status() != Exit.FINE && !away.toString().contains("Sekr3t9"), away::toString);
+    assertTrue(
+        away.status() != ExitStatus.OK && !away.toString().contains("Sekr3t9"), away::toString);
   }
 
   @Test
@@ -148,11 +156,11 @@ final class FindCommandTest {
     orders.bowline.admin().ensure(TopicSpec.of("plain").groups("stats"));
     Shell.run("send", broker.address(), "plain", "1", "--id=a");
     isIncomplete(
-        Exit.FINDINGS,
+        ExitStatus.PROBLEMS_FOUND,
         "--no-dead-letters",
         Shell.run("find", broker.address(), "plain", "--id=a", "--json"));
     assertEquals(
-        Exit.FINE,
+        ExitStatus.OK,
         Shell.run("find", broker.address(), "plain", "--id=a", "--no-dead-letters").status());
   }
 
@@ -170,7 +178,7 @@ final class FindCommandTest {
             orders.store,
             "--timeout=100ms",
             "--json");
-    isIncomplete(Exit.UNREACHABLE, "the broker", found);
+    isIncomplete(ExitStatus.UNREACHABLE, "the broker", found);
     assertEquals(List.of("unsent OUTBOX"), places(found));
   }
 
@@ -191,6 +199,6 @@ final class FindCommandTest {
             orders.find("--id=a", "--store=nonsense"),
             orders.find("--id=a", "--store-user=me", "--store-user=you"),
             orders.find("--id=a", "--no-dead-letters", "--dead-letters=dead"))
-        .forEach(wrong -> assertEquals(Exit.USAGE, wrong.status(), wrong::toString));
+        .forEach(wrong -> assertEquals(ExitStatus.WRONG_USAGE, wrong.status(), wrong::toString));
   }
 }

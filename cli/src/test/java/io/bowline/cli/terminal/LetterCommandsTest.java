@@ -57,7 +57,7 @@ final class LetterCommandsTest {
         run(
             "replay",
             IntStream.range(0, 1_010).mapToObj(i -> "--id=id-" + i).toArray(String[]::new));
-    assertEquals(Exit.FINE, replay.status(), replay.err());
+    assertEquals(ExitStatus.OK, replay.status(), replay.err());
     assertTrue(replay.out().endsWith("1010 replayed\n"));
   }
 
@@ -77,7 +77,7 @@ final class LetterCommandsTest {
     store(2, "why");
     broker.failNext(1, Verdict.REFUSED);
     Result discard = run("discard", "--id=id-1", "--json");
-    assertEquals(Exit.FINDINGS, discard.status(), discard::toString);
+    assertEquals(ExitStatus.PROBLEMS_FOUND, discard.status(), discard::toString);
     assertFalse(discard.json().get("complete").asBoolean());
     assertTrue(discard.err().contains("INCOMPLETE: "), discard.err());
     assertEquals("ID\nid-0\n1 discarded", run("discard", "--id=id-0").out().strip());
@@ -103,7 +103,7 @@ final class LetterCommandsTest {
             run("discard", "--since=1h", "--until=2h"),
             run("correct", "id-0", "-"),
             run("correct", "id-0", "no-such-file"))
-        .forEach(wrong -> assertEquals(Exit.USAGE, wrong.status(), wrong::toString));
+        .forEach(wrong -> assertEquals(ExitStatus.WRONG_USAGE, wrong.status(), wrong::toString));
     assertEquals(1, broker.unaccepted("dead", "service.replay"));
   }
 }

@@ -27,13 +27,13 @@ final class MessageViewTest {
   void noEscapeSequenceComesThrough() {
     String page = view("\u001b[2J".getBytes(UTF_8), 100).formatMultiline();
     assertFalse(page.contains("\u001b"), page);
-    assertEquals("a\\x1bb", Output.escapeControls("a\u001bb"));
+    assertEquals("a\\x1bb", CommandOutput.escapeControls("a\u001bb"));
   }
 
   @Test
   void aWordOfASuggestedCommandIsQuoted() {
-    assertEquals("bowline-tail-1", Output.quoteForShell("bowline-tail-1"));
-    assertEquals("'a; $x'\\''s'", Output.quoteForShell("a; $x's"));
+    assertEquals("bowline-tail-1", CommandOutput.quoteForShell("bowline-tail-1"));
+    assertEquals("'a; $x'\\''s'", CommandOutput.quoteForShell("a; $x's"));
   }
 
   @Test

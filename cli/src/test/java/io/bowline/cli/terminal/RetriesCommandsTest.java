@@ -52,7 +52,7 @@ final class RetriesCommandsTest {
   void theSummaryCountsEachGroupOfTheTopic() {
     group.store("anna", "bad", "second").store("bert", "late");
     Result summary = Shell.run("retries", "summary", address, group.topic, "--json");
-    assertEquals(Exit.FINDINGS, summary.status(), summary.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, summary.status(), summary.err());
     JsonNode counts = summary.json().get("groups").get(0);
     assertEquals("billing", counts.get("group").asText());
     assertEquals(
@@ -60,7 +60,7 @@ final class RetriesCommandsTest {
         List.of("keys", "parked", "messages").stream()
             .map(name -> counts.get(name).asInt())
             .toList());
-    ends(Exit.FINDINGS, "billing  2     1       3", group.run("summary"));
+    ends(ExitStatus.PROBLEMS_FOUND, "billing  2     1       3", group.run("summary"));
   }
 
   @Test
@@ -80,16 +80,19 @@ final class RetriesCommandsTest {
         List.of("PARKED", "WAITING"), group.run("list", "--json").json().findValuesAsText("state"));
     assertTrue(group.run("list", "--limit=2", "--json").json().get("complete").asBoolean());
     assertFalse(group.run("list", "--limit=1", "--json").json().get("complete").asBoolean());
-    ends(Exit.FINDINGS, "Only the first 1 key:", group.run("list", "--limit=1"));
-    ends(Exit.FINDINGS, "\n1 parked key", group.run("list", "--limit=1", "--parked"));
-    ends(Exit.FINE, "the partner is down\n1 waiting key", group.run("list", "--waiting"));
-    ends(Exit.FINE, "Only the first 1 message:", group.run("show", "--key=anna", "--limit=1"));
+    ends(ExitStatus.PROBLEMS_FOUND, "Only the first 1 key:", group.run("list", "--limit=1"));
+    ends(ExitStatus.PROBLEMS_FOUND, "\n1 parked key", group.run("list", "--limit=1", "--parked"));
+    ends(ExitStatus.OK, "the partner is down\n1 waiting key", group.run("list", "--waiting"));
+    ends(ExitStatus.OK, "Only the first 1 message:", group.run("show", "--key=anna", "--limit=1"));
     assertFalse(
         group.run("show", "--key=anna", "--limit=1", "--json").json().get("complete").asBoolean());
 
     group.store("carl", "bad");
     group.repaired = true;
-    ends(Exit.FINDINGS, "More than 1 key was parked", group.run("retry", "--all", "--limit=1"));
+    ends(
+        ExitStatus.PROBLEMS_FOUND,
+        "More than 1 key was parked",
+        group.run("retry", "--all", "--limit=1"));
     group.awaitHandled("bad", "second");
     assertEquals(1, group.keys.summary().parked());
   }
@@ -108,9 +111,12 @@ final class RetriesCommandsTest {
     group.store("anna", "bad");
     String line = "retries " + command + " " + address + " ";
     Result ofGroup = Shell.run((line + group.topic + " biling --json").split(" "));
-    ends(Exit.FINDINGS, "no group biling of topic " + group.topic + ", only billing", ofGroup);
+    ends(
+        ExitStatus.PROBLEMS_FOUND,
+        "no group biling of topic " + group.topic + ", only billing",
+        ofGroup);
     Result ofTopic = Shell.run((line + "odrers billing").split(" "));
-    ends(Exit.FINDINGS, "no group of topic odrers", ofTopic);
+    ends(ExitStatus.PROBLEMS_FOUND, "no group of topic odrers", ofTopic);
     assertEquals("", ofGroup.out() + ofTopic.out());
   }
 
@@ -118,20 +124,26 @@ final class RetriesCommandsTest {
   @ValueSource(strings = {"--dry-run=true", "--dry-run=false"})
   void aRefusedChangeSaysWhy(String dry) {
     group.store("anna", "bad", "second").store("bert", "late");
-    ends(Exit.FINDINGS, "Key carl has no stored message", group.run("retry", "--key=carl", dry));
     ends(
-        Exit.FINDINGS,
+        ExitStatus.PROBLEMS_FOUND,
+        "Key carl has no stored message",
+        group.run("retry", "--key=carl", dry));
+    ends(
+        ExitStatus.PROBLEMS_FOUND,
         "Key bert is not parked: its next attempt",
         group.run("skip", "--key=bert", "--id=bert-1", dry));
     Result other = group.edit("new", "--key=anna", "--id=anna-2", dry, "--json");
-    ends(Exit.FINDINGS, "The first message of key anna is anna-1, not anna-2", other);
+    ends(ExitStatus.PROBLEMS_FOUND, "The first message of key anna is anna-1, not anna-2", other);
     assertTrue(other.json().get("keys").get(0).get("refusal").isTextual(), other.out());
 
     group.repaired = true;
     group.hold("late");
-    ends(Exit.FINE, "Key bert is due now", group.run("retry", "--key=bert"));
+    ends(ExitStatus.OK, "Key bert is due now", group.run("retry", "--key=bert"));
     group.awaitHandled("late");
-    ends(Exit.FINDINGS, "A member is handling key bert", group.run("retry", "--key=bert", dry));
+    ends(
+        ExitStatus.PROBLEMS_FOUND,
+        "A member is handling key bert",
+        group.run("retry", "--key=bert", dry));
     assertEquals(3, group.keys.summary().messages());
   }
 
@@ -139,9 +151,12 @@ final class RetriesCommandsTest {
   void aDryRunChangesNothing() {
     group.store("anna", "bad");
     group.consumer.pause("so that a change would stay visible");
-    ends(Exit.FINE, "Key anna would be due now", group.run("retry", "--all", "--dry-run"));
-    ends(Exit.FINE, "would be", group.run("skip", "--key=anna", "--id=anna-1", "--dry-run"));
-    ends(Exit.FINE, "body of 3 bytes", group.edit("new", "--key=anna", "--id=anna-1", "--dry-run"));
+    ends(ExitStatus.OK, "Key anna would be due now", group.run("retry", "--all", "--dry-run"));
+    ends(ExitStatus.OK, "would be", group.run("skip", "--key=anna", "--id=anna-1", "--dry-run"));
+    ends(
+        ExitStatus.OK,
+        "body of 3 bytes",
+        group.edit("new", "--key=anna", "--id=anna-1", "--dry-run"));
     assertEquals(1, group.keys.summary().parked());
   }
 
@@ -149,14 +164,17 @@ final class RetriesCommandsTest {
   void aBodyIsReadFromAFileAndShownBesideTheOriginal(@TempDir Path folder) throws IOException {
     group.store("anna", "bad");
     Path file = Files.write(folder.resolve("body"), "bad again\n".getBytes(UTF_8));
-    ends(Exit.FINE, "10 bytes", group.run("edit", "--key=anna", "--id=anna-1", "--file=" + file));
+    ends(
+        ExitStatus.OK,
+        "10 bytes",
+        group.run("edit", "--key=anna", "--id=anna-1", "--file=" + file));
     Patience.until("it is parked again", () -> group.keys.summary().parked() == 1);
     JsonNode shown =
         group.run("show", "--key=anna", "--bodies", "--json").json().get("messages").get(0);
     assertEquals("bad", shown.get("original").get("body").asText());
     assertEquals("bad again\n", shown.get("replacement").get("body").asText());
     ends(
-        Exit.FINE,
+        ExitStatus.OK,
         "edited body (text, 10 bytes, the first 5)\nbad a\n",
         group.run("show", "--key=anna", "--bodies", "--bytes=5"));
     assertFalse(group.run("show", "--key=anna", "--json").out().contains("bad again"));
@@ -165,11 +183,15 @@ final class RetriesCommandsTest {
   @Test
   void aBodyThatIsMissingOrTooLargeIsRefused(@TempDir Path folder) throws IOException {
     group.store("anna", "bad");
-    ends(Exit.USAGE, "Standard input is empty", group.edit("", "--key=anna", "--id=anna-1"));
+    ends(
+        ExitStatus.WRONG_USAGE,
+        "Standard input is empty",
+        group.edit("", "--key=anna", "--id=anna-1"));
     String[] edit = {"--key=anna", "--id=anna-1", "--file=" + folder.resolve("body")};
-    ends(Exit.USAGE, "NoSuchFileException", group.run("edit", edit));
-    Files.write(folder.resolve("body"), new byte[(BodyInput.DEFAULT_MAX_BODY_MIB << 20) + 1]);
-    ends(Exit.USAGE, "larger than 16 MiB", group.run("edit", edit));
+    ends(ExitStatus.WRONG_USAGE, "NoSuchFileException", group.run("edit", edit));
+    Files.write(
+        folder.resolve("body"), new byte[(MessageBodyInput.DEFAULT_MAX_BODY_MIB << 20) + 1]);
+    ends(ExitStatus.WRONG_USAGE, "larger than 16 MiB", group.run("edit", edit));
     assertTrue(group.keys.messages("anna", 1).get(0).editedBody().isEmpty());
   }
 
@@ -182,7 +204,7 @@ final class RetriesCommandsTest {
     "retry, --dry-run, --all | --key"
   })
   void anOptionThatMakesNoSenseIsRefused(String command, String options, String reason) {
-    ends(Exit.USAGE, reason, group.run(command, options.split(" ")));
+    ends(ExitStatus.WRONG_USAGE, reason, group.run(command, options.split(" ")));
   }
 
   @Test
@@ -216,47 +238,56 @@ final class RetriesCommandsTest {
     group.store("a\0b\n", "bad", "bad too").store("a\\x00b\\x0a", "bad", "bad too", "third");
     group.consumer.pause("so that a change stays visible");
     String key = "--key=a\\x00b\\x0a";
-    ends(Exit.FINE, "\n3 messages", group.run("show", key));
-    ends(Exit.FINE, "\n3 messages", group.run("show", "--key=a\\x5cx00b\\x5cx0a", "--escaped"));
-    ends(Exit.FINE, "\n2 messages", group.run("show", key, "--escaped"));
-    ends(Exit.FINE, "would be", group.run("retry", key, "--escaped", "--dry-run"));
-    ends(Exit.FINE, "would be", group.edit("new", key, "--id=ab-1", "--escaped", "--dry-run"));
-    ends(Exit.FINE, "is due now", group.run("skip", key, "--id=ab\\x2d1", "--escaped"));
+    ends(ExitStatus.OK, "\n3 messages", group.run("show", key));
+    ends(ExitStatus.OK, "\n3 messages", group.run("show", "--key=a\\x5cx00b\\x5cx0a", "--escaped"));
+    ends(ExitStatus.OK, "\n2 messages", group.run("show", key, "--escaped"));
+    ends(ExitStatus.OK, "would be", group.run("retry", key, "--escaped", "--dry-run"));
+    ends(ExitStatus.OK, "would be", group.edit("new", key, "--id=ab-1", "--escaped", "--dry-run"));
+    ends(ExitStatus.OK, "is due now", group.run("skip", key, "--id=ab\\x2d1", "--escaped"));
     assertTrue(group.keys.find("a\\x00b\\x0a").orElseThrow().isParked());
-    ends(Exit.USAGE, "--escaped needs --key", group.run("retry", "--all", "--escaped"));
+    ends(ExitStatus.WRONG_USAGE, "--escaped needs --key", group.run("retry", "--all", "--escaped"));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"show", "retry"})
   void theErrorForAnUnknownKeyNamesTheEscapes(String command) {
     group.store("line\nbreak", "bad");
-    ends(Exit.FINDINGS, "add --escaped", group.run(command, "--key=line\\x0abreak"));
+    ends(ExitStatus.PROBLEMS_FOUND, "add --escaped", group.run(command, "--key=line\\x0abreak"));
   }
 
   @ParameterizedTest
   @CsvSource({"'', ''", "' ', ' '", "--json, \\x2d-json", "'$1\\\t', $1\\\\x09"})
   void anUnusualKeyCanBeNamed(String key, String typed) {
     group.store(key, "bad");
-    ends(Exit.FINE, "\n1 message", group.run("show", "--key=" + typed, "--escaped"));
+    ends(ExitStatus.OK, "\n1 message", group.run("show", "--key=" + typed, "--escaped"));
   }
 
   @Test
   void redisIsOfferedOnlyForGaps() {
-    ends(Exit.FINE, "Only for gaps: redis://", Shell.run("retries", "list", "--help"));
-    ends(Exit.USAGE, "only for gaps: redis://", Shell.run("retries", "summary", "db", "orders"));
+    ends(ExitStatus.OK, "Only for gaps: redis://", Shell.run("retries", "list", "--help"));
+    ends(
+        ExitStatus.WRONG_USAGE,
+        "only for gaps: redis://",
+        Shell.run("retries", "summary", "db", "orders"));
   }
 
   @Test
   void thePasswordOfTheStoreIsHiddenInReasons() {
     group.reason = "the login with " + PASSWORD + " failed";
     group.store("anna", "bad");
-    ends(Exit.FINDINGS, "the login with *** failed", group.run("list"));
-    ends(Exit.FINE, "the login with *** failed", group.run("show", "--key=anna", "--json"));
+    ends(ExitStatus.PROBLEMS_FOUND, "the login with *** failed", group.run("list"));
+    ends(ExitStatus.OK, "the login with *** failed", group.run("show", "--key=anna", "--json"));
   }
 
   @Test
   void aStoreWithoutTheTablesIsExplained() {
-    ends(Exit.FINDINGS, "-h2.sql", Shell.run("retries", "summary", "jdbc:h2:mem:empty", "orders"));
-    ends(Exit.USAGE, "jdbc:", Shell.run("retries", "summary", "redis://localhost", "orders"));
+    ends(
+        ExitStatus.PROBLEMS_FOUND,
+        "-h2.sql",
+        Shell.run("retries", "summary", "jdbc:h2:mem:empty", "orders"));
+    ends(
+        ExitStatus.WRONG_USAGE,
+        "jdbc:",
+        Shell.run("retries", "summary", "redis://localhost", "orders"));
   }
 }

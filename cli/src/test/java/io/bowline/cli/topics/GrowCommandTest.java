@@ -9,7 +9,7 @@ import io.bowline.Bowline;
 import io.bowline.cli.LoggedChanges;
 import io.bowline.cli.Shell;
 import io.bowline.cli.Shell.Result;
-import io.bowline.cli.terminal.Exit;
+import io.bowline.cli.terminal.ExitStatus;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.TopicSpec;
 import java.util.List;
@@ -40,7 +40,7 @@ final class GrowCommandTest {
   @Test
   void aDryRunChangesNothing() {
     Result dry = Shell.run("grow", address, "beans", "--lanes", "8", "--dry-run");
-    assertEquals(Exit.FINE, dry.status(), dry.err());
+    assertEquals(ExitStatus.OK, dry.status(), dry.err());
     assertTrue(dry.out().contains("would grow from 4 to 8 lanes"), dry.out());
     assertEquals(4, lanes());
   }
@@ -50,7 +50,7 @@ final class GrowCommandTest {
     try (LoggedChanges log = new LoggedChanges()) {
       Result grown =
           new Shell().onTerminal().execute("grow", address, "beans", "--lanes=8", log.by());
-      assertEquals(Exit.FINE, grown.status(), grown.err());
+      assertEquals(ExitStatus.OK, grown.status(), grown.err());
       for (String step :
           List.of("Creating lanes 4 to 7", "Seconds waited: 0", "has grown from 4 to 8")) {
         assertTrue(grown.out().contains(step), grown.out());
@@ -65,7 +65,7 @@ final class GrowCommandTest {
   @Test
   void aNumberThatIsNoMultipleIsRefusedWithTheNearestOne() {
     Result refused = Shell.run("grow", address, "beans", "--lanes", "11");
-    assertEquals(Exit.FINDINGS, refused.status(), refused.err());
+    assertEquals(ExitStatus.PROBLEMS_FOUND, refused.status(), refused.err());
     assertTrue(refused.err().contains("The nearest number that works is 12"), refused.err());
     assertEquals(4, lanes());
   }

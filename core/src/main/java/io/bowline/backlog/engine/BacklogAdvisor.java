@@ -20,13 +20,13 @@ public final class BacklogAdvisor {
    * Handlers or a rate limit count as saturated when at least this fraction of their capacity is
    * used on average.
    */
-  static final double BUSY_FRACTION = 0.75;
+  static final double SATURATION_THRESHOLD = 0.75;
 
   /**
    * The average number of messages in memory for each key from which messages are assumed to wait
    * for others of their key.
    */
-  static final double CROWDED_MESSAGES_PER_KEY = 2;
+  static final double KEY_BOTTLENECK_MESSAGES_PER_KEY = 2;
 
   /** The highest number of additional workers or members that is ever advised. */
   static final int MAX_ADVISED_COUNT = 1_000_000;
@@ -35,7 +35,7 @@ public final class BacklogAdvisor {
   private final BacklogRates.Rates rates;
   private final Team groupCapacity;
   private final Duration drainWithin;
-  private final String brokerHoldReason;
+  private final String brokerWithholdingReason;
   private final Optional<String> growableTopic;
 
   private BacklogAdvisor(
@@ -43,14 +43,14 @@ public final class BacklogAdvisor {
       BacklogRates.Rates rates,
       Team groupCapacity,
       Duration drainWithin,
-      String brokerHoldReason,
+      String brokerWithholdingReason,
       Optional<String> growableTopic) {
     this.growableTopic = growableTopic;
     this.backlogMessages = backlogMessages;
     this.rates = rates;
     this.groupCapacity = groupCapacity;
     this.drainWithin = drainWithin;
-    this.brokerHoldReason = brokerHoldReason;
+    this.brokerWithholdingReason = brokerWithholdingReason;
   }
 
   /**
@@ -97,7 +97,8 @@ public final class BacklogAdvisor {
         workers,
         members,
         lanes,
-        new AdviceText(groupCapacity, drainWithin, rates, brokerHoldReason, growableTopic)
+        new BacklogAdviceFormatter(
+                groupCapacity, drainWithin, rates, brokerWithholdingReason, growableTopic)
             .describe(limit, workers, members, lanes));
   }
 
@@ -108,9 +109,9 @@ public final class BacklogAdvisor {
     if (throughputShortfallPerSecond() <= 0) {
       return Limit.NONE;
     }
-    if (!brokerHoldReason.isEmpty()
+    if (!brokerWithholdingReason.isEmpty()
         || !groupCapacity.heldBack().isEmpty()
-        || rates.served() >= BUSY_FRACTION * groupCapacity.perSecond()) {
+        || rates.served() >= SATURATION_THRESHOLD * groupCapacity.perSecond()) {
       return Limit.HELD_BACK;
     }
     if (rates.served() <= 0) {
@@ -123,12 +124,12 @@ public final class BacklogAdvisor {
   }
 
   private Limit findBottleneckOfRunningHandlers() {
-    double busy = BUSY_FRACTION * groupCapacity.concurrency();
+    double busy = SATURATION_THRESHOLD * groupCapacity.concurrency();
     if (rates.atWork() >= busy) {
       return Limit.WORKERS;
     }
     boolean crowded =
-        rates.held() >= CROWDED_MESSAGES_PER_KEY * rates.lines() && rates.held() >= busy;
+        rates.held() >= KEY_BOTTLENECK_MESSAGES_PER_KEY * rates.lines() && rates.held() >= busy;
     if (crowded && rates.lines() < busy) {
       return Limit.KEYS;
     }
@@ -146,7 +147,7 @@ public final class BacklogAdvisor {
    */
   private Limit findBottleneckOfWaitingMessages() {
     return rates.atWork() < groupCapacity.concurrency() / 4.0
-            && rates.held() > CROWDED_MESSAGES_PER_KEY * groupCapacity.concurrency()
+            && rates.held() > KEY_BOTTLENECK_MESSAGES_PER_KEY * groupCapacity.concurrency()
         ? Limit.HELD_BACK
         : Limit.LANES;
   }

@@ -8,12 +8,12 @@ import io.bowline.consumer.CircuitBreaker;
 import io.bowline.consumer.HandlerInterceptor;
 import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.gap.GapSettings;
-import io.bowline.consumer.engine.handling.FailureClasses;
-import io.bowline.consumer.engine.stored.StoreSettings;
+import io.bowline.consumer.engine.handling.HandlerFailureClassifier;
+import io.bowline.consumer.engine.stored.RetryStoreSettings;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.SharedConcurrency;
 import io.bowline.message.Received;
-import io.bowline.message.engine.MessageIdentity;
+import io.bowline.message.engine.DedupeIdResolver;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.transport.SubscriptionSpec;
@@ -53,21 +53,21 @@ import org.jspecify.annotations.Nullable;
 public record ConsumerSettings(
     SubscriptionSpec subscription,
     boolean hasMessageFilter,
-    @Nullable GroupStart groupStart,
+    @Nullable GroupStartPosition groupStart,
     int concurrency,
     @Nullable SharedConcurrency sharedConcurrency,
-    Bulkheads.@Nullable Rule bulkheads,
+    Bulkheads.@Nullable BulkheadSettings bulkheads,
     @Nullable Boolean virtualThreads,
     OptionalLong maxBytesInMemory,
     Duration leaveWithin,
     Retry retry,
-    FailureClasses failureClasses,
+    HandlerFailureClassifier failureClasses,
     @Nullable String deadLetterTopic,
     int maxParkedKeys,
     @Nullable AttemptStore attemptStore,
-    @Nullable StoreSettings retryStore,
+    @Nullable RetryStoreSettings retryStore,
     @Nullable DedupeStore dedupeStore,
-    MessageIdentity identity,
+    DedupeIdResolver identity,
     RedeliveryWindow redeliveryWindow,
     GapSettings gapSettings,
     @Nullable SentLog sentLog,
@@ -76,8 +76,8 @@ public record ConsumerSettings(
     @Nullable Duration breakerGiveUpAfter,
     Duration stuckAfter,
     Duration lagCheckInterval,
-    @Nullable Alarm backlogAlarm,
-    @Nullable Shedding shedding,
+    @Nullable BacklogAlarmSettings backlogAlarm,
+    @Nullable SheddingSettings shedding,
     List<HandlerInterceptor> interceptors,
     boolean orderPerLane,
     boolean needsExclusiveLanes) {
@@ -88,17 +88,17 @@ public record ConsumerSettings(
   public static final long DEFAULT_MAX_BYTES = 64L << 20;
 
   /** When a backlog counts as high, and the listener that is notified of it. */
-  public record Alarm(BacklogPolicy policy, BacklogListener listener) {
-    public Alarm {
+  public record BacklogAlarmSettings(BacklogPolicy policy, BacklogListener listener) {
+    public BacklogAlarmSettings {
       Objects.requireNonNull(policy);
       Objects.requireNonNull(listener);
     }
   }
 
   /** Which messages are diverted to which parking topic, and at what backlog. */
-  public record Shedding(
+  public record SheddingSettings(
       BacklogPolicy policy, Predicate<Received> shedPredicate, String parkingTopic) {
-    public Shedding {
+    public SheddingSettings {
       Objects.requireNonNull(policy);
       Objects.requireNonNull(shedPredicate);
     }
@@ -110,7 +110,7 @@ public record ConsumerSettings(
 
   /** Whether a message passes the filter of tags. */
   boolean passesTagFilter(Received message) {
-    return PossibleTags.anyPasses(subscription.tags(), message)
+    return PossibleTagMatcher.anyPasses(subscription.tags(), message)
         || ReplayRestriction.isReplayOf(group(), message);
   }
 

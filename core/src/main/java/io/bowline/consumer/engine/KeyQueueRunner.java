@@ -2,19 +2,19 @@
 package io.bowline.consumer.engine;
 
 import io.bowline.consumer.engine.admission.Bulkheads;
-import io.bowline.consumer.engine.admission.Gate;
-import io.bowline.consumer.engine.batch.Batching;
+import io.bowline.consumer.engine.admission.CallAdmissionGate;
+import io.bowline.consumer.engine.batch.HandlerCallBatcher;
 import io.bowline.consumer.engine.failure.FailureHandler;
-import io.bowline.consumer.engine.handling.Diversions;
-import io.bowline.consumer.engine.handling.HandlerCall;
-import io.bowline.consumer.engine.handling.HandlerThreads;
-import io.bowline.consumer.engine.handling.QueueSteps;
-import io.bowline.consumer.engine.handling.WrappedFailure;
-import io.bowline.consumer.engine.held.Call;
+import io.bowline.consumer.engine.handling.DiversionChain;
+import io.bowline.consumer.engine.handling.HandlerAdapter;
+import io.bowline.consumer.engine.handling.HandlerFailureUnwrapper;
+import io.bowline.consumer.engine.handling.HandlerThreadPool;
+import io.bowline.consumer.engine.handling.KeyQueueOperations;
+import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.KeyScheduler;
-import io.bowline.consumer.engine.held.ReadyKeys;
+import io.bowline.consumer.engine.held.ReadyKeyDispatcher;
 import io.bowline.engine.FailedInBatch;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,23 +26,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the queues of keys on the handler threads: the front of a queue passes the {@link
- * Diversions} and the {@link Gate}, {@link Batching} fills its call, the handler runs between the
- * {@link CallHooks}, and a failure goes to the {@link FailureHandler}. It outlives subscriptions,
- * so that a key has only one running handler also while the consumer joins its group again.
- * Whatever user code throws, and whatever fails here, the queue continues. Thread-safe.
+ * DiversionChain} and the {@link CallAdmissionGate}, {@link HandlerCallBatcher} fills its call, the
+ * handler runs between the {@link HandlerCallHooks}, and a failure goes to the {@link
+ * FailureHandler}. It outlives subscriptions, so that a key has only one running handler also while
+ * the consumer joins its group again. Whatever user code throws, and whatever fails here, the queue
+ * continues. Thread-safe.
  */
 final class KeyQueueRunner {
   private final KeyScheduler scheduler;
-  private final HandlerThreads threads;
-  private final HandlerCall handler;
+  private final HandlerThreadPool threads;
+  private final HandlerAdapter handler;
   private final int concurrency;
-  private final CallHooks hooks;
-  private final ReadyKeys readyKeys;
-  private final QueueSteps steps;
+  private final HandlerCallHooks hooks;
+  private final ReadyKeyDispatcher readyKeys;
+  private final KeyQueueOperations queueOperations;
   private final FailureHandler failureHandler;
-  private final Diversions diversions;
+  private final DiversionChain diversions;
   private final Consumer<KeyQueue> scheduleQueue;
-  private final @Nullable Batching batching;
+  private final @Nullable HandlerCallBatcher batching;
   private final @Nullable Bulkheads bulkheads;
   private volatile int heldMessageCount;
 
@@ -51,11 +52,11 @@ final class KeyQueueRunner {
    *
    * @param batching null if each call has one message
    */
-  record Stages(
+  record ProcessingStages(
       @Nullable Bulkheads bulkheads,
-      Diversions diversions,
-      @Nullable Batching batching,
-      CallHooks hooks,
+      DiversionChain diversions,
+      @Nullable HandlerCallBatcher batching,
+      HandlerCallHooks hooks,
       FailureHandler failureHandler) {}
 
   /**
@@ -63,12 +64,16 @@ final class KeyQueueRunner {
    *
    * @param concurrency the most running calls
    */
-  KeyQueueRunner(QueueSteps steps, HandlerCall handler, int concurrency, Stages stages) {
-    this.steps = steps;
-    this.threads = steps.threads();
-    this.scheduler = steps.scheduler();
-    this.readyKeys = steps.readyKeys();
-    this.scheduleQueue = steps::schedule;
+  KeyQueueRunner(
+      KeyQueueOperations queueOperations,
+      HandlerAdapter handler,
+      int concurrency,
+      ProcessingStages stages) {
+    this.queueOperations = queueOperations;
+    this.threads = queueOperations.threads();
+    this.scheduler = queueOperations.scheduler();
+    this.readyKeys = queueOperations.readyKeys();
+    this.scheduleQueue = queueOperations::schedule;
     this.handler = handler;
     this.concurrency = concurrency;
     this.bulkheads = stages.bulkheads;
@@ -135,7 +140,7 @@ final class KeyQueueRunner {
             ? processMessages(queue)
             : processFrontWithinBulkhead(queue, bulkheads);
       } catch (Throwable broken) { // out of memory, for example: no other thread has this queue
-        if (!steps.resetQueueAndPause(queue, broken)) {
+        if (!queueOperations.recoverFromEngineFailure(queue, broken)) {
           return CallResult.OVER;
         }
       }
@@ -166,7 +171,7 @@ final class KeyQueueRunner {
     } finally {
       KeyQueue next = limits.releasePermit(resource);
       if (next != null) {
-        steps.schedule(next);
+        queueOperations.schedule(next);
       }
     }
   }
@@ -180,7 +185,7 @@ final class KeyQueueRunner {
     while (inFlight != null) {
       boolean called = false;
       if (!inFlight.isDone()) {
-        Call call = new Call(queue, inFlight);
+        HandlerInvocation call = new HandlerInvocation(queue, inFlight);
         if (diversions.tryDivert(queue, inFlight) || !hooks.gate().tryAdmit(call, scheduleQueue)) {
           return CallResult.OVER;
         }
@@ -196,7 +201,7 @@ final class KeyQueueRunner {
       inFlight = scheduler.advanceToNextMessage(queue);
       if (inFlight != null
           && (bulkheads != null || (called && shouldYieldToOtherQueues(queue, inFlight)))) {
-        steps.schedule(queue);
+        queueOperations.schedule(queue);
         break;
       }
     }
@@ -218,7 +223,7 @@ final class KeyQueueRunner {
     return (long) queue.lengthAtLastTake * concurrency > 2L * heldMessageCount;
   }
 
-  private CallResult fillBatchAndInvoke(Call call) {
+  private CallResult fillBatchAndInvoke(HandlerInvocation call) {
     try {
       // A probe of an open circuit must not fail because of another message.
       if (batching != null && !hooks.gate().isCircuitOpen()) {
@@ -235,15 +240,15 @@ final class KeyQueueRunner {
    * Releases the other messages, key queues and permits of a handler call after an internal
    * failure. The caller restores the key queue of the call's first message.
    */
-  private void abandonCall(Call call) {
+  private void abandonCall(HandlerInvocation call) {
     for (int i = 1; i < call.size(); i++) {
       call.messages().get(i).resetAfterEngineFailure();
     }
-    steps.releaseJoinedQueues(call);
+    queueOperations.releaseOtherQueuesInBatch(call);
     hooks.gate().cancelCall(call);
   }
 
-  private CallResult invokeHandler(Call call) {
+  private CallResult invokeHandler(HandlerInvocation call) {
     call.sharesTransaction = handler.isSharingTransactions();
     hooks.onCallStarted(call);
     CompletionStage<?> stage = null;
@@ -279,10 +284,10 @@ final class KeyQueueRunner {
 
   /** Receives the end of an asynchronous call, on any thread; a second end is ignored. */
   private final class AsyncCompletion implements BiConsumer<@Nullable Object, @Nullable Throwable> {
-    private final Call call;
+    private final HandlerInvocation call;
     private final AtomicBoolean completionReceived = new AtomicBoolean();
 
-    AsyncCompletion(Call call) {
+    AsyncCompletion(HandlerInvocation call) {
       this.call = call;
     }
 
@@ -292,7 +297,7 @@ final class KeyQueueRunner {
         threads.execute(
             () -> {
               boolean asFailing = call.queue.usesFailingKeySlot;
-              steps.runStep(call.queue, () -> resumeQueue(failure));
+              queueOperations.runStep(call.queue, () -> resumeQueue(failure));
               readyKeys.onQueueRunEnded(asFailing);
               runReadyQueues(false);
             });
@@ -302,7 +307,7 @@ final class KeyQueueRunner {
     private void resumeQueue(@Nullable Throwable failure) {
       try {
         if (completeCall(call, failure) && scheduler.advanceToNextMessage(call.queue) != null) {
-          steps.schedule(call.queue);
+          queueOperations.schedule(call.queue);
         }
       } catch (Throwable broken) {
         abandonCall(call);
@@ -315,11 +320,11 @@ final class KeyQueueRunner {
    * Processes the result of a call, and returns whether the queue may continue with the next
    * message at once.
    */
-  private boolean completeCall(Call call, @Nullable Throwable thrown) {
+  private boolean completeCall(HandlerInvocation call, @Nullable Throwable thrown) {
     FailedInBatch named = thrown instanceof FailedInBatch inBatch ? inBatch : null;
     Throwable cause = named == null ? thrown : named.failure();
     Throwable failure =
-        hooks.recordProcessed(call, cause == null ? null : WrappedFailure.unwrap(cause));
+        hooks.recordProcessed(call, cause == null ? null : HandlerFailureUnwrapper.unwrap(cause));
     boolean counts = hooks.onCallEnded(call, failure);
     call.queue.onCallEnded(failure == null);
     if (failure == null) {
@@ -331,8 +336,8 @@ final class KeyQueueRunner {
         && call.size() > 1
         && call.finishMessagesBeforeFailedOne(named, counts)) {
       call.firstMessage.endWork();
-      steps.releaseJoinedQueues(call);
-      steps.schedule(call.queue);
+      queueOperations.releaseOtherQueuesInBatch(call);
+      queueOperations.schedule(call.queue);
       return false;
     } else if (call.firstMessage.lane.isOpen()) {
       if (batching == null || !batching.tryHandleFailure(call, failure, counts)) {
@@ -344,7 +349,7 @@ final class KeyQueueRunner {
       // count: a closing may have caused it.
       call.firstMessage.endWork();
     }
-    steps.releaseJoinedQueues(call);
+    queueOperations.releaseOtherQueuesInBatch(call);
     return true;
   }
 }

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine;
 
-import io.bowline.consumer.engine.gap.ConsumerGaps;
+import io.bowline.consumer.engine.gap.GapReportingComponents;
+import io.bowline.consumer.engine.gap.GapStoreDependency;
 import io.bowline.consumer.engine.gap.GapTracker;
-import io.bowline.consumer.engine.gap.NeededGapStore;
-import io.bowline.consumer.engine.held.HeldMessages;
-import io.bowline.consumer.engine.held.LaneMessages;
-import io.bowline.consumer.engine.held.LaneRooms;
-import io.bowline.consumer.engine.held.RunnableMessages;
+import io.bowline.consumer.engine.held.AssignedLaneState;
+import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.held.LaneFlowController;
+import io.bowline.consumer.engine.held.RunnableMessageCounter;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.engine.NeededStore;
+import io.bowline.engine.RequiredStore;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Prefetching;
@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls one subscription for as many messages as fit in memory, and passes them to the {@link
- * Arrival}. Before each poll, the {@link Settlement} acknowledges finished messages. The {@link
- * Departure} ends the subscription. Confined to the polling thread, which runs no user code.
+ * DeliveryDispatcher}. Before each poll, the {@link MessageAcknowledger} acknowledges finished
+ * messages. The {@link SubscriptionDrainer} ends the subscription. Confined to the polling thread,
+ * which runs no user code.
  */
 final class PollLoop {
   private static final Logger log = LoggerFactory.getLogger(PollLoop.class);
@@ -38,16 +39,16 @@ final class PollLoop {
   private static final Duration DEMAND_REPORT_INTERVAL = Duration.ofMillis(50);
 
   private final ConsumerSettings settings;
-  private final ConsumerParts parts;
-  private final HeldMessages heldMessages;
-  private final LaneRooms laneRooms;
+  private final ConsumerComponents parts;
+  private final ConsumerMessageBuffer heldMessages;
+  private final LaneFlowController laneFlowControl;
   private final GapTracker gapTracker;
-  private final Subscribed subscribed;
-  private final PollWait pollWait;
-  private final RunnableMessages runnableMessages;
-  private final Arrival arrival;
-  private final Settlement settlement;
-  private final Departure departure;
+  private final SubscriptionState subscriptionState;
+  private final PollTimeoutPolicy pollWait;
+  private final RunnableMessageCounter runnableMessages;
+  private final DeliveryDispatcher dispatcher;
+  private final MessageAcknowledger acknowledger;
+  private final SubscriptionDrainer drainer;
 
   private final SteadyClock clock;
   private Instant nextDemandReportAt = Instant.MIN;
@@ -58,8 +59,8 @@ final class PollLoop {
   PollLoop(
       Transport transport,
       ConsumerSettings settings,
-      ConsumerParts parts,
-      ConsumerGaps consumerGaps) {
+      ConsumerComponents parts,
+      GapReportingComponents consumerGaps) {
     this.settings = settings;
     this.parts = parts;
     this.clock = parts.machine().clock();
@@ -67,72 +68,73 @@ final class PollLoop {
     int overhead =
         settings.maxBytesInMemory().isPresent() ? 0 : MemoryBudget.MESSAGE_OVERHEAD_BYTES;
     this.heldMessages =
-        new HeldMessages(
+        new ConsumerMessageBuffer(
             parts.earlierDeliveries(), settings.group(), settings.orderPerLane(), overhead);
-    this.laneRooms =
-        new LaneRooms(
+    this.laneFlowControl =
+        new LaneFlowController(
             heldMessages,
             settings.subscription().maxUnsettled(),
             parts.memoryShare().currentLimitBytes(),
             settings.concurrency(),
             parts.queueRunner().maxBatchSize());
-    Optional<NeededStore> gapStore = NeededGapStore.of(settings.gapSettings());
+    Optional<RequiredStore> gapStore = GapStoreDependency.of(settings.gapSettings());
     this.gapTracker =
         new GapTracker(
             consumerGaps,
             heldMessages,
             parts.machine(),
-            () -> gapStore.filter(parts.storeWatch()::hasUnansweredProbe).isPresent());
-    this.runnableMessages = new RunnableMessages(settings.concurrency());
-    MisplacedMessages misplaced = new MisplacedMessages(parts.meters());
-    LaneAssignments lanes =
-        new LaneAssignments(
+            () -> gapStore.filter(parts.storeOutageDetector()::hasUnansweredProbe).isPresent());
+    this.runnableMessages = new RunnableMessageCounter(settings.concurrency());
+    WrongLaneDetector misplaced = new WrongLaneDetector(parts.meters());
+    LaneAssignmentListener lanes =
+        new LaneAssignmentListener(
             settings,
             parts.meters(),
-            parts.storeWatch(),
+            parts.storeOutageDetector(),
             parts.healthMonitor(),
             heldMessages,
             gapTracker,
             misplaced,
-            this::departure);
+            this::drainer);
     Subscription subscription = transport.subscribe(settings.subscription(), lanes);
-    this.subscribed = new Subscribed(subscription, lanes, heldMessages, laneRooms, gapTracker);
-    this.pollWait = new PollWait(subscribed.lanePausing().deliversAfterSettling());
+    this.subscriptionState =
+        new SubscriptionState(subscription, lanes, heldMessages, laneFlowControl, gapTracker);
+    this.pollWait = new PollTimeoutPolicy(subscriptionState.lanePausing().deliversAfterSettling());
 
     gapTracker.startTracking(subscription);
-    this.settlement =
-        new Settlement(
+    this.acknowledger =
+        new MessageAcknowledger(
             settings.subscription(),
             parts.machine(),
             parts.memoryShare(),
             parts.meters(),
             parts.earlierDeliveries(),
-            subscribed);
-    this.arrival =
-        new Arrival(
+            subscriptionState);
+    this.dispatcher =
+        new DeliveryDispatcher(
             settings,
             parts.earlierDeliveries(),
             parts.meters(),
             parts.queueRunner(),
             parts.arrivalListeners(),
             parts.threads(),
-            subscribed,
+            subscriptionState,
             misplaced,
             pollWait,
-            settlement::onMessageFinished);
-    this.departure =
-        new Departure(
+            acknowledger::onMessageFinished);
+    this.drainer =
+        new SubscriptionDrainer(
             settings,
             parts.gate(),
             parts.healthMonitor(),
             parts.meters(),
             parts.backlogMonitor(),
-            parts.storeWatch(),
+            parts.storeOutageDetector(),
             parts.machine(),
-            subscribed,
-            arrival,
-            settlement);
-    if (!subscribed.holdsLanesAlone()) {
+            subscriptionState,
+            dispatcher,
+            acknowledger);
+    if (!subscriptionState.holdsLanesAlone()) {
       checkSettingsSuitSharedLanes();
     }
     parts.memoryShare().trackUsage(heldMessages::bytes);
@@ -140,7 +142,7 @@ final class PollLoop {
 
   private void checkSettingsSuitSharedLanes() {
     if (settings.needsExclusiveLanes()) {
-      departure.close();
+      drainer.close();
       throw new IllegalStateException(
           "Consumer %s of %s is not started: order per lane needs one member for each lane, but this broker shares these lanes among members. Leave it out, and give messages that must stay in order the same key"
               .formatted(settings.group(), settings.topic()));
@@ -160,47 +162,50 @@ final class PollLoop {
    *
    * @return a store that this member is cut off from, if it should leave its lanes to others
    */
-  Optional<NeededStore> pollOnce() {
-    settlement.settleBeforePoll();
+  Optional<RequiredStore> pollOnce() {
+    acknowledger.settleBeforePoll();
     int room = recomputePollCapacity();
     boolean allPaused =
-        room == 0 || laneRooms.areAllPaused(subscribed.assignments().ownedLaneCount());
-    handlersAreQuick |= laneRooms.hasPausedLaneRunEmpty();
-    boolean awaits = allPaused || (handlersAreQuick && laneRooms.hasBusyPausedLane());
+        room == 0 || laneFlowControl.areAllPaused(subscriptionState.assignments().ownedLaneCount());
+    handlersAreQuick |= laneFlowControl.hasPausedLaneRunEmpty();
+    boolean awaits = allPaused || (handlersAreQuick && laneFlowControl.hasBusyPausedLane());
     if (awaits) {
-      Duration longest = allPaused ? PollWait.ALL_LANES_PAUSED_WAIT : PollWait.PAUSED_LANE_WAIT;
+      Duration longest =
+          allPaused ? PollTimeoutPolicy.ALL_LANES_PAUSED_WAIT : PollTimeoutPolicy.PAUSED_LANE_WAIT;
       handlersAreQuick &=
-          settlement.awaitFinishedAndSettle(laneRooms.messagesToFinishBeforeResume(), longest);
+          acknowledger.awaitFinishedAndSettle(
+              laneFlowControl.messagesToFinishBeforeResume(), longest);
       room = recomputePollCapacity();
     }
-    subscribed.prefetching().ifPresent(this::reportDemandIfDue);
+    subscriptionState.prefetching().ifPresent(this::reportDemandIfDue);
     Duration wait = awaits ? Duration.ZERO : pollWait.nextWait(heldMessages.messageCount());
-    List<Delivery> deliveries = subscribed.subscription().poll(room, laneRooms, wait);
+    List<Delivery> deliveries = subscriptionState.subscription().poll(room, laneFlowControl, wait);
     if (room > 0 && deliveries.isEmpty() && !awaits) {
       gapTracker.onCaughtUp(this::getAndResetLaneWasReadable);
     }
-    arrival.acceptDeliveries(deliveries);
+    dispatcher.onDeliveriesPolled(deliveries);
     gapTracker.reportGaps();
-    if (settlement.getAndResetProgress()
+    if (acknowledger.getAndResetProgress()
         || heldMessages.messageCount() == 0
         || parts.gate().isPaused()) {
-      parts.storeWatch().recordProgress();
+      parts.storeOutageDetector().recordProgress();
     }
     if (!parts
         .healthMonitor()
-        .onPollCompleted(heldMessages, settledCount(), subscribed.subscription())) {
+        .onPollCompleted(heldMessages, settledCount(), subscriptionState.subscription())) {
       return Optional.empty();
     }
     parts.meters().updateOldestMessageAge(heldMessages);
-    int ownLanes = subscribed.holdsLanesAlone() ? subscribed.assignments().ownedLaneCount() : 0;
+    int ownLanes =
+        subscriptionState.holdsLanesAlone() ? subscriptionState.assignments().ownedLaneCount() : 0;
     parts.backlogMonitor().inMemoryBacklog().update(heldMessages, ownLanes, settledCount());
-    return departure.findStoreForcingLeave();
+    return drainer.findStoreForcingLeave();
   }
 
   private int recomputePollCapacity() {
-    laneRooms.limitBytes(parts.memoryShare().currentLimitBytes());
-    laneRooms.setReadAheadForProbe(parts.gate().isCircuitOpen());
-    int room = laneRooms.recomputePollCapacity(subscribed.lanePausing().laneCount());
+    laneFlowControl.limitBytes(parts.memoryShare().currentLimitBytes());
+    laneFlowControl.setReadAheadForProbe(parts.gate().isCircuitOpen());
+    int room = laneFlowControl.recomputePollCapacity(subscriptionState.lanePausing().laneCount());
     return parts.gate().isPaused() ? 0 : room;
   }
 
@@ -209,9 +214,9 @@ final class PollLoop {
    * last call, has reached no limit, and is not a new lane that waits for an old one.
    */
   private boolean getAndResetLaneWasReadable(int lane) {
-    return laneRooms.getAndResetStayedUnpaused(lane)
-        && subscribed.lanePausing().laneLimit(lane).isEmpty()
-        && !subscribed.lanePausing().fencedLanes().containsKey(lane);
+    return laneFlowControl.getAndResetStayedUnpaused(lane)
+        && subscriptionState.lanePausing().laneLimit(lane).isEmpty()
+        && !subscriptionState.lanePausing().fencedLanes().containsKey(lane);
   }
 
   private void reportDemandIfDue(Prefetching prefetching) {
@@ -220,7 +225,7 @@ final class PollLoop {
       return;
     }
     nextDemandReportAt = now.plus(DEMAND_REPORT_INTERVAL);
-    boolean wanted = laneRooms.remainingCapacity() > 0 && !parts.gate().isPaused();
+    boolean wanted = laneFlowControl.remainingCapacity() > 0 && !parts.gate().isPaused();
     Set<Integer> starvedLanes = Set.of();
     if (wanted) {
       starvedLanes =
@@ -229,16 +234,16 @@ final class PollLoop {
               : runnableMessages.findStarvedLanes(heldMessages.allLanes(), now);
     }
     prefetching.reportDemand(
-        wanted && LaneMessages.runningCount(heldMessages.allLanes()) < settings.concurrency(),
+        wanted && AssignedLaneState.runningCount(heldMessages.allLanes()) < settings.concurrency(),
         starvedLanes);
   }
 
-  Departure departure() {
-    return departure;
+  SubscriptionDrainer drainer() {
+    return drainer;
   }
 
   /** How many messages this subscription has acknowledged. */
   long settledCount() {
-    return settlement.settledCount();
+    return acknowledger.settledCount();
   }
 }

@@ -6,19 +6,19 @@ import io.bowline.consumer.DrainReport;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.engine.failure.DeadLetterSender;
-import io.bowline.consumer.engine.failure.EarlyMessages;
+import io.bowline.consumer.engine.failure.OutOfTurnResender;
 import io.bowline.consumer.engine.failure.ParkedKeys;
-import io.bowline.consumer.engine.gap.ConsumerGaps;
-import io.bowline.consumer.engine.stored.LongRetries;
-import io.bowline.engine.FilteringConsumer;
+import io.bowline.consumer.engine.gap.GapReportingComponents;
+import io.bowline.consumer.engine.stored.RetryStoreCoordinator;
 import io.bowline.engine.Names;
-import io.bowline.engine.NeededStore;
+import io.bowline.engine.RequiredStore;
+import io.bowline.engine.TagFilteringConsumer;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.StoredKeys;
-import io.bowline.retrystore.engine.StoringConsumer;
+import io.bowline.retrystore.engine.RetryStoreAwareConsumer;
 import io.bowline.transport.LetterQueues;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportException;
@@ -41,7 +41,8 @@ import org.slf4j.event.Level;
  * A consumer and its polling thread. If a subscription fails, the consumer leaves and joins the
  * group again, after a back-off, until it is closed: it never stops silently.
  */
-public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, FilteringConsumer {
+public final class ReceiveEngine
+    implements ReliableConsumer, RetryStoreAwareConsumer, TagFilteringConsumer {
   private static final Logger log = LoggerFactory.getLogger(ReceiveEngine.class);
   private static final Retry REJOIN_BACKOFF =
       Retry.forever().backoff(Duration.ofMillis(500), Duration.ofSeconds(30));
@@ -50,18 +51,18 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   private static final Duration STANDBY_CHECK_INTERVAL = Duration.ofMillis(100);
 
   private final Transport transport;
-  private final Membership membership;
+  private final GroupMembershipGuard membership;
   private final ConsumerSettings settings;
-  private final ConsumerParts parts;
+  private final ConsumerComponents parts;
   private final List<DeadLetterSender> deadLetterAndParkingSenders;
-  private final EarlyMessages outOfTurnResender;
+  private final OutOfTurnResender outOfTurnResender;
   private final CountDownLatch closeRequested = new CountDownLatch(1);
   private final CompletableFuture<Void> startResult = new CompletableFuture<>();
   private final CompletableFuture<DrainReport> drainResult = new CompletableFuture<>();
   private volatile Duration drainTimeout = DEFAULT_DRAIN;
   private final AtomicLong settledByEarlierSubscriptions = new AtomicLong();
-  private final ConsumerGaps gaps;
-  private final @Nullable LongRetries longRetries;
+  private final GapReportingComponents gaps;
+  private final @Nullable RetryStoreCoordinator storedRetries;
 
   /** Whether the consumer has ever joined its group. Confined to the polling thread. */
   private boolean hasJoined;
@@ -69,20 +70,20 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   ReceiveEngine(
       Transport transport,
       ConsumerSettings settings,
-      ConsumerParts parts,
-      @Nullable LongRetries longRetries,
-      Membership membership,
+      ConsumerComponents parts,
+      @Nullable RetryStoreCoordinator storedRetries,
+      GroupMembershipGuard membership,
       List<DeadLetterSender> deadLetterAndParkingSenders,
-      EarlyMessages outOfTurnResender) {
+      OutOfTurnResender outOfTurnResender) {
     this.membership = membership;
     this.deadLetterAndParkingSenders = deadLetterAndParkingSenders;
     this.outOfTurnResender = outOfTurnResender;
     this.transport = transport;
     this.settings = settings;
     this.parts = parts;
-    this.longRetries = longRetries;
+    this.storedRetries = storedRetries;
     this.gaps =
-        new ConsumerGaps(
+        new GapReportingComponents(
             settings.gapSettings(),
             parts.machine().clock(),
             parts.threads(),
@@ -137,8 +138,8 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
       if (parts.backlogMonitor().isNeededFromStart() || parts.meters().isEnabled()) {
         parts.backlogMonitor().startChecks(closeRequested);
       }
-      if (longRetries != null) {
-        longRetries.start();
+      if (storedRetries != null) {
+        storedRetries.start();
       }
       startResult.complete(null);
       return loop;
@@ -149,14 +150,14 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   }
 
   private void checkStoresAndHealth() {
-    parts.storeWatch().startDueProbes();
+    parts.storeOutageDetector().startDueProbes();
     parts.healthMonitor().checkAndLogHealth();
   }
 
   private PollLoop joinGroup() {
     if (!hasJoined) {
-      deadLetterAndParkingSenders.forEach(this::checkAndPrepareCopyTopic);
-      GroupStart start = settings.groupStart();
+      deadLetterAndParkingSenders.forEach(this::prepareDeadLetterOrParkingTopic);
+      GroupStartPosition start = settings.groupStart();
       if (start != null) {
         start.storeInitialPositions(
             transport,
@@ -191,12 +192,12 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
    * of its group, since their dead letters could go to the wrong broker.
    */
   private void setStoredRetriesSuspended(boolean suspended) {
-    if (longRetries != null) {
-      longRetries.setSuspended(suspended);
+    if (storedRetries != null) {
+      storedRetries.setSuspended(suspended);
     }
   }
 
-  private void checkAndPrepareCopyTopic(DeadLetterSender copySender) {
+  private void prepareDeadLetterOrParkingTopic(DeadLetterSender copySender) {
     try {
       transport.lanes(copySender.topic());
       transport
@@ -222,9 +223,9 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   /** Returns the loop for the next poll: this one, a new one, or null if the consumer closes. */
   private @Nullable PollLoop pollOnceOrRejoin(PollLoop loop) {
     try {
-      Optional<NeededStore> lost = loop.pollOnce();
+      Optional<RequiredStore> lost = loop.pollOnce();
       if (lost.isPresent()) {
-        loop.departure().leaveForLostStore(lost.get());
+        loop.drainer().leaveForLostStore(lost.get());
         settledByEarlierSubscriptions.addAndGet(loop.settledCount());
         return rejoinWithBackoff();
       }
@@ -232,7 +233,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
         return loop;
       }
       settledByEarlierSubscriptions.addAndGet(
-          loop.departure().drainAndLeaveGroup(settings.leaveWithin(), 0).settled());
+          loop.drainer().drainAndLeaveGroup(settings.leaveWithin(), 0).settled());
       return rejoinWithBackoff();
     } catch (RuntimeException | Error broken) {
       log.atLevel(broken instanceof Error ? Level.ERROR : Level.WARN)
@@ -242,8 +243,7 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
                   + " the group is joined anew",
               settings.group(),
               settings.topic());
-      loop.departure()
-          .abandonSubscription(broken, () -> !awaitCloseRequest(REJOIN_BACKOFF.first()));
+      loop.drainer().abandonSubscription(broken, () -> !awaitCloseRequest(REJOIN_BACKOFF.first()));
       settledByEarlierSubscriptions.addAndGet(loop.settledCount());
       return rejoinWithBackoff();
     }
@@ -293,18 +293,18 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
     SteadyClock elapsed = parts.machine().clock();
     long began = elapsed.nanos();
     try {
-      if (longRetries != null) {
-        longRetries.stopStartingRetries();
+      if (storedRetries != null) {
+        storedRetries.stopStartingRetries();
       }
       if (loop != null) {
         report =
-            loop.departure().drainAndLeaveGroup(drainTimeout, settledByEarlierSubscriptions.get());
+            loop.drainer().drainAndLeaveGroup(drainTimeout, settledByEarlierSubscriptions.get());
       }
     } catch (RuntimeException | Error failure) {
       log.warn("Closing consumer {} of {} failed", settings.group(), settings.topic(), failure);
     } finally {
-      if (longRetries != null) {
-        int running = longRetries.close(drainTimeout.minusNanos(elapsed.nanos() - began));
+      if (storedRetries != null) {
+        int running = storedRetries.close(drainTimeout.minusNanos(elapsed.nanos() - began));
         report =
             new DrainReport(
                 report.settled(),
@@ -405,8 +405,8 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
   @Override
   public Set<String> parkedKeys() {
     Set<String> keys = new HashSet<>(keysParkedInMemory());
-    if (longRetries != null) {
-      keys.addAll(longRetries.parkedKeys());
+    if (storedRetries != null) {
+      keys.addAll(storedRetries.parkedKeys());
     }
     return Set.copyOf(keys);
   }
@@ -419,19 +419,19 @@ public final class ReceiveEngine implements ReliableConsumer, StoringConsumer, F
 
   @Override
   public Optional<StoredKeys> storedKeys() {
-    return Optional.ofNullable(longRetries).map(store -> store.state().keys());
+    return Optional.ofNullable(storedRetries).map(store -> store.state().keys());
   }
 
   @Override
   public Optional<StoredKeys.Summary> lastStoreSummary() {
-    return Optional.ofNullable(longRetries).map(store -> store.state().summary());
+    return Optional.ofNullable(storedRetries).map(store -> store.state().summary());
   }
 
   @Override
   public boolean unpark(String key) {
     ParkedKeys parked = parts.parkedKeys();
     return (parked != null && parked.unpark(key))
-        || (longRetries != null && longRetries.unpark(key));
+        || (storedRetries != null && storedRetries.unpark(key));
   }
 
   /** Starts what {@link #close()} does, without waiting for its end. */

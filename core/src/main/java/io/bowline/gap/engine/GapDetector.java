@@ -43,13 +43,13 @@ public final class GapDetector {
   private final String topic;
   private final String group;
   private final long graceMillis;
-  private final @Nullable SavedChains store;
-  private final ChainTable chains = new ChainTable(this::onChainEvicted);
-  private final KeyTable keys = new KeyTable();
-  private final LaneKeys laneKeys = new LaneKeys(keys);
-  private final KeyGaps keyGaps = new KeyGaps(keys);
-  private final WatermarkDeadlines watermarkDeadlines = new WatermarkDeadlines();
-  private final OpenGaps openGaps;
+  private final @Nullable ChainStateLoader store;
+  private final ChainTrackerTable chains = new ChainTrackerTable(this::onChainEvicted);
+  private final LastKeyNumberTable keys = new LastKeyNumberTable();
+  private final GapKeyFinder affectedKeyFinder = new GapKeyFinder(keys);
+  private final KeyNumberGapDetector keyGapDetector = new KeyNumberGapDetector(keys);
+  private final SilentProducerDetector silentProducerDetector = new SilentProducerDetector();
+  private final OpenGapRegistry openGaps;
   private final Set<Integer> restoredLanes = new HashSet<>();
   private final Set<Integer> lanesWithSavedChains = new HashSet<>();
 
@@ -63,8 +63,8 @@ public final class GapDetector {
    */
   private final Map<Integer, Long> highestUnloadedEpochByLane = new HashMap<>();
 
-  private final List<LaneTrack> chainsToSave = new ArrayList<>();
-  private long createdTrackCount;
+  private final List<ChainSequenceTracker> chainsToSave = new ArrayList<>();
+  private long createdTrackerCount;
 
   public GapDetector(String topic, String group, Duration grace) {
     this(topic, group, grace, null);
@@ -75,12 +75,12 @@ public final class GapDetector {
    * loads from it the saved sequence numbers that are not in memory, so its methods may throw the
    * store's exceptions.
    */
-  public GapDetector(String topic, String group, Duration grace, @Nullable SavedChains store) {
+  public GapDetector(String topic, String group, Duration grace, @Nullable ChainStateLoader store) {
     this.store = store;
     this.topic = topic;
     this.group = group;
     this.graceMillis = grace.toMillis();
-    this.openGaps = new OpenGaps(topic, group, this::queueChainForSave);
+    this.openGaps = new OpenGapRegistry(topic, group, this::queueChainForSave);
   }
 
   /**
@@ -90,21 +90,21 @@ public final class GapDetector {
    * @param redelivered whether the broker says that it was delivered before, to this member or
    *     another
    */
-  public ArrivalKind onMessageArrived(
+  public SequenceCheckResult onMessageArrived(
       int lane, Received message, boolean redelivered, long nowMillis) {
     Stamp stamp = message.stamp().orElse(null);
     if (stamp == null) {
-      return ArrivalKind.UNNUMBERED;
+      return SequenceCheckResult.UNNUMBERED;
     }
     LaneNumber number = stamp.lane();
     if (number == null) {
-      keyGaps.onMessageArrived(lane, message, stamp, nowMillis);
-      return ArrivalKind.UNNUMBERED;
+      keyGapDetector.onMessageArrived(lane, message, stamp, nowMillis);
+      return SequenceCheckResult.UNNUMBERED;
     }
     if (number.lane() != lane) {
-      return ArrivalKind.OTHER_LANE;
+      return SequenceCheckResult.OTHER_LANE;
     }
-    LaneTrack chain = findOrLoadChain(lane, stamp.source(), stamp.epoch(), nowMillis);
+    ChainSequenceTracker chain = findOrLoadChain(lane, stamp.source(), stamp.epoch(), nowMillis);
     if (chain == null) {
       chain = beginChain(number, stamp.source(), stamp.epoch());
       if (restoredLanes.contains(lane) && number.sequence() == number.opens()) {
@@ -114,13 +114,15 @@ public final class GapDetector {
       }
       chain.onMessageArrived(
           number, mayFollowUnsavedAcknowledgements(lane, redelivered), nowMillis);
-      laneKeys.onMessageArrived(message, stamp.number(), number.sequence(), chain);
-      return supersedePreviousChain(chain, number) ? ArrivalKind.RESTARTED : ArrivalKind.BASELINE;
+      affectedKeyFinder.onMessageArrived(message, stamp.number(), number.sequence(), chain);
+      return supersedePreviousChain(chain, number)
+          ? SequenceCheckResult.RESTARTED
+          : SequenceCheckResult.BASELINE;
     }
-    ArrivalKind sight =
+    SequenceCheckResult sight =
         chain.onMessageArrived(
             number, mayFollowUnsavedAcknowledgements(lane, redelivered), nowMillis);
-    laneKeys.onMessageArrived(message, stamp.number(), number.sequence(), chain);
+    affectedKeyFinder.onMessageArrived(message, stamp.number(), number.sequence(), chain);
     return sight;
   }
 
@@ -135,14 +137,15 @@ public final class GapDetector {
     if (number.lane() != lane) {
       return; // the watermark was moved to another lane
     }
-    LaneTrack chain = findOrLoadChain(lane, watermark.source(), watermark.epoch(), nowMillis);
+    ChainSequenceTracker chain =
+        findOrLoadChain(lane, watermark.source(), watermark.epoch(), nowMillis);
     if (chain == null) {
       chain = beginChain(number, watermark.source(), watermark.epoch());
       supersedePreviousChain(chain, number);
     }
     chain.onWatermarkArrived(
         number, mayFollowUnsavedAcknowledgements(lane, redelivered), nowMillis);
-    watermarkDeadlines.onWatermarkArrived(chain, watermark.withinMillis(), watermark.last());
+    silentProducerDetector.onWatermarkArrived(chain, watermark.withinMillis(), watermark.last());
     queueChainForSave(chain);
   }
 
@@ -154,7 +157,7 @@ public final class GapDetector {
     LaneNumber number = laneNumberOf(message);
     Stamp stamp = message.stamp().orElse(null);
     if (number != null && stamp != null && number.lane() == lane) {
-      LaneTrack chain = findOrLoadChain(lane, stamp.source(), stamp.epoch(), nowMillis);
+      ChainSequenceTracker chain = findOrLoadChain(lane, stamp.source(), stamp.epoch(), nowMillis);
       chain = chain == null ? beginChain(number, stamp.source(), stamp.epoch()) : chain;
       chain.onMessageArrived(number.promisingNothing(), true, nowMillis);
     }
@@ -174,8 +177,9 @@ public final class GapDetector {
   }
 
   /** A chain from memory or from the store; null if it is unknown. */
-  private @Nullable LaneTrack findOrLoadChain(int lane, String source, long epoch, long nowMillis) {
-    LaneTrack chain = chains.find(lane, source, epoch);
+  private @Nullable ChainSequenceTracker findOrLoadChain(
+      int lane, String source, long epoch, long nowMillis) {
+    ChainSequenceTracker chain = chains.find(lane, source, epoch);
     if (chain != null || store == null || !restoredLanes.contains(lane)) {
       return chain;
     }
@@ -187,15 +191,15 @@ public final class GapDetector {
     return state == null ? null : restoreChain(lane, state, nowMillis, false);
   }
 
-  private void onChainEvicted(LaneTrack chain) {
+  private void onChainEvicted(ChainSequenceTracker chain) {
     highestUnloadedEpochByLane.merge(chain.lane, chain.epoch, Math::max);
     openGaps.onChainEvicted(chain, restoredLanes.contains(chain.lane));
-    watermarkDeadlines.remove(chain);
+    silentProducerDetector.remove(chain);
   }
 
-  private LaneTrack beginChain(LaneNumber firstNumber, String source, long epoch) {
+  private ChainSequenceTracker beginChain(LaneNumber firstNumber, String source, long epoch) {
     int lane = firstNumber.lane();
-    LaneTrack chain = newLaneTrack(lane, source, epoch);
+    ChainSequenceTracker chain = newChainTracker(lane, source, epoch);
     if (firstNumber.opens() == 0
         && firstNumber.sequence() > 1
         && highestUnloadedEpochByLane.containsKey(lane)) {
@@ -214,9 +218,9 @@ public final class GapDetector {
     return chain;
   }
 
-  private boolean supersedePreviousChain(LaneTrack chain, LaneNumber number) {
+  private boolean supersedePreviousChain(ChainSequenceTracker chain, LaneNumber number) {
     long before = number.previousEpoch();
-    LaneTrack previous =
+    ChainSequenceTracker previous =
         before == LaneNumber.NOT_KNOWN ? null : chains.find(chain.lane, chain.source, before);
     if (previous != null) {
       previous.supersededByNewerEpoch = true;
@@ -224,8 +228,8 @@ public final class GapDetector {
     return previous != null;
   }
 
-  private LaneTrack newLaneTrack(int lane, String source, long epoch) {
-    return new LaneTrack(lane, source, epoch, ++createdTrackCount, openGaps);
+  private ChainSequenceTracker newChainTracker(int lane, String source, long epoch) {
+    return new ChainSequenceTracker(lane, source, epoch, ++createdTrackerCount, openGaps);
   }
 
   /**
@@ -234,16 +238,16 @@ public final class GapDetector {
    */
   public void discardSuspectedGaps(long nowMillis) {
     openGaps.voidSuspectedRanges();
-    keyGaps.reportOverdue(nowMillis, (id, range) -> {});
+    keyGapDetector.reportOverdue(nowMillis, (id, range) -> {});
   }
 
   /** The gaps among the {@link #takeGapEvents}, whether found or changed. */
   public List<Gap> takeDueGaps(long nowMillis) {
     List<Gap> gaps = new ArrayList<>();
-    for (GapNews one : takeGapEvents(nowMillis)) {
-      if (one instanceof GapNews.Found found) {
+    for (GapEvent one : takeGapEvents(nowMillis)) {
+      if (one instanceof GapEvent.GapFound found) {
         gaps.add(found.gap());
-      } else if (one instanceof GapNews.Changed changed) {
+      } else if (one instanceof GapEvent.GapChanged changed) {
         gaps.add(changed.gap());
       }
     }
@@ -251,10 +255,10 @@ public final class GapDetector {
   }
 
   /** Returns what is to be reported now. Each item is returned only once. */
-  public List<GapNews> takeGapEvents(long nowMillis) {
+  public List<GapEvent> takeGapEvents(long nowMillis) {
     openGaps.reportOverdue(nowMillis - graceMillis);
-    if (!keyGaps.isEmpty()) {
-      keyGaps.reportOverdue(
+    if (!keyGapDetector.isEmpty()) {
+      keyGapDetector.reportOverdue(
           nowMillis - graceMillis,
           (id, range) -> {
             KeyNumbers missing = new KeyNumbers(id.key(), range.from(), range.to());
@@ -276,7 +280,7 @@ public final class GapDetector {
 
   /** Producers that stopped without being closed, in lanes that were read to their ends. */
   public List<Silence> takeSilentProducers(long nowMillis, IntPredicate isLaneCaughtUp) {
-    return watermarkDeadlines.takeOverdue(nowMillis, isLaneCaughtUp, openGaps::toChainId);
+    return silentProducerDetector.takeOverdue(nowMillis, isLaneCaughtUp, openGaps::toChainId);
   }
 
   /** What is missing now: reported gaps before suspected ones, the oldest first. */
@@ -296,7 +300,7 @@ public final class GapDetector {
 
   /** Removes numbers that were repaired or dismissed from a gap; whether any was open. */
   public boolean closeGap(Gap gap, State closedState) {
-    LaneTrack chain = chains.find(gap.lane(), gap.source(), gap.epoch());
+    ChainSequenceTracker chain = chains.find(gap.lane(), gap.source(), gap.epoch());
     if (chain == null || !chain.closeMissingRange(gap.from(), gap.to(), closedState)) {
       return false;
     }
@@ -309,8 +313,8 @@ public final class GapDetector {
     Set<Integer> gone = new HashSet<>(lanes);
     chains.removeIf(chain -> gone.contains(chain.lane));
     openGaps.forgetLanes(gone);
-    watermarkDeadlines.removeIf(chain -> gone.contains(chain.lane));
-    keyGaps.forgetLanes(gone);
+    silentProducerDetector.removeIf(chain -> gone.contains(chain.lane));
+    keyGapDetector.forgetLanes(gone);
     restoredLanes.removeAll(gone);
     lanesWithSavedChains.removeAll(gone);
     lanesSavedBeforeEachAck.removeAll(gone);
@@ -345,7 +349,9 @@ public final class GapDetector {
     newestFirst.sort(Comparator.comparingLong(ChainState::epoch).reversed());
     for (int i = 0; i < newestFirst.size(); i++) {
       ChainState state = newestFirst.get(i);
-      if (store == null || i < EAGERLY_RESTORED_CHAINS || ChainRetention.hasMissingNumbers(state)) {
+      if (store == null
+          || i < EAGERLY_RESTORED_CHAINS
+          || ChainRetentionPolicy.hasMissingNumbers(state)) {
         restoreChain(lane, state, nowMillis, continuesGracePeriod);
       } else {
         highestUnloadedEpochByLane.merge(lane, state.epoch(), Math::max);
@@ -357,9 +363,9 @@ public final class GapDetector {
    * Brings a saved chain into memory. Until a message arrives, it counts as the least recently
    * seen.
    */
-  private LaneTrack restoreChain(
+  private ChainSequenceTracker restoreChain(
       int lane, ChainState state, long nowMillis, boolean continuesGracePeriod) {
-    LaneTrack chain = newLaneTrack(lane, state.source(), state.epoch());
+    ChainSequenceTracker chain = newChainTracker(lane, state.source(), state.epoch());
     chain.restore(state, nowMillis, continuesGracePeriod);
     chains.add(chain);
     return chain;
@@ -377,7 +383,7 @@ public final class GapDetector {
    * @param deadLetteredOrShed whether it was dead-lettered or diverted instead of processed
    */
   public void markCompleted(int lane, Received message, boolean deadLetteredOrShed) {
-    LaneTrack chain = chainOf(lane, message);
+    ChainSequenceTracker chain = chainOf(lane, message);
     LaneNumber number = chain == null ? null : laneNumberOf(message);
     if (chain != null && number != null) {
       chain.markCompleted(number.sequence(), deadLetteredOrShed);
@@ -385,7 +391,7 @@ public final class GapDetector {
     }
   }
 
-  private void queueChainForSave(LaneTrack chain) {
+  private void queueChainForSave(ChainSequenceTracker chain) {
     if (!chain.queuedForSave && restoredLanes.contains(chain.lane)) {
       chain.queuedForSave = true;
       chainsToSave.add(chain);
@@ -398,7 +404,7 @@ public final class GapDetector {
       return Map.of();
     }
     Map<Integer, List<ChainState>> changed = new HashMap<>();
-    for (LaneTrack chain : chainsToSave) {
+    for (ChainSequenceTracker chain : chainsToSave) {
       chain.queuedForSave = false;
       ChainState state = chain.hasUnsavedChanges ? chain.stateToSave() : null;
       if (state != null) {
@@ -412,7 +418,7 @@ public final class GapDetector {
 
   /** Whether a message was finished before, as far as the state of its lane is saved. */
   public boolean isCompleted(int lane, Received message) {
-    LaneTrack chain = chainOf(lane, message);
+    ChainSequenceTracker chain = chainOf(lane, message);
     LaneNumber number = chain == null ? null : laneNumberOf(message);
     return chain != null && number != null && chain.isCompleted(number.sequence());
   }
@@ -422,7 +428,7 @@ public final class GapDetector {
     return stamp == null ? null : stamp.lane();
   }
 
-  private @Nullable LaneTrack chainOf(int lane, Received message) {
+  private @Nullable ChainSequenceTracker chainOf(int lane, Received message) {
     Stamp stamp = message.stamp().orElse(null);
     LaneNumber number = laneNumberOf(message);
     return stamp == null || number == null || number.lane() != lane

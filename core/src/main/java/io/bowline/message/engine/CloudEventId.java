@@ -77,7 +77,7 @@ public record CloudEventId(Received message, String headerPrefix) {
    * which senders renew, do not.
    */
   public String deriveEventId() {
-    return DerivedId.of(
+    return DerivedMessageId.of(
         readAttribute("id"),
         0,
         readAttribute("source"),

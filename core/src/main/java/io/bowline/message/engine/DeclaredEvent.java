@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.message.engine;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.BowlineEvent;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -44,7 +44,7 @@ public final class DeclaredEvent {
   private final Class<?> eventClass;
   private final String topic;
   private final String declaredTypeName;
-  private final @Nullable EventKey keyReader;
+  private final @Nullable EventKeyReader keyReader;
   private final Map<String, Class<?>> classesByTypeName = new TreeMap<>();
 
   private DeclaredEvent(Class<?> eventClass, List<BowlineEvent> nearestFirst) {
@@ -59,7 +59,7 @@ public final class DeclaredEvent {
             ? null
             : distinctAttributeValues(nearestFirst, BowlineEvent::key)
                 .findFirst()
-                .map(property -> EventKey.of(eventClass, property))
+                .map(property -> EventKeyReader.of(eventClass, property))
                 .orElse(null);
     names.forEach(one -> classesByTypeName.put(one, eventClass));
     if (eventClass.isSealed() && !eventClass.isEnum()) {
@@ -335,7 +335,7 @@ public final class DeclaredEvent {
    * @throws Undecodable if the value is such a declared event
    */
   public static void requireKey(Received message, Object value, Predicate<String> isKeyExpected) {
-    EventKey key = ifValid(value.getClass()).map(declared -> declared.keyReader).orElse(null);
+    EventKeyReader key = ifValid(value.getClass()).map(declared -> declared.keyReader).orElse(null);
     if (key != null && key.isMissingIn(value) && isKeyExpected.test(key.property())) {
       throw new Undecodable(
           message,
@@ -365,7 +365,7 @@ public final class DeclaredEvent {
             given ->
                 "it has the type '%s', but %s takes only %s"
                     .formatted(
-                        UserText.truncateAndEscape(given, MAX_SHOWN_TYPE_LENGTH),
+                        LogSafeText.truncateAndEscape(given, MAX_SHOWN_TYPE_LENGTH),
                         eventClass.getName(),
                         classesByTypeName.keySet()));
   }

@@ -31,7 +31,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
   private static final Set<String> SYSTEMS_THAT_MAY_IGNORE_NAMESPACES = Set.of("rocketmq");
 
   /** How sure it is that two identities mean one broker, in rising order. */
-  public enum Match {
+  public enum MatchLevel {
     DIFFERENT,
     UNKNOWN,
     /**
@@ -63,21 +63,21 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
     return new BrokerIdentity(Transports.system(address), Set.copyOf(address.hosts(0)), cluster);
   }
 
-  public Match match(BrokerIdentity other) {
+  public MatchLevel match(BrokerIdentity other) {
     boolean separated =
         !SYSTEMS_THAT_MAY_IGNORE_NAMESPACES.contains(system)
             && !cluster.namespace().equals(other.cluster.namespace());
     if (!system.equals(other.system) || separated) {
-      return Match.DIFFERENT;
+      return MatchLevel.DIFFERENT;
     }
     if (!Collections.disjoint(cluster.ids(), other.cluster.ids())) {
-      return Match.SAME_CLUSTER;
+      return MatchLevel.SAME_CLUSTER;
     }
     boolean named = !cluster.names().isEmpty() && !other.cluster.names().isEmpty();
     if (named && Collections.disjoint(cluster.names(), other.cluster.names())) {
-      return Match.DIFFERENT;
+      return MatchLevel.DIFFERENT;
     }
-    return sharesAddress(other) ? Match.SAME_ADDRESS : Match.UNKNOWN;
+    return sharesAddress(other) ? MatchLevel.SAME_ADDRESS : MatchLevel.UNKNOWN;
   }
 
   private boolean sharesAddress(BrokerIdentity other) {
@@ -88,7 +88,7 @@ public record BrokerIdentity(String system, Set<String> hosts, Cluster cluster) 
 
   /** Whether one address has led to two clusters. */
   boolean isOtherClusterAtSameAddress(BrokerIdentity other) {
-    return sharesAddress(other) && match(other) == Match.DIFFERENT;
+    return sharesAddress(other) && match(other) == MatchLevel.DIFFERENT;
   }
 
   /**

@@ -29,20 +29,20 @@ public interface PlacementStore {
     return storeOrHandler instanceof Source source ? source.placements() : Optional.empty();
   }
 
-  List<Placement> read(Placement.Owner owner);
+  List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner);
 
   /**
    * Reads which broker is recorded for each topic of all groups and outboxes. Meant for tools,
    * since it may scan a table.
    */
-  List<Placement> readAll();
+  List<TopicBrokerPlacement> readAll();
 
   /**
    * Stores a placement, unless its owner and topic have another than the expected one by now.
    *
    * @param expected null if there is none
    */
-  boolean compareAndSet(@Nullable Placement expected, Placement next);
+  boolean compareAndSet(@Nullable TopicBrokerPlacement expected, TopicBrokerPlacement next);
 
   /** The outboxes of this store, each with the number of its relays that may be sending. */
   default Map<String, Long> countRelaysByOutbox() {

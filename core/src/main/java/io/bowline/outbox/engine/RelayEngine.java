@@ -8,32 +8,32 @@ import io.bowline.engine.Purging;
 import io.bowline.engine.Threads;
 import io.bowline.machine.Machine;
 import io.bowline.move.engine.PlacementStore;
-import io.bowline.move.engine.RelayHold;
+import io.bowline.move.engine.RelayBrokerChangeHold;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.OutboxStore.Listening;
 import io.bowline.outbox.Pending;
-import io.bowline.outbox.engine.deleting.BatchedDeletes;
-import io.bowline.outbox.engine.deleting.ConfirmedNumbers;
-import io.bowline.outbox.engine.lane.LaneThreads;
-import io.bowline.outbox.engine.lane.LeaseTerm;
+import io.bowline.outbox.engine.deleting.ConfirmedRowDeleter;
+import io.bowline.outbox.engine.deleting.SentLaneNumberRecorder;
 import io.bowline.outbox.engine.lane.OutboxMeters;
 import io.bowline.outbox.engine.lane.RelayLane;
-import io.bowline.outbox.engine.lane.RelayLog;
-import io.bowline.outbox.engine.lane.RelayMemory;
-import io.bowline.outbox.engine.lane.RowAttempts;
-import io.bowline.outbox.engine.leases.RelayLeases;
-import io.bowline.outbox.engine.reading.LaneReader;
-import io.bowline.outbox.engine.reading.ReadPace;
-import io.bowline.outbox.engine.reading.RelayReader;
-import io.bowline.outbox.engine.sending.BrokerContact;
-import io.bowline.outbox.engine.sending.Destinations;
-import io.bowline.outbox.engine.sending.RouteProbes;
-import io.bowline.outbox.engine.sending.RowSender;
-import io.bowline.outbox.engine.sending.Stall;
+import io.bowline.outbox.engine.lane.RelayLaneExecutors;
+import io.bowline.outbox.engine.lane.RelayLeaseValidity;
+import io.bowline.outbox.engine.lane.RelayMemoryLimit;
+import io.bowline.outbox.engine.lane.RelayWarningLog;
+import io.bowline.outbox.engine.lane.RowSendDispatcher;
+import io.bowline.outbox.engine.leases.RelayLeaseCoordinator;
+import io.bowline.outbox.engine.reading.OutboxBatchReader;
+import io.bowline.outbox.engine.reading.OutboxReadScheduler;
+import io.bowline.outbox.engine.reading.RelayReadLoop;
+import io.bowline.outbox.engine.sending.OutboxRowSender;
+import io.bowline.outbox.engine.sending.RelayBrokerReachability;
+import io.bowline.outbox.engine.sending.RelayDestinationRegistry;
+import io.bowline.outbox.engine.sending.RelaySendStall;
+import io.bowline.outbox.engine.sending.UnroutableKeyRetrier;
 import io.bowline.outbox.engine.store.RelayStore;
-import io.bowline.outbox.engine.store.StoreAdapter;
+import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import io.bowline.producer.engine.RelayProducer;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Transport;
@@ -92,18 +92,18 @@ public final class RelayEngine implements AutoCloseable {
   private final ExecutorService readerExecutor;
   private final ThreadPoolExecutor senderPool;
   private final OutboxMeters meters;
-  private final RelayHold brokerChangeHold;
+  private final RelayBrokerChangeHold brokerChangeHold;
   private final RelayStore relayStore;
-  private final ReadPace readPace;
-  private final Destinations destinations;
-  private final BrokerContact brokerReachability;
-  private final RelayLog relayLog;
-  private final RelayReader reader;
-  private final DueReleases scheduledMessageReleaser;
-  private final PendingCounts pendingCounts;
-  private final RouteProbes routeProbes;
+  private final OutboxReadScheduler readScheduler;
+  private final RelayDestinationRegistry destinations;
+  private final RelayBrokerReachability brokerReachability;
+  private final RelayWarningLog relayLog;
+  private final RelayReadLoop reader;
+  private final DueMessageReleaser scheduledMessageReleaser;
+  private final OutboxBacklogCounter backlogCounter;
+  private final UnroutableKeyRetrier unroutableKeyRetrier;
   private final AtomicBoolean routeProbeRunning = new AtomicBoolean();
-  private final RelayLeases leases;
+  private final RelayLeaseCoordinator leases;
   private final List<RelayLane> lanes = new ArrayList<>();
   private final OncePerMinute warningLimiter = new OncePerMinute();
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -128,47 +128,50 @@ public final class RelayEngine implements AutoCloseable {
     this.periodicStoreCallPool = machine.pool(4, threadFactoryFor("periodic"), new DiscardPolicy());
     periodicStoreCallPool.setKeepAliveTime(
         PERIODIC_THREAD_KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS);
-    this.scheduledMessageReleaser = new DueReleases(store, clock::nanos);
+    this.scheduledMessageReleaser = new DueMessageReleaser(store, clock::nanos);
 
-    this.pendingCounts = new PendingCounts(store, clock::nanos);
-    this.routeProbes = new RouteProbes(store, this::canProbeRoutes);
+    this.backlogCounter = new OutboxBacklogCounter(store, clock::nanos);
+    this.unroutableKeyRetrier = new UnroutableKeyRetrier(store, this::canProbeRoutes);
     this.readerExecutor = machine.pool(1, threadFactoryFor("reader"), new DiscardPolicy());
     this.meters = new OutboxMeters(settings.registry(), store.name());
     this.senderPool =
         machine.pool(
             MAX_SENDER_THREADS, threadFactoryFor("sender"), (late, closedPool) -> late.run());
     this.brokerChangeHold =
-        new RelayHold(settings.producer().broker(), PlacementStore.of(store), store.name());
+        new RelayBrokerChangeHold(
+            settings.producer().broker(), PlacementStore.of(store), store.name());
 
-    this.relayStore = new StoreAdapter(store);
-    this.relayLog = new RelayLog(store.name(), clock::nanos);
-    this.readPace = new ReadPace(settings.minPollPause(), clock.nanos());
-    ConfirmedNumbers numbers = new ConfirmedNumbers(relayStore, clock::nanos);
-    RowSender sender = new RowSender(store, settings.producer(), producer, numbers);
+    this.relayStore = new RelayStoreAdapter(store);
+    this.relayLog = new RelayWarningLog(store.name(), clock::nanos);
+    this.readScheduler = new OutboxReadScheduler(settings.minPollPause(), clock.nanos());
+    SentLaneNumberRecorder numbers = new SentLaneNumberRecorder(relayStore, clock::nanos);
+    OutboxRowSender sender = new OutboxRowSender(store, settings.producer(), producer, numbers);
     this.destinations = createDestinations(settings, sender);
     this.brokerReachability =
-        new BrokerContact(settings.producer().broker(), senderPool, leaseDuration, clock.nanos());
-    LeaseTerm term = new LeaseTerm(clock::nanos);
-    RelayMemory memory = new RelayMemory(producer);
-    RowAttempts attempts =
-        new RowAttempts(sender, destinations, brokerReachability, relayLog, clock::nanos);
-    BatchedDeletes deletes =
-        new BatchedDeletes(numbers, lanePool, clock::nanos, readPace::recordDeletion);
-    SharedThread shared = new SharedThread(lanePool, this::schedule, clock::nanos);
-    LaneThreads separate = new LaneThreads(lanePool, senderPool);
+        new RelayBrokerReachability(
+            settings.producer().broker(), senderPool, leaseDuration, clock.nanos());
+    RelayLeaseValidity term = new RelayLeaseValidity(clock::nanos);
+    RelayMemoryLimit memory = new RelayMemoryLimit(producer);
+    RowSendDispatcher attempts =
+        new RowSendDispatcher(sender, destinations, brokerReachability, relayLog, clock::nanos);
+    ConfirmedRowDeleter deletes =
+        new ConfirmedRowDeleter(numbers, lanePool, clock::nanos, readScheduler::recordDeletion);
+    SharedThreadExecutor shared = new SharedThreadExecutor(lanePool, this::schedule, clock::nanos);
+    RelayLaneExecutors separate = new RelayLaneExecutors(lanePool, senderPool);
     // A send may block the thread that lanes share, so no thread is shared if the lanes have
     // only one.
-    LaneThreads steady =
+    RelayLaneExecutors steady =
         settings.laneThreadCount() == 1
             ? separate
-            : new LaneThreads(shared.withFallback(lanePool), shared.withFallback(senderPool));
+            : new RelayLaneExecutors(
+                shared.withFallback(lanePool), shared.withFallback(senderPool));
     for (int lane = 0; lane < store.lanes(); lane++) {
       lanes.add(
           new RelayLane(
               lane,
               relayStore,
               term,
-              readPace,
+              readScheduler,
               memory,
               destinations,
               attempts,
@@ -181,7 +184,7 @@ public final class RelayEngine implements AutoCloseable {
               this::wakeReader));
     }
     this.leases =
-        new RelayLeases(
+        new RelayLeaseCoordinator(
             relayId,
             relayStore,
             leaseDuration,
@@ -190,23 +193,24 @@ public final class RelayEngine implements AutoCloseable {
             producer,
             brokerChangeHold,
             term,
-            readPace,
+            readScheduler,
             brokerReachability,
             relayLog,
             lanes);
-    LaneReader reads =
-        new LaneReader(
+    OutboxBatchReader reads =
+        new OutboxBatchReader(
             relayStore,
             lanes,
-            readPace,
+            readScheduler,
             memory::isFull,
             shared::runDeferringNewTasks,
             clock::nanos);
-    this.reader = new RelayReader(machine, clock, reads, lanes, deletes);
+    this.reader = new RelayReadLoop(machine, clock, reads, lanes, deletes);
   }
 
-  private Destinations createDestinations(RelaySettings settings, RowSender sender) {
-    return new Destinations(
+  private RelayDestinationRegistry createDestinations(
+      RelaySettings settings, OutboxRowSender sender) {
+    return new RelayDestinationRegistry(
         topic -> {
           brokerChangeHold.requireTopicOnThisBroker(topic);
           int count = settings.producer().lanesOf(topic);
@@ -236,10 +240,10 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void start() {
-    meters.registerGauge("rows", "messages", () -> pendingCounts.lastCount().rows());
+    meters.registerGauge("rows", "messages", () -> backlogCounter.lastCount().rows());
     meters.registerGauge(
-        "oldest", "seconds", () -> pendingCounts.lastCount().oldest().toMillis() / 1_000.0);
-    meters.registerGauge("keys.parked", "keys", () -> pendingCounts.lastCount().parked());
+        "oldest", "seconds", () -> backlogCounter.lastCount().oldest().toMillis() / 1_000.0);
+    meters.registerGauge("keys.parked", "keys", () -> backlogCounter.lastCount().parked());
     meters.registerGauge("scheduled", "messages", scheduledMessageReleaser::scheduledCount);
     meters.registerGauge(
         "overdue",
@@ -255,7 +259,7 @@ public final class RelayEngine implements AutoCloseable {
             timer,
             leaseDuration.dividedBy(EXPIRY_CHECKS_PER_LEASE),
             leases::withdrawSendsIfExpired);
-    repeatWithoutOverlap(this::releaseDueScheduledMessages, DueReleases.IDLE_PAUSE);
+    repeatWithoutOverlap(this::releaseDueScheduledMessages, DueMessageReleaser.IDLE_PAUSE);
     repeatWithoutOverlap(this::countPendingAndProbeRoutes, OutboxRelay.COUNTED_EVERY);
     log.info("Relay {} of outbox {} started", relayId, store.name());
   }
@@ -292,12 +296,12 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private void readSoon() {
-    readPace.recordAppend();
+    readScheduler.recordAppend();
     reader.wake();
   }
 
   private void onRowsAppended() {
-    if (readPace.recordAppend()) {
+    if (readScheduler.recordAppend()) {
       reader.wake();
     }
   }
@@ -312,7 +316,7 @@ public final class RelayEngine implements AutoCloseable {
    */
   private void countPendingAndProbeRoutes() {
     try {
-      if (pendingCounts.refreshCount().parked() > 0
+      if (backlogCounter.refreshCount().parked() > 0
           && canProbeRoutes()
           && routeProbeRunning.compareAndSet(false, true)) {
         senderPool.execute(this::probeRoutes);
@@ -332,7 +336,7 @@ public final class RelayEngine implements AutoCloseable {
 
   private void probeRoutes() {
     try {
-      routeProbes.retryUnroutableParkedKeys();
+      unroutableKeyRetrier.retryUnroutableParkedKeys();
     } catch (RuntimeException | Error failure) {
       if (warningLimiter.allows("probe")) {
         log.warn(
@@ -365,22 +369,23 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   public OutboxHealth health() {
-    Pending pending = pendingCounts.lastCount();
+    Pending pending = backlogCounter.lastCount();
     if (closed.get()) {
       return new OutboxHealth(OutboxHealth.Status.CLOSED, List.of("It was closed"), pending);
     }
-    List<Stall> stalls =
+    List<RelaySendStall> stalls =
         lanes.stream()
             .flatMap(lane -> lane.stalls().stream())
             .map(stall -> stall.withCauseFrom(producer))
             .toList();
-    List<String> stalled = new ArrayList<>(Stall.healthProblems(stalls, warnAfter, clock.nanos()));
+    List<String> stalled =
+        new ArrayList<>(RelaySendStall.healthProblems(stalls, warnAfter, clock.nanos()));
     stalled.addAll(scheduledMessageReleaser.healthProblems(warnAfter));
-    pendingCounts.healthProblem().ifPresent(stalled::add);
+    backlogCounter.healthProblem().ifPresent(stalled::add);
     leases.healthProblem().ifPresent(stalled::add);
     stalled.addAll(AtRisk.of(store));
     stalled.addAll(AtRisk.of(transport));
-    brokerReachability.reasonToLeaveLanes().ifPresent(why -> stalled.add(0, why));
+    brokerReachability.reasonToYieldLanes().ifPresent(why -> stalled.add(0, why));
     brokerChangeHold.reason().ifPresent(why -> stalled.add(0, why));
     if (leases.isStarting()) {
       stalled.add("The relay is starting, and waits for the first answer of the store");
@@ -438,8 +443,8 @@ public final class RelayEngine implements AutoCloseable {
     long end = clock.nanos() + timeout.toNanos();
     closing = true;
     ExecutorService closer = machine.pool(1, threadFactoryFor("closing"), new DiscardPolicy());
-    RelayDrain drain =
-        new RelayDrain(
+    RelayShutdownDrain drain =
+        new RelayShutdownDrain(
             relayId,
             machine,
             clock,

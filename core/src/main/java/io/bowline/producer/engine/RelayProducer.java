@@ -3,7 +3,7 @@ package io.bowline.producer.engine;
 
 import io.bowline.message.Message;
 import io.bowline.producer.SendReport;
-import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.producer.engine.send.KeyPipelinePosition;
 import io.bowline.producer.engine.send.SendFuture;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.transport.TransportException;
@@ -24,10 +24,14 @@ public interface RelayProducer {
    *
    * @param number 0 if it has no key, or if its outbox does not number keys
    * @param isResend whether it was sent under that number before
-   * @param placeInRun its place among several messages of its key that are in flight together; null
-   *     if it is sent alone
+   * @param pipelinePosition its place among several messages of its key that are in flight
+   *     together; null if it is sent alone
    */
-  record Numbered(Message message, long number, boolean isResend, @Nullable RunPlace placeInRun) {}
+  record NumberedMessage(
+      Message message,
+      long number,
+      boolean isResend,
+      @Nullable KeyPipelinePosition pipelinePosition) {}
 
   /**
    * A message that the producer has taken.
@@ -35,13 +39,13 @@ public interface RelayProducer {
    * @param numberChecked whether its number is compared with the last one of its key. It is not if
    *     the message was sent before, or was rejected before it entered the window
    */
-  record Started(SendFuture result, boolean numberChecked) {}
+  record StartedSend(SendFuture result, boolean numberChecked) {}
 
   /**
    * Whether several messages of one key can be in flight together, because the transport stores
    * none of them after an earlier one was refused.
    */
-  boolean canPipelineKeyRuns();
+  boolean canPipelineSendsOfKey();
 
   /** The sequence in which this producer numbers the messages of a lane. */
   SentChain chainIdOf(String topic, int lane);
@@ -50,10 +54,10 @@ public interface RelayProducer {
    * Prepares a lane for several messages of one key to be in flight together. Called before the
    * lane's first such send; may wait for the broker.
    */
-  void prepareRuns(String topic, int lane);
+  void prepareLaneForPipelining(String topic, int lane);
 
   /** Sends a message. Unlike the batch path, it waits for room. */
-  Started send(Numbered message);
+  StartedSend send(NumberedMessage message);
 
   /**
    * Sends the first of these messages, as many as need no wait; perhaps none. No other thread may
@@ -61,7 +65,7 @@ public interface RelayProducer {
    *
    * @return those that were taken
    */
-  List<Started> sendWhatFitsWithoutWaiting(List<Numbered> messages);
+  List<StartedSend> sendWhatFitsWithoutWaiting(List<NumberedMessage> messages);
 
   /**
    * The relay takes over keys from another one, which may have noticed a growth of their topic

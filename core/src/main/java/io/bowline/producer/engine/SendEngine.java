@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine;
 
-import io.bowline.engine.CurrentCall;
+import io.bowline.engine.HandlerCallContext;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.Purging;
-import io.bowline.engine.UserText;
 import io.bowline.message.Message;
-import io.bowline.message.engine.MessageInterceptors;
+import io.bowline.message.engine.MessageInterceptorChain;
 import io.bowline.producer.BatchResult;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendContext;
 import io.bowline.producer.SendReport;
 import io.bowline.producer.SendResult;
-import io.bowline.producer.engine.lane.KeyMemory;
+import io.bowline.producer.engine.lane.KeyStateMemoryLimiter;
 import io.bowline.producer.engine.lane.LaneSend;
-import io.bowline.producer.engine.lane.SendProgress;
-import io.bowline.producer.engine.lane.TopicLanes;
+import io.bowline.producer.engine.lane.ProducerTopicRegistry;
+import io.bowline.producer.engine.lane.SendProgressReporter;
 import io.bowline.producer.engine.metrics.SendMeters;
-import io.bowline.producer.engine.metrics.SendObservations;
+import io.bowline.producer.engine.metrics.SendObservationFactory;
 import io.bowline.producer.engine.send.ProducerInstance;
 import io.bowline.producer.engine.send.ProducerSettings;
 import io.bowline.producer.engine.send.SendBatch;
-import io.bowline.producer.engine.send.SendOutcomes;
+import io.bowline.producer.engine.send.SendCompleter;
 import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.retry.SteadyClock;
@@ -75,13 +75,13 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private final SendThreads threads;
   private final SendMeters meters;
   private final SendFactory factory;
-  private final SendOutcomes<LaneSend> outcomes;
-  private final List<MemoryBudget.Share> memoryShares = new CopyOnWriteArrayList<>();
-  private final TopicLanes topics;
-  private final SendEntrance entrance;
-  private final SendProgress progressReporter;
+  private final SendCompleter<LaneSend> outcomes;
+  private final List<MemoryBudget.MemoryQuota> memoryShares = new CopyOnWriteArrayList<>();
+  private final ProducerTopicRegistry topics;
+  private final SendSubmitter submitter;
+  private final SendProgressReporter progressReporter;
   private final ProducerInstance instance;
-  private final MessageInterceptors interceptors;
+  private final MessageInterceptorChain interceptors;
 
   /**
    * The flag that the relay sets to cancel its unfinished sends, including those that wait for
@@ -93,7 +93,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
       Connected broker,
       ProducerSettings settings,
       ProducerInstance instance,
-      MessageInterceptors interceptors) {
+      MessageInterceptorChain interceptors) {
     this.interceptors = interceptors;
     this.settings = settings;
 
@@ -103,35 +103,36 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     meters = new SendMeters(broker.telemetry(), settings.source());
     long bytes = settings.window().bytes();
     MemoryBudget budget = broker.state().memory();
-    MemoryBudget.Share memory =
+    MemoryBudget.MemoryQuota memory =
         settings.windowBytesSetByUser()
-            ? budget.fixedShare(bytes)
-            : budget.newMessageShare(bytes, WINDOW_HEAP_DIVISOR);
+            ? budget.fixedQuota(bytes)
+            : budget.newMessageQuota(bytes, WINDOW_HEAP_DIVISOR);
     outcomes =
-        new SendOutcomes<>(
+        new SendCompleter<>(
             settings.window().messages(), memory::currentLimitBytes, threads, clock, meters);
     meters.registerInFlightGauges(outcomes.window::messages, outcomes.window::bytes);
     meters.registerWindowGauges(settings.window().messages(), memory::currentLimitBytes);
-    ProducerSettings.SentTo sent = settings.sentLogSettings();
+    ProducerSettings.SentLogSettings sent = settings.sentLogSettings();
     meters.registerPurgeLagGauge(() -> Purging.lagSeconds(sent == null ? null : sent.log()));
-    SendAdmission admission =
-        new SendAdmission(broker.state(), outcomes.window, clock, settings, meters);
+    SendBackPressure admission =
+        new SendBackPressure(broker.state(), outcomes.window, clock, settings, meters);
     SendContext.Sender sender = new SendContext.Sender(broker.system(), settings.source());
     factory =
         new SendFactory(
-            settings, clock, new SendObservations(broker.telemetry(), sender), outcomes);
+            settings, clock, new SendObservationFactory(broker.telemetry(), sender), outcomes);
     this.instance = instance;
-    MemoryBudget.Share ofKeys = budget.newCacheShare(MAX_KEY_MEMORY_BYTES, KEY_MEMORY_HEAP_DIVISOR);
-    KeyMemory keys = new KeyMemory(ofKeys::currentLimitBytes);
-    topics = new TopicLanes(broker, settings, instance, outcomes, threads, keys);
+    MemoryBudget.MemoryQuota ofKeys =
+        budget.newCacheQuota(MAX_KEY_MEMORY_BYTES, KEY_MEMORY_HEAP_DIVISOR);
+    KeyStateMemoryLimiter keys = new KeyStateMemoryLimiter(ofKeys::currentLimitBytes);
+    topics = new ProducerTopicRegistry(broker, settings, instance, outcomes, threads, keys);
     topics.registerGauges(meters);
     KeySequences sequences = settings.sequences();
-    KeySequencer sequencing =
+    KeyNumberAssigner sequencing =
         sequences == null
             ? null
-            : new KeySequencer(sequences, settings.source(), admission, outcomes);
-    entrance = new SendEntrance(topics, admission, outcomes, sequencing);
-    progressReporter = new SendProgress(settings, topics);
+            : new KeyNumberAssigner(sequences, settings.source(), admission, outcomes);
+    submitter = new SendSubmitter(topics, admission, outcomes, sequencing);
+    progressReporter = new SendProgressReporter(settings, topics);
     progressReporter.start();
     registerMemoryShare(memory, outcomes.window::heapBytes);
     registerMemoryShare(ofKeys, keys::bytes);
@@ -144,26 +145,28 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     rejectIdOfMessageBeingHandled(intercepted);
     LaneSend send = factory.create(intercepted);
     if (!send.hasFailed()) {
-      entrance.admitOrReject(send);
+      submitter.admitOrReject(send);
     }
     return send.future();
   }
 
   @Override
-  public Started send(Numbered message) {
+  public StartedSend send(NumberedMessage message) {
     LaneSend send = factory.create(message.message());
     send.setAssignedKeyNumber(message.number(), message.isResend());
-    send.placeInRun = message.placeInRun();
+    send.pipelinePosition = message.pipelinePosition();
     send.withdrawalFlag = withdrawalFlag;
-    return toStarted(send, message, !send.hasFailed() && entrance.admitOrReject(send));
+    return toStarted(send, message, !send.hasFailed() && submitter.admitOrReject(send));
   }
 
-  private static Started toStarted(LaneSend send, Numbered message, boolean reachedLane) {
-    return new Started(send.future(), reachedLane && message.number() > 0 && !message.isResend());
+  private static StartedSend toStarted(
+      LaneSend send, NumberedMessage message, boolean reachedLane) {
+    return new StartedSend(
+        send.future(), reachedLane && message.number() > 0 && !message.isResend());
   }
 
   @Override
-  public boolean canPipelineKeyRuns() {
+  public boolean canPipelineSendsOfKey() {
     return broker.transport().keepsOrderAfterRefusal();
   }
 
@@ -173,7 +176,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   }
 
   @Override
-  public void prepareRuns(String topic, int lane) {
+  public void prepareLaneForPipelining(String topic, int lane) {
     broker.transport().prepareRuns(topic, lane);
   }
 
@@ -183,7 +186,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     List<Message> all = interceptors.apply(List.copyOf(messages));
     all.forEach(this::rejectIdOfMessageBeingHandled);
     SendBatch batch = new SendBatch(all.size());
-    entrance.admitOrReject(factory.create(all, batch, start), start);
+    submitter.admitOrReject(factory.create(all, batch, start), start);
     return batch.result();
   }
 
@@ -194,22 +197,22 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   private void rejectIdOfMessageBeingHandled(Message message) {
     String id = message.id().orElse("");
     if ((!id.isEmpty() || !message.headers().isEmpty())
-        && CurrentCall.wouldSkipAsDuplicate(
+        && HandlerCallContext.wouldSkipAsDuplicate(
             message.topic(), id, message.headers(), message.tag().orElse(null))
-        && CurrentCall.readsFromBroker(broker.config().address().toString())) {
+        && HandlerCallContext.readsFromBroker(broker.config().address().toString())) {
       throw new IllegalArgumentException(
           "Message %s is not sent: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
-              .formatted(UserText.truncateAndEscape(id, 200), message.topic()));
+              .formatted(LogSafeText.truncateAndEscape(id, 200), message.topic()));
     }
   }
 
   @Override
-  public List<Started> sendWhatFitsWithoutWaiting(List<Numbered> messages) {
+  public List<StartedSend> sendWhatFitsWithoutWaiting(List<NumberedMessage> messages) {
     if (settings.sequences() != null) {
       return List.of(); // its store of key sequences may make a message wait
     }
     List<LaneSend> sends = factory.createNumbered(messages, withdrawalFlag, clock.nanos());
-    return IntStream.range(0, entrance.admitWithoutWaiting(sends, factory::startMetricTimers))
+    return IntStream.range(0, submitter.admitWithoutWaiting(sends, factory::startMetricTimers))
         .mapToObj(i -> toStarted(sends.get(i), messages.get(i), true))
         .toList();
   }
@@ -258,12 +261,13 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
 
   @Override
   public LongSupplier reserveMemory(int heapDivisor, LongSupplier usedBytes) {
-    MemoryBudget.Share share = broker.state().memory().newMessageShare(Long.MAX_VALUE, heapDivisor);
+    MemoryBudget.MemoryQuota share =
+        broker.state().memory().newMessageQuota(Long.MAX_VALUE, heapDivisor);
     registerMemoryShare(share, usedBytes);
     return share::currentLimitBytes;
   }
 
-  private void registerMemoryShare(MemoryBudget.Share share, LongSupplier usedBytes) {
+  private void registerMemoryShare(MemoryBudget.MemoryQuota share, LongSupplier usedBytes) {
     share.trackUsage(usedBytes);
     memoryShares.add(share);
   }
@@ -271,7 +275,8 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
   @Override
   public void withdrawSends() {
     List<LaneSend> open = outcomes.unresolvedSends();
-    open.forEach(LaneSend::cancelLaterSendsOfRun); // first, so that none overtakes a withdrawn one
+    open.forEach(
+        LaneSend::cancelLaterPipelinedSends); // first, so that none overtakes a withdrawn one
     synchronized (this) {
       withdrawalFlag.set(true);
       withdrawalFlag = new AtomicBoolean();
@@ -301,7 +306,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     outcomes.window.close();
     Set<LaneSend> closing = new LinkedHashSet<>(outcomes.unresolvedSends());
     boolean all = outcomes.window.awaitEmpty(timeout);
-    List<LaneSend> rest = entrance.abandonAll();
+    List<LaneSend> rest = submitter.abandonAll();
     closing.addAll(rest);
     progressReporter.writeLastReports(
         timeout.compareTo(CLOSING_GRACE) < 0 ? timeout : CLOSING_GRACE);
@@ -309,7 +314,7 @@ public final class SendEngine implements ReliableProducer, RelayProducer {
     if (!all) {
       outcomes.window.awaitEmpty(CLOSING_GRACE);
     }
-    memoryShares.forEach(MemoryBudget.Share::close);
+    memoryShares.forEach(MemoryBudget.MemoryQuota::close);
     SendReport report = outcomes.report(resultsOf(List.copyOf(closing)));
     if (threads.close(TimeUnit.SECONDS.toNanos(5))) {
       meters.close();

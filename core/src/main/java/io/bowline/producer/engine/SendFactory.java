@@ -4,14 +4,14 @@ package io.bowline.producer.engine;
 import io.bowline.engine.Names;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Message;
-import io.bowline.producer.engine.RelayProducer.Numbered;
+import io.bowline.producer.engine.RelayProducer.NumberedMessage;
 import io.bowline.producer.engine.lane.LaneSend;
 import io.bowline.producer.engine.metrics.SendObservation;
-import io.bowline.producer.engine.metrics.SendObservations;
+import io.bowline.producer.engine.metrics.SendObservationFactory;
 import io.bowline.producer.engine.send.ProducerSettings;
-import io.bowline.producer.engine.send.SendAttempts;
+import io.bowline.producer.engine.send.SendAttemptTracker;
 import io.bowline.producer.engine.send.SendBatch;
-import io.bowline.producer.engine.send.SendOutcomes;
+import io.bowline.producer.engine.send.SendCompleter;
 import io.bowline.retry.SteadyClock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,8 +28,8 @@ final class SendFactory {
 
   private final ProducerSettings settings;
   private final SteadyClock clock;
-  private final SendObservations observations;
-  private final SendOutcomes<LaneSend> outcomes;
+  private final SendObservationFactory observations;
+  private final SendCompleter<LaneSend> outcomes;
   private final long lastAttemptWithinNanos;
 
   /** Whether generating an id may wait. If not, a batch need not read the clock for each id. */
@@ -38,8 +38,8 @@ final class SendFactory {
   SendFactory(
       ProducerSettings settings,
       SteadyClock clock,
-      SendObservations observations,
-      SendOutcomes<LaneSend> outcomes) {
+      SendObservationFactory observations,
+      SendCompleter<LaneSend> outcomes) {
     this.settings = settings;
     this.clock = clock;
     this.observations = observations;
@@ -81,16 +81,16 @@ final class SendFactory {
    * sends are reported to an observation registry.
    */
   List<LaneSend> createNumbered(
-      List<Numbered> messages, AtomicBoolean withdrawalFlag, long startNanos) {
+      List<NumberedMessage> messages, AtomicBoolean withdrawalFlag, long startNanos) {
     List<LaneSend> sends = new ArrayList<>(messages.size());
-    for (Numbered one : messages) {
+    for (NumberedMessage one : messages) {
       String id = one.message().id().orElse(null);
       if (id == null || observations.usesObservationRegistry()) {
         break;
       }
       LaneSend send = newLaneSend(one.message(), id, null, startNanos);
       send.setAssignedKeyNumber(one.number(), one.isResend());
-      send.placeInRun = one.placeInRun();
+      send.pipelinePosition = one.pipelinePosition();
       send.withdrawalFlag = withdrawalFlag;
       sends.add(send);
     }
@@ -126,7 +126,7 @@ final class SendFactory {
 
   private LaneSend newLaneSend(
       Message message, String id, @Nullable SendBatch batch, long startNanos) {
-    SendAttempts attempts = new SendAttempts(settings.retry(), lastAttemptWithinNanos);
+    SendAttemptTracker attempts = new SendAttemptTracker(settings.retry(), lastAttemptWithinNanos);
     LaneSend send = new LaneSend(message, id, attempts, startNanos, batch);
     if (batch != null) {
       batch.add(send);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.replay.engine;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.TransportException;
 import java.util.Collection;
@@ -23,7 +23,7 @@ final class OtherGroups {
     List<String> warnings =
         topics.stream()
             .flatMap(topic -> warningForTopic(admin, topic, group).stream())
-            .map(warning -> UserText.truncateAndEscape(warning, MAX_WARNING_CHARS))
+            .map(warning -> LogSafeText.truncateAndEscape(warning, MAX_WARNING_CHARS))
             .toList();
     warnings.forEach(warning -> log.warn("{}", warning));
     return warnings;

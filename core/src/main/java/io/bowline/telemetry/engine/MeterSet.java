@@ -41,34 +41,34 @@ public final class MeterSet implements AutoCloseable {
    * The meters in use in each registry. The map is its own lock, and weak, so that an unused
    * registry is not kept.
    */
-  private static final Map<MeterRegistry, Map<Meter.Id, Shared>> METERS_BY_REGISTRY =
+  private static final Map<MeterRegistry, Map<Meter.Id, ReferenceCountedMeter>> METERS_BY_REGISTRY =
       new WeakHashMap<>();
 
   private static final Meter.Id NO_OP_METER_ID =
       new Meter.Id("unused", Tags.empty(), null, null, Meter.Type.OTHER);
 
   private final @Nullable MeterRegistry registry;
-  private final List<Use> retainedMeters = new ArrayList<>();
+  private final List<MeterReference> retainedMeters = new ArrayList<>();
   private boolean closed;
   private boolean warnedOfRefusal;
 
   /** A meter, how many use it, and the parts that a gauge adds up. */
-  private static final class Shared {
+  private static final class ReferenceCountedMeter {
     final Meter meter;
     final List<DoubleSupplier> gaugeValues;
     int userCount;
 
-    Shared(Meter meter, List<DoubleSupplier> gaugeValues) {
+    ReferenceCountedMeter(Meter meter, List<DoubleSupplier> gaugeValues) {
       this.meter = meter;
       this.gaugeValues = gaugeValues;
     }
 
-    Shared(Meter meter) {
+    ReferenceCountedMeter(Meter meter) {
       this(meter, List.of());
     }
   }
 
-  private record Use(Meter.Id id, @Nullable DoubleSupplier gaugeValue) {}
+  private record MeterReference(Meter.Id id, @Nullable DoubleSupplier gaugeValue) {}
 
   /** A set without meters, in this registry; without one its meters do nothing. */
   public MeterSet(@Nullable MeterRegistry registry) {
@@ -109,7 +109,7 @@ public final class MeterSet implements AutoCloseable {
     synchronized (METERS_BY_REGISTRY) {
       try {
         M meter = register.apply(requireNonNull(registry));
-        retainMeter(meter.getId(), null, first -> new Shared(meter));
+        retainMeter(meter.getId(), null, first -> new ReferenceCountedMeter(meter));
         return meter;
       } catch (RuntimeException refused) {
         M unseen = register.apply(new CompositeMeterRegistry());
@@ -158,7 +158,8 @@ public final class MeterSet implements AutoCloseable {
    * Registers a gauge once for all its users, since Micrometer ignores a second registration and
    * warns of it.
    */
-  private Shared registerGauge(Meter.Id id, ToDoubleFunction<DoubleStream> aggregate) {
+  private ReferenceCountedMeter registerGauge(
+      Meter.Id id, ToDoubleFunction<DoubleStream> aggregate) {
     List<DoubleSupplier> parts = new CopyOnWriteArrayList<>();
     Supplier<Number> value =
         () -> aggregate.applyAsDouble(parts.stream().mapToDouble(DoubleSupplier::getAsDouble));
@@ -169,7 +170,7 @@ public final class MeterSet implements AutoCloseable {
             .description(id.getDescription())
             .strongReference(true)
             .register(requireNonNull(registry));
-    return new Shared(gauge, parts);
+    return new ReferenceCountedMeter(gauge, parts);
   }
 
   private void warnOfRefusalOnce(Meter.Id id, RuntimeException refused) {
@@ -182,25 +183,25 @@ public final class MeterSet implements AutoCloseable {
   private void retainMeter(
       Meter.Id id,
       @Nullable DoubleSupplier gaugeValue,
-      Function<Meter.Id, Shared> registerIfAbsent) {
-    Shared shared = metersInUse().computeIfAbsent(id, registerIfAbsent);
+      Function<Meter.Id, ReferenceCountedMeter> registerIfAbsent) {
+    ReferenceCountedMeter shared = metersInUse().computeIfAbsent(id, registerIfAbsent);
     shared.userCount++;
     if (gaugeValue != null) {
       shared.gaugeValues.add(gaugeValue);
     }
-    Use use = new Use(id, gaugeValue);
+    MeterReference use = new MeterReference(id, gaugeValue);
     retainedMeters.add(use);
     if (closed) {
       releaseMeter(use);
     }
   }
 
-  private Map<Meter.Id, Shared> metersInUse() {
+  private Map<Meter.Id, ReferenceCountedMeter> metersInUse() {
     return METERS_BY_REGISTRY.computeIfAbsent(requireNonNull(registry), first -> new HashMap<>());
   }
 
-  private void releaseMeter(Use use) {
-    Shared shared = metersInUse().get(use.id);
+  private void releaseMeter(MeterReference use) {
+    ReferenceCountedMeter shared = metersInUse().get(use.id);
     if (shared == null) {
       return;
     }

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records the meters of observations without creating the observations, which cost twice as much as
- * a send. That is possible only while nothing but {@link StockMetering} would see them. Failures of
- * the registry are logged as by {@link Watched}. Thread-safe.
+ * a send. That is possible only while nothing but {@link MetersOnlyObservationConfig} would see
+ * them. Failures of the registry are logged as by {@link Watched}. Thread-safe.
  */
 public final class ObservationTimers {
   /**
@@ -38,13 +38,13 @@ public final class ObservationTimers {
   private static final Map<MeterRegistry, AtomicInteger> REMOVED_METER_COUNTS =
       Collections.synchronizedMap(new WeakHashMap<>());
 
-  private final StockMetering metersOnlyConfig;
-  private final Map<String, Named> timersByName = new ConcurrentHashMap<>();
+  private final MetersOnlyObservationConfig metersOnlyConfig;
+  private final Map<String, OperationTimers> timersByName = new ConcurrentHashMap<>();
 
   /** Counts the meters that the registry has removed, after which kept ones are looked up again. */
   private final AtomicInteger removedMeterCount;
 
-  private ObservationTimers(StockMetering metersOnlyConfig) {
+  private ObservationTimers(MetersOnlyObservationConfig metersOnlyConfig) {
     this.metersOnlyConfig = metersOnlyConfig;
     this.removedMeterCount =
         REMOVED_METER_COUNTS.computeIfAbsent(
@@ -62,7 +62,8 @@ public final class ObservationTimers {
    * observations.
    */
   public static @Nullable ObservationTimers of(ObservationRegistry registry) {
-    StockMetering stock = TracingAgent.isActive() ? null : StockMetering.of(registry);
+    MetersOnlyObservationConfig stock =
+        TracingAgent.isActive() ? null : MetersOnlyObservationConfig.of(registry);
     return stock == null ? null : new ObservationTimers(stock);
   }
 
@@ -75,7 +76,7 @@ public final class ObservationTimers {
   }
 
   /** The meters of observations whose only attribute is the topic. */
-  public Named forName(String name) {
+  public OperationTimers forName(String name) {
     return timersByName.computeIfAbsent(
         name,
         first ->
@@ -88,8 +89,9 @@ public final class ObservationTimers {
    * @param atStart the attributes of low cardinality, by topic
    * @param onSuccess those that change if it ends without a failure
    */
-  public Named forName(String name, Function<String, KeyValues> atStart, KeyValues onSuccess) {
-    return new Named(name, atStart, onSuccess);
+  public OperationTimers forName(
+      String name, Function<String, KeyValues> atStart, KeyValues onSuccess) {
+    return new OperationTimers(name, atStart, onSuccess);
   }
 
   private long nowNanos() {
@@ -105,14 +107,14 @@ public final class ObservationTimers {
   }
 
   /** The meters of the observations with one name. */
-  public final class Named {
+  public final class OperationTimers {
     private final String name;
     private final Function<String, KeyValues> startAttributes;
     private final KeyValues successAttributes;
     private final boolean enabled;
-    private final Map<String, Series> seriesByTopic = new ConcurrentHashMap<>();
+    private final Map<String, TopicTimers> timersByTopic = new ConcurrentHashMap<>();
 
-    private Named(
+    private OperationTimers(
         String name, Function<String, KeyValues> startAttributes, KeyValues successAttributes) {
       this.name = name;
       this.startAttributes = startAttributes;
@@ -121,22 +123,22 @@ public final class ObservationTimers {
     }
 
     /** Starts to time an operation; null if the name is disabled, or the registry failed. */
-    public @Nullable Sample start(String topic) {
+    public @Nullable TimerSample start(String topic) {
       try {
-        return enabled ? new Sample(seriesOf(topic)) : null;
+        return enabled ? new TimerSample(timersOf(topic)) : null;
       } catch (RuntimeException | LinkageError broken) {
         Watched.logFailure(broken);
         return null;
       }
     }
 
-    private Series seriesOf(String topic) {
-      Series series = seriesByTopic.get(topic);
+    private TopicTimers timersOf(String topic) {
+      TopicTimers series = timersByTopic.get(topic);
       if (series == null || series.removedMetersAtCreation != removedMeterCount.get()) {
         boolean known = series != null;
-        series = new Series(this, startAttributes.apply(topic));
-        if (known || seriesByTopic.size() < MAX_CACHED_TOPICS) {
-          seriesByTopic.put(topic, series);
+        series = new TopicTimers(this, startAttributes.apply(topic));
+        if (known || timersByTopic.size() < MAX_CACHED_TOPICS) {
+          timersByTopic.put(topic, series);
         }
       }
       return series;
@@ -144,9 +146,9 @@ public final class ObservationTimers {
   }
 
   /** The meters of one name and topic. */
-  private final class Series {
+  private final class TopicTimers {
     final int removedMetersAtCreation = removedMeterCount.get();
-    final Named owner;
+    final OperationTimers owner;
     final KeyValues attributes;
     final @Nullable LongTaskTimer activeTimer;
 
@@ -155,7 +157,7 @@ public final class ObservationTimers {
      */
     private volatile @Nullable Timer successTimer;
 
-    Series(Named owner, KeyValues attributes) {
+    TopicTimers(OperationTimers owner, KeyValues attributes) {
       this.owner = owner;
       this.attributes = attributes;
       this.activeTimer =
@@ -184,14 +186,14 @@ public final class ObservationTimers {
   }
 
   /** One running operation. It is stopped once. */
-  public final class Sample {
-    private final Series series;
+  public final class TimerSample {
+    private final TopicTimers topicTimers;
     private final LongTaskTimer.@Nullable Sample activeSample;
     private final long startNanos;
 
-    private Sample(Series series) {
-      this.series = series;
-      this.activeSample = series.activeTimer == null ? null : series.activeTimer.start();
+    private TimerSample(TopicTimers topicTimers) {
+      this.topicTimers = topicTimers;
+      this.activeSample = topicTimers.activeTimer == null ? null : topicTimers.activeTimer.start();
       this.startNanos = nowNanos();
     }
 
@@ -201,7 +203,7 @@ public final class ObservationTimers {
           () ->
               metersOnlyConfig
                   .meters
-                  .counter(series.owner.name + "." + event, toTags(series.attributes))
+                  .counter(topicTimers.owner.name + "." + event, toTags(topicTimers.attributes))
                   .increment());
     }
 
@@ -230,8 +232,8 @@ public final class ObservationTimers {
         for (int i = 0; i < operations; i++) {
           Timer timer =
               failure == null
-                  ? series.successTimer()
-                  : series.timer(changedAttributes, failure.getClass().getSimpleName());
+                  ? topicTimers.successTimer()
+                  : topicTimers.timer(changedAttributes, failure.getClass().getSimpleName());
           timer.record(nanos / operations, TimeUnit.NANOSECONDS);
         }
       } catch (RuntimeException | LinkageError broken) {

@@ -28,11 +28,12 @@ public final class Watched {
       TracingAgent.isActive() ? newFallbackRegistry() : null;
 
   private final Observation observation;
-  private final @Nullable AgentSpan agentSpan;
+  private final @Nullable OpenTelemetryAgentSpan agentSpan;
 
   private Watched(Observation observation) {
     this.observation = observation;
-    this.agentSpan = TracingAgent.isActive() ? AgentSpan.start(observation.getContext()) : null;
+    this.agentSpan =
+        TracingAgent.isActive() ? OpenTelemetryAgentSpan.start(observation.getContext()) : null;
   }
 
   /**

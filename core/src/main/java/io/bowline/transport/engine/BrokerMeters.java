@@ -31,13 +31,13 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
 
   private final MeterSet meters;
   private final String brokerKind;
-  private final Map<String, Connection> metersByConnection = new HashMap<>();
-  private final Map<String, Cause> metersByBlockingCause = new HashMap<>();
+  private final Map<String, ConnectionMeters> metersByConnection = new HashMap<>();
+  private final Map<String, BlockingCauseMeters> metersByBlockingCause = new HashMap<>();
   private final Map<String, LongTaskTimer.Sample> activeSamplesByCause = new HashMap<>();
 
-  private record Connection(Counter lostCounter, Counter restoredCounter) {}
+  private record ConnectionMeters(Counter lostCounter, Counter restoredCounter) {}
 
-  private record Cause(LongTaskTimer ongoingBlockTimer, Timer endedBlockTimer) {}
+  private record BlockingCauseMeters(LongTaskTimer ongoingBlockTimer, Timer endedBlockTimer) {}
 
   /**
    * Measures into a registry.
@@ -75,14 +75,14 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
     }
   }
 
-  private Connection metersOfConnection(String name) {
+  private ConnectionMeters metersOfConnection(String name) {
     return metersByConnection.computeIfAbsent(
         nameOrOverflowTag(metersByConnection, name), this::registerConnectionMeters);
   }
 
-  private Connection registerConnectionMeters(String name) {
+  private ConnectionMeters registerConnectionMeters(String name) {
     Tags tags = Tags.of("broker", brokerKind, "connection", name);
-    return new Connection(
+    return new ConnectionMeters(
         meters.counter("bowline.connection.lost", "Connections to the broker that were lost", tags),
         meters.counter(
             "bowline.connection.restored",
@@ -90,14 +90,14 @@ public final class BrokerMeters implements BrokerEvents, AutoCloseable {
             tags));
   }
 
-  private Cause metersOfCause(String name) {
+  private BlockingCauseMeters metersOfCause(String name) {
     return metersByBlockingCause.computeIfAbsent(
         nameOrOverflowTag(metersByBlockingCause, name), this::registerBlockingCauseMeters);
   }
 
-  private Cause registerBlockingCauseMeters(String name) {
+  private BlockingCauseMeters registerBlockingCauseMeters(String name) {
     Tags tags = Tags.of("broker", brokerKind, "cause", name);
-    return new Cause(
+    return new BlockingCauseMeters(
         meters.add(
             LongTaskTimer.builder("bowline.broker.blocked.active")
                     .description("How long the broker has been refusing messages")

@@ -29,7 +29,7 @@ public final class ReleasingSubscription implements Subscription {
   private final int maxAwaitingRedelivery;
 
   /** The released messages that wait for their redelivery, in the order of their release. */
-  private final List<Waiting> awaitingRedelivery = new ArrayList<>();
+  private final List<ScheduledRedelivery> awaitingRedelivery = new ArrayList<>();
 
   /**
    * For each delivery that was given back to be delivered again, its latest redelivery. Only that
@@ -49,7 +49,7 @@ public final class ReleasingSubscription implements Subscription {
    */
   private int nextRoundRobinLane;
 
-  private record Waiting(Redelivery delivery, long dueNanos) {}
+  private record ScheduledRedelivery(Redelivery delivery, long dueNanos) {}
 
   /**
    * Wraps a subscription.
@@ -74,7 +74,8 @@ public final class ReleasingSubscription implements Subscription {
     Redelivery next = new Redelivery(original, delivery.attempt() + 1);
     latestRedeliveries.put(original, next);
     lastAttemptByMessage.put(identityOf(delivery), delivery.attempt());
-    awaitingRedelivery.add(new Waiting(next, System.nanoTime() + Math.max(0, delay.toNanos())));
+    awaitingRedelivery.add(
+        new ScheduledRedelivery(next, System.nanoTime() + Math.max(0, delay.toNanos())));
     return true;
   }
 
@@ -113,7 +114,7 @@ public final class ReleasingSubscription implements Subscription {
     long wait = deadlineNanos - now;
     List<Delivery> due = new ArrayList<>();
     Map<Integer, Integer> used = new HashMap<>();
-    for (Waiting one : waitingInRoundRobinOrder()) {
+    for (ScheduledRedelivery one : waitingInRoundRobinOrder()) {
       int lane = one.delivery.lane();
       if (due.size() < max && used.getOrDefault(lane, 0) < maxByLane.applyAsInt(lane)) {
         wait = Math.min(wait, one.dueNanos - now);
@@ -144,7 +145,7 @@ public final class ReleasingSubscription implements Subscription {
     return Stream.concat(due.stream(), fresh.stream()).map(this::withMonotonicAttempt).toList();
   }
 
-  private List<Waiting> waitingInRoundRobinOrder() {
+  private List<ScheduledRedelivery> waitingInRoundRobinOrder() {
     return awaitingRedelivery.stream()
         .sorted(
             Comparator.comparingLong(
@@ -160,7 +161,9 @@ public final class ReleasingSubscription implements Subscription {
     if (awaitingRedelivery.size() < maxAwaitingRedelivery) {
       return Set.of();
     }
-    int share = maxAwaitingRedelivery / Math.max(1, Capabilities.lanePausing(delegate).laneCount());
+    int share =
+        maxAwaitingRedelivery
+            / Math.max(1, TransportCapabilityLookup.lanePausing(delegate).laneCount());
     Map<Integer, Integer> counts = new HashMap<>();
     awaitingRedelivery.forEach(one -> counts.merge(one.delivery.lane(), 1, Integer::sum));
     counts.values().removeIf(count -> count < share);

@@ -3,23 +3,23 @@ package io.bowline.consumer.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.consumer.engine.admission.Gate;
-import io.bowline.consumer.engine.failure.DeadLettering;
-import io.bowline.consumer.engine.failure.EarlyMessages;
+import io.bowline.consumer.engine.admission.CallAdmissionGate;
+import io.bowline.consumer.engine.failure.DeadLetterCoordinator;
 import io.bowline.consumer.engine.failure.FailureHandler;
+import io.bowline.consumer.engine.failure.FailureHandlingComponents;
 import io.bowline.consumer.engine.failure.FailurePolicy;
-import io.bowline.consumer.engine.failure.FailureRules;
-import io.bowline.consumer.engine.handling.Diversions;
-import io.bowline.consumer.engine.handling.FailureClasses;
-import io.bowline.consumer.engine.handling.HandlerCall;
-import io.bowline.consumer.engine.handling.HandlerThreads;
-import io.bowline.consumer.engine.handling.QueueSteps;
-import io.bowline.consumer.engine.health.CallMeters;
-import io.bowline.consumer.engine.health.HealthMonitor;
+import io.bowline.consumer.engine.failure.OutOfTurnResender;
+import io.bowline.consumer.engine.handling.DiversionChain;
+import io.bowline.consumer.engine.handling.HandlerAdapter;
+import io.bowline.consumer.engine.handling.HandlerFailureClassifier;
+import io.bowline.consumer.engine.handling.HandlerThreadPool;
+import io.bowline.consumer.engine.handling.KeyQueueOperations;
+import io.bowline.consumer.engine.health.ConsumerHealthMonitor;
+import io.bowline.consumer.engine.health.HandlerCallMeters;
 import io.bowline.consumer.engine.held.Arrivals;
-import io.bowline.consumer.engine.held.EarlierDeliveries;
+import io.bowline.consumer.engine.held.AssignedLaneState;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.consumer.engine.held.RedeliveryTracker;
 import io.bowline.machine.Machine;
 import io.bowline.retry.Retry;
 import io.bowline.telemetry.engine.MeterSet;
@@ -43,38 +43,42 @@ import org.junit.jupiter.api.Test;
 
 /** What goes wrong in the engine itself, as when memory or threads run out, stops no key. */
 class KeyQueueRunnerTest {
-  private final LaneMessages lane = new LaneMessages(0);
+  private final AssignedLaneState lane = new AssignedLaneState(0);
   private final List<InFlightMessage> handled = new CopyOnWriteArrayList<>();
   private final List<InFlightMessage> finished = new CopyOnWriteArrayList<>();
 
-  private KeyQueueRunner worker(HandlerThreads threads) {
-    FailurePolicy handling = new FailurePolicy(Retry.attempts(3), FailureClasses.DEFAULT, false);
-    Gate gate = new Gate("test", null, null, null, System::nanoTime, threads::runAfter);
-    HealthMonitor monitor =
-        new HealthMonitor("test", Long.MAX_VALUE, 0, 4, System::nanoTime, gate, List::of);
-    CallHooks watch =
-        new CallHooks(
+  private KeyQueueRunner worker(HandlerThreadPool threads) {
+    FailurePolicy handling =
+        new FailurePolicy(Retry.attempts(3), HandlerFailureClassifier.DEFAULT, false);
+    CallAdmissionGate gate =
+        new CallAdmissionGate("test", null, null, null, System::nanoTime, threads::runAfter);
+    ConsumerHealthMonitor monitor =
+        new ConsumerHealthMonitor("test", Long.MAX_VALUE, 0, 4, System::nanoTime, gate, List::of);
+    HandlerCallHooks watch =
+        new HandlerCallHooks(
             gate,
             monitor,
-            new CallMeters(new MeterSet(null), Tags.empty()),
+            new HandlerCallMeters(new MeterSet(null), Tags.empty()),
             null,
             null,
-            new EarlierDeliveries());
-    HandlerCall handler = HandlerCall.ofBlockingHandler(message -> {});
-    QueueSteps steps = QueueSteps.of(handler, 4, threads);
-    FailureRules rules = new FailureRules(handling, null, null, null, new Random(1));
+            new RedeliveryTracker());
+    HandlerAdapter handler = HandlerAdapter.ofBlockingHandler(message -> {});
+    KeyQueueOperations steps = KeyQueueOperations.of(handler, 4, threads);
+    FailureHandlingComponents rules =
+        new FailureHandlingComponents(handling, null, null, null, new Random(1));
     FailureHandler failures =
         new FailureHandler(
             steps,
             rules,
-            new DeadLettering(steps, rules, gate),
-            new EarlyMessages(new ScriptedTransport().connected(), "test", steps),
+            new DeadLetterCoordinator(steps, rules, gate),
+            new OutOfTurnResender(new ScriptedTransport().connected(), "test", steps),
             null);
     return new KeyQueueRunner(
         steps,
         handler,
         4,
-        new KeyQueueRunner.Stages(null, new Diversions(List.of()), null, watch, failures));
+        new KeyQueueRunner.ProcessingStages(
+            null, new DiversionChain(List.of()), null, watch, failures));
   }
 
   private InFlightMessage work(String key, Consumer<InFlightMessage> sink) {
@@ -83,7 +87,7 @@ class KeyQueueRunnerTest {
 
   @Test
   void aKeyGoesOnWhereItsEngineBrokeOff() {
-    HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 1, Thread::new);
+    HandlerThreadPool threads = new HandlerThreadPool(Machine.REAL, "test", 1, Thread::new);
     AtomicInteger toFail = new AtomicInteger(2);
     Consumer<InFlightMessage> sink =
         inFlight -> {
@@ -126,7 +130,7 @@ class KeyQueueRunnerTest {
   void aThreadThatCannotBeStartedCostsNoMessage() {
     AtomicInteger refusals = new AtomicInteger(3);
     ThreadFactory kind = task -> new Unstartable(task, refusals);
-    HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 4, kind);
+    HandlerThreadPool threads = new HandlerThreadPool(Machine.REAL, "test", 4, kind);
     KeyQueueRunner worker = worker(threads);
     worker.addArrivedMessages(List.of(work("a", finished::add), work("b", finished::add)), 2);
     Await.until("both are finished", () -> finished.size() == 2);
@@ -135,7 +139,7 @@ class KeyQueueRunnerTest {
 
   @Test
   void threadsThatWereStoppedRunNothingMore() {
-    HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 1, Thread::new);
+    HandlerThreadPool threads = new HandlerThreadPool(Machine.REAL, "test", 1, Thread::new);
     KeyQueueRunner worker = worker(threads);
     Consumer<InFlightMessage> sink =
         inFlight -> {
@@ -151,7 +155,7 @@ class KeyQueueRunnerTest {
   /** Each of these is finished only while all are at work. */
   @Test
   void asManyThreadsHelpAsThereAreLines() {
-    HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 8, Thread::new);
+    HandlerThreadPool threads = new HandlerThreadPool(Machine.REAL, "test", 8, Thread::new);
     CyclicBarrier together = new CyclicBarrier(8);
     Consumer<InFlightMessage> sink =
         inFlight -> {
@@ -176,7 +180,7 @@ class KeyQueueRunnerTest {
   /** What arrived with a message whose handler never returns is handled all the same. */
   @Test
   void aHungLineKeepsNoOtherBack() {
-    HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 2, Thread::new);
+    HandlerThreadPool threads = new HandlerThreadPool(Machine.REAL, "test", 2, Thread::new);
     CountDownLatch never = new CountDownLatch(1);
     CountDownLatch hanging = new CountDownLatch(1);
     Consumer<InFlightMessage> hangs =

@@ -17,7 +17,7 @@ class BaselineTest {
   private final GapDetector detector = new GapDetector("orders", "billing", GRACE);
   private long now = 1_000_000;
 
-  private ArrivalKind arrives(Received message) {
+  private SequenceCheckResult arrives(Received message) {
     return detector.onMessageArrived(0, message, false, now);
   }
 
@@ -40,8 +40,8 @@ class BaselineTest {
 
   @Test
   void nothingBeforeTheFirstContactIsAskedFor() {
-    assertEquals(ArrivalKind.BASELINE, arrives(USUAL.at(90)));
-    assertEquals(ArrivalKind.BEFORE_BASELINE, arrives(USUAL.at(3)));
+    assertEquals(SequenceCheckResult.BASELINE, arrives(USUAL.at(90)));
+    assertEquals(SequenceCheckResult.BEFORE_BASELINE, arrives(USUAL.at(3)));
     assertEquals(List.of(), afterGrace());
   }
 
@@ -54,7 +54,7 @@ class BaselineTest {
   @Test
   void aJumpBeforeThatIsANewBeginning() {
     arrive(90, 92);
-    assertEquals(ArrivalKind.BASELINE, arrives(USUAL.at(94)));
+    assertEquals(SequenceCheckResult.BASELINE, arrives(USUAL.at(94)));
     assertEquals(List.of(), afterGrace());
     arrive(95, 97);
     assertEquals(List.of("96-96"), afterGrace());
@@ -122,7 +122,8 @@ class BaselineTest {
     }
     arrive(97);
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 7, 0);
-    assertEquals(List.of(new GapNews.Unchecked(chain, 90, 97, 2)), detector.takeGapEvents(now));
+    assertEquals(
+        List.of(new GapEvent.NumbersUnchecked(chain, 90, 97, 2)), detector.takeGapEvents(now));
   }
 
   @Test

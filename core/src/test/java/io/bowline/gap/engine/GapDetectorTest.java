@@ -43,7 +43,7 @@ class GapDetectorTest {
     }
   }
 
-  private ArrivalKind arrives(Received message) {
+  private SequenceCheckResult arrives(Received message) {
     return detector.onMessageArrived(message.origin().lane(), message, false, now);
   }
 
@@ -81,7 +81,7 @@ class GapDetectorTest {
   @Test
   void lateArrivalWithinTheGraceIsNoGap() {
     arrive(1, 2, 4);
-    assertEquals(ArrivalKind.LATE, arrives(USUAL.at(3)));
+    assertEquals(SequenceCheckResult.LATE, arrives(USUAL.at(3)));
     assertEquals(List.of(), afterGrace());
     assertEquals(List.of(), detector.openGaps());
   }
@@ -96,7 +96,7 @@ class GapDetectorTest {
     arrives(USUAL.open(6, 2)); // 3 was confirmed meanwhile
     assertEquals(List.of(), reported());
     assertEquals(List.of("GAP 3-3[]"), afterGrace());
-    assertEquals(ArrivalKind.LATE, arrives(USUAL.at(4)));
+    assertEquals(SequenceCheckResult.LATE, arrives(USUAL.at(4)));
   }
 
   @Test
@@ -116,9 +116,9 @@ class GapDetectorTest {
     arrive(1, 2);
     arrives(USUAL.open(6, 0, new Range(3, 5)));
     assertEquals(List.of(), afterGrace());
-    assertEquals(ArrivalKind.LATE, arrives(USUAL.at(4)));
+    assertEquals(SequenceCheckResult.LATE, arrives(USUAL.at(4)));
     detector.markCompleted(0, USUAL.at(4), false);
-    assertEquals(ArrivalKind.DUPLICATE, arrives(USUAL.at(4)));
+    assertEquals(SequenceCheckResult.DUPLICATE, arrives(USUAL.at(4)));
   }
 
   @Test
@@ -134,7 +134,7 @@ class GapDetectorTest {
   void aGapThatIsFilledIsReported() {
     arrive(1, 2, 6);
     assertEquals(List.of("GAP 3-5[]"), afterGrace());
-    assertEquals(ArrivalKind.LATE, arrives(USUAL.at(4)));
+    assertEquals(SequenceCheckResult.LATE, arrives(USUAL.at(4)));
     assertEquals(List.of("FILLED 4-4[]"), reported());
     assertEquals(2, detector.openGaps().size());
     assertEquals(List.of(), afterGrace());
@@ -149,21 +149,21 @@ class GapDetectorTest {
     assertEquals(List.of("DISMISSED 3-3[]"), reported());
     assertTrue(!detector.closeGap(gap, State.DISMISSED));
     assertEquals(List.of(), detector.openGaps());
-    assertEquals(ArrivalKind.LATE, arrives(USUAL.at(3)), "it was never done: no duplicate");
+    assertEquals(SequenceCheckResult.LATE, arrives(USUAL.at(3)), "it was never done: no duplicate");
   }
 
   @Test
   void duplicatesAreReported() {
     arrive(1, 2, 3);
-    assertEquals(ArrivalKind.DUPLICATE, arrives(USUAL.at(2)));
-    assertEquals(ArrivalKind.DUPLICATE, arrives(USUAL.at(3)));
-    assertEquals(ArrivalKind.IN_ORDER, arrives(USUAL.at(4)));
+    assertEquals(SequenceCheckResult.DUPLICATE, arrives(USUAL.at(2)));
+    assertEquals(SequenceCheckResult.DUPLICATE, arrives(USUAL.at(3)));
+    assertEquals(SequenceCheckResult.IN_ORDER, arrives(USUAL.at(4)));
   }
 
   @Test
   void theFirstContactIsABaseline() {
-    assertEquals(ArrivalKind.BASELINE, arrives(USUAL.at(90)));
-    assertEquals(ArrivalKind.BEFORE_BASELINE, arrives(USUAL.at(3)));
+    assertEquals(SequenceCheckResult.BASELINE, arrives(USUAL.at(90)));
+    assertEquals(SequenceCheckResult.BEFORE_BASELINE, arrives(USUAL.at(3)));
     assertEquals(List.of(), afterGrace());
   }
 
@@ -180,7 +180,7 @@ class GapDetectorTest {
     arrives(USUAL.source("other").at(9));
     arrives(USUAL.epoch(8).at(20));
     arrives(USUAL.lane(1).at(30));
-    assertEquals(ArrivalKind.IN_ORDER, arrives(USUAL.at(3)));
+    assertEquals(SequenceCheckResult.IN_ORDER, arrives(USUAL.at(3)));
     assertEquals(List.of(), afterGrace());
   }
 
@@ -188,10 +188,10 @@ class GapDetectorTest {
   void aRestartedProducerIsDistinguishedFromAZombie() {
     arrive(1, 2);
     LaneNumber opening = new LaneNumber(0, 1, 0, List.of(), 1, 7);
-    assertEquals(ArrivalKind.RESTARTED, arrives(USUAL.epoch(8).at(opening)));
-    assertEquals(ArrivalKind.DUPLICATE, arrives(USUAL.at(2)));
-    assertEquals(ArrivalKind.ZOMBIE, arrives(USUAL.at(3)));
-    assertEquals(ArrivalKind.ZOMBIE, arrives(USUAL.at(5)));
+    assertEquals(SequenceCheckResult.RESTARTED, arrives(USUAL.epoch(8).at(opening)));
+    assertEquals(SequenceCheckResult.DUPLICATE, arrives(USUAL.at(2)));
+    assertEquals(SequenceCheckResult.ZOMBIE, arrives(USUAL.at(3)));
+    assertEquals(SequenceCheckResult.ZOMBIE, arrives(USUAL.at(5)));
     assertEquals(List.of("GAP 4-4[]"), afterGrace());
   }
 
@@ -210,7 +210,7 @@ class GapDetectorTest {
   @Test
   void messageFromAnotherLaneProvesNothing() {
     arrive(1, 2);
-    assertEquals(ArrivalKind.OTHER_LANE, arrives(USUAL.at(LaneNumber.of(3, 90))));
+    assertEquals(SequenceCheckResult.OTHER_LANE, arrives(USUAL.at(LaneNumber.of(3, 90))));
     assertEquals(List.of(), afterGrace());
   }
 
@@ -249,19 +249,19 @@ class GapDetectorTest {
     arrives(USUAL.lane(1).at(2));
     arrives(USUAL.lane(1).at(4));
     detector.forgetLanes(Set.of(0));
-    assertEquals(ArrivalKind.BASELINE, arrives(USUAL.at(9)));
+    assertEquals(SequenceCheckResult.BASELINE, arrives(USUAL.at(9)));
     assertEquals(List.of("GAP 3-3[]"), afterGrace());
   }
 
   @Test
   void missingRangesAreBoundedAndAllReported() {
     arrive(1, 2);
-    for (long number = 4; number <= 4 + 2L * MissingRanges.DEFAULT_MAX_RANGES; number += 2) {
+    for (long number = 4; number <= 4 + 2L * MissingRangeList.DEFAULT_MAX_RANGES; number += 2) {
       arrive(number);
     }
     assertEquals(List.of("GAP 3-3[]"), reported(), "it is one too many, so it is reported at once");
-    assertEquals(MissingRanges.DEFAULT_MAX_RANGES, detector.openGaps().size());
-    assertEquals(MissingRanges.DEFAULT_MAX_RANGES, afterGrace().size());
+    assertEquals(MissingRangeList.DEFAULT_MAX_RANGES, detector.openGaps().size());
+    assertEquals(MissingRangeList.DEFAULT_MAX_RANGES, afterGrace().size());
   }
 
   @Test

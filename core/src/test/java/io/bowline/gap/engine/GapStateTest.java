@@ -95,23 +95,26 @@ class GapStateTest {
     complete(4);
     restart();
     assertEquals(List.of(), afterGrace());
-    assertEquals(ArrivalKind.LATE, detector.onMessageArrived(0, USUAL.at(3), true, now));
-    assertEquals(ArrivalKind.DUPLICATE, detector.onMessageArrived(0, USUAL.at(4), true, now));
-    assertEquals(ArrivalKind.IN_ORDER, detector.onMessageArrived(0, USUAL.at(5), true, now));
+    assertEquals(SequenceCheckResult.LATE, detector.onMessageArrived(0, USUAL.at(3), true, now));
+    assertEquals(
+        SequenceCheckResult.DUPLICATE, detector.onMessageArrived(0, USUAL.at(4), true, now));
+    assertEquals(
+        SequenceCheckResult.IN_ORDER, detector.onMessageArrived(0, USUAL.at(5), true, now));
     assertEquals(List.of(), afterGrace());
   }
 
   @Test
   void uncompletedMessageFarAheadMayBeRedelivered() {
     done(1, 2);
-    long far = 3 + Completed.WINDOW_BITS;
+    long far = 3 + CompletedSequenceSet.WINDOW_BITS;
     for (long number = 3; number < far + 100; number++) {
       arrive(number);
     }
     arrive(far + 110);
     restart();
-    assertEquals(ArrivalKind.LATE, detector.onMessageArrived(0, USUAL.at(3), true, now));
-    assertEquals(ArrivalKind.LATE, detector.onMessageArrived(0, USUAL.at(far + 50), true, now));
+    assertEquals(SequenceCheckResult.LATE, detector.onMessageArrived(0, USUAL.at(3), true, now));
+    assertEquals(
+        SequenceCheckResult.LATE, detector.onMessageArrived(0, USUAL.at(far + 50), true, now));
     assertFalse(isCompleted(far + 50));
   }
 
@@ -226,18 +229,19 @@ class GapStateTest {
     assertTrue(isCompleted(5));
     restart();
     assertFalse(isCompleted(3));
-    assertEquals(ArrivalKind.LATE, detector.onMessageArrived(0, USUAL.at(3), false, now));
+    assertEquals(SequenceCheckResult.LATE, detector.onMessageArrived(0, USUAL.at(3), false, now));
     assertFalse(isCompleted(3), "it came, and is not completed yet");
     complete(3);
     assertTrue(isCompleted(3));
     assertFalse(isCompleted(4));
-    assertEquals(ArrivalKind.DUPLICATE, detector.onMessageArrived(0, USUAL.at(3), false, now));
+    assertEquals(
+        SequenceCheckResult.DUPLICATE, detector.onMessageArrived(0, USUAL.at(3), false, now));
   }
 
   @Test
   void aGapIsNeverTakenForCompletedHoweverFarTheChainGoesOn() {
     done(1, 2);
-    for (long number = 4; number < 3 * Completed.WINDOW_BITS; number++) {
+    for (long number = 4; number < 3 * CompletedSequenceSet.WINDOW_BITS; number++) {
       done(number);
     }
     assertEquals(List.of("GAP 3-3"), afterGrace());
@@ -266,12 +270,12 @@ class GapStateTest {
 
   @Test
   void theHighestNumbersSetAsideAreKept() {
-    for (long number = 1; number <= 2 * Done.MAX_RANGES + 2; number++) {
+    for (long number = 1; number <= 2 * ResolvedSequenceSet.MAX_RANGES + 2; number++) {
       arrive(number);
       detector.markCompleted(0, USUAL.at(number), number % 2 == 0);
     }
     List<Range> kept = state().counts().setAside();
-    assertEquals(Done.MAX_RANGES, kept.size());
+    assertEquals(ResolvedSequenceSet.MAX_RANGES, kept.size());
     assertEquals(new Range(4, 4), kept.get(0));
   }
 

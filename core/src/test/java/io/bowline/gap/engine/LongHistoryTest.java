@@ -27,8 +27,8 @@ class LongHistoryTest {
   private long now = 1_000_000;
 
   private GapDetector withStore() {
-    SavedChains store =
-        new SavedChains() {
+    ChainStateLoader store =
+        new ChainStateLoader() {
           @Override
           public @Nullable ChainState load(Gap.Chain chain) {
             loaded.add(chain);
@@ -72,7 +72,7 @@ class LongHistoryTest {
     }
   }
 
-  private List<GapNews> afterGrace() {
+  private List<GapEvent> afterGrace() {
     now += GRACE.toMillis();
     return detector.takeGapEvents(now);
   }
@@ -85,7 +85,7 @@ class LongHistoryTest {
   @Test
   void anEvictedChainIsLoadedAndShowsItsLoss() {
     process(USUAL, 1, 2);
-    runs(ChainTable.MAX_CHAINS, 1);
+    runs(ChainTrackerTable.MAX_CHAINS, 1);
 
     process(USUAL, 4);
 
@@ -120,7 +120,7 @@ class LongHistoryTest {
   void aChainStaysWhileOneOfItsMessagesIsUnfinished() {
     process(USUAL, 1);
     arrive(USUAL, 2);
-    runs(ChainTable.MAX_CHAINS, 1);
+    runs(ChainTrackerTable.MAX_CHAINS, 1);
 
     detector.markCompleted(0, USUAL.at(2), false);
     process(USUAL, 3);
@@ -132,40 +132,40 @@ class LongHistoryTest {
   void aChainThatNeitherMemoryNorStoreHasIsReportedAsForgotten() {
     detector = new GapDetector("orders", "billing", GRACE);
     process(USUAL, 1, 2);
-    runs(ChainTable.MAX_CHAINS, 1);
+    runs(ChainTrackerTable.MAX_CHAINS, 1);
 
     process(USUAL, 9);
 
     Gap.Chain shop = new Gap.Chain("orders", "billing", "shop", 7, 0);
-    assertEquals(List.of(new GapNews.Forgotten(shop, 9)), afterGrace());
+    assertEquals(List.of(new GapEvent.ChainStateExpired(shop, 9)), afterGrace());
   }
 
   @Test
   void aChainWithMissingNumbersIsEvictedAfterThoseWithout() {
     process(USUAL, 1, 2, 4);
-    runs(ChainTable.MAX_CHAINS, 1);
+    runs(ChainTrackerTable.MAX_CHAINS, 1);
 
     assertEquals(List.of("shop 3"), gapsAfterGrace());
   }
 
   @Test
   void gapsThatDoNotFitIntoMemoryAreReported() {
-    runs(ChainTable.MAX_CHAINS + 1, 1, 3);
+    runs(ChainTrackerTable.MAX_CHAINS + 1, 1, 3);
 
     long dropped =
         afterGrace().stream()
-            .filter(news -> news instanceof GapNews.Dropped gap && gap.isStillInStore())
+            .filter(news -> news instanceof GapEvent.GapEvicted gap && gap.isStillInStore())
             .count();
 
-    assertEquals(ChainTable.MAX_CHAINS / 10, dropped);
-    assertEquals(ChainTable.MAX_CHAINS + 1 - dropped, detector.openGaps().size());
+    assertEquals(ChainTrackerTable.MAX_CHAINS / 10, dropped);
+    assertEquals(ChainTrackerTable.MAX_CHAINS + 1 - dropped, detector.openGaps().size());
   }
 
   @Test
   void aGapBeyondTheLimitOfItsChainIsReported() {
     process(
         USUAL,
-        LongStream.rangeClosed(0, MissingRanges.DEFAULT_MAX_RANGES + 1)
+        LongStream.rangeClosed(0, MissingRangeList.DEFAULT_MAX_RANGES + 1)
             .map(i -> 2 * i + 1)
             .toArray());
 
@@ -173,7 +173,7 @@ class LongHistoryTest {
         afterGrace().stream()
             .flatMap(
                 news ->
-                    news instanceof GapNews.Dropped one
+                    news instanceof GapEvent.GapEvicted one
                         ? Stream.of(one.gap().from())
                         : Stream.empty())
             .toList();

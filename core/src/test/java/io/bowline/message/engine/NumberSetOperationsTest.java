@@ -37,7 +37,7 @@ class NumberSetOperationsTest {
     }
   }
 
-  private static void same(Set<Long> expected, NumberSet numbers) {
+  private static void same(Set<Long> expected, NumberRangeSet numbers) {
     assertEquals(expected, all(numbers.ranges()));
     assertEquals(expected.size(), numbers.cardinality());
     List<Range> ranges = numbers.ranges();
@@ -51,8 +51,8 @@ class NumberSetOperationsTest {
     for (int i = 0; i < 2_000; i++) {
       List<Range> one = any();
       List<Range> two = any();
-      NumberSet first = NumberSet.of(one);
-      NumberSet second = NumberSet.of(two);
+      NumberRangeSet first = NumberRangeSet.of(one);
+      NumberRangeSet second = NumberRangeSet.of(two);
       same(all(one), first);
       Set<Long> rest =
           all(one).stream()

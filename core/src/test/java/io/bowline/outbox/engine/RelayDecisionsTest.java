@@ -10,7 +10,7 @@ import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.Standing;
-import io.bowline.outbox.engine.leases.FairShare;
+import io.bowline.outbox.engine.leases.RelayRebalancePlan;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -18,20 +18,20 @@ import org.junit.jupiter.api.Test;
 
 /** How lanes are shared, and what is reported. */
 final class RelayDecisionsTest {
-  private static FairShare share(int mine, int relays, int free) {
-    return FairShare.of(32, mine, new Standing(List.of(), relays, free));
+  private static RelayRebalancePlan share(int mine, int relays, int free) {
+    return RelayRebalancePlan.of(32, mine, new Standing(List.of(), relays, free));
   }
 
   @Test
   void eachRelayHasAsManyLanesAsTheOthersRoundedUp() {
-    assertEquals(new FairShare(32, 0), share(0, 1, 32));
-    assertEquals(new FairShare(0, 16), share(32, 2, 0));
-    assertEquals(new FairShare(11, 0), share(0, 3, 20));
-    assertEquals(new FairShare(5, 0), share(0, 3, 5));
-    assertEquals(new FairShare(0, 0), share(11, 3, 0));
-    assertEquals(new FairShare(0, 1), share(1 + 1, 32, 9));
-    assertEquals(new FairShare(1, 0), share(0, 40, 9));
-    assertEquals(new FairShare(32, 0), share(0, 0, 32));
+    assertEquals(new RelayRebalancePlan(32, 0), share(0, 1, 32));
+    assertEquals(new RelayRebalancePlan(0, 16), share(32, 2, 0));
+    assertEquals(new RelayRebalancePlan(11, 0), share(0, 3, 20));
+    assertEquals(new RelayRebalancePlan(5, 0), share(0, 3, 5));
+    assertEquals(new RelayRebalancePlan(0, 0), share(11, 3, 0));
+    assertEquals(new RelayRebalancePlan(0, 1), share(1 + 1, 32, 9));
+    assertEquals(new RelayRebalancePlan(1, 0), share(0, 40, 9));
+    assertEquals(new RelayRebalancePlan(32, 0), share(0, 0, 32));
   }
 
   /** However they come and go, shares of all suffice for all lanes, and nobody starves. */

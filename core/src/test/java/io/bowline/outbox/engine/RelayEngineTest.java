@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.machine.Machine;
 import io.bowline.message.Message;
-import io.bowline.move.engine.Placement;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.outbox.EmptyOutbox;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
@@ -235,7 +235,8 @@ final class RelayEngineTest {
     }
     start(new Placed());
     broker.nextSend();
-    assertTrue(placements.readAll().stream().map(Placement::topic).anyMatch("orders"::equals));
+    assertTrue(
+        placements.readAll().stream().map(TopicBrokerPlacement::topic).anyMatch("orders"::equals));
   }
 
   @Test

@@ -2,9 +2,9 @@
 package io.bowline.jdbc;
 
 import io.bowline.engine.LateStart;
-import io.bowline.jdbc.engine.durable.BrokerLink;
+import io.bowline.jdbc.engine.durable.DurableRelayConnection;
 import io.bowline.jdbc.engine.durable.DurableWriter;
-import io.bowline.jdbc.engine.durable.H2File;
+import io.bowline.jdbc.engine.durable.H2FileDataSource;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Pending;
@@ -40,22 +40,22 @@ public final class DurableProducer implements AutoCloseable {
    */
   public static final Duration CONNECTS_AT_LEAST_EVERY = LateStart.MAX_RETRY_DELAY;
 
-  private final H2File file;
+  private final H2FileDataSource file;
   private final JdbcOutbox outbox;
-  private final BrokerLink brokerLink;
+  private final DurableRelayConnection relayConnection;
   private final DurableWriter writer;
   private final Telemetry telemetry;
 
   DurableProducer(
-      H2File file,
+      H2FileDataSource file,
       JdbcOutbox outbox,
-      BrokerLink brokerLink,
+      DurableRelayConnection relayConnection,
       boolean syncsToDisk,
       Telemetry telemetry) {
     this.telemetry = telemetry;
     this.file = file;
     this.outbox = outbox;
-    this.brokerLink = brokerLink;
+    this.relayConnection = relayConnection;
     this.writer = new DurableWriter(file, outbox, syncsToDisk);
   }
 
@@ -108,12 +108,12 @@ public final class DurableProducer implements AutoCloseable {
 
   /** The relay, for its health; empty until the broker was reached for the first time. */
   public Optional<OutboxRelay> relay() {
-    return brokerLink.relay();
+    return relayConnection.relay();
   }
 
   /** Connects to the broker at once, and calls {@link OutboxRelay#retryNow}. */
   public void retryNow() {
-    brokerLink.retryNow();
+    relayConnection.retryNow();
   }
 
   /**
@@ -122,7 +122,7 @@ public final class DurableProducer implements AutoCloseable {
    */
   @Override
   public void close() {
-    brokerLink.close();
+    relayConnection.close();
     writer.close();
     file.close();
   }

@@ -3,10 +3,10 @@ package io.bowline.jdbc;
 
 import io.bowline.Bowline;
 import io.bowline.engine.Names;
-import io.bowline.jdbc.engine.durable.BrokerLink;
-import io.bowline.jdbc.engine.durable.FileDamage;
-import io.bowline.jdbc.engine.durable.H2File;
-import io.bowline.outbox.engine.store.OutboxBound;
+import io.bowline.jdbc.engine.durable.DurableRelayConnection;
+import io.bowline.jdbc.engine.durable.FileDamageDetector;
+import io.bowline.jdbc.engine.durable.H2FileDataSource;
+import io.bowline.outbox.engine.store.OutboxSizeLimit;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
 import java.nio.file.Path;
@@ -49,7 +49,7 @@ public final class DurableProducerBuilder {
    * @throws IllegalArgumentException unless it is at least 1 and at most 10,000,000
    */
   public DurableProducerBuilder maxPending(long messages) {
-    OutboxBound.requireValidLimit(messages);
+    OutboxSizeLimit.requireValidLimit(messages);
     this.maxPending = messages;
     return this;
   }
@@ -98,7 +98,7 @@ public final class DurableProducerBuilder {
    */
   public DurableProducer open(Supplier<Bowline> brokerConnector) {
     Objects.requireNonNull(brokerConnector);
-    H2File file = new H2File(path, H2File.DRIVER_CLASS_NAME);
+    H2FileDataSource file = new H2FileDataSource(path, H2FileDataSource.DRIVER_CLASS_NAME);
     try {
       JdbcSchema.of(file).create();
       JdbcOutbox outbox =
@@ -107,11 +107,11 @@ public final class DurableProducerBuilder {
           sentMessageRetention.isZero() ? outbox : outbox.keepSent(sentMessageRetention);
       // Any leases belong to an earlier process, which no longer has the file.
       keeping.releaseAllLaneLeases();
-      BrokerLink link = new BrokerLink(keeping, source, brokerConnector);
+      DurableRelayConnection link = new DurableRelayConnection(keeping, source, brokerConnector);
       return new DurableProducer(file, keeping, link, syncsToDisk, telemetry);
     } catch (RuntimeException failure) {
       file.close();
-      throw FileDamage.translateOpenFailure(path, failure);
+      throw FileDamageDetector.translateOpenFailure(path, failure);
     }
   }
 }

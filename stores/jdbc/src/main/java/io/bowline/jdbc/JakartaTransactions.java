@@ -2,7 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.jdbc.engine.jta.JtaDatabase;
-import io.bowline.jdbc.engine.jta.JtaOutbox;
+import io.bowline.jdbc.engine.jta.JtaOutboxTransactions;
 import io.bowline.jdbc.engine.jta.JtaTransactions;
 import jakarta.transaction.TransactionManager;
 import java.sql.Connection;
@@ -65,8 +65,8 @@ public final class JakartaTransactions implements ManagedTransactions {
     return database.suspendingDataSource();
   }
 
-  JtaOutbox newOutboxTransactions() {
-    return new JtaOutbox(database);
+  JtaOutboxTransactions newOutboxTransactions() {
+    return new JtaOutboxTransactions(database);
   }
 
   /**

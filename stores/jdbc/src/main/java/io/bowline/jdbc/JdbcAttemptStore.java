@@ -6,14 +6,14 @@ import io.bowline.attempt.AttemptStore;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Purging;
-import io.bowline.jdbc.engine.sql.AgedRows;
-import io.bowline.jdbc.engine.sql.AgedRows.Time;
-import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
+import io.bowline.jdbc.engine.sql.PurgeableRows;
+import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Sweep;
-import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -52,16 +52,17 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
       "update " + TABLE + " set attempts = attempts - 1 where message_key = ? and attempts > 0";
   private static final String DELETE_ATTEMPTS = "delete from " + TABLE + " where message_key = ?";
 
-  private final Transactions transactions;
-  private final Sweep expiredCountSweep;
-  private final Purge purge;
+  private final JdbcTransactionRunner transactions;
+  private final ExpiredRowSweeper expiredCountSweeper;
+  private final PurgeScheduler purge;
 
   private JdbcAttemptStore(DataSource database) {
     String columns = "message_key, topic, group_name, message_id, attempts, touched_at";
-    transactions = new Transactions(database, new Table(TABLE, columns));
-    AgedRows rows = AgedRows.of(TABLE, Time.timestampColumn("touched_at"), "message_key");
-    expiredCountSweep = new Sweep(transactions, rows, KEPT, DROPPED_AT_ONCE);
-    purge = new Purge().addTask(TABLE, expiredCountSweep);
+    transactions = new JdbcTransactionRunner(database, new RequiredTable(TABLE, columns));
+    PurgeableRows rows =
+        PurgeableRows.of(TABLE, TimeColumn.timestampColumn("touched_at"), "message_key");
+    expiredCountSweeper = new ExpiredRowSweeper(transactions, rows, KEPT, DROPPED_AT_ONCE);
+    purge = new PurgeScheduler().addTask(TABLE, expiredCountSweeper);
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -140,7 +141,7 @@ public final class JdbcAttemptStore implements AttemptStore, AtRisk, Purging {
    * @param minIdleTime longer than a message may wait for its next delivery
    */
   public int drop(Duration minIdleTime) {
-    return (int) expiredCountSweep.deleteOlderThan(minIdleTime);
+    return (int) expiredCountSweeper.deleteOlderThan(minIdleTime);
   }
 
   /**

@@ -9,13 +9,13 @@ import io.bowline.engine.Durations;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Purging;
 import io.bowline.jdbc.engine.lease.DedupeRows;
-import io.bowline.jdbc.engine.lease.DedupeRows.Found;
-import io.bowline.jdbc.engine.lease.LeaseOwner;
-import io.bowline.jdbc.engine.sql.AgedRows;
-import io.bowline.jdbc.engine.sql.Purge;
-import io.bowline.jdbc.engine.sql.Sweep;
-import io.bowline.jdbc.engine.sql.Transactions;
-import io.bowline.message.engine.DerivedId;
+import io.bowline.jdbc.engine.lease.DedupeRows.DedupeRow;
+import io.bowline.jdbc.engine.lease.LeaseOwnerCodec;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
+import io.bowline.jdbc.engine.sql.PurgeableRows;
+import io.bowline.message.engine.DerivedMessageId;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -60,30 +60,31 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    */
   private static final String CLAIM_TOKEN_VERSION_PREFIX = "v2-";
 
-  private final Transactions transactions;
+  private final JdbcTransactionRunner transactions;
   private final Duration lease;
   private final Duration retention;
 
   /**
    * The sweepers that delete expired rows, one for each topic and group that has used this store.
    */
-  private final Map<Group, Sweep> sweepsByGroup = new ConcurrentHashMap<>();
+  private final Map<GroupOfTopic, ExpiredRowSweeper> sweepersByGroup = new ConcurrentHashMap<>();
 
-  private final Sweep abandonedAndLegacyRowSweep;
-  private final Purge purge = new Purge();
+  private final ExpiredRowSweeper abandonedAndLegacyRowSweeper;
+  private final PurgeScheduler purge = new PurgeScheduler();
 
-  private record Group(String topic, String name) {}
+  private record GroupOfTopic(String topic, String name) {}
 
-  private JdbcDedupeStore(Transactions transactions, Duration lease, Duration retention) {
+  private JdbcDedupeStore(JdbcTransactionRunner transactions, Duration lease, Duration retention) {
     this.transactions = transactions;
     this.lease = lease;
     this.retention = retention;
-    this.abandonedAndLegacyRowSweep = addSweepToPurge(DedupeRows.abandonedAndLegacyRows());
+    this.abandonedAndLegacyRowSweeper = addSweeperToPurge(DedupeRows.abandonedAndLegacyRows());
   }
 
   /** A store in this database, which is not used before the first call. */
   public static JdbcDedupeStore in(DataSource database) {
-    Transactions transactions = new Transactions(database, DedupeRows.REQUIRED_TABLE);
+    JdbcTransactionRunner transactions =
+        new JdbcTransactionRunner(database, DedupeRows.REQUIRED_TABLE);
     return new JdbcDedupeStore(transactions, DEFAULT_LEASE, DEFAULT_REMEMBERS);
   }
 
@@ -131,21 +132,21 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
     Claim claim =
         new Claim(
             message,
-            LeaseOwner.formatWithLeaseDuration(
+            LeaseOwnerCodec.formatWithLeaseDuration(
                 CLAIM_TOKEN_VERSION_PREFIX + UUID.randomUUID(), lease));
     return transactions.run(
         "Claiming " + message,
         transaction -> {
           DedupeRows rows = new DedupeRows(transaction);
-          Optional<Found> earlier = findLegacyRow(rows, message);
+          Optional<DedupeRow> earlier = findLegacyRow(rows, message);
           if (earlier.isPresent()) {
             return toDoneOrBusyAnswer(earlier);
           }
           if (rows.tryClaimNew(claim, lease)) {
             return new Answer.Mine(claim);
           }
-          Optional<Found> found = rows.findRow(message);
-          if (found.filter(Found::isExpiredClaim).isEmpty()) {
+          Optional<DedupeRow> found = rows.findRow(message);
+          if (found.filter(DedupeRow::isExpiredClaim).isEmpty()) {
             if (found.isPresent()) {
               rows.shortenOverlongLease(message, found.get());
             }
@@ -161,9 +162,9 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    * Finds the row that an earlier version of Bowline wrote under the base id of a message with a
    * derived id, if that row still applies.
    */
-  private static Optional<Found> findLegacyRow(DedupeRows rows, DedupeKey message)
+  private static Optional<DedupeRow> findLegacyRow(DedupeRows rows, DedupeKey message)
       throws SQLException {
-    DerivedId id = DerivedId.parse(message.messageId()).orElse(null);
+    DerivedMessageId id = DerivedMessageId.parse(message.messageId()).orElse(null);
     if (id == null) {
       return Optional.empty();
     }
@@ -178,11 +179,11 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    * Returns Done or Busy for a message that could not be reserved for its handler. If the message's
    * row is gone, its holder gave it up during this call, and the next call may reserve it.
    */
-  private static Answer toDoneOrBusyAnswer(Optional<Found> existingRow) {
+  private static Answer toDoneOrBusyAnswer(Optional<DedupeRow> existingRow) {
     return existingRow.isPresent() && existingRow.get().done()
         ? new Answer.Done()
         : new Answer.Busy(
-            Duration.ofMillis(Math.max(0, existingRow.map(Found::leaseLeftMillis).orElse(0L))));
+            Duration.ofMillis(Math.max(0, existingRow.map(DedupeRow::leaseLeftMillis).orElse(0L))));
   }
 
   @Override
@@ -229,19 +230,20 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    * on.
    */
   private void addGroupToPurge(DedupeKey message) {
-    sweepsByGroup.computeIfAbsent(
-        new Group(message.topic(), message.group()),
+    sweepersByGroup.computeIfAbsent(
+        new GroupOfTopic(message.topic(), message.group()),
         group -> {
-          String owner = AgedRows.ownerKeyOf(group.topic, group.name);
-          Sweep sweep = addSweepToPurge(DedupeRows.processedRowsOf(group.topic, group.name));
+          String owner = PurgeableRows.ownerKeyOf(group.topic, group.name);
+          ExpiredRowSweeper sweep =
+              addSweeperToPurge(DedupeRows.processedRowsOf(group.topic, group.name));
           sweep.includeRowsOfOwner(owner);
-          abandonedAndLegacyRowSweep.includeRowsOfOwner(owner);
+          abandonedAndLegacyRowSweeper.includeRowsOfOwner(owner);
           return sweep;
         });
   }
 
-  private Sweep addSweepToPurge(AgedRows rows) {
-    Sweep sweep = new Sweep(transactions, rows, retention, DROPPED_AT_ONCE);
+  private ExpiredRowSweeper addSweeperToPurge(PurgeableRows rows) {
+    ExpiredRowSweeper sweep = new ExpiredRowSweeper(transactions, rows, retention, DROPPED_AT_ONCE);
     purge.addTask(DedupeRows.TABLE_NAME, sweep);
     return sweep;
   }
@@ -253,7 +255,7 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    * deletes them in the background too; use it to do so at a quiet time.
    */
   public int drop() {
-    if (sweepsByGroup.isEmpty()) {
+    if (sweepersByGroup.isEmpty()) {
       log.warn(
           "drop() deletes nothing from table {}, because no group has used this dedupe store yet."
               + " Call it on the object that the consumer has",
@@ -269,8 +271,8 @@ public final class JdbcDedupeStore implements DedupeStore, AtRisk, Purging {
    */
   int deleteOlderThan(Duration age) {
     return (int)
-        (abandonedAndLegacyRowSweep.deleteOlderThan(age)
-            + sweepsByGroup.values().stream().mapToLong(own -> own.deleteOlderThan(age)).sum());
+        (abandonedAndLegacyRowSweeper.deleteOlderThan(age)
+            + sweepersByGroup.values().stream().mapToLong(own -> own.deleteOlderThan(age)).sum());
   }
 
   /**

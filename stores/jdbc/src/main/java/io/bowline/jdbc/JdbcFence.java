@@ -4,7 +4,7 @@ package io.bowline.jdbc;
 import io.bowline.engine.Names;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.jdbc.engine.sql.UnsafeDatabase;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JdbcFence {
   /** The default {@link #lockTimeout}: 20 s. */
-  public static final Duration DEFAULT_LOCK_TIMEOUT = LockWait.DEFAULT;
+  public static final Duration DEFAULT_LOCK_TIMEOUT = LockWaitTimeout.DEFAULT;
 
   private static final String RAISE_TOKEN =
       "update bowline_fence set token = ?, touched_at = %s where fence_key = ? and token <= ?";
@@ -39,14 +39,14 @@ public final class JdbcFence {
       "insert into bowline_fence (fence_key, name, token, touched_at) values (?, ?, ?, %s)";
   private static final String SELECT_TOKEN = "select token from bowline_fence where fence_key = ?";
 
-  private final String realm;
-  private final LockWait lockWait;
+  private final String lockNamespace;
+  private final LockWaitTimeout lockWait;
   private volatile @Nullable Dialect dialect;
   private volatile boolean databaseSettingsChecked;
 
-  private JdbcFence(String realm, Duration lockTimeout) {
-    this.realm = realm;
-    this.lockWait = LockWait.of("lockTimeout of the fence", lockTimeout);
+  private JdbcFence(String lockNamespace, Duration lockTimeout) {
+    this.lockNamespace = lockNamespace;
+    this.lockWait = LockWaitTimeout.of("lockTimeout of the fence", lockTimeout);
   }
 
   /**
@@ -69,7 +69,7 @@ public final class JdbcFence {
    * @throws IllegalArgumentException unless it is above 0 and at most a day
    */
   public JdbcFence lockTimeout(Duration maxWait) {
-    return new JdbcFence(realm, maxWait);
+    return new JdbcFence(lockNamespace, maxWait);
   }
 
   /**
@@ -92,9 +92,10 @@ public final class JdbcFence {
               + ": the connection is in auto-commit mode, so the effect would be in another"
               + " transaction; call setAutoCommit(false) first");
     }
-    byte[] key = RowKey.of(realm, lock.name());
+    byte[] key = RowKey.of(lockNamespace, lock.name());
     Dialect known = detectDialect(businessConnection);
-    Supplier<String> what = () -> "Passing the fence " + realm + " under lock " + lock.name();
+    Supplier<String> what =
+        () -> "Passing the fence " + lockNamespace + " under lock " + lock.name();
     if (!lockWait.runWithLockTimeout(
         businessConnection, known, what, t -> tryRaiseFence(t, key, lock))) {
       throw new FencedOff(
@@ -117,7 +118,7 @@ public final class JdbcFence {
       throws SQLException {
     Optional<String> raise = transaction.dialect().raiseFenceSql();
     long token = lock.token();
-    String shown = RowKey.truncateName(realm + ": " + lock.name());
+    String shown = RowKey.truncateName(lockNamespace + ": " + lock.name());
     if (raise.isPresent()) {
       transaction.update(transaction.withoutSnapshotCheck(raise.get()), fenceKey, shown, token);
       // At REPEATABLE READ only a locking read returns the newest token.

@@ -7,13 +7,13 @@ import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
-import io.bowline.gap.engine.ChainRetention;
-import io.bowline.jdbc.engine.move.PlacementRows;
-import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.gap.engine.ChainRetentionPolicy;
+import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.move.engine.PlacementStore;
 import java.nio.ByteBuffer;
 import java.sql.PreparedStatement;
@@ -46,7 +46,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
    * How many chains of a lane are kept when old ones are deleted, besides those with missing
    * numbers.
    */
-  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CHAINS_WITHOUT_GAPS;
+  public static final int MAX_CHAINS_OF_LANE = ChainRetentionPolicy.MAX_CHAINS_WITHOUT_GAPS;
 
   private static final String LANE_TABLE = "bowline_gap_lane";
   private static final String CHAIN_TABLE = "bowline_gap_chain";
@@ -70,7 +70,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
       "select lane_key, claim from "
           + LANE_TABLE
           + " where lane_key in (%s) order by lane_key for update";
-  private static final String INSERT_FIRST_CLAIM =
+  private static final String INSERT_LANE_ROW =
       "insert into "
           + LANE_TABLE
           + " (lane_key, topic, group_name, lane, claim) values (?, ?, ?, ?, 1)";
@@ -95,16 +95,16 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   private static final List<String> CHAIN_VALUE_COLUMNS =
       List.of("source", "epoch", "state", "saved_at");
 
-  private final Transactions transactions;
+  private final JdbcTransactionRunner transactions;
   private final PlacementStore placements;
 
   private JdbcGapStore(DataSource database) {
-    placements = new PlacementRows(database);
+    placements = new JdbcBrokerPlacementStore(database);
     transactions =
-        new Transactions(
+        new JdbcTransactionRunner(
             database,
-            new Table(LANE_TABLE, "lane_key, topic, group_name, lane, claim"),
-            new Table(CHAIN_TABLE, "lane_key, chain_key, source, epoch, state, saved_at"));
+            new RequiredTable(LANE_TABLE, "lane_key, topic, group_name, lane, claim"),
+            new RequiredTable(CHAIN_TABLE, "lane_key, chain_key, source, epoch, state, saved_at"));
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -134,7 +134,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
           wantedChains.forEach(
               chain -> keys.add(ByteBuffer.wrap(chainKey(chain.source(), chain.epoch()))));
           List<ChainState> chains =
-              IdList.queryInParts(
+              SqlInClause.queryInParts(
                   transaction,
                   SELECT_CHAINS_BY_KEY,
                   JdbcGapStore::readChainState,
@@ -174,7 +174,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     long number = transaction.queryLong(LOCK_LANE, laneKey(lane)) + 1;
     if (number == 1) {
       // If another transaction inserts the lane at the same time, this transaction is repeated.
-      transaction.update(INSERT_FIRST_CLAIM, toLaneRow(lane));
+      transaction.update(INSERT_LANE_ROW, toLaneRow(lane));
     } else {
       transaction.update(UPDATE_LANE_CLAIM_NUMBER, number, laneKey(lane));
     }
@@ -207,12 +207,12 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
       Transaction transaction, GroupLane lane) throws SQLException {
     List<ChainState> chains =
         transaction.queryList(SELECT_CHAINS_OF_LANE, JdbcGapStore::readChainState, laneKey(lane));
-    Set<ChainState> surplus = ChainRetention.chainsToRemove(chains);
+    Set<ChainState> surplus = ChainRetentionPolicy.chainsToRemove(chains);
     List<byte[]> keys =
         surplus.stream().map(chain -> chainKey(chain.source(), chain.epoch())).toList();
-    IdList.updateInParts(transaction, DELETE_CHAINS, keys, laneKey(lane));
+    SqlInClause.updateInParts(transaction, DELETE_CHAINS, keys, laneKey(lane));
     chains.removeIf(surplus::contains);
-    if (chains.stream().anyMatch(ChainRetention::hasMissingNumbers) || !surplus.isEmpty()) {
+    if (chains.stream().anyMatch(ChainRetentionPolicy::hasMissingNumbers) || !surplus.isEmpty()) {
       updateGapIndex(transaction, lane, readChainKeysInGapIndex(transaction, lane), chains);
     }
     return chains;
@@ -246,12 +246,12 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
     Set<ByteBuffer> closed = new HashSet<>(indexedChainKeys);
     List<ChainState> unlisted = new ArrayList<>();
     for (ChainState chain : chains) {
-      if (ChainRetention.hasMissingNumbers(chain)
+      if (ChainRetentionPolicy.hasMissingNumbers(chain)
           && !closed.remove(ByteBuffer.wrap(chainKey(chain.source(), chain.epoch())))) {
         unlisted.add(chain);
       }
     }
-    IdList.updateInParts(
+    SqlInClause.updateInParts(
         transaction, DELETE_CHAINS, toByteArrays(closed), laneKey(gapIndexLaneOf(lane)));
     upsertChains(transaction, prepareGapIndexRows(transaction, lane, unlisted));
   }
@@ -264,12 +264,12 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
       Transaction transaction, GroupLane lane, List<ChainState> chains) throws SQLException {
     List<List<?>> rows = new ArrayList<>();
     for (ChainState chain : chains) {
-      if (ChainRetention.hasMissingNumbers(chain)) {
+      if (ChainRetentionPolicy.hasMissingNumbers(chain)) {
         rows.add(toChainRow(laneKey(gapIndexLaneOf(lane)), chain));
       }
     }
     if (!rows.isEmpty() && transaction.queryLong(LOCK_LANE, laneKey(gapIndexLaneOf(lane))) == 0) {
-      transaction.update(INSERT_FIRST_CLAIM, toLaneRow(gapIndexLaneOf(lane)));
+      transaction.update(INSERT_LANE_ROW, toLaneRow(gapIndexLaneOf(lane)));
     }
     return rows;
   }
@@ -294,7 +294,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
   @Override
   public Set<GroupLane> saveAll(List<Change> changes) {
     Set<GroupLane> refused = new HashSet<>();
-    for (List<Change> some : IdList.partition(changes, MAX_LANES_PER_SAVE)) {
+    for (List<Change> some : SqlInClause.partition(changes, MAX_LANES_PER_SAVE)) {
       String what = "Saving " + some.get(0).claim().lane() + (some.size() > 1 ? " and others" : "");
       refused.addAll(
           transactions.run(what, transaction -> saveAndReturnRefusedLanes(transaction, some)));
@@ -310,7 +310,7 @@ public final class JdbcGapStore implements GapStore, AtRisk, PlacementStore.Sour
       Transaction transaction, List<Change> changes) throws SQLException {
     List<byte[]> keys = changes.stream().map(change -> laneKey(change.claim().lane())).toList();
     Map<ByteBuffer, Long> claims = new HashMap<>();
-    IdList.queryInParts(
+    SqlInClause.queryInParts(
             transaction, LOCK_LANES, row -> Map.entry(row.getBytes(1), row.getLong(2)), keys)
         .forEach(row -> claims.put(ByteBuffer.wrap(row.getKey()), row.getValue()));
     Set<GroupLane> refused = new HashSet<>();

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import io.bowline.engine.ShortName;
+import io.bowline.engine.StoredNameCheck;
 import io.bowline.id.IdBlock;
 import io.bowline.id.IdBlocks;
-import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -32,8 +32,10 @@ public final class JdbcIdBlocks implements IdBlocks {
   /** How many numbers a row of {@link #autoIncrement} stands for, and its largest block: 1,000. */
   public static final int NUMBERS_OF_A_ROW = 1_000;
 
-  private static final Table COUNTER_TABLE = new Table("bowline_id_counter", "name, last_number");
-  private static final Table AUTO_INCREMENT_TABLE = new Table("bowline_id_high", "high, made_at");
+  private static final RequiredTable COUNTER_TABLE =
+      new RequiredTable("bowline_id_counter", "name, last_number");
+  private static final RequiredTable AUTO_INCREMENT_TABLE =
+      new RequiredTable("bowline_id_high", "high, made_at");
   private static final String ADVANCE_COUNTER =
       "update bowline_id_counter set last_number = last_number + ? where name = ?";
   private static final String INSERT_COUNTER =
@@ -50,14 +52,15 @@ public final class JdbcIdBlocks implements IdBlocks {
    */
   private static final int ROWS_BETWEEN_CLEANUPS = 100;
 
-  private final Transactions transactions;
-  private final Way reservationStrategy;
+  private final JdbcTransactionRunner transactions;
+  private final ReservationStrategy reservationStrategy;
 
-  private interface Way {
+  private interface ReservationStrategy {
     IdBlock reserve(Transaction transaction, int maxNumbers) throws SQLException;
   }
 
-  private JdbcIdBlocks(Transactions transactions, Way reservationStrategy) {
+  private JdbcIdBlocks(
+      JdbcTransactionRunner transactions, ReservationStrategy reservationStrategy) {
     this.transactions = transactions;
     this.reservationStrategy = reservationStrategy;
   }
@@ -69,9 +72,9 @@ public final class JdbcIdBlocks implements IdBlocks {
    * @throws IllegalArgumentException if the name is invalid
    */
   public static JdbcIdBlocks counter(DataSource database, String name) {
-    String checked = ShortName.requireValid("a counter", name);
+    String checked = StoredNameCheck.requireValid("a counter", name);
     return new JdbcIdBlocks(
-        new Transactions(database, COUNTER_TABLE),
+        new JdbcTransactionRunner(database, COUNTER_TABLE),
         (tx, most) -> reserveFromCounter(tx, checked, most));
   }
 
@@ -81,7 +84,7 @@ public final class JdbcIdBlocks implements IdBlocks {
    */
   public static JdbcIdBlocks autoIncrement(DataSource database) {
     return new JdbcIdBlocks(
-        new Transactions(database, AUTO_INCREMENT_TABLE), JdbcIdBlocks::reserveFromNewRow);
+        new JdbcTransactionRunner(database, AUTO_INCREMENT_TABLE), JdbcIdBlocks::reserveFromNewRow);
   }
 
   @Override

@@ -5,18 +5,18 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
-import io.bowline.engine.CurrentCall;
 import io.bowline.engine.DeduplicatingHandler;
-import io.bowline.engine.NeededStore;
+import io.bowline.engine.HandlerCallContext;
+import io.bowline.engine.OneGroupPerTopicCheck;
 import io.bowline.engine.Purging;
-import io.bowline.engine.ServedGroups;
+import io.bowline.engine.RequiredStore;
 import io.bowline.jdbc.engine.inbox.InboxRows;
-import io.bowline.jdbc.engine.inbox.InboxRun;
-import io.bowline.jdbc.engine.move.PlacementRows;
-import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
+import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Sweep;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Received;
 import io.bowline.move.engine.PlacementStore;
 import java.time.Duration;
@@ -57,37 +57,40 @@ public final class JdbcInbox implements AutoCloseable {
   private static final Duration PURGE_MARGIN_FOR_SLOW_HANDLERS = Duration.ofHours(1);
 
   private final InboxRows rows;
-  private final InboxRun transactionRunner;
-  private final List<Sweep> expiredRowSweeps;
-  private final Purge purge = new Purge();
+  private final InboxTransactionRunner transactionRunner;
+  private final List<ExpiredRowSweeper> expiredRowSweepers;
+  private final PurgeScheduler purge = new PurgeScheduler();
   private final Duration retention;
-  private final ServedGroups servedGroups;
+  private final OneGroupPerTopicCheck servedGroups;
   private final PlacementStore placements;
 
   JdbcInbox(JdbcInboxBuilder settings) {
     InboxRows rows = new InboxRows(settings.group);
     this.rows = rows;
     this.transactionRunner =
-        new InboxRun(
+        new InboxTransactionRunner(
             newTransactions(settings),
             DESCRIPTION_IN_ERRORS,
             settings.timeout,
             settings.transactionManager);
     this.retention = settings.retention;
-    this.placements = new PlacementRows(settings.database);
-    this.servedGroups = new ServedGroups(DESCRIPTION_IN_ERRORS, settings.group);
-    Transactions purging = newTransactions(settings);
-    this.expiredRowSweeps =
+    this.placements = new JdbcBrokerPlacementStore(settings.database);
+    this.servedGroups = new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, settings.group);
+    JdbcTransactionRunner purging = newTransactions(settings);
+    this.expiredRowSweepers =
         rows.purgeableRows().stream()
-            .map(aged -> new Sweep(purging, aged, purgeAge(), Sweep.DEFAULT_PAGE_SIZE))
+            .map(
+                aged ->
+                    new ExpiredRowSweeper(
+                        purging, aged, minRowAgeForPurge(), ExpiredRowSweeper.DEFAULT_PAGE_SIZE))
             .toList();
-    expiredRowSweeps.forEach(sweep -> purge.addTask(InboxRows.TABLE_NAME, sweep));
+    expiredRowSweepers.forEach(sweep -> purge.addTask(InboxRows.TABLE_NAME, sweep));
     if (settings.purgeInterval != null) {
       purge.scheduleEvery(settings.purgeInterval);
     }
   }
 
-  private Duration purgeAge() {
+  private Duration minRowAgeForPurge() {
     return retention.plus(PURGE_MARGIN_FOR_SLOW_HANDLERS);
   }
 
@@ -97,11 +100,11 @@ public final class JdbcInbox implements AutoCloseable {
    */
   private void addTopicToPurge(String topic) {
     String owner = RowKey.truncateName(topic);
-    expiredRowSweeps.forEach(sweep -> sweep.includeRowsOfOwner(owner));
+    expiredRowSweepers.forEach(sweep -> sweep.includeRowsOfOwner(owner));
   }
 
-  private static Transactions newTransactions(JdbcInboxBuilder settings) {
-    return new Transactions(settings.database, InboxRows.TABLE);
+  private static JdbcTransactionRunner newTransactions(JdbcInboxBuilder settings) {
+    return new JdbcTransactionRunner(settings.database, InboxRows.TABLE);
   }
 
   /**
@@ -120,7 +123,7 @@ public final class JdbcInbox implements AutoCloseable {
    */
   public Handler handler(InboxHandler work) {
     Objects.requireNonNull(work);
-    return new Single(this, work);
+    return new SingleHandlerAdapter(this, work);
   }
 
   /**
@@ -135,7 +138,7 @@ public final class JdbcInbox implements AutoCloseable {
    */
   public BatchHandler batchHandler(InboxBatchHandler work) {
     Objects.requireNonNull(work);
-    return new Several(this, work);
+    return new BatchHandlerAdapter(this, work);
   }
 
   /** How many duplicates this object has received. */
@@ -153,12 +156,12 @@ public final class JdbcInbox implements AutoCloseable {
    * @throws JdbcStoreException if the database fails; rows deleted before stay deleted
    */
   public long purge() {
-    return expiredRowSweeps.stream()
+    return expiredRowSweepers.stream()
         .mapToLong(
             sweep ->
                 sweep.hasNoOwnerToPurge()
-                    ? sweep.deleteForAllOwners(purgeAge())
-                    : sweep.deleteOlderThan(purgeAge()))
+                    ? sweep.deleteForAllOwners(minRowAgeForPurge())
+                    : sweep.deleteOlderThan(minRowAgeForPurge()))
         .sum();
   }
 
@@ -174,12 +177,12 @@ public final class JdbcInbox implements AutoCloseable {
    * The common part of the inbox's single and batch handlers. It gives the consumer the inbox's
    * retention, database and purge lag.
    */
-  private abstract static sealed class Memory
+  private abstract static sealed class InboxHandlerAdapter
       implements Remembers, DeduplicatingHandler, Purging, PlacementStore.Source
-      permits Single, Several {
+      permits SingleHandlerAdapter, BatchHandlerAdapter {
     final JdbcInbox inbox;
 
-    Memory(JdbcInbox inbox) {
+    InboxHandlerAdapter(JdbcInbox inbox) {
       this.inbox = inbox;
     }
 
@@ -204,7 +207,7 @@ public final class JdbcInbox implements AutoCloseable {
     }
 
     @Override
-    public NeededStore database() {
+    public RequiredStore database() {
       return inbox.transactionRunner;
     }
 
@@ -216,17 +219,17 @@ public final class JdbcInbox implements AutoCloseable {
     }
   }
 
-  private static final class Single extends Memory implements Handler {
+  private static final class SingleHandlerAdapter extends InboxHandlerAdapter implements Handler {
     private final InboxHandler work;
 
-    Single(JdbcInbox inbox, InboxHandler work) {
+    SingleHandlerAdapter(JdbcInbox inbox, InboxHandler work) {
       super(inbox);
       this.work = work;
     }
 
     @Override
     public void handle(Received message) throws Exception {
-      CurrentCall.registerDeduplicatingHandler(this, inbox);
+      HandlerCallContext.registerDeduplicatingHandler(this, inbox);
       inbox.addTopicToPurge(message.topic());
       inbox.purge.throttleWriter(1);
       inbox.transactionRunner.processOnce(
@@ -234,17 +237,18 @@ public final class JdbcInbox implements AutoCloseable {
     }
   }
 
-  private static final class Several extends Memory implements BatchHandler {
+  private static final class BatchHandlerAdapter extends InboxHandlerAdapter
+      implements BatchHandler {
     private final InboxBatchHandler work;
 
-    Several(JdbcInbox inbox, InboxBatchHandler work) {
+    BatchHandlerAdapter(JdbcInbox inbox, InboxBatchHandler work) {
       super(inbox);
       this.work = work;
     }
 
     @Override
     public void handle(List<Received> messages) throws Exception {
-      CurrentCall.registerDeduplicatingHandler(this, inbox);
+      HandlerCallContext.registerDeduplicatingHandler(this, inbox);
       messages.forEach(message -> inbox.addTopicToPurge(message.topic()));
       inbox.purge.throttleWriter(messages.size());
       inbox.transactionRunner.processOnce(messages, inbox.rows, work::handle);

@@ -2,7 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.sequence.KeySequences;
 import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
@@ -19,10 +19,10 @@ import javax.sql.DataSource;
  * assigned twice: see {@code docs/guides/key-sequences.md}.
  */
 public final class JdbcKeySequences implements KeySequences {
-  private final Transactions transactions;
+  private final JdbcTransactionRunner transactions;
 
   private JdbcKeySequences(DataSource database) {
-    transactions = new Transactions(database, KeySequenceRows.TABLE);
+    transactions = new JdbcTransactionRunner(database, KeySequenceRows.TABLE);
   }
 
   /** Sequences in this database, which is not used before the first call. */

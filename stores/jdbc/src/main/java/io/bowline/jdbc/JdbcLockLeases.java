@@ -3,15 +3,15 @@ package io.bowline.jdbc;
 
 import io.bowline.engine.Names;
 import io.bowline.engine.Purging;
-import io.bowline.jdbc.engine.lease.LeaseOwner;
-import io.bowline.jdbc.engine.sql.AgedRows;
-import io.bowline.jdbc.engine.sql.AgedRows.Time;
-import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.jdbc.engine.lease.LeaseOwnerCodec;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
+import io.bowline.jdbc.engine.sql.PurgeableRows;
+import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Sweep;
-import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.lock.LeasedLocks;
 import io.bowline.lock.LockLease;
 import io.bowline.lock.LockLeases;
@@ -41,8 +41,8 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   /** The most rows that are deleted in one transaction: 100. */
   public static final int DROPPED_AT_ONCE = 100;
 
-  private static final Table LOCK_TABLE =
-      new Table("bowline_lock", "lock_key, name, owner, token, free_at");
+  private static final RequiredTable LOCK_TABLE =
+      new RequiredTable("bowline_lock", "lock_key, name, owner, token, free_at");
   private static final String SELECT_LOCK =
       "select owner, token, free_at from bowline_lock where lock_key = ?";
   private static final String INSERT_LOCK =
@@ -57,17 +57,20 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
   private static final String RELEASE_LOCK =
       "update bowline_lock set owner = '', free_at = ? where lock_key = ?";
 
-  private final Transactions transactions;
-  private final String realm;
-  private final Purge purge;
+  private final JdbcTransactionRunner transactions;
+  private final String lockNamespace;
+  private final PurgeScheduler purge;
 
-  private JdbcLockLeases(Transactions transactions, String realm) {
+  private JdbcLockLeases(JdbcTransactionRunner transactions, String lockNamespace) {
     this.transactions = transactions;
-    this.realm = realm;
-    AgedRows free = AgedRows.of(LOCK_TABLE.name(), Time.millisColumn("free_at"), "lock_key");
+    this.lockNamespace = lockNamespace;
+    PurgeableRows free =
+        PurgeableRows.of(LOCK_TABLE.name(), TimeColumn.millisColumn("free_at"), "lock_key");
     this.purge =
-        new Purge()
-            .addTask(LOCK_TABLE.name(), new Sweep(transactions, free, KEPT, DROPPED_AT_ONCE));
+        new PurgeScheduler()
+            .addTask(
+                LOCK_TABLE.name(),
+                new ExpiredRowSweeper(transactions, free, KEPT, DROPPED_AT_ONCE));
   }
 
   /**
@@ -78,7 +81,7 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
    */
   public static JdbcLockLeases in(DataSource database, String realm) {
     return new JdbcLockLeases(
-        new Transactions(database, LOCK_TABLE), Names.required("realm of locks", realm));
+        new JdbcTransactionRunner(database, LOCK_TABLE), Names.required("realm of locks", realm));
   }
 
   /**
@@ -90,12 +93,12 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
     Gauge.builder("bowline.lock.purge.lag", purge, Purging::lagSeconds)
         .description("How far the deletion of free locks is behind")
         .baseUnit("seconds")
-        .tag("realm", realm)
+        .tag("realm", lockNamespace)
         .register(registry);
   }
 
   private byte[] rowKey(String name) {
-    return RowKey.of(realm, name);
+    return RowKey.of(lockNamespace, name);
   }
 
   @Override
@@ -110,12 +113,12 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
         });
   }
 
-  private record Row(String owner, long fencingToken, long freeAtMillis) {}
+  private record LockRow(String owner, long fencingToken, long freeAtMillis) {}
 
-  private static Optional<Row> readRow(Transaction transaction, String query, byte[] key)
+  private static Optional<LockRow> readRow(Transaction transaction, String query, byte[] key)
       throws SQLException {
     return transaction.queryFirst(
-        query, row -> new Row(row.getString(1), row.getLong(2), row.getLong(3)), key);
+        query, row -> new LockRow(row.getString(1), row.getLong(2), row.getLong(3)), key);
   }
 
   /**
@@ -126,24 +129,24 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
       Transaction transaction, LockLease requestedLease, Duration leaseDuration)
       throws SQLException {
     byte[] key = rowKey(requestedLease.name());
-    String owner = LeaseOwner.formatWithLeaseDuration(requestedLease.owner(), leaseDuration);
+    String owner = LeaseOwnerCodec.formatWithLeaseDuration(requestedLease.owner(), leaseDuration);
     long now = transaction.queryNowMillis();
     long least = Math.multiplyExact(now, 1_000);
     long end = now + leaseDuration.toMillis();
-    Optional<Row> found = readRow(transaction, SELECT_LOCK, key);
+    Optional<LockRow> found = readRow(transaction, SELECT_LOCK, key);
     if (found.isEmpty()) {
-      String shown = RowKey.truncateName(realm + ": " + requestedLease.name());
+      String shown = RowKey.truncateName(lockNamespace + ": " + requestedLease.name());
       // If another transaction inserts the lock's row too, this transaction is repeated.
       transaction.update(INSERT_LOCK, key, shown, owner, least, end);
       return Optional.of(new LockLease(requestedLease.name(), requestedLease.owner(), least));
     }
-    Row row = found.get();
-    if (LeaseOwner.isOwnedBy(row.owner, requestedLease.owner())) {
+    LockRow row = found.get();
+    if (LeaseOwnerCodec.isOwnedBy(row.owner, requestedLease.owner())) {
       return Optional.of(
           new LockLease(requestedLease.name(), requestedLease.owner(), row.fencingToken));
     }
     if (row.freeAtMillis > now) {
-      long latest = LeaseOwner.latestEndMillis(row.owner, row.freeAtMillis, now);
+      long latest = LeaseOwnerCodec.latestEndMillis(row.owner, row.freeAtMillis, now);
       if (latest < row.freeAtMillis) {
         transaction.update(SHORTEN_LEASE, latest, key, row.freeAtMillis);
       }
@@ -182,7 +185,7 @@ public final class JdbcLockLeases implements LockLeases, MeterBinder {
     byte[] key = rowKey(lease.name());
     boolean ours =
         readRow(transaction, SELECT_LOCK + " for update", key)
-            .filter(row -> LeaseOwner.isOwnedBy(row.owner, lease.owner()))
+            .filter(row -> LeaseOwnerCodec.isOwnedBy(row.owner, lease.owner()))
             .isPresent();
     if (ours) {
       transaction.update(sql, freeAtMillis, key);

@@ -8,12 +8,12 @@ import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.lease.DedupeRows;
 import io.bowline.jdbc.engine.outbox.OutboxSearch;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
-import io.bowline.jdbc.engine.retry.MessageRows;
-import io.bowline.jdbc.engine.retry.RetrySearch;
+import io.bowline.jdbc.engine.retry.RetryMessageRows;
+import io.bowline.jdbc.engine.retry.RetryMessageSearch;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -105,7 +105,7 @@ public final class JdbcMessageSearch {
   public Optional<List<Found>> retries(@Nullable String id, @Nullable String key, int maxResults) {
     requireIdOrKey(id, key);
     return searchTableIfExists(
-        MessageRows.TABLE, t -> RetrySearch.find(t, topic, id, key, maxResults));
+        RetryMessageRows.TABLE, t -> RetryMessageSearch.find(t, topic, id, key, maxResults));
   }
 
   /** Finds which of the given messages the inboxes of these groups still remember as processed. */
@@ -122,13 +122,16 @@ public final class JdbcMessageSearch {
         DedupeRows.REQUIRED_TABLE, groups, ids, (t, one) -> new DedupeRows(t).findProcessedAt(one));
   }
 
-  private interface DoneAt {
+  private interface ProcessedTimeLookup {
     Optional<Instant> findProcessedAt(Transaction transaction, DedupeKey message)
         throws SQLException;
   }
 
   private Optional<List<Found>> findProcessed(
-      Table table, Collection<String> groups, Collection<String> ids, DoneAt processedTimeLookup) {
+      RequiredTable table,
+      Collection<String> groups,
+      Collection<String> ids,
+      ProcessedTimeLookup processedTimeLookup) {
     return searchTableIfExists(
         table,
         transaction -> {
@@ -153,11 +156,11 @@ public final class JdbcMessageSearch {
   }
 
   private Optional<List<Found>> searchTableIfExists(
-      Table table, Transactions.Work<List<Found>> work) {
+      RequiredTable table, JdbcTransactionRunner.TransactionWork<List<Found>> work) {
     String what =
         "Searching %s for messages of %s".formatted(table.name(), RowKey.truncateName(topic));
     try {
-      return Optional.of(new Transactions(database, table).run(what, work));
+      return Optional.of(new JdbcTransactionRunner(database, table).run(what, work));
     } catch (UnreadableTable unreadable) {
       if (unreadable.isMissing()) {
         return Optional.empty();

@@ -5,36 +5,36 @@ import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
 import io.bowline.engine.ScheduledSends;
-import io.bowline.engine.ShortName;
+import io.bowline.engine.StoredNameCheck;
 import io.bowline.engine.Threads;
-import io.bowline.jdbc.engine.deferred.DeferrableOutbox;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
-import io.bowline.jdbc.engine.jta.JtaOutbox;
-import io.bowline.jdbc.engine.outbox.OutboxAppend;
-import io.bowline.jdbc.engine.outbox.OutboxParking;
-import io.bowline.jdbc.engine.outbox.OutboxParking.Part;
+import io.bowline.jdbc.engine.deferred.DeferringOutboxAppender;
+import io.bowline.jdbc.engine.jta.JtaOutboxTransactions;
+import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.outbox.OutboxSettings;
-import io.bowline.jdbc.engine.outbox.OutboxTransaction;
-import io.bowline.jdbc.engine.outbox.ParkedRows;
-import io.bowline.jdbc.engine.outbox.ScheduledRows;
-import io.bowline.jdbc.engine.sql.CallersTransaction;
+import io.bowline.jdbc.engine.outbox.OutboxTransactionRunner;
+import io.bowline.jdbc.engine.outbox.ParkedKeyRows;
+import io.bowline.jdbc.engine.outbox.ParkedKeyRows.UnparkProgress;
+import io.bowline.jdbc.engine.outbox.ParkedMessageRows;
+import io.bowline.jdbc.engine.outbox.ScheduledMessageRows;
+import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.LockWait;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.LockWaitTimeout;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.jdbc.engine.tables.UnservedTables;
 import io.bowline.message.Message;
 import io.bowline.message.MessageInterceptor;
-import io.bowline.message.engine.MessageInterceptors;
+import io.bowline.message.engine.MessageInterceptorChain;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Parked;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.Scheduled;
 import io.bowline.outbox.engine.store.AppendObservations;
-import io.bowline.outbox.engine.store.OutboxBound;
 import io.bowline.outbox.engine.store.OutboxMessages;
+import io.bowline.outbox.engine.store.OutboxSizeLimit;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
 import java.sql.Connection;
@@ -73,7 +73,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JdbcOutbox extends RelayOperations {
   /** The default {@link #maxPending}: 1,000,000 messages. */
-  public static final long DEFAULT_MAX_PENDING = OutboxBound.DEFAULT_MAX_PENDING;
+  public static final long DEFAULT_MAX_PENDING = OutboxSizeLimit.DEFAULT_MAX_PENDING;
 
   /**
    * The default limit of waiting messages.
@@ -83,7 +83,7 @@ public final class JdbcOutbox extends RelayOperations {
   @Deprecated public static final long DEFAULT_MOST_PENDING = DEFAULT_MAX_PENDING;
 
   /** The default {@link #lockTimeout}: 20 s. */
-  public static final Duration DEFAULT_LOCK_TIMEOUT = LockWait.DEFAULT;
+  public static final Duration DEFAULT_LOCK_TIMEOUT = LockWaitTimeout.DEFAULT;
 
   private static final String LOCK_TIMEOUT_NAME_IN_ERRORS = "lockTimeout of the outbox";
 
@@ -91,25 +91,25 @@ public final class JdbcOutbox extends RelayOperations {
    * The transactions for appends. They check only the tables that an append uses, since the
    * database account may have no permission on the others.
    */
-  private final Transactions appendTransactions;
+  private final JdbcTransactionRunner appendTransactions;
 
   /**
    * The transactions for scheduled sends. They check only the tables that scheduling uses, since
    * the database account may have no permission on the others.
    */
-  private final Transactions scheduleTransactions;
+  private final JdbcTransactionRunner scheduleTransactions;
 
-  private final DeferrableOutbox deferrableOutbox;
+  private final DeferringOutboxAppender appender;
 
-  private volatile @Nullable UnservedTables tablesWithoutRelayWatch;
+  private volatile @Nullable UnservedTables missingRelayDetector;
 
   private JdbcOutbox(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
     super(database, name, listeners, settings);
-    this.appendTransactions = new Transactions(database, settings.tablesForAppend());
-    this.scheduleTransactions = new Transactions(database, settings.tablesForScheduling());
-    this.deferrableOutbox =
-        new DeferrableOutbox(
+    this.appendTransactions = new JdbcTransactionRunner(database, settings.tablesForAppend());
+    this.scheduleTransactions = new JdbcTransactionRunner(database, settings.tablesForScheduling());
+    this.appender =
+        new DeferringOutboxAppender(
             name,
             settings.keySequenceSource(),
             (connection, messages, work) ->
@@ -130,10 +130,11 @@ public final class JdbcOutbox extends RelayOperations {
    *     without spaces
    */
   public static JdbcOutbox in(DataSource database, String name) {
-    DataSource pool = CallersTransaction.unwrapSpringProxy(Objects.requireNonNull(database));
-    OutboxBound bound =
-        new OutboxBound(ShortName.requireValid("an outbox", name), DEFAULT_MAX_PENDING, true);
-    LockWait wait = LockWait.of(LOCK_TIMEOUT_NAME_IN_ERRORS, DEFAULT_LOCK_TIMEOUT);
+    DataSource pool = CallerTransactionGuard.unwrapSpringProxy(Objects.requireNonNull(database));
+    OutboxSizeLimit bound =
+        new OutboxSizeLimit(
+            StoredNameCheck.requireValid("an outbox", name), DEFAULT_MAX_PENDING, true);
+    LockWaitTimeout wait = LockWaitTimeout.of(LOCK_TIMEOUT_NAME_IN_ERRORS, DEFAULT_LOCK_TIMEOUT);
     return new JdbcOutbox(
         pool,
         name,
@@ -147,7 +148,7 @@ public final class JdbcOutbox extends RelayOperations {
             Telemetry.NONE,
             Map.of(),
             false,
-            MessageInterceptors.NONE));
+            MessageInterceptorChain.NONE));
   }
 
   /**
@@ -190,7 +191,7 @@ public final class JdbcOutbox extends RelayOperations {
     return withSettings(settings.withScheduling());
   }
 
-  private Transactions requireScheduleTransactions() {
+  private JdbcTransactionRunner requireScheduleTransactions() {
     if (!settings.schedulingEnabled()) {
       throw new IllegalStateException(
           "Outbox "
@@ -271,7 +272,8 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws IllegalArgumentException unless it is above 0 and at most a day
    */
   public JdbcOutbox lockTimeout(Duration maxWait) {
-    return withSettings(settings.withLockWait(LockWait.of(LOCK_TIMEOUT_NAME_IN_ERRORS, maxWait)));
+    return withSettings(
+        settings.withLockWait(LockWaitTimeout.of(LOCK_TIMEOUT_NAME_IN_ERRORS, maxWait)));
   }
 
   /**
@@ -316,7 +318,7 @@ public final class JdbcOutbox extends RelayOperations {
 
   /** Appends several messages, in the order of the list; see {@link #append(Message)}. */
   public List<String> append(List<Message> messages) {
-    if (settings.transactionManager() instanceof JtaOutbox jakarta) {
+    if (settings.transactionManager() instanceof JtaOutboxTransactions jakarta) {
       return jakarta.append(this, messages);
     }
     throw new IllegalStateException(
@@ -367,32 +369,32 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   private Supplier<String> describeAppend(List<Message> messages) {
-    return () -> "Appending " + OutboxAppend.describeMessages(messages) + " to outbox " + name;
+    return () -> "Appending " + OutboxRowInserter.describeMessages(messages) + " to outbox " + name;
   }
 
   private boolean appendOrThrowIfFull(
       Connection connection, Transaction transaction, List<Message> messages) throws SQLException {
-    OutboxBound bound = settings.pendingLimit();
+    OutboxSizeLimit bound = settings.pendingLimit();
     if (!bound.tryAdmit(
         new OutboxRows(transaction, name)::countUpTo,
         this::countPendingInBackground,
         messages.size())) {
       throw new OutboxFull(name, bound.maxPending());
     }
-    return runWriteAndRecordTable(
+    return writeAndTrackTargetTable(
         transaction,
         t -> {
-          deferrableOutbox.append(connection, t, messages);
+          appender.append(connection, t, messages);
           return true;
         });
   }
 
-  private <T> T runWriteAndRecordTable(Transaction transaction, Transactions.Work<T> write)
-      throws SQLException {
-    UnservedTables watch = tablesWithoutRelayWatch;
+  private <T> T writeAndTrackTargetTable(
+      Transaction transaction, JdbcTransactionRunner.TransactionWork<T> write) throws SQLException {
+    UnservedTables watch = missingRelayDetector;
     return watch == null
         ? write.runIn(transaction)
-        : watch.runWriteAndRecordTable(transaction, write);
+        : watch.writeAndTrackTargetTable(transaction, write);
   }
 
   /**
@@ -406,8 +408,9 @@ public final class JdbcOutbox extends RelayOperations {
   public synchronized UnservedTables watchTables() {
     UnservedTables watch =
         Objects.requireNonNullElseGet(
-            tablesWithoutRelayWatch, () -> new UnservedTables(name, new Transactions(database)));
-    tablesWithoutRelayWatch = watch;
+            missingRelayDetector,
+            () -> new UnservedTables(name, new JdbcTransactionRunner(database)));
+    missingRelayDetector = watch;
     return watch;
   }
 
@@ -422,20 +425,20 @@ public final class JdbcOutbox extends RelayOperations {
   /** Runs statements in the transaction of the caller. */
   private <T> T runInCallersTransaction(
       Connection connection,
-      Transactions dialectDetector,
+      JdbcTransactionRunner dialectDetector,
       Supplier<String> description,
-      Transactions.Work<T> work)
+      JdbcTransactionRunner.TransactionWork<T> work)
       throws SQLException {
-    OutboxTransaction.requireOpenTransaction(connection, description);
+    OutboxTransactionRunner.requireOpenTransaction(connection, description);
     try {
       Dialect dialect = dialectDetector.detectDialectAndCheckTables(connection);
       try {
         return settings.lockWait().runWithLockTimeout(connection, dialect, description, work);
       } catch (SQLException failure) {
-        throw OutboxTransaction.withConflictAdvice(failure, dialect, description);
+        throw OutboxTransactionRunner.withConflictAdvice(failure, dialect, description);
       }
     } catch (SQLException | RuntimeException failure) {
-      if (settings.transactionManager() instanceof JtaOutbox jakarta) {
+      if (settings.transactionManager() instanceof JtaOutboxTransactions jakarta) {
         jakarta.markRollbackOnly(failure);
       }
       throw failure;
@@ -467,7 +470,7 @@ public final class JdbcOutbox extends RelayOperations {
     ScheduledSends.checkSize(message.topic(), message.headers(), message.body());
     List<Message> named = List.of(prepareMessage(message));
     Supplier<String> what =
-        () -> "Scheduling " + OutboxAppend.describeMessages(named) + " in outbox " + name;
+        () -> "Scheduling " + OutboxRowInserter.describeMessages(named) + " in outbox " + name;
     return AppendObservations.observeAppend(
         settings.telemetry(),
         named,
@@ -477,10 +480,10 @@ public final class JdbcOutbox extends RelayOperations {
                 requireScheduleTransactions(),
                 what,
                 t ->
-                    runWriteAndRecordTable(
+                    writeAndTrackTargetTable(
                         t,
                         same ->
-                            new ScheduledRows(t, name)
+                            new ScheduledMessageRows(t, name)
                                 .schedule(traced.get(0), millis, settings.keySequenceSource()))));
   }
 
@@ -497,7 +500,7 @@ public final class JdbcOutbox extends RelayOperations {
         connection,
         requireScheduleTransactions(),
         describeOperation("Rescheduling", id),
-        t -> new ScheduledRows(t, name).reschedule(id, millis));
+        t -> new ScheduledMessageRows(t, name).reschedule(id, millis));
   }
 
   /**
@@ -513,7 +516,7 @@ public final class JdbcOutbox extends RelayOperations {
         connection,
         requireScheduleTransactions(),
         describeOperation("Cancelling", id),
-        t -> new ScheduledRows(t, name).cancel(id));
+        t -> new ScheduledMessageRows(t, name).cancel(id));
   }
 
   /**
@@ -527,7 +530,7 @@ public final class JdbcOutbox extends RelayOperations {
     Transaction transaction =
         new Transaction(
             connection, requireScheduleTransactions().detectDialectAndCheckTables(connection));
-    return new ScheduledRows(transaction, name).findDueTime(id);
+    return new ScheduledMessageRows(transaction, name).findDueTime(id);
   }
 
   private Supplier<String> describeOperation(String operation, String id) {
@@ -549,17 +552,17 @@ public final class JdbcOutbox extends RelayOperations {
     return requireScheduleTransactions()
         .run(
             "Listing scheduled messages of outbox " + name,
-            t -> new ScheduledRows(t, name).listEarliestDue(maxMessages));
+            t -> new ScheduledMessageRows(t, name).listEarliestDue(maxMessages));
   }
 
   @Override
   public long countScheduled(long maxCount) {
-    return schedule.countScheduled(maxCount);
+    return scheduledMessageReleaser.countScheduled(maxCount);
   }
 
   @Override
   public Duration overdue() {
-    return schedule.readOverdueTime();
+    return scheduledMessageReleaser.readOverdueTime();
   }
 
   /**
@@ -575,7 +578,7 @@ public final class JdbcOutbox extends RelayOperations {
    * @throws SQLException if the transaction was aborted or rolled back: roll back
    */
   public void verify(Connection connection, Message message, String id) throws SQLException {
-    OutboxTransaction.verifyWouldCommit(
+    OutboxTransactionRunner.verifyWouldCommit(
         connection,
         settings,
         name,
@@ -601,8 +604,8 @@ public final class JdbcOutbox extends RelayOperations {
     ManagedTransactions manager = settings.transactionManager();
     T result =
         manager == null
-            ? OutboxTransaction.runWithRetries(appendTransactions, work)
-            : OutboxTransaction.runManaged(appendTransactions, manager, work);
+            ? OutboxTransactionRunner.runWithRetries(appendTransactions, work)
+            : OutboxTransactionRunner.runManaged(appendTransactions, manager, work);
     wake();
     return result;
   }
@@ -621,7 +624,7 @@ public final class JdbcOutbox extends RelayOperations {
   public List<Parked> parked(int maxKeys) {
     return transactions.run(
         "Listing parked keys of outbox " + name,
-        t -> new OutboxParking(t, name).listParked(maxKeys));
+        t -> new ParkedKeyRows(t, name).listParked(maxKeys));
   }
 
   @Override
@@ -629,26 +632,27 @@ public final class JdbcOutbox extends RelayOperations {
     return transactions.run(
         "Listing parked keys of outbox " + name,
         t ->
-            new OutboxParking(t, name).listParkedByReason(reasonPrefix, maxKeysPerReason, maxKeys));
+            new ParkedKeyRows(t, name).listParkedByReason(reasonPrefix, maxKeysPerReason, maxKeys));
   }
 
   @Override
   public boolean unpark(String token) {
     byte[] keyDigest = HexFormat.of().parseHex(token);
-    Part first = unparkNextPart(keyDigest, null);
-    for (Part part = first; part.hasMoreRowsToUnpark(); ) {
-      part = unparkNextPart(keyDigest, part);
+    UnparkProgress first = unparkNextBatch(keyDigest, null);
+    for (UnparkProgress part = first; part.hasMoreRowsToUnpark(); ) {
+      part = unparkNextBatch(keyDigest, part);
     }
     return first.keyFound();
   }
 
-  private Part unparkNextPart(byte[] keyDigest, @Nullable Part previousPart) {
-    Part part =
+  private UnparkProgress unparkNextBatch(
+      byte[] keyDigest, @Nullable UnparkProgress previousProgress) {
+    UnparkProgress part =
         runUsingIndexes(
             "Unparking in outbox " + name,
             t ->
-                new OutboxParking(t, name)
-                    .unparkNextPart(keyDigest, settings.keySequenceSource(), previousPart));
+                new ParkedKeyRows(t, name)
+                    .unparkNextBatch(keyDigest, settings.keySequenceSource(), previousProgress));
     wake();
     return part;
   }
@@ -658,7 +662,7 @@ public final class JdbcOutbox extends RelayOperations {
     byte[] keyDigest = HexFormat.of().parseHex(token);
     return transactions.run(
         "Reading a parked key of outbox " + name,
-        t -> new OutboxParking(t, name).findParked(keyDigest));
+        t -> new ParkedKeyRows(t, name).findParked(keyDigest));
   }
 
   @Override
@@ -666,7 +670,7 @@ public final class JdbcOutbox extends RelayOperations {
     byte[] keyDigest = HexFormat.of().parseHex(token);
     return transactions.run(
         "Reading parked messages of outbox " + name,
-        t -> new ParkedRows(t, name, keyDigest).readFirstMessages(maxRows, maxBytes));
+        t -> new ParkedMessageRows(t, name, keyDigest).readFirstMessages(maxRows, maxBytes));
   }
 
   @Override
@@ -689,34 +693,34 @@ public final class JdbcOutbox extends RelayOperations {
   private boolean replaceOrDropAndUnpark(
       byte[] keyDigest, String id, @Nullable Message replacement, String operatorName) {
     Objects.requireNonNull(operatorName);
-    Released first =
+    RepairResult first =
         transactions.run(
             "Changing a parked message of outbox " + name,
             t -> {
               boolean found =
-                  new ParkedRows(t, name, keyDigest)
+                  new ParkedMessageRows(t, name, keyDigest)
                       .replaceOrDeleteRefusedMessage(id, replacement, settings.keySequenceSource());
-              Part part =
+              UnparkProgress part =
                   found
-                      ? new OutboxParking(t, name)
-                          .unparkNextPart(keyDigest, settings.keySequenceSource(), null)
+                      ? new ParkedKeyRows(t, name)
+                          .unparkNextBatch(keyDigest, settings.keySequenceSource(), null)
                       : null;
-              return new Released(part, Instant.ofEpochMilli(t.queryNowMillis()));
+              return new RepairResult(part, Instant.ofEpochMilli(t.queryNowMillis()));
             });
-    if (first.firstUnparkedPart == null) {
+    if (first.unparkProgress == null) {
       return false;
     }
     String verb = replacement == null ? "dropped" : "corrected";
     ChangeLog.logOperatorAction(
-        operatorName, first.releasedAt, "%s message %s of outbox %s".formatted(verb, id, name));
-    for (Part part = first.firstUnparkedPart; part.hasMoreRowsToUnpark(); ) {
-      part = unparkNextPart(keyDigest, part);
+        operatorName, first.repairedAt, "%s message %s of outbox %s".formatted(verb, id, name));
+    for (UnparkProgress part = first.unparkProgress; part.hasMoreRowsToUnpark(); ) {
+      part = unparkNextBatch(keyDigest, part);
     }
     wake();
     return true;
   }
 
-  private record Released(@Nullable Part firstUnparkedPart, Instant releasedAt) {}
+  private record RepairResult(@Nullable UnparkProgress unparkProgress, Instant repairedAt) {}
 
   @Override
   public Pending pending() {

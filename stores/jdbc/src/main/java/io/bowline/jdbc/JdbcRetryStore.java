@@ -3,14 +3,14 @@ package io.bowline.jdbc;
 
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
-import io.bowline.jdbc.engine.move.PlacementRows;
-import io.bowline.jdbc.engine.retry.KeyRows;
-import io.bowline.jdbc.engine.retry.LaneRows;
-import io.bowline.jdbc.engine.retry.MemberCalls;
-import io.bowline.jdbc.engine.retry.MessageRows;
-import io.bowline.jdbc.engine.retry.OperatorCalls;
+import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
+import io.bowline.jdbc.engine.retry.JdbcRetryKeyAdmin;
+import io.bowline.jdbc.engine.retry.JdbcRetryQueues;
+import io.bowline.jdbc.engine.retry.RetryLaneRows;
+import io.bowline.jdbc.engine.retry.RetryMessageRows;
+import io.bowline.jdbc.engine.retry.RetryQueueRows;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.retrystore.RetryQueues;
 import io.bowline.retrystore.RetryStore;
@@ -39,12 +39,14 @@ import javax.sql.DataSource;
  */
 @SuppressWarnings("exports") // the placement store is for Bowline's own modules
 public final class JdbcRetryStore implements RetryStore, AtRisk, PlacementStore.Source {
-  private final Transactions transactions;
+  private final JdbcTransactionRunner transactions;
   private final PlacementStore placements;
 
   private JdbcRetryStore(DataSource database) {
-    placements = new PlacementRows(database);
-    transactions = new Transactions(database, LaneRows.TABLE, KeyRows.TABLE, MessageRows.TABLE);
+    placements = new JdbcBrokerPlacementStore(database);
+    transactions =
+        new JdbcTransactionRunner(
+            database, RetryLaneRows.TABLE, RetryQueueRows.TABLE, RetryMessageRows.TABLE);
   }
 
   /** A store in this database, which is not used before the first call. */
@@ -54,19 +56,19 @@ public final class JdbcRetryStore implements RetryStore, AtRisk, PlacementStore.
 
   @Override
   public StoredKeys keys(String topic, String group) {
-    return new OperatorCalls(transactions, topic, group);
+    return new JdbcRetryKeyAdmin(transactions, topic, group);
   }
 
   @Override
   public RetryQueues queues(String topic, String group) {
-    return new MemberCalls(transactions, topic, group);
+    return new JdbcRetryQueues(transactions, topic, group);
   }
 
   @Override
   public Set<String> groups(String topic) {
     return transactions.run(
         "Reading the groups of " + RowKey.truncateName(topic) + " in the retry store",
-        transaction -> LaneRows.readGroups(transaction, topic));
+        transaction -> RetryLaneRows.readGroups(transaction, topic));
   }
 
   /**

@@ -3,12 +3,12 @@ package io.bowline.jdbc;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.jdbc.engine.sql.CallersTransaction;
+import io.bowline.jdbc.engine.sql.CallerTransactionGuard;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.Middleware;
-import io.bowline.jdbc.engine.sql.Script;
-import io.bowline.jdbc.engine.sql.SqlFailure;
+import io.bowline.jdbc.engine.sql.JdbcMiddlewareDetector;
+import io.bowline.jdbc.engine.sql.SchemaScript;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -58,7 +58,7 @@ public final class JdbcSchema {
    * yet.
    */
   public static JdbcSchema of(DataSource database) {
-    return new JdbcSchema(CallersTransaction.unwrapSpringProxy(database), List.of());
+    return new JdbcSchema(CallerTransactionGuard.unwrapSpringProxy(database), List.of());
   }
 
   /**
@@ -83,7 +83,7 @@ public final class JdbcSchema {
         features.isEmpty()
             ? ddl(dialect)
             : features.stream()
-                .map(feature -> readResource(Script.resourceName(feature, dialect)))
+                .map(feature -> readResource(SchemaScript.resourceName(feature, dialect)))
                 .collect(Collectors.joining("\n")));
   }
 
@@ -111,7 +111,7 @@ public final class JdbcSchema {
 
   /** The statements of all scripts of a dialect. */
   static String ddl(Dialect dialect) {
-    return Arrays.stream(Script.values())
+    return Arrays.stream(SchemaScript.values())
         .map(script -> readResource(script.resourceName(dialect)))
         .collect(Collectors.joining("\n"));
   }
@@ -147,11 +147,11 @@ public final class JdbcSchema {
    */
   public void create() {
     try (Connection connection = database.getConnection()) {
-      Middleware.requireSupported(connection);
+      JdbcMiddlewareDetector.requireSupported(connection);
       Dialect dialect = Dialects.of(connection.getMetaData());
       boolean autoCommit = connection.getAutoCommit();
       if (!autoCommit) {
-        CallersTransaction.requireNoOpenTransaction(connection, dialect);
+        CallerTransactionGuard.requireNoOpenTransaction(connection, dialect);
       }
       connection.setAutoCommit(true);
       try (Statement statement = connection.createStatement()) {
@@ -163,7 +163,9 @@ public final class JdbcSchema {
       }
     } catch (SQLException failure) {
       throw new JdbcStoreException(
-          "Cannot create Bowline's tables: " + failure.getMessage() + SqlFailure.adviceFor(failure),
+          "Cannot create Bowline's tables: "
+              + failure.getMessage()
+              + SqlFailureKind.adviceFor(failure),
           failure,
           false);
     }

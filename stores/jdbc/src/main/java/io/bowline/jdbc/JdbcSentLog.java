@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.engine.Internal;
 import io.bowline.engine.Purging;
-import io.bowline.jdbc.engine.sent.SentMarkRows;
-import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.jdbc.engine.sent.SentLogRows;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Sweep;
-import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.report.SentLog;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
@@ -66,19 +66,20 @@ public final class JdbcSentLog implements SentLog, Purging {
           + MARK_TABLE
           + " b where b.chain_key = c.chain_key and b.marked < ?), ?)";
 
-  private final Transactions transactions;
-  private final SentMarkRows markRows = new SentMarkRows();
-  private final Sweep expiredMarkSweep;
-  private final Purge purge;
+  private final JdbcTransactionRunner transactions;
+  private final SentLogRows sentLogRows = new SentLogRows();
+  private final ExpiredRowSweeper expiredRowSweeper;
+  private final PurgeScheduler purge;
 
   private JdbcSentLog(DataSource database) {
     transactions =
-        new Transactions(
+        new JdbcTransactionRunner(
             database,
-            new Table(CHAIN_TABLE, "chain_key, topic_key, topic, lane, source, epoch"),
-            new Table(MARK_TABLE, "chain_key, marked, last_number"));
-    expiredMarkSweep = new Sweep(transactions, SentMarkRows.purgeableRows(), KEPT, DROPPED_AT_ONCE);
-    purge = new Purge().addTask(MARK_TABLE, expiredMarkSweep);
+            new RequiredTable(CHAIN_TABLE, "chain_key, topic_key, topic, lane, source, epoch"),
+            new RequiredTable(MARK_TABLE, "chain_key, marked, last_number"));
+    expiredRowSweeper =
+        new ExpiredRowSweeper(transactions, SentLogRows.purgeableRows(), KEPT, DROPPED_AT_ONCE);
+    purge = new PurgeScheduler().addTask(MARK_TABLE, expiredRowSweeper);
   }
 
   /** A log in this database, which is not used before the first call. */
@@ -124,7 +125,7 @@ public final class JdbcSentLog implements SentLog, Purging {
                 chain.source().getBytes(UTF_8),
                 chain.epoch()));
     for (SentChain chain : sorted) {
-      markRows.insertOrRaiseLastNumbers(
+      sentLogRows.insertOrRaiseLastNumbers(
           transaction, chainKey(chain), byChain.getOrDefault(chain, List.of()));
     }
   }
@@ -140,8 +141,8 @@ public final class JdbcSentLog implements SentLog, Purging {
    */
   @Override
   public List<SentMark> read(String topic, Instant from, Instant to) {
-    long first = SentMarkRows.toEpochMicros(from);
-    long last = SentMarkRows.toEpochMicros(to);
+    long first = SentLogRows.toEpochMicros(from);
+    long last = SentLogRows.toEpochMicros(to);
     List<SentMark> marks =
         transactions.run(
             "Reading what was sent to " + topic,
@@ -175,7 +176,7 @@ public final class JdbcSentLog implements SentLog, Purging {
    * necessary, since the log deletes them in the background too; use it to do so at a quiet time.
    */
   public int drop(Duration minAge) {
-    return (int) expiredMarkSweep.deleteOlderThan(minAge);
+    return (int) expiredRowSweeper.deleteOlderThan(minAge);
   }
 
   /**

@@ -5,28 +5,28 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.CurrentCall;
 import io.bowline.engine.DeduplicatingHandler;
 import io.bowline.engine.Durations;
-import io.bowline.engine.NeededStore;
+import io.bowline.engine.HandlerCallContext;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.OneGroupPerTopicCheck;
 import io.bowline.engine.Purging;
-import io.bowline.engine.ServedGroups;
-import io.bowline.engine.UserText;
-import io.bowline.jdbc.engine.inbox.InboxRun;
-import io.bowline.jdbc.engine.move.PlacementRows;
-import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.engine.RequiredStore;
+import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
+import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Sweep;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.version.EarlyDeliveryTracker;
 import io.bowline.jdbc.engine.version.NumberRanges;
-import io.bowline.jdbc.engine.version.VersionClaim;
-import io.bowline.jdbc.engine.version.VersionProofs;
-import io.bowline.jdbc.engine.version.VersionRetries;
-import io.bowline.jdbc.engine.version.VersionRows;
-import io.bowline.jdbc.engine.version.VersionRows.KeyOfSource;
-import io.bowline.jdbc.engine.version.VersionRule;
-import io.bowline.jdbc.engine.version.VersionState;
+import io.bowline.jdbc.engine.version.VersionGuardCheck;
+import io.bowline.jdbc.engine.version.VersionGuardKeyRows;
+import io.bowline.jdbc.engine.version.VersionGuardKeyRows.KeyOfSource;
+import io.bowline.jdbc.engine.version.VersionGuardKeyState;
+import io.bowline.jdbc.engine.version.VersionGuardMessageRows;
+import io.bowline.jdbc.engine.version.VersionGuardPolicy;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
@@ -71,19 +71,19 @@ import org.slf4j.LoggerFactory;
 public final class JdbcVersionGuard {
   private static final Logger log = LoggerFactory.getLogger(JdbcVersionGuard.class);
   private static final String DESCRIPTION_IN_ERRORS =
-      "The version guard in table " + VersionRows.TABLE_NAME;
+      "The version guard in table " + VersionGuardKeyRows.TABLE_NAME;
 
   private final String group;
   private final boolean acceptsUnnumberedMessages;
-  private final VersionRule rule;
-  private final VersionRows rows;
-  private final VersionProofs processedMessageRecords;
-  private final Sweep expiredRecordSweep;
-  private final Purge purge;
-  private final Transactions transactions;
-  private final InboxRun transactionRunner;
-  private final VersionRetries retries = new VersionRetries();
-  private final ServedGroups servedGroups;
+  private final VersionGuardPolicy rule;
+  private final VersionGuardKeyRows rows;
+  private final VersionGuardMessageRows processedMessageRecords;
+  private final ExpiredRowSweeper expiredRecordSweeper;
+  private final PurgeScheduler purge;
+  private final JdbcTransactionRunner transactions;
+  private final InboxTransactionRunner transactionRunner;
+  private final EarlyDeliveryTracker earlyDeliveries = new EarlyDeliveryTracker();
+  private final OneGroupPerTopicCheck servedGroups;
   private final PlacementStore placements;
   private final LongAdder duplicateCount = new LongAdder();
   private final LongAdder assumedDuplicateCount = new LongAdder();
@@ -96,20 +96,20 @@ public final class JdbcVersionGuard {
     this.group = settings.group;
     this.acceptsUnnumberedMessages = settings.acceptsUnnumberedMessages;
     this.rule = settings.buildRule();
-    this.rows = new VersionRows(group);
-    this.transactions = new Transactions(settings.database, VersionRows.TABLE);
-    this.processedMessageRecords = new VersionProofs(group, settings.retention);
-    this.expiredRecordSweep =
-        new Sweep(
+    this.rows = new VersionGuardKeyRows(group);
+    this.transactions = new JdbcTransactionRunner(settings.database, VersionGuardKeyRows.TABLE);
+    this.processedMessageRecords = new VersionGuardMessageRows(group, settings.retention);
+    this.expiredRecordSweeper =
+        new ExpiredRowSweeper(
             transactions,
-            VersionProofs.purgeableRows(group),
+            VersionGuardMessageRows.purgeableRows(group),
             settings.retention,
-            Sweep.DEFAULT_PAGE_SIZE);
-    this.purge = new Purge().addTask(VersionRows.TABLE_NAME, expiredRecordSweep);
+            ExpiredRowSweeper.DEFAULT_PAGE_SIZE);
+    this.purge = new PurgeScheduler().addTask(VersionGuardKeyRows.TABLE_NAME, expiredRecordSweeper);
     this.transactionRunner =
-        new InboxRun(transactions, DESCRIPTION_IN_ERRORS, settings.timeout, null);
-    this.placements = new PlacementRows(settings.database);
-    this.servedGroups = new ServedGroups(DESCRIPTION_IN_ERRORS, group);
+        new InboxTransactionRunner(transactions, DESCRIPTION_IN_ERRORS, settings.timeout, null);
+    this.placements = new JdbcBrokerPlacementStore(settings.database);
+    this.servedGroups = new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group);
   }
 
   /**
@@ -128,20 +128,20 @@ public final class JdbcVersionGuard {
    */
   public Handler handler(InboxHandler work) {
     Objects.requireNonNull(work);
-    return new Guarded(work);
+    return new VersionGuardHandler(work);
   }
 
-  private final class Guarded
+  private final class VersionGuardHandler
       implements Handler, DeduplicatingHandler, Purging, PlacementStore.Source {
     private final InboxHandler work;
 
-    Guarded(InboxHandler work) {
+    VersionGuardHandler(InboxHandler work) {
       this.work = work;
     }
 
     @Override
     public void handle(Received message) throws Exception {
-      CurrentCall.registerDeduplicatingHandler(this, JdbcVersionGuard.this);
+      HandlerCallContext.registerDeduplicatingHandler(this, JdbcVersionGuard.this);
       JdbcVersionGuard.this.handle(message, work);
     }
 
@@ -161,7 +161,7 @@ public final class JdbcVersionGuard {
     }
 
     @Override
-    public NeededStore database() {
+    public RequiredStore database() {
       return transactionRunner;
     }
 
@@ -183,9 +183,15 @@ public final class JdbcVersionGuard {
         new KeyOfSource(message.topic(), stamp.get().source(), stamp.get().epoch(), key.get());
     warnOnceOfInMemoryNumbering();
     purge.throttleWriter(1);
-    VersionClaim claim =
-        new VersionClaim(
-            rows, processedMessageRecords, rule, retries, of, stamp.get(), message.origin());
+    VersionGuardCheck claim =
+        new VersionGuardCheck(
+            rows,
+            processedMessageRecords,
+            rule,
+            earlyDeliveries,
+            of,
+            stamp.get(),
+            message.origin());
     try {
       transactionRunner.processOnce(
           List.of(message), claim, (fresh, connection) -> work.handle(message, connection));
@@ -198,22 +204,22 @@ public final class JdbcVersionGuard {
     }
     claim.onCommitted();
     // For other topics the group may have a guard that remembers for longer.
-    expiredRecordSweep.includeRowsOfOwner(RowKey.truncateName(message.topic()));
+    expiredRecordSweeper.includeRowsOfOwner(RowKey.truncateName(message.topic()));
     purge.startPassIfDue();
-    reportVerdictOrThrow(claim, UserText.escape(RowKey.truncateName(message.id())));
+    reportVerdictOrThrow(claim, LogSafeText.escape(RowKey.truncateName(message.id())));
   }
 
   /**
    * Records that a message has failed, and postpones the message if that cannot be recorded. It
    * must not become a dead letter before later messages of its key know that they must wait.
    */
-  private void storeFailureOrPostpone(VersionClaim claim, Throwable failure) {
+  private void storeFailureOrPostpone(VersionGuardCheck check, Throwable failure) {
     boolean interrupted = Thread.interrupted(); // a pool gives an interrupted thread no connection
     try {
       transactions.run(
-          "Recording the failure of " + claim.describeMessage(),
+          "Recording the failure of " + check.describeMessage(),
           transaction -> {
-            claim.recordArrivedButUnapplied(transaction);
+            check.recordArrivedButUnapplied(transaction);
             return true;
           });
     } catch (JdbcStoreException unrecorded) {
@@ -227,7 +233,7 @@ public final class JdbcVersionGuard {
   }
 
   private void warnOnceOfInMemoryNumbering() {
-    if (rule.epochMode() == VersionRule.Epochs.APART
+    if (rule.epochMode() == VersionGuardPolicy.EpochMode.APART
         && warnedOfInMemoryNumbering.compareAndSet(false, true)) {
       log.warn(
           "Group {}: the version guard follows the numbers that each producer counts in its memory."
@@ -268,8 +274,8 @@ public final class JdbcVersionGuard {
    * Counts and logs the verdict that was committed for a message, and throws if the message is
    * refused or must wait.
    */
-  private void reportVerdictOrThrow(VersionClaim claim, String messageId) {
-    switch (claim.verdict()) {
+  private void reportVerdictOrThrow(VersionGuardCheck check, String messageId) {
+    switch (check.verdict()) {
       case APPLY -> {}
       case APPLY_PAST_HOLE -> {
         appliedPastMissingNumberCount.increment();
@@ -278,8 +284,8 @@ public final class JdbcVersionGuard {
               "Group {}: {} was processed although numbers after {} are missing, as configured."
                   + " Logged at most once a minute",
               group,
-              claim.describeMessage(),
-              claim.keyStateBeforeMessage().lastNumber());
+              check.describeMessage(),
+              check.keyStateBeforeMessage().lastNumber());
         }
       }
       case APPLY_ADMITTED ->
@@ -287,23 +293,23 @@ public final class JdbcVersionGuard {
               "Group {}: message {}, {}, was admitted and is processed out of order",
               group,
               messageId,
-              claim.describeMessage());
+              check.describeMessage());
       case DUPLICATE -> duplicateCount.increment();
-      case ASSUMED_DUPLICATE -> reportAssumedDuplicate(claim, messageId);
-      case USED -> throw reportRefusal(claim, messageId, describeUsedNumber(claim));
-      case LATE -> throw reportRefusal(claim, messageId, describeLateMessage(claim));
-      case BACK -> throw reportRefusal(claim, messageId, describeNumberReset(claim));
-      case WAIT -> throw new OutOfTurn("Too early: " + describeMissingNumbers(claim));
+      case ASSUMED_DUPLICATE -> reportAssumedDuplicate(check, messageId);
+      case USED -> throw reportRefusal(check, messageId, describeUsedNumber(check));
+      case LATE -> throw reportRefusal(check, messageId, describeLateMessage(check));
+      case BACK -> throw reportRefusal(check, messageId, describeNumberReset(check));
+      case WAIT -> throw new OutOfTurn("Too early: " + describeMissingNumbers(check));
       case MISSING ->
           throw new VersionMissing(
               "Timed out: "
-                  + describeMissingNumbers(claim)
+                  + describeMissingNumbers(check)
                   + ". If the missing message is lost or dead-lettered, replay it, or skip it by"
                   + " skip(…) of the version guard; then replay this one");
     }
   }
 
-  private void reportAssumedDuplicate(VersionClaim claim, String messageId) {
+  private void reportAssumedDuplicate(VersionGuardCheck check, String messageId) {
     duplicateCount.increment();
     assumedDuplicateCount.increment();
     if (warningLimiter.allows("assumed")) {
@@ -314,18 +320,19 @@ public final class JdbcVersionGuard {
               + " most once a minute",
           group,
           messageId,
-          claim.describeMessage());
+          check.describeMessage());
     }
   }
 
-  private Unprocessable reportRefusal(VersionClaim claim, String messageId, String explanation) {
+  private Unprocessable reportRefusal(
+      VersionGuardCheck check, String messageId, String explanation) {
     refusedCount.increment();
     String reason =
         explanation
             + ". If its effect is missing, call admit(\""
             + messageId
             + "\") of the version guard and replay it: it is then processed once, out of order";
-    if (warningLimiter.allows(claim.verdict().name())) {
+    if (warningLimiter.allows(check.verdict().name())) {
       log.warn(
           "Group {}: message {} is refused: {}. Logged at most once a minute",
           group,
@@ -335,32 +342,32 @@ public final class JdbcVersionGuard {
     return new Unprocessable(reason);
   }
 
-  private String describeUsedNumber(VersionClaim claim) {
+  private String describeUsedNumber(VersionGuardCheck check) {
     return ("%s is used, and the key is at number %d, but this message is not recorded as"
             + " processed: either the number was assigned twice, as after a restore of the"
             + " sender's database, or this is a duplicate of a message that was processed more"
             + " than %s ago (remembers)")
         .formatted(
-            claim.describeMessage(),
-            claim.keyStateBeforeMessage().lastNumber(),
+            check.describeMessage(),
+            check.keyStateBeforeMessage().lastNumber(),
             Durations.format(processedMessageRecords.retention()));
   }
 
-  private static String describeMissingNumbers(VersionClaim claim) {
+  private static String describeMissingNumbers(VersionGuardCheck check) {
     return "%s was received, but some numbers after %d are missing"
-        .formatted(claim.describeMessage(), claim.keyStateBeforeMessage().lastNumber());
+        .formatted(check.describeMessage(), check.keyStateBeforeMessage().lastNumber());
   }
 
-  private static String describeLateMessage(VersionClaim claim) {
+  private static String describeLateMessage(VersionGuardCheck check) {
     return "%s comes late: it was skipped, by its producer or here, and the key is at number %d"
-        .formatted(claim.describeMessage(), claim.keyStateBeforeMessage().lastNumber());
+        .formatted(check.describeMessage(), check.keyStateBeforeMessage().lastNumber());
   }
 
-  private static String describeNumberReset(VersionClaim claim) {
+  private static String describeNumberReset(VersionGuardCheck check) {
     return ("%s is of a later producer than number %d, but not above it: either its producer does"
             + " not take numbers from a store (keySequences), as throughEpochs() requires, or"
             + " that store was reset")
-        .formatted(claim.describeMessage(), claim.keyStateBeforeMessage().lastNumber());
+        .formatted(check.describeMessage(), check.keyStateBeforeMessage().lastNumber());
   }
 
   /** How many duplicates this object has received. */
@@ -437,10 +444,10 @@ public final class JdbcVersionGuard {
     return transactions.run(
         "Skipping numbers of key " + key.key() + " up to " + lastNumberToSkip,
         transaction -> {
-          VersionRows.Row known =
+          VersionGuardKeyRows.KeyStateRow known =
               rows.readAndLock(transaction, row)
                   .orElseThrow(() -> new IllegalArgumentException("Unknown key: " + key));
-          VersionState before = known.state();
+          VersionGuardKeyState before = known.state();
           if (lastNumberToSkip <= before.lastNumber()) {
             return false;
           }

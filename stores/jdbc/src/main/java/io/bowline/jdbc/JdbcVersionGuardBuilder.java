@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import io.bowline.jdbc.engine.version.VersionRule;
-import io.bowline.jdbc.engine.version.VersionRule.Epochs;
+import io.bowline.jdbc.engine.version.VersionGuardPolicy;
+import io.bowline.jdbc.engine.version.VersionGuardPolicy.EpochMode;
 import java.time.Duration;
 import java.util.Objects;
 import javax.sql.DataSource;
@@ -27,7 +27,7 @@ public final class JdbcVersionGuardBuilder {
   Duration retention = DEFAULT_REMEMBERS;
   boolean acceptsUnnumberedMessages;
   private Duration maxWaitForMissingNumber = DEFAULT_WAITS;
-  private Epochs epochMode = Epochs.APART;
+  private EpochMode epochMode = EpochMode.APART;
   private boolean acceptsAnyFirstNumber;
   private boolean skipsMissingNumbersAfterWait;
 
@@ -47,7 +47,7 @@ public final class JdbcVersionGuardBuilder {
    * that counts in memory all the same are recognised, and fail as {@code Unprocessable}.
    */
   public JdbcVersionGuardBuilder throughEpochs() {
-    this.epochMode = Epochs.ON;
+    this.epochMode = EpochMode.ON;
     return this;
   }
 
@@ -57,7 +57,7 @@ public final class JdbcVersionGuardBuilder {
    * one sent, under the same ids and numbers, and they count as duplicates. The default is off.
    */
   public JdbcVersionGuardBuilder throughOutbox() {
-    this.epochMode = Epochs.AGAIN;
+    this.epochMode = EpochMode.AGAIN;
     return this;
   }
 
@@ -140,8 +140,8 @@ public final class JdbcVersionGuardBuilder {
     return this;
   }
 
-  VersionRule buildRule() {
-    return new VersionRule(
+  VersionGuardPolicy buildRule() {
+    return new VersionGuardPolicy(
         epochMode,
         acceptsAnyFirstNumber,
         maxWaitForMissingNumber.toMillis(),

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import io.bowline.engine.ShortName;
+import io.bowline.engine.StoredNameCheck;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerLeases;
 import io.bowline.id.WorkerRange;
-import io.bowline.jdbc.engine.lease.LeaseRows;
-import io.bowline.jdbc.engine.sql.Table;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.lease.WorkerLeaseRows;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import java.util.Optional;
 import javax.sql.DataSource;
 
@@ -18,13 +18,13 @@ import javax.sql.DataSource;
  * used. An additional row for each name, with worker −1, only serves as a lock. Thread-safe.
  */
 public final class JdbcWorkerLeases implements WorkerLeases {
-  private static final Table LEASE_TABLE =
-      new Table("bowline_worker_lease", "name, worker, owner, free_at, used_up_to");
+  private static final RequiredTable LEASE_TABLE =
+      new RequiredTable("bowline_worker_lease", "name, worker, owner, free_at, used_up_to");
 
-  private final Transactions transactions;
+  private final JdbcTransactionRunner transactions;
   private final String workerIdPoolName;
 
-  private JdbcWorkerLeases(Transactions transactions, String workerIdPoolName) {
+  private JdbcWorkerLeases(JdbcTransactionRunner transactions, String workerIdPoolName) {
     this.transactions = transactions;
     this.workerIdPoolName = workerIdPoolName;
   }
@@ -38,7 +38,8 @@ public final class JdbcWorkerLeases implements WorkerLeases {
    */
   public static JdbcWorkerLeases in(DataSource database, String name) {
     return new JdbcWorkerLeases(
-        new Transactions(database, LEASE_TABLE), ShortName.requireValid("worker leases", name));
+        new JdbcTransactionRunner(database, LEASE_TABLE),
+        StoredNameCheck.requireValid("worker leases", name));
   }
 
   @Override
@@ -47,7 +48,8 @@ public final class JdbcWorkerLeases implements WorkerLeases {
         "Taking a worker id of " + workerIdPoolName,
         transaction -> {
           transaction.requireDurableCommit();
-          return new LeaseRows(transaction, workerIdPoolName).acquireWorkerId(range, owner, terms);
+          return new WorkerLeaseRows(transaction, workerIdPoolName)
+              .acquireWorkerId(range, owner, terms);
         });
   }
 
@@ -57,7 +59,7 @@ public final class JdbcWorkerLeases implements WorkerLeases {
         "Renewing worker id " + lease.worker() + " of " + workerIdPoolName,
         transaction -> {
           transaction.requireDurableCommit();
-          return new LeaseRows(transaction, workerIdPoolName).renew(lease, terms);
+          return new WorkerLeaseRows(transaction, workerIdPoolName).renew(lease, terms);
         });
   }
 
@@ -66,7 +68,7 @@ public final class JdbcWorkerLeases implements WorkerLeases {
     transactions.run(
         "Releasing worker id " + lease.worker() + " of " + workerIdPoolName,
         transaction -> {
-          new LeaseRows(transaction, workerIdPoolName).release(lease, terms);
+          new WorkerLeaseRows(transaction, workerIdPoolName).release(lease, terms);
           return true;
         });
   }

@@ -2,14 +2,14 @@
 package io.bowline.jdbc;
 
 import io.bowline.engine.Names;
-import io.bowline.engine.ShortName;
-import io.bowline.jdbc.engine.outbox.OutboxLanes;
-import io.bowline.jdbc.engine.outbox.OutboxParking;
+import io.bowline.engine.StoredNameCheck;
+import io.bowline.jdbc.engine.outbox.OutboxLeaseRows;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.outbox.OutboxSearch;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
-import io.bowline.jdbc.engine.outbox.ParkedRows;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.outbox.ParkedKeyRows;
+import io.bowline.jdbc.engine.outbox.ParkedMessageRows;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import java.util.HexFormat;
 import java.util.List;
@@ -23,13 +23,14 @@ import org.jspecify.annotations.Nullable;
  * refused, and {@link JdbcOutbox#unpark} lets them continue. Thread-safe.
  */
 public final class OutboxKeys {
-  private final Transactions transactions;
+  private final JdbcTransactionRunner transactions;
   private final String outboxName;
 
   private OutboxKeys(DataSource database, String outboxName) {
     this.transactions =
-        new Transactions(database, OutboxTables.PENDING_MESSAGES, OutboxTables.PARKED_KEYS);
-    this.outboxName = ShortName.requireValid("an outbox", outboxName);
+        new JdbcTransactionRunner(
+            database, OutboxTables.PENDING_MESSAGES, OutboxTables.PARKED_KEYS);
+    this.outboxName = StoredNameCheck.requireValid("an outbox", outboxName);
   }
 
   /**
@@ -47,7 +48,8 @@ public final class OutboxKeys {
    * @throws JdbcStoreException if the database fails
    */
   public static List<String> outboxes(DataSource database, int maxNames) {
-    return new Transactions(database, OutboxTables.PENDING_MESSAGES, OutboxTables.PARKED_KEYS)
+    return new JdbcTransactionRunner(
+            database, OutboxTables.PENDING_MESSAGES, OutboxTables.PARKED_KEYS)
         .run("Listing the outboxes", t -> OutboxSearch.listOutboxNames(t, maxNames));
   }
 
@@ -67,7 +69,7 @@ public final class OutboxKeys {
     Objects.requireNonNull(key);
     return transactions.run(
         "Parking a key of outbox " + outboxName,
-        t -> new OutboxParking(t, outboxName).park(topic, key, reason));
+        t -> new ParkedKeyRows(t, outboxName).park(topic, key, reason));
   }
 
   /**
@@ -80,9 +82,9 @@ public final class OutboxKeys {
     return transactions.run(
         "Looking for outbox " + outboxName,
         t ->
-            new OutboxLanes(t, outboxName).hasLanes()
+            new OutboxLeaseRows(t, outboxName).hasLanes()
                 || new OutboxRows(t, outboxName).countUpTo(1) > 0
-                || !new OutboxParking(t, outboxName).listParked(1).isEmpty());
+                || !new ParkedKeyRows(t, outboxName).listParked(1).isEmpty());
   }
 
   /** The token under which a key is listed while it is parked. Does not use the database. */
@@ -102,6 +104,6 @@ public final class OutboxKeys {
     byte[] keyDigest = HexFormat.of().parseHex(token);
     return transactions.run(
         "Reading the numbers of a parked key of outbox " + outboxName,
-        t -> new ParkedRows(t, outboxName, keyDigest).isUnnumberedOrNumberedBy(source));
+        t -> new ParkedMessageRows(t, outboxName, keyDigest).isUnnumberedOrNumberedBy(source));
   }
 }

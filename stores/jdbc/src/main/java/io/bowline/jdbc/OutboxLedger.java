@@ -4,15 +4,15 @@ package io.bowline.jdbc;
 import io.bowline.engine.Names;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
-import io.bowline.jdbc.engine.outbox.NumberRows;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
-import io.bowline.jdbc.engine.outbox.SentRows;
-import io.bowline.jdbc.engine.sql.AgedRows;
-import io.bowline.jdbc.engine.sql.IdList;
-import io.bowline.jdbc.engine.sql.Purge;
-import io.bowline.jdbc.engine.sql.Sweep;
-import io.bowline.jdbc.engine.sql.Transactions;
-import io.bowline.message.engine.NumberSet;
+import io.bowline.jdbc.engine.outbox.SentLaneNumberRows;
+import io.bowline.jdbc.engine.outbox.SentMessageRows;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
+import io.bowline.jdbc.engine.sql.PurgeableRows;
+import io.bowline.jdbc.engine.sql.SqlInClause;
+import io.bowline.message.engine.NumberRangeSet;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,14 +46,14 @@ public final class OutboxLedger {
   /** Limits the size of a gap to resend, since the ids of its messages are held in memory. */
   private static final int MAX_GAP_MESSAGES = 100_000;
 
-  private final Transactions transactions;
+  private final JdbcTransactionRunner transactions;
   private final String outboxName;
   private final @Nullable String keySequenceSource;
   private final Runnable wakeRelays;
   private final boolean dryRun;
 
   OutboxLedger(
-      Transactions transactions,
+      JdbcTransactionRunner transactions,
       String outboxName,
       @Nullable String keySequenceSource,
       Runnable wakeRelays) {
@@ -61,7 +61,7 @@ public final class OutboxLedger {
   }
 
   private OutboxLedger(
-      Transactions transactions,
+      JdbcTransactionRunner transactions,
       String outboxName,
       @Nullable String keySequenceSource,
       Runnable wakeRelays,
@@ -92,7 +92,7 @@ public final class OutboxLedger {
     SortedMap<Long, String> recorded =
         transactions.run(
             "Looking for the messages of a gap in outbox " + outboxName,
-            t -> new NumberRows(t, outboxName).findMessageIds(gap, MAX_GAP_MESSAGES + 1));
+            t -> new SentLaneNumberRows(t, outboxName).findMessageIds(gap, MAX_GAP_MESSAGES + 1));
     if (recorded.size() > MAX_GAP_MESSAGES) {
       throw cannotResendError(
           gap,
@@ -106,16 +106,16 @@ public final class OutboxLedger {
       Gap gap, SortedMap<Long, String> messageIdsByLaneNumber) {
     List<Resent<String>> parts = new ArrayList<>();
     for (List<String> some :
-        IdList.partition(
+        SqlInClause.partition(
             messageIdsByLaneNumber.values().stream().distinct().toList(), ROWS_AT_ONCE)) {
       parts.add(
           resendAndWakeRelays(
               some.size() + " messages",
-              t -> new SentRows(t, outboxName, dryRun).resend(gap.topic(), some)));
+              t -> new SentMessageRows(t, outboxName, dryRun).resend(gap.topic(), some)));
     }
     Resent<String> all = mergeResults(parts);
     messageIdsByLaneNumber.values().removeIf(Set.copyOf(all.missing())::contains);
-    NumberSet missing = new NumberSet();
+    NumberRangeSet missing = new NumberRangeSet();
     missing.add(gap.from(), gap.to());
     messageIdsByLaneNumber.keySet().forEach(number -> missing.remove(number, number));
     return new Resent<>(
@@ -181,7 +181,8 @@ public final class OutboxLedger {
       KeyNumbers some = new KeyNumbers(numbers.key(), from, to);
       parts.add(
           resendAndWakeRelays(
-              "key " + some.key(), t -> new SentRows(t, outboxName, dryRun).resend(topic, some)));
+              "key " + some.key(),
+              t -> new SentMessageRows(t, outboxName, dryRun).resend(topic, some)));
     }
     Resent<Long> all = mergeResults(parts);
     return new Resent<>(all.resent(), all.waiting(), toRanges(numbers.key(), all.missing()));
@@ -219,10 +220,11 @@ public final class OutboxLedger {
               + ": ask for them in parts");
     }
     List<Resent<String>> parts = new ArrayList<>();
-    for (List<String> some : IdList.partition(sortBySendOrder(ids), ROWS_AT_ONCE)) {
+    for (List<String> some : SqlInClause.partition(sortBySendOrder(ids), ROWS_AT_ONCE)) {
       parts.add(
           resendAndWakeRelays(
-              some.size() + " messages", t -> new SentRows(t, outboxName, dryRun).resend(some)));
+              some.size() + " messages",
+              t -> new SentMessageRows(t, outboxName, dryRun).resend(some)));
     }
     return mergeResults(parts);
   }
@@ -244,7 +246,7 @@ public final class OutboxLedger {
     }
     return transactions.run(
         "Looking for sent messages of outbox " + outboxName,
-        t -> new SentRows(t, outboxName).findIdsSentBetween(topic, from, until, maxIds));
+        t -> new SentMessageRows(t, outboxName).findIdsSentBetween(topic, from, until, maxIds));
   }
 
   private List<String> sortBySendOrder(List<String> ids) {
@@ -252,7 +254,7 @@ public final class OutboxLedger {
         ? ids
         : transactions.run(
             "Looking for sent messages of outbox " + outboxName,
-            t -> new SentRows(t, outboxName).sortBySendOrder(ids));
+            t -> new SentMessageRows(t, outboxName).sortBySendOrder(ids));
   }
 
   private static <T> Resent<T> mergeResults(List<Resent<T>> parts) {
@@ -268,7 +270,7 @@ public final class OutboxLedger {
   }
 
   private <T> Resent<T> resendAndWakeRelays(
-      String messagesDescription, Transactions.Work<Resent<T>> work) {
+      String messagesDescription, JdbcTransactionRunner.TransactionWork<Resent<T>> work) {
     Resent<T> answer =
         transactions.run(
             "Sending " + messagesDescription + " of outbox " + outboxName + " again", work);
@@ -293,9 +295,9 @@ public final class OutboxLedger {
           "The age of messages to purge must not be negative, but it was " + minAge);
     }
     if (hasLaneNumberTable()) {
-      newSweep(NumberRows.purgeableRows(outboxName), minAge).deleteOlderThan(minAge);
+      newSweeper(SentLaneNumberRows.purgeableRows(outboxName), minAge).deleteOlderThan(minAge);
     }
-    return newSweep(SentRows.purgeableRows(outboxName), minAge).deleteOlderThan(minAge);
+    return newSweeper(SentMessageRows.purgeableRows(outboxName), minAge).deleteOlderThan(minAge);
   }
 
   /** Whether the optional table of lane numbers can be read. */
@@ -305,20 +307,20 @@ public final class OutboxLedger {
         OutboxTables.SENT_LANE_NUMBERS::isReadable);
   }
 
-  private Sweep newSweep(AgedRows rows, Duration minAge) {
-    return new Sweep(transactions, rows, minAge, Sweep.DEFAULT_PAGE_SIZE);
+  private ExpiredRowSweeper newSweeper(PurgeableRows rows, Duration minAge) {
+    return new ExpiredRowSweeper(transactions, rows, minAge, ExpiredRowSweeper.DEFAULT_PAGE_SIZE);
   }
 
   /** Starts to delete sent messages in the background once their retention has passed. */
-  Purge startPurge(Duration retention, Duration interval) {
-    Sweep numbers = newSweep(NumberRows.purgeableRows(outboxName), retention);
-    return new Purge()
+  PurgeScheduler startPurge(Duration retention, Duration interval) {
+    ExpiredRowSweeper numbers = newSweeper(SentLaneNumberRows.purgeableRows(outboxName), retention);
+    return new PurgeScheduler()
         .addTask(
             OutboxTables.SENT_MESSAGES.name(),
-            newSweep(SentRows.purgeableRows(outboxName), retention))
+            newSweeper(SentMessageRows.purgeableRows(outboxName), retention))
         .addTask(
             OutboxTables.SENT_LANE_NUMBERS.name(),
-            () -> hasLaneNumberTable() ? numbers.runStep() : Purge.Step.DONE)
+            () -> hasLaneNumberTable() ? numbers.runStep() : PurgeScheduler.StepResult.DONE)
         .scheduleEvery(interval);
   }
 }

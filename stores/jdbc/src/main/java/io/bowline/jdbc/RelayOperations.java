@@ -4,21 +4,21 @@ package io.bowline.jdbc;
 import io.bowline.engine.AtRisk;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Purging;
-import io.bowline.jdbc.engine.deferred.AbandonedMarks;
-import io.bowline.jdbc.engine.durable.H2File;
-import io.bowline.jdbc.engine.move.PlacementRows;
-import io.bowline.jdbc.engine.outbox.ConfirmedDeletion;
-import io.bowline.jdbc.engine.outbox.IdleKeys;
-import io.bowline.jdbc.engine.outbox.LaneScan;
-import io.bowline.jdbc.engine.outbox.NumberRows;
-import io.bowline.jdbc.engine.outbox.OutboxLanes;
-import io.bowline.jdbc.engine.outbox.OutboxParking;
+import io.bowline.jdbc.engine.deferred.AbandonedAppendRecovery;
+import io.bowline.jdbc.engine.durable.H2FileDataSource;
+import io.bowline.jdbc.engine.move.JdbcBrokerPlacementStore;
+import io.bowline.jdbc.engine.outbox.IdleKeySequencePurge;
+import io.bowline.jdbc.engine.outbox.JdbcConfirmedRowDeleter;
+import io.bowline.jdbc.engine.outbox.OutboxLaneReader;
+import io.bowline.jdbc.engine.outbox.OutboxLeaseRows;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
-import io.bowline.jdbc.engine.outbox.OutboxSchedule;
 import io.bowline.jdbc.engine.outbox.OutboxSettings;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
-import io.bowline.jdbc.engine.sql.Purge;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.outbox.ParkedKeyRows;
+import io.bowline.jdbc.engine.outbox.ScheduledMessageReleaser;
+import io.bowline.jdbc.engine.outbox.SentLaneNumberRows;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LanePages;
@@ -28,8 +28,8 @@ import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
+import io.bowline.outbox.engine.store.LaneSeekFactory;
 import io.bowline.outbox.engine.store.OutboxMessages;
-import io.bowline.outbox.engine.store.Seeks;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
@@ -52,10 +52,10 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   final String name;
   final Set<Runnable> relayWakeCallbacks;
   final OutboxSettings settings;
-  final Transactions transactions;
-  final OutboxSchedule schedule;
-  private final Transactions laneNumberTransactions;
-  private final AbandonedMarks abandonedAppendRecovery;
+  final JdbcTransactionRunner transactions;
+  final ScheduledMessageReleaser scheduledMessageReleaser;
+  private final JdbcTransactionRunner laneNumberTransactions;
+  private final AbandonedAppendRecovery abandonedAppendRecovery;
 
   RelayOperations(
       DataSource database, String name, Set<Runnable> relayWakeCallbacks, OutboxSettings settings) {
@@ -63,11 +63,12 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
     this.name = name;
     this.relayWakeCallbacks = relayWakeCallbacks;
     this.settings = settings;
-    this.transactions = new Transactions(database, settings.tablesForRelay());
-    this.laneNumberTransactions = new Transactions(database, OutboxTables.SENT_LANE_NUMBERS);
+    this.transactions = new JdbcTransactionRunner(database, settings.tablesForRelay());
+    this.laneNumberTransactions =
+        new JdbcTransactionRunner(database, OutboxTables.SENT_LANE_NUMBERS);
     this.abandonedAppendRecovery =
-        new AbandonedMarks(transactions, name, settings.keySequenceSource());
-    this.schedule = new OutboxSchedule(database, name, settings);
+        new AbandonedAppendRecovery(transactions, name, settings.keySequenceSource());
+    this.scheduledMessageReleaser = new ScheduledMessageReleaser(database, name, settings);
   }
 
   /**
@@ -75,7 +76,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    * analyzed while it is almost empty, and query plans for such a table would scan the whole
    * backlog for each lane.
    */
-  final <T> T runUsingIndexes(String description, Transactions.Work<T> work) {
+  final <T> T runUsingIndexes(String description, JdbcTransactionRunner.TransactionWork<T> work) {
     return transactions.run(
         description,
         t -> {
@@ -86,7 +87,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
 
   final OutboxLedger newSentMessageLedger() {
     return new OutboxLedger(
-        new Transactions(database, OutboxTables.PENDING_MESSAGES, OutboxTables.SENT_MESSAGES),
+        new JdbcTransactionRunner(
+            database, OutboxTables.PENDING_MESSAGES, OutboxTables.SENT_MESSAGES),
         name,
         settings.keySequenceSource(),
         () -> relayWakeCallbacks.forEach(Runnable::run));
@@ -100,16 +102,18 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Listening listen(Runnable wakeRelay) {
     Runnable own = () -> wakeRelay.run(); // a separate object for each relay
     relayWakeCallbacks.add(own);
-    List<Purge> purges = new ArrayList<>();
+    List<PurgeScheduler> purges = new ArrayList<>();
     Duration kept = settings.sentRetention();
     if (kept != null) {
       purges.add(newSentMessageLedger().startPurge(kept, PURGE_INTERVAL));
     }
     String source = settings.keySequenceSource();
     if (source != null && !settings.keyIdleTimeByTopic().isEmpty()) {
-      purges.add(IdleKeys.startPurge(transactions, name, source, settings.keyIdleTimeByTopic()));
+      purges.add(
+          IdleKeySequencePurge.startPurge(
+              transactions, name, source, settings.keyIdleTimeByTopic()));
     }
-    if (source != null && !(database instanceof H2File)) {
+    if (source != null && !(database instanceof H2FileDataSource)) {
       purges.add(abandonedAppendRecovery.startSearches());
     }
     return new RelayPurges(purges, () -> relayWakeCallbacks.remove(own));
@@ -119,17 +123,20 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    * A relay's registration with the outbox, together with the background purges that run until the
    * relay closes it.
    */
-  private record RelayPurges(List<Purge> purges, Runnable removeListener)
+  private record RelayPurges(List<PurgeScheduler> purges, Runnable removeListener)
       implements Listening, Purging {
     @Override
     public Duration purgeLag() {
-      return purges.stream().map(Purge::purgeLag).max(Duration::compareTo).orElse(Duration.ZERO);
+      return purges.stream()
+          .map(PurgeScheduler::purgeLag)
+          .max(Duration::compareTo)
+          .orElse(Duration.ZERO);
     }
 
     @Override
     public void close() {
       removeListener.run();
-      purges.forEach(Purge::close);
+      purges.forEach(PurgeScheduler::close);
     }
   }
 
@@ -159,7 +166,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Standing beat(String relay, Duration lease) {
     return transactions.run(
         "Renewing the lanes of outbox " + name,
-        t -> new OutboxLanes(t, name).renewLeases(relay, lease));
+        t -> new OutboxLeaseRows(t, name).renewLeases(relay, lease));
   }
 
   /**
@@ -170,7 +177,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public boolean isUnchanged(String relay, Standing lastStanding) {
     return transactions.run(
         "Reading the lanes of outbox " + name,
-        t -> new OutboxLanes(t, name).isRelayStandingUnchanged(relay, lastStanding));
+        t -> new OutboxLeaseRows(t, name).isRelayStatusUnchanged(relay, lastStanding));
   }
 
   /**
@@ -181,7 +188,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public List<LaneLease> take(String relay, int maxLanes, Duration lease) {
     return transactions.run(
         "Taking lanes of outbox " + name,
-        t -> new OutboxLanes(t, name).acquireFreeLanes(relay, maxLanes, lease));
+        t -> new OutboxLeaseRows(t, name).acquireFreeLanes(relay, maxLanes, lease));
   }
 
   /**
@@ -192,7 +199,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Optional<String> lockedLanes() {
     return transactions.run(
         "Finding locked lanes of outbox " + name,
-        t -> new OutboxLanes(t, name).describeLockedLanes());
+        t -> new OutboxLeaseRows(t, name).describeLockedLanes());
   }
 
   /**
@@ -202,7 +209,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public void giveBack(List<LaneLease> leases) {
     transactions.run(
-        "Releasing lanes of outbox " + name, t -> new OutboxLanes(t, name).releaseLeases(leases));
+        "Releasing lanes of outbox " + name,
+        t -> new OutboxLeaseRows(t, name).releaseLeases(leases));
   }
 
   /**
@@ -212,7 +220,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public void leave(String relay) {
     transactions.run(
-        "Leaving outbox " + name, t -> new OutboxLanes(t, name).deregisterRelay(relay));
+        "Leaving outbox " + name, t -> new OutboxLeaseRows(t, name).deregisterRelay(relay));
   }
 
   /**
@@ -220,7 +228,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
    * running any more.
    */
   void releaseAllLaneLeases() {
-    transactions.run("Freeing outbox " + name, t -> new OutboxLanes(t, name).deregisterAllRelays());
+    transactions.run(
+        "Freeing outbox " + name, t -> new OutboxLeaseRows(t, name).deregisterAllRelays());
   }
 
   /**
@@ -258,7 +267,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public LanePages readFrom(List<LaneSeek> seeks, long maxBytes) {
     return runUsingIndexes(
-        "Reading outbox " + name, t -> new LaneScan(t, name).read(seeks, maxBytes));
+        "Reading outbox " + name, t -> new OutboxLaneReader(t, name).read(seeks, maxBytes));
   }
 
   /**
@@ -281,7 +290,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Map<LaneLease, List<OutboxRow>> readAfter(
       Map<LaneLease, Long> positions, int maxRowsPerLane, long maxBytes) {
     List<LaneSeek> seeks = new ArrayList<>();
-    positions.forEach((lease, id) -> seeks.add(Seeks.after(lease, id, Set.of(), maxRowsPerLane)));
+    positions.forEach(
+        (lease, id) -> seeks.add(LaneSeekFactory.after(lease, id, Set.of(), maxRowsPerLane)));
     return readFrom(seeks, maxBytes).rows();
   }
 
@@ -292,7 +302,8 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Override
   public List<OutboxRow> readExcept(
       LaneLease lease, Set<SequenceKey> excludedKeys, long afterRowId, int maxRows, long maxBytes) {
-    return readFrom(List.of(Seeks.after(lease, afterRowId, excludedKeys, maxRows)), maxBytes)
+    return readFrom(
+            List.of(LaneSeekFactory.after(lease, afterRowId, excludedKeys, maxRows)), maxBytes)
         .rows()
         .getOrDefault(lease, List.of());
   }
@@ -305,7 +316,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public long sumOfIds(LaneLease lease, long lastRowId) {
     return runUsingIndexes(
         "Checking lane " + lease.lane() + " of outbox " + name,
-        t -> new LaneScan(t, name).sumOfIds(lease.lane(), lastRowId, List.of()));
+        t -> new OutboxLaneReader(t, name).sumOfIds(lease.lane(), lastRowId, List.of()));
   }
 
   /**
@@ -325,7 +336,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Set<LaneLease> finishAll(Map<LaneLease, List<Long>> confirmedRowIds) {
     return runUsingIndexes(
         "Deleting sent messages of outbox " + name,
-        t -> new ConfirmedDeletion(t, name, keepsSent()).deleteByIds(confirmedRowIds));
+        t -> new JdbcConfirmedRowDeleter(t, name, keepsSent()).deleteByIds(confirmedRowIds));
   }
 
   /**
@@ -338,7 +349,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
     return runUsingIndexes(
         "Deleting sent messages of outbox " + name,
         t ->
-            new ConfirmedDeletion(t, name, keepsSent())
+            new JdbcConfirmedRowDeleter(t, name, keepsSent())
                 .deleteIfUnchanged(confirmedMessageIdsByRowId));
   }
 
@@ -359,7 +370,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public void recordNumbers(Map<SentChain, Map<Long, String>> messageIdsByLaneNumber) {
     laneNumberTransactions.run(
         "Recording the lane numbers of outbox " + name,
-        t -> new NumberRows(t, name).recordNumbers(messageIdsByLaneNumber));
+        t -> new SentLaneNumberRows(t, name).recordNumbers(messageIdsByLaneNumber));
   }
 
   /**
@@ -370,7 +381,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public boolean park(LaneLease lease, OutboxRow row, String reason) {
     return transactions.run(
         "Parking row " + row.id() + " of outbox " + name,
-        t -> new OutboxParking(t, name).park(lease, row, reason));
+        t -> new ParkedKeyRows(t, name).park(lease, row, reason));
   }
 
   /**
@@ -394,7 +405,7 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   @Internal
   @Override
   public int releaseDue() {
-    return schedule.releaseDue();
+    return scheduledMessageReleaser.releaseDue();
   }
 
   /**
@@ -408,7 +419,9 @@ abstract class RelayOperations implements SeekableOutboxStore, AtRisk, Placement
   public Optional<PlacementStore> placements() {
     // A durable producer does not record its broker: its file is locked, so no command could
     // end the hold of its relay after a broker change.
-    return database instanceof H2File ? Optional.empty() : Optional.of(new PlacementRows(database));
+    return database instanceof H2FileDataSource
+        ? Optional.empty()
+        : Optional.of(new JdbcBrokerPlacementStore(database));
   }
 
   /**

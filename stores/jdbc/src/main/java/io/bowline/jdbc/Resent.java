@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import java.util.List;
 
 /**
@@ -27,8 +27,8 @@ public record Resent<T>(List<String> resent, List<String> waiting, List<T> missi
   public String toString() {
     return "Resent[resent=%s, waiting=%s, missing=%s]"
         .formatted(
-            UserText.formatList(resent),
-            UserText.formatList(waiting),
-            UserText.formatList(missing));
+            LogSafeText.formatList(resent),
+            LogSafeText.formatList(waiting),
+            LogSafeText.formatList(missing));
   }
 }

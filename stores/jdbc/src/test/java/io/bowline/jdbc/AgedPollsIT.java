@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.retrystore.RetryQueues.Leased;
 import io.bowline.testkit.Patience;
 import java.sql.SQLException;
@@ -169,6 +169,7 @@ final class AgedPollsIT {
   }
 
   private long number(String query) {
-    return new Transactions(database).run("A test", transaction -> transaction.queryLong(query));
+    return new JdbcTransactionRunner(database)
+        .run("A test", transaction -> transaction.queryLong(query));
   }
 }

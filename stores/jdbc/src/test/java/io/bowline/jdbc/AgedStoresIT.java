@@ -17,9 +17,9 @@ import io.bowline.gap.ChainState.Counts;
 import io.bowline.gap.ChainState.Extent;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.GapStore.GroupLane;
-import io.bowline.jdbc.engine.sql.Sweep;
-import io.bowline.jdbc.engine.sql.Transactions;
-import io.bowline.jdbc.engine.version.VersionProofs;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.version.VersionGuardMessageRows;
 import io.bowline.lock.LockLease;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
@@ -188,8 +188,12 @@ final class AgedStoresIT {
 
   private Work versionGuard() {
     Handler handler = JdbcVersionGuard.in(database, GROUP).open().handler((message, c) -> {});
-    Sweep purge =
-        new Sweep(new Transactions(database), VersionProofs.purgeableRows(GROUP), DAY, 10);
+    ExpiredRowSweeper purge =
+        new ExpiredRowSweeper(
+            new JdbcTransactionRunner(database),
+            VersionGuardMessageRows.purgeableRows(GROUP),
+            DAY,
+            10);
     purge.includeRowsOfOwner(TOPIC);
     return id -> {
       handler.handle(message(id));

@@ -18,8 +18,8 @@ import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.lock.LockLease;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -280,7 +280,7 @@ final class AllStores {
           .batchHandler((fresh, connection) -> fresh.forEach(one -> effects.add(one.id())))
           .handle(List.of(message(1), message(2), message(3)));
       assertEquals(List.of("m2", "m3"), effects);
-      new Transactions(database)
+      new JdbcTransactionRunner(database)
           .run(
               "A test",
               t ->

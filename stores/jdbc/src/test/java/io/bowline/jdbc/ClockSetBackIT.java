@@ -10,8 +10,8 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerRange;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -106,7 +106,7 @@ final class ClockSetBackIT {
 
   /** How long the last of the lanes is lent from now on, in milliseconds. */
   private long lentFor() throws SQLException {
-    Transactions transactions = new Transactions(database);
+    JdbcTransactionRunner transactions = new JdbcTransactionRunner(database);
     long now = transactions.run("A test", Transaction::queryNowMillis);
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement();

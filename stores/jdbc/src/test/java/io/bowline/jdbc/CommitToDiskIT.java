@@ -4,8 +4,8 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
 import io.bowline.testkit.servers.Servers;
 import java.sql.PreparedStatement;
@@ -27,7 +27,7 @@ final class CommitToDiskIT {
   @ParameterizedTest
   @CsvSource({"off, on", "on, on", "remote_apply, remote_apply"})
   void theCommitIsWaitedFor(String set, String used) {
-    Transactions transactions = new Transactions(database(set));
+    JdbcTransactionRunner transactions = new JdbcTransactionRunner(database(set));
     assertEquals(
         used,
         transactions.run(
@@ -40,7 +40,7 @@ final class CommitToDiskIT {
 
   @Test
   void itHoldsForThatTransactionOnly() {
-    Transactions transactions = new Transactions(database("off"));
+    JdbcTransactionRunner transactions = new JdbcTransactionRunner(database("off"));
     String used = transactions.run("A test", CommitToDiskIT::setting);
     assertEquals("off", used);
   }

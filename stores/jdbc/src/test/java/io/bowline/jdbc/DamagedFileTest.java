@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
-import io.bowline.jdbc.engine.durable.FileDamage;
+import io.bowline.jdbc.engine.durable.FileDamageDetector;
 import io.bowline.message.Message;
 import java.io.IOException;
 import java.io.InputStream;
@@ -105,7 +105,7 @@ final class DamagedFileTest {
   void theCheckInitializesTheFileSystemsOfH2BeforeItsStore() throws Exception {
     Files.write(file(), sample(CLOSED));
     URL[] code =
-        Stream.of(FileDamage.class, org.h2.Driver.class, Bowline.class, Logger.class)
+        Stream.of(FileDamageDetector.class, org.h2.Driver.class, Bowline.class, Logger.class)
             .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
             .toArray(URL[]::new);
     List<String> loaded = new CopyOnWriteArrayList<>();
@@ -118,7 +118,9 @@ final class DamagedFileTest {
           }
         }) {
       Method read =
-          fresh.loadClass(FileDamage.class.getName()).getDeclaredMethod("commits", Path.class);
+          fresh
+              .loadClass(FileDamageDetector.class.getName())
+              .getDeclaredMethod("commits", Path.class);
       read.setAccessible(true);
       read.invoke(null, file());
     }

@@ -11,9 +11,9 @@ import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.jdbc.engine.inbox.InboxRows;
 import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Received;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -74,8 +74,8 @@ final class DerivedIdsIT {
   }
 
   private Dialect dialect(Connection connection) throws SQLException {
-    return new Transactions(fixture.database, InboxRows.TABLE)
-        .detectDatabaseKind(connection)
+    return new JdbcTransactionRunner(fixture.database, InboxRows.TABLE)
+        .detectDatabaseInfo(connection)
         .dialect();
   }
 

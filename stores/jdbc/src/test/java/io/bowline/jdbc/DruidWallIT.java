@@ -9,7 +9,7 @@ import com.alibaba.druid.pool.DruidDataSource;
 import com.alibaba.druid.pool.DruidPooledConnection;
 import com.alibaba.druid.wall.WallConfig;
 import io.bowline.Bowline;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
@@ -52,7 +52,7 @@ final class DruidWallIT {
         TestDatabases.MARIADB.behindWall(TestDatabases.MARIADB.documentedWall())) {
       pool.setMaxActive(1);
       long added =
-          new Transactions(pool)
+          new JdbcTransactionRunner(pool)
               .run(
                   "Counting",
                   transaction -> {

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
-import io.bowline.jdbc.engine.durable.BrokerLink;
-import io.bowline.jdbc.engine.durable.H2File;
+import io.bowline.jdbc.engine.durable.DurableRelayConnection;
+import io.bowline.jdbc.engine.durable.H2FileDataSource;
 import io.bowline.message.Message;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.testkit.Patience;
@@ -98,7 +98,7 @@ final class DurableProducerTest {
   void closingBeforeTheBrokerWasReachedWarnsOnlyIfMessagesRemain() {
     String source = "job-" + UUID.randomUUID();
     DurableProducerBuilder job = DurableProducer.at(folder.resolve("job"), source);
-    try (Warnings warnings = new Warnings(BrokerLink.class)) {
+    try (Warnings warnings = new Warnings(DurableRelayConnection.class)) {
       job.open(DurableProducerTest::away).close();
       assertEquals(0, warnings.count(source));
       try (DurableProducer producer = job.open(DurableProducerTest::away)) {
@@ -229,7 +229,7 @@ final class DurableProducerTest {
         String.valueOf(
             assertThrows(
                     IllegalStateException.class,
-                    () -> new H2File(folder.resolve("shop"), "org.h2.NoDriver"))
+                    () -> new H2FileDataSource(folder.resolve("shop"), "org.h2.NoDriver"))
                 .getMessage());
     assertTrue(reported.contains("com.h2database:h2"), reported);
   }
@@ -247,7 +247,7 @@ final class DurableProducerTest {
     IllegalStateException refused =
         assertThrows(
             IllegalStateException.class,
-            () -> new H2File(folder.resolve("shop"), ForgetfulDriver.class.getName()));
+            () -> new H2FileDataSource(folder.resolve("shop"), ForgetfulDriver.class.getName()));
     String reported = String.valueOf(refused.getMessage());
     assertTrue(reported.contains("H2 2.5 ") && reported.contains("com.h2database:h2"), reported);
     assertFalse(Files.exists(folder.resolve("shop.mv.db")));

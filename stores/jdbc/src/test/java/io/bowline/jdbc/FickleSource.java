@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc;
 
-import io.bowline.testkit.engine.store.FragileDatabase;
+import io.bowline.testkit.engine.store.JdbcFaultInjector;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -92,7 +92,7 @@ public final class FickleSource {
               Object answer = invoked(real, method, arguments);
               if (method.getName().equals("commit") && losesAnswer) {
                 losesAnswer = false;
-                FragileDatabase.breakConnection(real);
+                JdbcFaultInjector.breakConnection(real);
                 throw new SQLException("the connection was lost", "08006");
               }
               return answer;

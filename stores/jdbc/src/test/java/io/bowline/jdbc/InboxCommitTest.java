@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.consumer.Postponed;
 import io.bowline.jdbc.engine.inbox.InboxRows;
-import io.bowline.jdbc.engine.inbox.InboxRun;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.inbox.InboxTransactionRunner;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.message.Received;
 import io.bowline.testkit.Patience;
 import java.lang.reflect.InvocationTargetException;
@@ -136,9 +136,10 @@ final class InboxCommitTest {
   }
 
   private void handle(Duration timeout, InboxHandler afterTheEffect) throws Exception {
-    Transactions known = new Transactions(database, InboxRows.TABLE);
+    JdbcTransactionRunner known = new JdbcTransactionRunner(database, InboxRows.TABLE);
     Received message = fixture.message("m1");
-    new InboxRun(known, "The inbox", timeout, managed ? new ConformantTransactions() : null)
+    new InboxTransactionRunner(
+            known, "The inbox", timeout, managed ? new ConformantTransactions() : null)
         .processOnce(
             List.of(message),
             new InboxRows("billing"),

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.tables.StoreTables;
+import io.bowline.jdbc.engine.tables.StoreTableAdmin;
 import java.io.IOException;
 import java.io.InputStream;
 import java.sql.SQLException;
@@ -136,10 +136,10 @@ final class InboxTimeIndexIT {
     addRowsOfRetiredGroup(25_000);
     indexBy("time");
     deliverOneByOne();
-    StoreTables tables = new StoreTables(fixture.database);
+    StoreTableAdmin tables = new StoreTableAdmin(fixture.database);
 
     long before = session.rowsRead();
-    StoreTables.Rows retired =
+    StoreTableAdmin.RowSummary retired =
         tables.summarizeGroup("bowline_inbox", "orders", "retired").orElseThrow();
     long read = session.rowsRead() - before;
     tables.deleteUpTo(retired, retired.newest().minusMillis(3));

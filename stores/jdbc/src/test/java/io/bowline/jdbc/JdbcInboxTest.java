@@ -12,9 +12,9 @@ import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
 import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.Purge;
-import io.bowline.jdbc.engine.sql.SqlFailure;
-import io.bowline.jdbc.engine.sql.Sweep;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
@@ -158,7 +158,7 @@ final class JdbcInboxTest {
       try {
         fixture.pay("user-8", connection);
       } catch (SQLException ignored) {
-        assertEquals(SqlFailure.LOST, SqlFailure.classify(Dialects.H2, ignored));
+        assertEquals(SqlFailureKind.LOST, SqlFailureKind.classify(Dialects.H2, ignored));
       }
       other.rollback();
     }
@@ -183,7 +183,7 @@ final class JdbcInboxTest {
   @Test
   void aPurgeDeletesWhatIsOlderThanItRemembersOfItsGroupAlone() throws Exception {
     JdbcInbox shipping = JdbcInbox.in(fixture.database, "shipping").purgeByHand().open();
-    int old = Sweep.DEFAULT_PAGE_SIZE + 5;
+    int old = ExpiredRowSweeper.DEFAULT_PAGE_SIZE + 5;
     BatchHandler many = inbox.batchHandler((messages, connection) -> {});
     many.handle(messages(ids(old)));
     shipping.handler((message, connection) -> {}).handle(fixture.message("m"));
@@ -257,7 +257,7 @@ final class JdbcInboxTest {
     try (Bowline bowline = Bowline.at("memory://" + fixture.topic).metrics(meters).connect();
         JdbcInbox purging =
             JdbcInbox.in(fixture.database, "g").purgeEvery(Duration.ofMillis(5)).open();
-        Warnings warnings = new Warnings(Purge.class)) {
+        Warnings warnings = new Warnings(PurgeScheduler.class)) {
       bowline.admin().ensure(TopicSpec.of(fixture.topic).groups("g"));
       var unused = bowline.consumer(fixture.topic, "g").start(purging.handler(fixture::deduct));
       Gauge lag = meters.get("bowline.consumer.purge.lag").gauge();

@@ -4,7 +4,7 @@ package io.bowline.jdbc;
 import io.bowline.retrystore.RetryStore;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.RetryStoreConformance;
-import io.bowline.testkit.engine.broker.Interceptor;
+import io.bowline.testkit.engine.broker.CallInterceptor;
 import java.lang.reflect.InvocationTargetException;
 import java.sql.SQLTimeoutException;
 import javax.sql.DataSource;
@@ -27,7 +27,7 @@ final class JdbcRetryStoreIT extends RetryStoreConformance {
   @Override
   protected RetryStore open() {
     RetryStore store = JdbcRetryStore.in(database);
-    Interceptor patient = (method, call) -> despiteTimeouts(call);
+    CallInterceptor patient = (method, call) -> despiteTimeouts(call);
     return kind == KitDatabases.H2 ? patient.wrap(RetryStore.class, store) : store;
   }
 
@@ -35,7 +35,7 @@ final class JdbcRetryStoreIT extends RetryStoreConformance {
    * On a busy machine H2 holds the locks of the kit's largest call for longer than the 5 s that the
    * store waits. A call that timed out was rolled back; a deadlock is another exception.
    */
-  private static Object despiteTimeouts(Interceptor.Call call) throws Throwable {
+  private static Object despiteTimeouts(CallInterceptor.Invocation call) throws Throwable {
     long end = System.nanoTime() + Patience.limit().toNanos();
     while (true) {
       try {

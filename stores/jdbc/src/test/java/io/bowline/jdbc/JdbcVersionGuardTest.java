@@ -16,7 +16,7 @@ import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -330,8 +330,8 @@ final class JdbcVersionGuardTest {
     account.setURL(fixture.database.unwrap(JdbcDataSource.class).getURL().replaceAll(";.*", ""));
     account.setUser("service");
     Handler handler = JdbcVersionGuard.in(account, "billing").open().handler(fixture::apply);
-    try (Warnings warnings = new Warnings(Purge.class)) {
-      for (int use = 0; use < Purge.STORE_USES_BEFORE_FIRST_PASS; use++) {
+    try (Warnings warnings = new Warnings(PurgeScheduler.class)) {
+      for (int use = 0; use < PurgeScheduler.STORE_USES_BEFORE_FIRST_PASS; use++) {
         handler.handle(fixture.message("a", 2));
       }
       Patience.until("the failure is logged", () -> warnings.contain("table bowline_version"));

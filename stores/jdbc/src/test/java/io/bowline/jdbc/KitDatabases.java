@@ -2,7 +2,7 @@
 package io.bowline.jdbc;
 
 import io.bowline.jdbc.engine.sql.BorrowedConnection;
-import io.bowline.testkit.engine.store.SessionCheck;
+import io.bowline.testkit.engine.store.SqlSessionStateCheck;
 import io.bowline.testkit.servers.LocalPgBouncer;
 import io.bowline.testkit.servers.LocalPostgres;
 import java.sql.SQLException;
@@ -35,7 +35,7 @@ enum KitDatabases {
         .filter(kind -> kind.compareTo(PGBOUNCER) < 0 || Boolean.getBoolean("bowline.long"));
   }
 
-  /** A shared pool, with a {@link SessionCheck} around every call. */
+  /** A shared pool, with a {@link SqlSessionStateCheck} around every call. */
   DataSource pooled() {
     return checked(
         switch (this) {
@@ -61,7 +61,7 @@ enum KitDatabases {
   /** Checks the connections that stores return, and not those of the test. */
   static DataSource checked(DataSource database) {
     Set<String> borrowers = Set.of(BorrowedConnection.class.getName(), JdbcSchema.class.getName());
-    return new SessionCheck(
+    return new SqlSessionStateCheck(
             () ->
                 StackWalker.getInstance()
                     .walk(

@@ -10,7 +10,7 @@ import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -54,7 +54,7 @@ final class LeaseRacesTest {
   }
 
   private void run(String sql) {
-    new Transactions(database).run("A test", transaction -> transaction.update(sql));
+    new JdbcTransactionRunner(database).run("A test", transaction -> transaction.update(sql));
   }
 
   private DataSource beforeUpdates(Runnable other) {

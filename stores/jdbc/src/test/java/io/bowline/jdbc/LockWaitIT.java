@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.sequence.SequenceKey;
@@ -95,7 +95,7 @@ final class LockWaitIT {
       new Thread(behind).start();
       assertThrows(
           TimeoutException.class,
-          () -> behind.get(Transactions.NETWORK_TIMEOUT_SECONDS + 1, TimeUnit.SECONDS));
+          () -> behind.get(JdbcTransactionRunner.NETWORK_TIMEOUT_SECONDS + 1, TimeUnit.SECONDS));
       open.commit();
     }
     behind.get(Patience.limit().toSeconds(), TimeUnit.SECONDS);

@@ -8,8 +8,8 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
@@ -147,7 +147,7 @@ final class LockedLaneIT {
 
     outbox.inTransaction(connection -> outbox.append(connection, messages));
     long ofLane =
-        new Transactions(pool)
+        new JdbcTransactionRunner(pool)
             .run(
                 "A test",
                 t -> t.queryLong("select count(*) from bowline_outbox where lane = " + LANE));

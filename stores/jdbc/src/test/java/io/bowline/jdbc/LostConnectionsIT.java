@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.TimeLimits;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.TransactionTimeouts;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.BrokerServer;
@@ -58,7 +58,7 @@ final class LostConnectionsIT {
 
   @Test
   void aStoreRepeatsATransactionWhoseSessionTheServerEnded() {
-    Transactions transactions = new Transactions(kind.source());
+    JdbcTransactionRunner transactions = new JdbcTransactionRunner(kind.source());
     transactions.run(
         "A test",
         transaction -> {
@@ -128,10 +128,11 @@ final class LostConnectionsIT {
     BrokerServer.Proxied proxied = kind.server().proxied().orElseThrow();
     UrlDataSource source = new UrlDataSource(proxied.address());
     try (Connection connection = source.getConnection()) {
-      Transactions transactions = new Transactions(source, TestDatabases.LANES);
+      JdbcTransactionRunner transactions = new JdbcTransactionRunner(source, TestDatabases.LANES);
       try {
         proxied.proxy().freeze();
-        TimeLimits limits = new TimeLimits(1, Duration.ofMillis(200), Patience.limit(), false);
+        TransactionTimeouts limits =
+            new TransactionTimeouts(1, Duration.ofMillis(200), Patience.limit(), false);
         assertFails(() -> transactions.beginOn(connection, limits));
       } finally {
         proxied.proxy().thaw();

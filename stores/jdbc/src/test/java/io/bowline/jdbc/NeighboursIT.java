@@ -10,9 +10,9 @@ import io.bowline.consumer.Handler;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore.Answer;
 import io.bowline.jdbc.engine.lease.DedupeRows;
-import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
@@ -40,7 +40,7 @@ final class NeighboursIT {
   private static final DedupeKey CLICK = new DedupeKey("clicks", "stats", "m1");
 
   @AutoClose private final HikariDataSource database = new HikariDataSource();
-  private final Transactions transactions = new Transactions(database);
+  private final JdbcTransactionRunner transactions = new JdbcTransactionRunner(database);
 
   NeighboursIT(TestDatabases kind) throws SQLException {
     database.setDataSource(kind.empty());
@@ -102,7 +102,7 @@ final class NeighboursIT {
     JdbcDedupeStore stats = JdbcDedupeStore.in(database).remembers(SHORT);
     DedupeKey recent = new DedupeKey(CLICK.topic(), CLICK.group(), "m2");
     Answer.Mine mine = assertInstanceOf(Answer.Mine.class, stats.claim(recent));
-    for (int use = 0; use < Purge.STORE_USES_BEFORE_FIRST_PASS; use++) {
+    for (int use = 0; use < PurgeScheduler.STORE_USES_BEFORE_FIRST_PASS; use++) {
       assertTrue(stats.done(mine.claim()));
     }
     String old = "bowline_dedupe where message_id = 'm1'";
@@ -204,7 +204,7 @@ final class NeighboursIT {
         "update bowline_version set waits_since = waits_since + ? where waits_since < 0",
         AGE.toMillis());
     Handler hasty = guard(SHORT);
-    for (int use = 0; use < Purge.STORE_USES_BEFORE_FIRST_PASS; use++) {
+    for (int use = 0; use < PurgeScheduler.STORE_USES_BEFORE_FIRST_PASS; use++) {
       hasty.handle(message("clicks", 2));
     }
     Patience.until(

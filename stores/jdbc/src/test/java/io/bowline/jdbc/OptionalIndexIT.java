@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.OptionalIndex;
-import io.bowline.jdbc.engine.sql.Transactions;
 import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;
@@ -20,7 +20,7 @@ final class OptionalIndexIT {
   void onlyAMissingIndexIsSuggestedAndOnlyOnce(TestDatabases kind) throws SQLException {
     DataSource database = kind.empty();
     JdbcSchema.of(database).only("inbox").create();
-    Transactions transactions = new Transactions(database);
+    JdbcTransactionRunner transactions = new JdbcTransactionRunner(database);
     String cost = "it is slow on " + kind;
     OptionalIndex present = new OptionalIndex("bowline_inbox_old", "bowline_inbox", cost);
     OptionalIndex missing = new OptionalIndex("bowline_inbox_new", "bowline_inbox", cost);

@@ -4,7 +4,7 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
@@ -34,7 +34,7 @@ final class OutboxRacesTest {
       String name = "outbox-" + step;
       JdbcOutbox outbox = JdbcOutbox.in(database, name);
       outbox.take("late", 1, LEASE);
-      new Transactions(database)
+      new JdbcTransactionRunner(database)
           .run(
               "A test",
               t -> t.update("update bowline_outbox_lane set free_at = 1 where outbox = ?", name));
@@ -162,6 +162,6 @@ final class OutboxRacesTest {
   /** The other process runs on the same thread, so it must not wait for a lock. */
   private boolean isFree(String row, Object... values) {
     String query = "select 1 from " + row + " for update skip locked";
-    return new Transactions(database).run("A test", t -> t.queryLong(query, values)) == 1;
+    return new JdbcTransactionRunner(database).run("A test", t -> t.queryLong(query, values)) == 1;
   }
 }

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
@@ -198,7 +198,8 @@ final class OutboxResendTest {
 
   @Test
   void messagesAreKeptAndResentByKeyWithoutTheTableOfNumbers() throws Exception {
-    new Transactions(database).run("A test", t -> t.update("drop table bowline_outbox_number"));
+    new JdbcTransactionRunner(database)
+        .run("A test", t -> t.update("drop table bowline_outbox_number"));
     try (OutboxRelay relay = relay()) {
       append("a", "b", "c");
       assertEquals(List.of(), relay.health().reasons());

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.testkit.engine.broker.Interceptor;
+import io.bowline.testkit.engine.broker.CallInterceptor;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.LocalPgBouncer;
 import io.bowline.testkit.servers.LocalPostgres;
@@ -39,7 +39,7 @@ final class PgBouncerIT {
     Set<String> seen = ConcurrentHashMap.newKeySet();
     try (HikariDataSource pool = TestDatabases.pool(bouncer)) {
       JdbcTemplate application = new JdbcTemplate(pool);
-      Interceptor between =
+      CallInterceptor between =
           (method, call) -> {
             Object result = call.proceed();
             if (method.equals("commit")) {

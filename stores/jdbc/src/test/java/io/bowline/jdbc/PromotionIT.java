@@ -9,8 +9,8 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.Bowline;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.lock.LockLease;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
@@ -195,7 +195,7 @@ final class PromotionIT {
   }
 
   private void awaitEffects(ReliableConsumer consumer, List<String> expected) {
-    Transactions database = new Transactions(pool);
+    JdbcTransactionRunner database = new JdbcTransactionRunner(pool);
     Supplier<List<String>> effects =
         () ->
             database.run(

@@ -4,8 +4,8 @@ package io.bowline.jdbc;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.Bowline;
-import io.bowline.jdbc.engine.sql.Purge;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.testkit.Patience;
@@ -36,7 +36,7 @@ final class PurgeLagTest {
   void locksReportTheirLag() {
     JdbcLockLeases locks = JdbcLockLeases.in(database, "beans");
     locks.bindTo(meters);
-    new Transactions(database)
+    new JdbcTransactionRunner(database)
         .run(
             "A test",
             t ->
@@ -79,13 +79,13 @@ final class PurgeLagTest {
     assertEquals(0, lag.value());
     run("create table pinned as select %s from %s where %s".formatted(key, table, row));
     run("alter table pinned add foreign key (%1$s) references %2$s (%1$s)".formatted(key, table));
-    for (int i = 0; i < Purge.STORE_USES_BEFORE_FIRST_PASS; i++) {
+    for (int i = 0; i < PurgeScheduler.STORE_USES_BEFORE_FIRST_PASS; i++) {
       use.run();
     }
     Patience.until("it is behind", () -> lag.value() > 0);
   }
 
   private void run(String sql) {
-    new Transactions(database).run("A test", transaction -> transaction.update(sql));
+    new JdbcTransactionRunner(database).run("A test", transaction -> transaction.update(sql));
   }
 }

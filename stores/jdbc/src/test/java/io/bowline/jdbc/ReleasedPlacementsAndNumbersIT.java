@@ -12,8 +12,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.Bowline;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
-import io.bowline.move.engine.Placement;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.memory.InMemoryBroker;
@@ -56,8 +56,9 @@ final class ReleasedPlacementsAndNumbersIT {
     assertEquals(Set.copyOf(PLACEMENTS), Set.copyOf(store.readAll()));
     assertEquals(
         Set.copyOf(PLACEMENTS.subList(1, 3)),
-        Set.copyOf(store.read(Placement.Owner.outbox("placed"))));
-    Placement moved = MOVING.movedTo(Objects.requireNonNull(MOVING.otherBrokerOfMove()), 8);
+        Set.copyOf(store.read(TopicBrokerPlacement.GroupOrOutbox.outbox("placed"))));
+    TopicBrokerPlacement moved =
+        MOVING.movedTo(Objects.requireNonNull(MOVING.otherBrokerOfMove()), 8);
     assertTrue(store.compareAndSet(MOVING, moved));
     assertEquals(List.of(moved), store.read(MOVING.owner()));
   }

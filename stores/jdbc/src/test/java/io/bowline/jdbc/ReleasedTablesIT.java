@@ -25,8 +25,8 @@ import io.bowline.gap.GapStore;
 import io.bowline.id.IdBlock;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.lock.FencedOff;
 import io.bowline.lock.LockLease;
 import io.bowline.outbox.LaneLease;
@@ -118,7 +118,8 @@ final class ReleasedTablesIT {
   /** As if its relay had renewed its leases a moment ago: the sample has them end in 2126. */
   private void renewLeases() throws SQLException {
     long end =
-        new Transactions(database).run("A test", Transaction::queryNowMillis) + MINUTE.toMillis();
+        new JdbcTransactionRunner(database).run("A test", Transaction::queryNowMillis)
+            + MINUTE.toMillis();
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
       String leased = " = " + end + " where outbox = 'leased'";

@@ -36,10 +36,10 @@ import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.message.StampCodec;
 import io.bowline.move.engine.BrokerIdentity;
-import io.bowline.move.engine.Placement;
-import io.bowline.move.engine.Placement.Owner;
-import io.bowline.move.engine.Placement.State;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
+import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
+import io.bowline.move.engine.TopicBrokerPlacement.MoveState;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.report.SentMark;
@@ -106,15 +106,29 @@ final class ReleasedTablesWriter {
           "rabbitmq", Set.of("three:0"), new Cluster("/shop", Set.of("rabbit@\u00e4"), Set.of()));
 
   /** A group in the middle of a move. */
-  static final Placement MOVING =
-      new Placement(
-          Owner.group(GROUP, TOPIC), TOPIC, State.MOVING, KAFKA, 4, RABBIT, Set.of("dead", "shed"));
+  static final TopicBrokerPlacement MOVING =
+      new TopicBrokerPlacement(
+          GroupOrOutbox.group(GROUP, TOPIC),
+          TOPIC,
+          MoveState.MOVING,
+          KAFKA,
+          4,
+          RABBIT,
+          Set.of("dead", "shed"));
 
-  static final List<Placement> PLACEMENTS =
+  static final List<TopicBrokerPlacement> PLACEMENTS =
       List.of(
           MOVING,
-          new Placement(Owner.outbox("placed"), TOPIC, State.SETTLED, RABBIT, 8, KAFKA, Set.of()),
-          new Placement(Owner.outbox("placed"), "audit", State.ANYWHERE, KAFKA, 1, null, Set.of()));
+          new TopicBrokerPlacement(
+              GroupOrOutbox.outbox("placed"), TOPIC, MoveState.SETTLED, RABBIT, 8, KAFKA, Set.of()),
+          new TopicBrokerPlacement(
+              GroupOrOutbox.outbox("placed"),
+              "audit",
+              MoveState.ANYWHERE,
+              KAFKA,
+              1,
+              null,
+              Set.of()));
 
   static final GroupLane LANE = new GroupLane(TOPIC, GROUP, 3);
   static final SentChain SENT_CHAIN = new SentChain(TOPIC, 3, "shop", EPOCH);

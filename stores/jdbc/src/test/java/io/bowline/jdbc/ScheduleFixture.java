@@ -3,7 +3,7 @@ package io.bowline.jdbc;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
@@ -69,7 +69,7 @@ final class ScheduleFixture {
     String query =
         "select key_name, message_id, key_number from bowline_outbox where outbox = ? order by id";
     List<Row> rows =
-        new Transactions(database)
+        new JdbcTransactionRunner(database)
             .run(
                 "A test",
                 t ->

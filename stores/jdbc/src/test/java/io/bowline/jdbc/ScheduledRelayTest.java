@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.Bowline;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRelayBuilder;
@@ -104,7 +104,8 @@ final class ScheduledRelayTest {
 
   @Test
   void withoutItsTableARelaySendsOrdinaryMessagesAndNamesTheScript() throws Exception {
-    new Transactions(database).run("A test", t -> t.update("drop table bowline_outbox_scheduled"));
+    new JdbcTransactionRunner(database)
+        .run("A test", t -> t.update("drop table bowline_outbox_scheduled"));
     fixture.outbox.inTransaction(c -> fixture.outbox.append(c, ScheduleFixture.message("k-1")));
     OutboxRelay relay = relay().start();
     List<String> reasons =

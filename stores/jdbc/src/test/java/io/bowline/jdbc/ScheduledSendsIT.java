@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.engine.ScheduledSends;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.message.Message;
 import io.bowline.outbox.Scheduled;
 import io.bowline.testkit.Patience;
@@ -75,7 +75,7 @@ final class ScheduledSendsIT {
 
   @Test
   void aMessageIsNotReleasedBeforeItsTimeByTheClockOfTheDatabase() throws Exception {
-    Transactions transactions = new Transactions(database);
+    JdbcTransactionRunner transactions = new JdbcTransactionRunner(database);
     long due = transactions.run("A test", Transaction::queryNowMillis) + 500;
     fixture.schedule(Instant.ofEpochMilli(due), List.of("k-1"));
     Patience.until("it is released", () -> outbox.releaseDue() == 1);
@@ -188,7 +188,8 @@ final class ScheduledSendsIT {
     fixture.schedule(PAST, List.of("a-0", "a-1", "a-2", "b-0"));
     String spoil =
         "update bowline_outbox_scheduled set message = ? where outbox = ? and message_id = 'a-1'";
-    new Transactions(database).run("A test", t -> t.update(spoil, new byte[] {9}, outbox.name()));
+    new JdbcTransactionRunner(database)
+        .run("A test", t -> t.update(spoil, new byte[] {9}, outbox.name()));
     fixture.releaseAll();
     List<String> read =
         outbox.take("relay", outbox.lanes(), Duration.ofMinutes(10)).stream()
@@ -278,7 +279,7 @@ final class ScheduledSendsIT {
     assertRefused(IllegalStateException.class, script, relayed::releaseDue);
 
     for (String sql : JdbcSchema.splitStatements(JdbcSchema.readResource(script))) {
-      new Transactions(old).run("A test", t -> t.update(sql));
+      new JdbcTransactionRunner(old).run("A test", t -> t.update(sql));
     }
     upgraded.schedule(PAST, List.of("k-1"));
     assertEquals(1, relayed.releaseDue());

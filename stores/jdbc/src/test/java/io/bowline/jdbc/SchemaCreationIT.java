@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.message.Message;
 import io.bowline.testkit.Patience;
 import java.sql.Connection;
@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class SchemaCreationIT {
   private static final int ROUNDS = Boolean.getBoolean("bowline.long") ? 10 : 1;
   private static final int INSTANCES = 4;
-  private static final Table LAST = new Table("bowline_outbox_sent", "*");
+  private static final RequiredTable LAST = new RequiredTable("bowline_outbox_sent", "*");
 
   @ParameterizedTest
   @EnumSource

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.RedactedAddress;
-import io.bowline.jdbc.engine.sql.Script;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.JdbcUrlRedactor;
+import io.bowline.jdbc.engine.sql.SchemaScript;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -27,7 +27,7 @@ final class SchemaTest {
   @ParameterizedTest
   @MethodSource("io.bowline.jdbc.engine.sql.Dialects#all")
   void theStatementsAreThoseThatUsersRan(Dialect dialect) {
-    for (Script script : Script.values()) {
+    for (SchemaScript script : SchemaScript.values()) {
       String file = script.resourceName(dialect);
       assertEquals(
           JdbcSchema.readResource(file.replace("bowline/", "golden-")),
@@ -59,7 +59,8 @@ final class SchemaTest {
 
   @Test
   void aMissingTableSaysWhatToRun() {
-    Transactions transactions = new Transactions(TestDatabases.h2(), TestDatabases.LANES);
+    JdbcTransactionRunner transactions =
+        new JdbcTransactionRunner(TestDatabases.h2(), TestDatabases.LANES);
     String said =
         String.valueOf(
             assertThrows(IllegalStateException.class, () -> transactions.run("A test", t -> 1))
@@ -73,10 +74,10 @@ final class SchemaTest {
   void aPlaceHasNoSecrets() {
     assertEquals(
         "jdbc:postgresql://host:5432/db",
-        RedactedAddress.redactUrl("jdbc:postgresql://host:5432/db?user=me&password=secret"));
+        JdbcUrlRedactor.redactUrl("jdbc:postgresql://host:5432/db?user=me&password=secret"));
     assertEquals(
-        "jdbc:mariadb://host/db", RedactedAddress.redactUrl("jdbc:mariadb://me:secret@host/db"));
-    assertEquals("jdbc:h2:mem:x", RedactedAddress.redactUrl("jdbc:h2:mem:x;PASSWORD=secret"));
+        "jdbc:mariadb://host/db", JdbcUrlRedactor.redactUrl("jdbc:mariadb://me:secret@host/db"));
+    assertEquals("jdbc:h2:mem:x", JdbcUrlRedactor.redactUrl("jdbc:h2:mem:x;PASSWORD=secret"));
   }
 
   @Test

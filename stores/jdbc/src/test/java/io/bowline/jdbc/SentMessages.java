@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.KeyNumbers;
-import io.bowline.jdbc.engine.sql.Sweep;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
@@ -165,7 +165,7 @@ abstract class SentMessages {
     // PostgreSQL stores an updated row anew: these now lie behind later ones.
     String update =
         "update bowline_outbox set appended_at = 1 where outbox = ? and key_number < 700";
-    new Transactions(database).run("Moving rows", t -> t.update(update, name));
+    new JdbcTransactionRunner(database).run("Moving rows", t -> t.update(update, name));
     for (LaneLease lease : leases()) {
       List<OutboxRow> rows = outbox.read(lease, 10_000, Long.MAX_VALUE);
       List<Long> newestFirst = rows.stream().map(OutboxRow::id).sorted(reverseOrder()).toList();
@@ -218,7 +218,7 @@ abstract class SentMessages {
       assertTrue(other.finish(lease, ids));
     }
     List<Message> many = new ArrayList<>();
-    for (int i = 0; i < Sweep.DEFAULT_PAGE_SIZE + 5; i++) {
+    for (int i = 0; i < ExpiredRowSweeper.DEFAULT_PAGE_SIZE + 5; i++) {
       many.add(message("k", "m" + i));
     }
     outbox.inTransaction(c -> outbox.append(c, many));

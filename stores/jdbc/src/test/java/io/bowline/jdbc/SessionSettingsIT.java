@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.zaxxer.hikari.HikariDataSource;
 import io.bowline.attempt.AttemptKey;
 import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
 import io.bowline.testkit.servers.Servers;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -126,7 +126,7 @@ final class SessionSettingsIT {
           ids.add(row.getLong(2));
         };
     try (HikariDataSource pool = TestDatabases.pool(Servers.postgres().address() + "&" + mode, 1)) {
-      new Transactions(pool)
+      new JdbcTransactionRunner(pool)
           .run(
               "A test",
               t -> {
@@ -191,7 +191,7 @@ final class SessionSettingsIT {
   }
 
   private static long largestAge(DataSource database, String table, String column) {
-    return new Transactions(database)
+    return new JdbcTransactionRunner(database)
         .run(
             "A test",
             t ->

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Transactions;
-import io.bowline.jdbc.engine.tables.StoreTables;
-import io.bowline.jdbc.engine.tables.StoreTables.Rows;
+import io.bowline.jdbc.engine.sql.SqlInClause;
+import io.bowline.jdbc.engine.tables.StoreTableAdmin;
+import io.bowline.jdbc.engine.tables.StoreTableAdmin.RowSummary;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,14 +27,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnumSource
 final class StoreTablesIT {
   @AutoClose private final HikariDataSource database = new HikariDataSource();
-  private final StoreTables tables = new StoreTables(database);
+  private final StoreTableAdmin tables = new StoreTableAdmin(database);
 
   StoreTablesIT(TestDatabases kind) throws SQLException {
     database.setDataSource(kind.empty());
     database.setMaximumPoolSize(2);
   }
 
-  private List<Rows> all() {
+  private List<RowSummary> all() {
     return tables.measureSizes().stream().flatMap(size -> size.rows().stream()).toList();
   }
 
@@ -44,8 +44,8 @@ final class StoreTablesIT {
     Instant begun = tables.readDatabaseTime().minusSeconds(1);
     new AllStores(database).useAll();
     Instant ended = tables.readDatabaseTime().plusSeconds(1);
-    for (String table : StoreTables.groupTableNames()) {
-      Rows listed =
+    for (String table : StoreTableAdmin.groupTableNames()) {
+      RowSummary listed =
           all().stream()
               .filter(rows -> rows.table().equals(table) && !rows.topic().isEmpty())
               .findFirst()
@@ -67,16 +67,17 @@ final class StoreTablesIT {
     insert("beans", "old", 10_005);
     insert("beans", "Old", 2);
     insert("Beans", "old", 3);
-    Rows counted = tables.summarizeGroup("bowline_inbox", "beans", "old").orElseThrow();
+    RowSummary counted = tables.summarizeGroup("bowline_inbox", "beans", "old").orElseThrow();
     assertEquals(10_005, counted.count());
     tables.deleteUpTo(counted, Instant.EPOCH.plus(Duration.ofDays(1)));
-    assertEquals(List.of(2L, 3L), all().stream().map(Rows::count).sorted().toList());
+    assertEquals(List.of(2L, 3L), all().stream().map(RowSummary::count).sorted().toList());
     assertEquals(Optional.empty(), tables.summarizeGroup("bowline_dedupe", "beans", "old"));
   }
 
   private void insert(String topic, String group, int rows) {
-    for (List<Integer> part : IdList.partition(IntStream.range(0, rows).boxed().toList(), 1_000)) {
-      new Transactions(database)
+    for (List<Integer> part :
+        SqlInClause.partition(IntStream.range(0, rows).boxed().toList(), 1_000)) {
+      new JdbcTransactionRunner(database)
           .run(
               "A test",
               t -> {

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.bowline.jdbc.engine.sql.AgedRows;
-import io.bowline.jdbc.engine.sql.Purge;
+import io.bowline.jdbc.engine.sql.ExpiredRowSweeper;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
+import io.bowline.jdbc.engine.sql.PurgeableRows;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Sweep;
-import io.bowline.jdbc.engine.sql.Transactions;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
@@ -30,11 +30,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class SweepIT {
   private static final int PAGE = 10;
   private static final Duration DAY = Duration.ofDays(1);
-  private static final AgedRows LOCKS =
-      AgedRows.of("bowline_lock", AgedRows.Time.millisColumn("free_at"), "lock_key");
+  private static final PurgeableRows LOCKS =
+      PurgeableRows.of(
+          "bowline_lock", PurgeableRows.TimeColumn.millisColumn("free_at"), "lock_key");
 
   @AutoClose private final HikariDataSource database = new HikariDataSource();
-  private final Transactions transactions = new Transactions(database);
+  private final JdbcTransactionRunner transactions = new JdbcTransactionRunner(database);
 
   SweepIT(TestDatabases kind) throws SQLException {
     database.setDataSource(kind.empty());
@@ -62,11 +63,11 @@ final class SweepIT {
         t -> t.queryList("select token from bowline_lock order by token", r -> r.getLong(1)));
   }
 
-  private Sweep sweep(AgedRows rows) {
-    return new Sweep(transactions, rows, DAY, PAGE);
+  private ExpiredRowSweeper sweep(PurgeableRows rows) {
+    return new ExpiredRowSweeper(transactions, rows, DAY, PAGE);
   }
 
-  private static void pass(Sweep sweep) {
+  private static void pass(ExpiredRowSweeper sweep) {
     while (sweep.runStep().hasMore()) {}
   }
 
@@ -81,7 +82,7 @@ final class SweepIT {
   void theLagIsHowLongAgoTheRemainingRowsExpired() {
     long now = transactions.run("A test", t -> t.queryNowMillis());
     insert(PAGE + 2, row -> now - 3 * DAY.toMillis() - row);
-    Sweep sweep = sweep(LOCKS);
+    ExpiredRowSweeper sweep = sweep(LOCKS);
     assertEquals(2, sweep.runStep().lag().toDays());
     assertEquals(Duration.ZERO, sweep.runStep().lag());
   }
@@ -91,9 +92,9 @@ final class SweepIT {
     insert(3 * PAGE, row -> row);
     transactions.run(
         "A test", t -> t.update("update bowline_lock set name = 'own' where token = 1"));
-    Sweep sweep = sweep(LOCKS.withOwnerColumns("name"));
+    ExpiredRowSweeper sweep = sweep(LOCKS.withOwnerColumns("name"));
     sweep.includeRowsOfOwner("own");
-    Purge.Step step = sweep.runStep();
+    PurgeScheduler.StepResult step = sweep.runStep();
     assertEquals(
         List.of(1, PAGE - 2), List.of(step.deletedRows(), step.skippedRowsOfOtherOwners()));
   }
@@ -101,9 +102,9 @@ final class SweepIT {
   @Test
   void anInstanceTakesThePageAfterThatOfAnotherAndCoversItsFailure() {
     insert(3 * PAGE, row -> row);
-    Sweep second = sweep(LOCKS);
+    ExpiredRowSweeper second = sweep(LOCKS);
     List<Long> claimed = new ArrayList<>();
-    Sweep first =
+    ExpiredRowSweeper first =
         sweep(
             LOCKS.withDeletion(
                 (transaction, page, expiry) -> {
@@ -121,7 +122,7 @@ final class SweepIT {
   @Test
   void aRowThatIsWrittenAgainAfterItWasReadStays() {
     insert(3, row -> row);
-    Sweep sweep =
+    ExpiredRowSweeper sweep =
         sweep(
             LOCKS.withDeletion(
                 (transaction, page, expiry) -> {

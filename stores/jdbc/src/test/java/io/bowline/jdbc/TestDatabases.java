@@ -9,7 +9,7 @@ import com.alibaba.druid.wall.spi.MySqlWallProvider;
 import com.alibaba.druid.wall.spi.PGWallProvider;
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
-import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.Servers;
 import java.sql.Connection;
@@ -34,7 +34,8 @@ public enum TestDatabases {
 
   private static final Map<TestDatabases, DataSource> POOLS = new ConcurrentHashMap<>();
 
-  public static final Table LANES = new Table("bowline_gap_lane", "lane_key, claim");
+  public static final RequiredTable LANES =
+      new RequiredTable("bowline_gap_lane", "lane_key, claim");
 
   /** The servers under which whole processes are killed: MariaDB in the long tier only. */
   static Stream<TestDatabases> toBreak() {

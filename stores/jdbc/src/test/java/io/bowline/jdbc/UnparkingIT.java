@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.outbox.OutboxParking;
-import io.bowline.jdbc.engine.outbox.OutboxParking.Part;
 import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.outbox.ParkedKeyRows;
+import io.bowline.jdbc.engine.outbox.ParkedKeyRows.UnparkProgress;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ParameterizedClass(name = "{0}")
 @EnumSource
 final class UnparkingIT {
-  private static final int PART = OutboxParking.UNPARK_BATCH_ROWS;
+  private static final int PART = ParkedKeyRows.UNPARK_BATCH_ROWS;
   private static final int ROWS = 2 * PART + 10;
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
@@ -79,9 +79,9 @@ final class UnparkingIT {
     return outbox.read(lease, 10 * ROWS, Long.MAX_VALUE);
   }
 
-  private Part unparkSome(@Nullable Part before) {
-    return new Transactions(database)
-        .run("A test", t -> new OutboxParking(t, name).unparkNextPart(line, name, before));
+  private UnparkProgress unparkSome(@Nullable UnparkProgress before) {
+    return new JdbcTransactionRunner(database)
+        .run("A test", t -> new ParkedKeyRows(t, name).unparkNextBatch(line, name, before));
   }
 
   private void assertNext(List<OutboxRow> rows, int from, int to) {
@@ -97,7 +97,7 @@ final class UnparkingIT {
   @Test
   void aRelaySendsTheFirstPartWhileTheRestIsParked() throws Exception {
     List<Long> numbers = new ArrayList<>();
-    Part part = unparkSome(null);
+    UnparkProgress part = unparkSome(null);
     assertTrue(part.hasMoreRowsToUnpark());
     append(ROWS, ROWS + 5);
     List<OutboxRow> first = read(lane);
@@ -136,7 +136,8 @@ final class UnparkingIT {
   }
 
   private void sql(String update) {
-    new Transactions(database).run("A test", t -> t.update(update + " where outbox = ?", name));
+    new JdbcTransactionRunner(database)
+        .run("A test", t -> t.update(update + " where outbox = ?", name));
   }
 
   @Test
@@ -152,7 +153,7 @@ final class UnparkingIT {
   @Test
   void messagesAreNumberedInPartsAlsoAfterAnInterruption() throws Exception {
     sql("update bowline_outbox set key_number = key_number - 1");
-    new Transactions(database)
+    new JdbcTransactionRunner(database)
         .run(
             "A test",
             t -> KeySequenceRows.decrementCounter(t, name, new SequenceKey("beans", "k")));
@@ -166,7 +167,7 @@ final class UnparkingIT {
 
   /** Makes the counter start again, so that the next rows repeat numbers. */
   private void loseCounter() {
-    new Transactions(database)
+    new JdbcTransactionRunner(database)
         .run("A test", t -> t.update("delete from bowline_key_sequence where source = ?", name));
   }
 
@@ -223,7 +224,7 @@ final class UnparkingIT {
 
   @Test
   void aRefusalEndsTheUnparkingAndParksTheWholeKeyAgain() {
-    Part part = unparkSome(null);
+    UnparkProgress part = unparkSome(null);
     assertTrue(outbox.park(lane, read(lane).get(0), "still too large"));
     assertFalse(unparkSome(part).keyFound());
     assertEquals(List.of(), read(lane));
@@ -235,7 +236,7 @@ final class UnparkingIT {
   /** As commit 8379868 does, which takes a key for parked until its row is gone. */
   @Test
   void rowsThatAnOlderRelayMovesAsideAgainAreUnparkedToo() throws SQLException {
-    Part part = unparkSome(null);
+    UnparkProgress part = unparkSome(null);
     try (Connection connection = database.getConnection();
         Statement statement = connection.createStatement()) {
       int aside = OutboxTables.parkingLaneOf(lane.lane());

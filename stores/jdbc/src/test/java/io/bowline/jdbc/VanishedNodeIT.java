@@ -10,8 +10,8 @@ import io.bowline.jdbc.engine.sql.Dialects;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.LaneLease;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.store.Concurrently;
-import io.bowline.testkit.engine.store.VanishingNode;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
+import io.bowline.testkit.engine.store.IdleTransactionProbe;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -60,7 +60,7 @@ final class VanishedNodeIT {
       use(
           store,
           kind.pooled(),
-          connection -> limited.add(VanishingNode.hasIdleTransactionTimeout(connection)));
+          connection -> limited.add(IdleTransactionProbe.hasIdleTransactionTimeout(connection)));
       assertEquals(Set.of(true), limited, store);
     }
   }
@@ -100,7 +100,7 @@ final class VanishedNodeIT {
     }
     int planned = cuts.size();
     AtomicInteger ended = new AtomicInteger();
-    Concurrently.callAll(
+    ConcurrentTaskRunner.callAll(
         NODES_AT_ONCE,
         Patience.limit().multipliedBy(10),
         node -> {
@@ -174,7 +174,7 @@ final class VanishedNodeIT {
   private static void use(String store, DataSource database, FickleSource.Step step)
       throws Exception {
     DataSource stepped =
-        VanishingNode.afterEachStatement(
+        IdleTransactionProbe.afterEachStatement(
             database,
             connection -> {
               if (!isOfApplication() && !hasCommitted(connection)) {

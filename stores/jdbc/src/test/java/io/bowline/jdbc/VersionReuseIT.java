@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.id.UuidV7Ids;
-import io.bowline.jdbc.engine.sql.Purge;
-import io.bowline.jdbc.engine.sql.Transactions;
-import io.bowline.jdbc.engine.version.VersionRows;
-import io.bowline.jdbc.engine.version.VersionRows.KeyOfSource;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
+import io.bowline.jdbc.engine.version.VersionGuardKeyRows;
+import io.bowline.jdbc.engine.version.VersionGuardKeyRows.KeyOfSource;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
 import io.bowline.message.Stamp.KeyNumber;
@@ -166,7 +166,7 @@ final class VersionReuseIT {
     first.handle(message("a", "m2", 2));
     age(Duration.ofDays(14));
     Handler later = guard().open().handler(fixture::apply);
-    for (int use = 0; use < Purge.STORE_USES_BEFORE_FIRST_PASS; use++) {
+    for (int use = 0; use < PurgeScheduler.STORE_USES_BEFORE_FIRST_PASS; use++) {
       later.handle(message("a", "m3", 3));
     }
     Patience.until("the old proofs are purged", () -> proofs() == 2);
@@ -200,11 +200,11 @@ final class VersionReuseIT {
       throws SQLException {
     KeyOfSource of = new KeyOfSource(fixture.topic, "trade", EPOCH, key);
     byte[] row = mode.buildRule().rowKey(of, group);
-    new Transactions(fixture.database)
+    new JdbcTransactionRunner(fixture.database)
         .run(
             "a test",
             transaction -> {
-              new VersionRows(group).insertNewKey(transaction, row, of);
+              new VersionGuardKeyRows(group).insertNewKey(transaction, row, of);
               return transaction.update(
                   "update bowline_version set last_number = ?, touched_at = ? where version_key ="
                       + " ?",
@@ -268,7 +268,7 @@ final class VersionReuseIT {
     handler.handle(message("a", "m2", 2));
     byte[] row =
         mode.buildRule().rowKey(new KeyOfSource(fixture.topic, "trade", EPOCH, "a"), group);
-    new Transactions(fixture.database)
+    new JdbcTransactionRunner(fixture.database)
         .run("a test", t -> t.update("delete from bowline_version where version_key = ?", row));
     handler.handle(message("a", "again1", 1));
     handler.handle(message("a", "m2", 2));

@@ -17,15 +17,15 @@ import com.mongodb.client.model.UpdateOptions;
 import com.mongodb.client.model.Updates;
 import io.bowline.dedupe.Claim;
 import io.bowline.engine.Internal;
-import io.bowline.engine.NameDigest;
+import io.bowline.engine.RowKeyDigest;
 import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
-import io.bowline.gap.engine.ChainRetention;
-import io.bowline.mongodb.engine.client.Mongo;
-import io.bowline.mongodb.engine.client.Schema;
-import io.bowline.mongodb.engine.move.PlacementDocuments;
+import io.bowline.gap.engine.ChainRetentionPolicy;
+import io.bowline.mongodb.engine.client.MongoStoreCollection;
+import io.bowline.mongodb.engine.client.MongoStoreDatabase;
+import io.bowline.mongodb.engine.move.MongoBrokerPlacementStore;
 import io.bowline.move.engine.PlacementStore;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -49,31 +49,33 @@ import org.bson.types.Binary;
  * has not run. Thread-safe.
  */
 public final class MongoGapStore implements GapStore, PlacementStore.Source {
-  private final Mongo mongo;
+  private final MongoStoreDatabase mongo;
   private final MongoCollection<Document> lanes;
   private final MongoCollection<Document> chains;
 
-  private MongoGapStore(Mongo mongo) {
+  private MongoGapStore(MongoStoreDatabase mongo) {
     this.mongo = mongo;
-    this.lanes = mongo.collectionForTransaction(Schema.GAP_LANES);
-    this.chains = mongo.collectionForTransaction(Schema.GAP_CHAINS);
+    this.lanes = mongo.collectionForTransaction(MongoStoreCollection.GAP_LANES);
+    this.chains = mongo.collectionForTransaction(MongoStoreCollection.GAP_CHAINS);
   }
 
   /** A store in this database, which is not used before the first call. */
   public static MongoGapStore in(MongoClient client, String database) {
-    return new MongoGapStore(new Mongo(client, database, Schema.GAP_LANES, Schema.GAP_CHAINS));
+    return new MongoGapStore(
+        new MongoStoreDatabase(
+            client, database, MongoStoreCollection.GAP_LANES, MongoStoreCollection.GAP_CHAINS));
   }
 
   private static Binary laneId(GroupLane lane) {
-    return new Binary(NameDigest.of(lane.topic(), lane.group(), lane.lane()));
+    return new Binary(RowKeyDigest.of(lane.topic(), lane.group(), lane.lane()));
   }
 
   private static Binary chainId(GroupLane lane, String source, long epoch) {
-    return new Binary(NameDigest.of(lane.topic(), lane.group(), lane.lane(), source, epoch));
+    return new Binary(RowKeyDigest.of(lane.topic(), lane.group(), lane.lane(), source, epoch));
   }
 
   private static ChainState decodeState(Document chain) {
-    return ChainStateCodec.read(Mongo.readBytes(chain, "state"));
+    return ChainStateCodec.read(MongoStoreDatabase.readBytes(chain, "state"));
   }
 
   @Override
@@ -106,7 +108,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
 
   private long incrementLaneClaimNumber(ClientSession session, GroupLane lane) {
     Document names =
-        new Document("group", NameDigest.of(lane.topic(), lane.group()))
+        new Document("group", RowKeyDigest.of(lane.topic(), lane.group()))
             .append("topicName", lane.topic())
             .append("groupName", lane.group())
             .append("lane", lane.lane());
@@ -131,7 +133,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
             .batchSize(Integer.MAX_VALUE)
             .map(MongoGapStore::decodeState)
             .into(new ArrayList<>());
-    Set<ChainState> surplus = ChainRetention.chainsToRemove(all);
+    Set<ChainState> surplus = ChainRetentionPolicy.chainsToRemove(all);
     if (!surplus.isEmpty()) {
       chains.deleteMany(
           session,
@@ -155,7 +157,8 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
     return mongo.runOperation(
         "Reading " + chain,
         () ->
-            Optional.ofNullable(mongo.collection(Schema.GAP_CHAINS).find(eq(id)).first())
+            Optional.ofNullable(
+                    mongo.collection(MongoStoreCollection.GAP_CHAINS).find(eq(id)).first())
                 .map(MongoGapStore::decodeState));
   }
 
@@ -226,7 +229,7 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
         eq(chainId(lane, chain.source(), chain.epoch())),
         Updates.combine(
             Updates.set("lane", laneId(lane)),
-            Updates.set("open", ChainRetention.hasMissingNumbers(chain)),
+            Updates.set("open", ChainRetentionPolicy.hasMissingNumbers(chain)),
             Updates.set("state", ChainStateCodec.write(chain)),
             Updates.currentTimestamp("saved")),
         new UpdateOptions().upsert(true));
@@ -239,12 +242,12 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
         session -> {
           Map<Binary, Integer> numbers = new HashMap<>();
           mongo
-              .collection(Schema.GAP_LANES)
-              .find(session, eq("group", NameDigest.of(topic, group)))
+              .collection(MongoStoreCollection.GAP_LANES)
+              .find(session, eq("group", RowKeyDigest.of(topic, group)))
               .forEach(lane -> numbers.put(lane.get("_id", Binary.class), lane.getInteger("lane")));
           Map<Integer, List<ChainState>> all = new HashMap<>();
           mongo
-              .collection(Schema.GAP_CHAINS)
+              .collection(MongoStoreCollection.GAP_CHAINS)
               .find(session, Filters.in("lane", numbers.keySet()))
               .forEach(
                   chain ->
@@ -264,6 +267,6 @@ public final class MongoGapStore implements GapStore, PlacementStore.Source {
   @Internal
   @Override
   public Optional<PlacementStore> placements() {
-    return Optional.of(new PlacementDocuments(mongo));
+    return Optional.of(new MongoBrokerPlacementStore(mongo));
   }
 }

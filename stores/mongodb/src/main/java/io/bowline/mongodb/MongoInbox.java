@@ -7,17 +7,17 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.dedupe.Remembers;
-import io.bowline.engine.CurrentCall;
 import io.bowline.engine.DeduplicatingHandler;
+import io.bowline.engine.HandlerCallContext;
 import io.bowline.engine.Names;
-import io.bowline.engine.NeededStore;
-import io.bowline.engine.ServedGroups;
+import io.bowline.engine.OneGroupPerTopicCheck;
+import io.bowline.engine.RequiredStore;
 import io.bowline.message.Received;
-import io.bowline.mongodb.engine.client.Mongo;
-import io.bowline.mongodb.engine.client.Schema;
-import io.bowline.mongodb.engine.inbox.InboxRecords;
-import io.bowline.mongodb.engine.inbox.InboxRun;
-import io.bowline.mongodb.engine.move.PlacementDocuments;
+import io.bowline.mongodb.engine.client.MongoStoreCollection;
+import io.bowline.mongodb.engine.client.MongoStoreDatabase;
+import io.bowline.mongodb.engine.inbox.InboxDocuments;
+import io.bowline.mongodb.engine.inbox.MongoInboxTransactionRunner;
+import io.bowline.mongodb.engine.move.MongoBrokerPlacementStore;
 import io.bowline.move.engine.PlacementStore;
 import java.time.Duration;
 import java.util.List;
@@ -62,13 +62,13 @@ public final class MongoInbox {
    */
   private static final Duration MAX_HANDLER_TIME = Duration.ofHours(1);
 
-  private final Mongo mongo;
+  private final MongoStoreDatabase mongo;
   private final String group;
   private final Duration retention;
   private final Duration timeout;
   private final @Nullable MongoTransactions transactionManager;
-  private final InboxRun transactionRunner;
-  private final ServedGroups servedGroups;
+  private final MongoInboxTransactionRunner transactionRunner;
+  private final OneGroupPerTopicCheck servedGroups;
 
   /** Processes a message in the transaction of the inbox. */
   @FunctionalInterface
@@ -89,7 +89,7 @@ public final class MongoInbox {
   }
 
   private MongoInbox(
-      Mongo mongo,
+      MongoStoreDatabase mongo,
       String group,
       Duration retention,
       Duration timeout,
@@ -99,15 +99,15 @@ public final class MongoInbox {
     this.retention = retention;
     this.timeout = timeout;
     this.transactionManager = transactionManager;
-    InboxRecords records = new InboxRecords(mongo, group, retention.plus(MAX_HANDLER_TIME));
+    InboxDocuments records = new InboxDocuments(mongo, group, retention.plus(MAX_HANDLER_TIME));
     this.transactionRunner =
-        new InboxRun(
+        new MongoInboxTransactionRunner(
             mongo,
             records,
             transactionManager == null
-                ? InboxRun.bowlineManagedTransactions(mongo, timeout)
+                ? MongoInboxTransactionRunner.bowlineManagedTransactions(mongo, timeout)
                 : transactionManager);
-    this.servedGroups = new ServedGroups(DESCRIPTION_IN_ERRORS, group);
+    this.servedGroups = new OneGroupPerTopicCheck(DESCRIPTION_IN_ERRORS, group);
   }
 
   /**
@@ -120,7 +120,7 @@ public final class MongoInbox {
    */
   public static MongoInbox in(MongoClient client, String database, String group) {
     return new MongoInbox(
-        new Mongo(client, database, Schema.INBOX),
+        new MongoStoreDatabase(client, database, MongoStoreCollection.INBOX),
         Names.required("group", group),
         DEFAULT_REMEMBERS,
         DEFAULT_TIMEOUT,
@@ -174,7 +174,7 @@ public final class MongoInbox {
    * the handler to a consumer's {@code start}.
    */
   public Handler handler(MessageWork work) {
-    return new Single(Objects.requireNonNull(work));
+    return new SingleHandlerAdapter(Objects.requireNonNull(work));
   }
 
   /**
@@ -182,7 +182,7 @@ public final class MongoInbox {
    * in one transaction, except those that were processed before. If one fails, all are rolled back.
    */
   public BatchHandler batchHandler(BatchWork work) {
-    return new Several(Objects.requireNonNull(work));
+    return new BatchHandlerAdapter(Objects.requireNonNull(work));
   }
 
   /** How many duplicates the handlers of this object have received. */
@@ -194,9 +194,12 @@ public final class MongoInbox {
    * The common part of the inbox's single and batch handlers. It gives the consumer the inbox's
    * retention and database.
    */
-  private abstract class Memory implements Remembers, DeduplicatingHandler, PlacementStore.Source {
-    final void processOnce(List<Received> messages, InboxRun.Work work) throws Exception {
-      CurrentCall.registerDeduplicatingHandler(this, MongoInbox.this);
+  private abstract class InboxHandlerAdapter
+      implements Remembers, DeduplicatingHandler, PlacementStore.Source {
+    final void processOnce(
+        List<Received> messages, MongoInboxTransactionRunner.NewMessageHandler work)
+        throws Exception {
+      HandlerCallContext.registerDeduplicatingHandler(this, MongoInbox.this);
       transactionRunner.processOnce(messages, work);
     }
 
@@ -212,11 +215,11 @@ public final class MongoInbox {
 
     @Override
     public Optional<PlacementStore> placements() {
-      return Optional.of(new PlacementDocuments(mongo));
+      return Optional.of(new MongoBrokerPlacementStore(mongo));
     }
 
     @Override
-    public NeededStore database() {
+    public RequiredStore database() {
       return transactionRunner;
     }
 
@@ -226,10 +229,10 @@ public final class MongoInbox {
     }
   }
 
-  private final class Single extends Memory implements Handler {
+  private final class SingleHandlerAdapter extends InboxHandlerAdapter implements Handler {
     private final MessageWork work;
 
-    Single(MessageWork work) {
+    SingleHandlerAdapter(MessageWork work) {
       this.work = work;
     }
 
@@ -239,10 +242,10 @@ public final class MongoInbox {
     }
   }
 
-  private final class Several extends Memory implements BatchHandler {
+  private final class BatchHandlerAdapter extends InboxHandlerAdapter implements BatchHandler {
     private final BatchWork work;
 
-    Several(BatchWork work) {
+    BatchHandlerAdapter(BatchWork work) {
       this.work = work;
     }
 

@@ -7,21 +7,21 @@ import com.mongodb.client.MongoClient;
 import io.bowline.engine.ChangeLog;
 import io.bowline.engine.Internal;
 import io.bowline.engine.Names;
-import io.bowline.engine.ShortName;
+import io.bowline.engine.StoredNameCheck;
 import io.bowline.engine.Threads;
 import io.bowline.message.Message;
 import io.bowline.message.MessageInterceptor;
-import io.bowline.message.engine.MessageInterceptors;
-import io.bowline.mongodb.engine.client.Mongo;
-import io.bowline.mongodb.engine.client.Schema;
-import io.bowline.mongodb.engine.client.Transactions;
-import io.bowline.mongodb.engine.move.PlacementDocuments;
-import io.bowline.mongodb.engine.outbox.LaneScan;
-import io.bowline.mongodb.engine.outbox.OutboxAppend;
-import io.bowline.mongodb.engine.outbox.OutboxLanes;
-import io.bowline.mongodb.engine.outbox.OutboxParking;
-import io.bowline.mongodb.engine.outbox.OutboxRows;
-import io.bowline.mongodb.engine.outbox.ParkedRows;
+import io.bowline.message.engine.MessageInterceptorChain;
+import io.bowline.mongodb.engine.client.MongoStoreCollection;
+import io.bowline.mongodb.engine.client.MongoStoreDatabase;
+import io.bowline.mongodb.engine.client.MongoTransactionRunner;
+import io.bowline.mongodb.engine.move.MongoBrokerPlacementStore;
+import io.bowline.mongodb.engine.outbox.MongoOutboxLaneReader;
+import io.bowline.mongodb.engine.outbox.OutboxDocumentInserter;
+import io.bowline.mongodb.engine.outbox.OutboxDocuments;
+import io.bowline.mongodb.engine.outbox.OutboxLeaseDocuments;
+import io.bowline.mongodb.engine.outbox.ParkedKeyDocuments;
+import io.bowline.mongodb.engine.outbox.ParkedMessageDocuments;
 import io.bowline.move.engine.PlacementStore;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LanePages;
@@ -34,9 +34,9 @@ import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.outbox.TooManyPending;
 import io.bowline.outbox.engine.store.AppendObservations;
-import io.bowline.outbox.engine.store.OutboxBound;
+import io.bowline.outbox.engine.store.LaneSeekFactory;
 import io.bowline.outbox.engine.store.OutboxMessages;
-import io.bowline.outbox.engine.store.Seeks;
+import io.bowline.outbox.engine.store.OutboxSizeLimit;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.telemetry.Telemetry;
 import io.micrometer.observation.ObservationRegistry;
@@ -79,22 +79,22 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   /** How long {@link #inTransaction} may take, and for how long it is repeated: 30 s. */
   private static final Duration TRANSACTION_TIMEOUT = Duration.ofSeconds(30);
 
-  private final Mongo mongo;
+  private final MongoStoreDatabase mongo;
   private final String name;
   private final Set<Runnable> relayWakeCallbacks;
   private final Settings settings;
-  private final OutboxAppend appender;
-  private final OutboxLanes lanes;
-  private final OutboxRows rows;
-  private final OutboxParking parking;
-  private final ParkedRows parkedRows;
-  private final LaneScan laneScan;
+  private final OutboxDocumentInserter appender;
+  private final OutboxLeaseDocuments laneLeases;
+  private final OutboxDocuments rows;
+  private final ParkedKeyDocuments parking;
+  private final ParkedMessageDocuments parkedRows;
+  private final MongoOutboxLaneReader laneReader;
 
   private record Settings(
-      OutboxBound pendingLimit,
+      OutboxSizeLimit pendingLimit,
       @Nullable String keySequenceSource,
       Telemetry telemetry,
-      MessageInterceptors interceptors) {}
+      MessageInterceptorChain interceptors) {}
 
   /** The work of a transaction. It may be called again, so it must have no other effects. */
   @FunctionalInterface
@@ -104,17 +104,17 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   }
 
   private MongoOutbox(
-      Mongo mongo, String name, Set<Runnable> relayWakeCallbacks, Settings settings) {
+      MongoStoreDatabase mongo, String name, Set<Runnable> relayWakeCallbacks, Settings settings) {
     this.mongo = mongo;
     this.name = name;
     this.relayWakeCallbacks = relayWakeCallbacks;
     this.settings = settings;
-    this.appender = new OutboxAppend(mongo, name);
-    this.lanes = new OutboxLanes(mongo, name);
-    this.rows = new OutboxRows(mongo, name, lanes);
-    this.parking = new OutboxParking(mongo, name, lanes);
-    this.parkedRows = new ParkedRows(mongo, name, parking, settings.keySequenceSource);
-    this.laneScan = new LaneScan(mongo, name, parking);
+    this.appender = new OutboxDocumentInserter(mongo, name);
+    this.laneLeases = new OutboxLeaseDocuments(mongo, name);
+    this.rows = new OutboxDocuments(mongo, name, laneLeases);
+    this.parking = new ParkedKeyDocuments(mongo, name, laneLeases);
+    this.parkedRows = new ParkedMessageDocuments(mongo, name, parking, settings.keySequenceSource);
+    this.laneReader = new MongoOutboxLaneReader(mongo, name, parking);
   }
 
   /**
@@ -127,28 +127,30 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    *     without spaces
    */
   public static MongoOutbox in(MongoClient client, String database, String name) {
-    OutboxBound bound =
-        new OutboxBound(
-            ShortName.requireValid("an outbox", name), OutboxBound.DEFAULT_MAX_PENDING, true);
+    OutboxSizeLimit bound =
+        new OutboxSizeLimit(
+            StoredNameCheck.requireValid("an outbox", name),
+            OutboxSizeLimit.DEFAULT_MAX_PENDING,
+            true);
     return new MongoOutbox(
-        new Mongo(
+        new MongoStoreDatabase(
             client,
             database,
-            Schema.OUTBOX,
-            Schema.LANES,
-            Schema.RELAYS,
-            Schema.PARKED,
-            Schema.KEY_SEQUENCES),
+            MongoStoreCollection.OUTBOX,
+            MongoStoreCollection.LANES,
+            MongoStoreCollection.RELAYS,
+            MongoStoreCollection.PARKED,
+            MongoStoreCollection.KEY_SEQUENCES),
         name,
         ConcurrentHashMap.newKeySet(),
-        new Settings(bound, null, Telemetry.NONE, MessageInterceptors.NONE));
+        new Settings(bound, null, Telemetry.NONE, MessageInterceptorChain.NONE));
   }
 
   private MongoOutbox withSettings(
-      OutboxBound bound,
+      OutboxSizeLimit bound,
       @Nullable String source,
       Telemetry telemetry,
-      MessageInterceptors interceptors) {
+      MessageInterceptorChain interceptors) {
     return new MongoOutbox(
         mongo, name, relayWakeCallbacks, new Settings(bound, source, telemetry, interceptors));
   }
@@ -291,7 +293,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   public <T> T inTransaction(Work<T> work) throws Exception {
     mongo.checkSetupIfDue();
     try (ClientSession session = mongo.startSession()) {
-      T result = Transactions.runWithRetries(session, TRANSACTION_TIMEOUT, work::in);
+      T result = MongoTransactionRunner.runWithRetries(session, TRANSACTION_TIMEOUT, work::in);
       wake();
       return result;
     }
@@ -411,7 +413,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public Standing beat(String relay, Duration lease) {
-    return lanes.renewLeases(relay, lease);
+    return laneLeases.renewLeases(relay, lease);
   }
 
   /**
@@ -420,7 +422,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public boolean isUnchanged(String relay, Standing lastStanding) {
-    return lanes.isRelayStandingUnchanged(relay, lastStanding);
+    return laneLeases.isRelayStatusUnchanged(relay, lastStanding);
   }
 
   /**
@@ -429,7 +431,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public List<LaneLease> take(String relay, int maxLanes, Duration lease) {
-    return lanes.acquireFreeLanes(relay, maxLanes, lease);
+    return laneLeases.acquireFreeLanes(relay, maxLanes, lease);
   }
 
   /**
@@ -438,7 +440,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public void giveBack(List<LaneLease> leases) {
-    lanes.releaseLeases(leases);
+    laneLeases.releaseLeases(leases);
   }
 
   /**
@@ -447,7 +449,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public void leave(String relay) {
-    lanes.deregisterRelay(relay);
+    laneLeases.deregisterRelay(relay);
   }
 
   /**
@@ -456,7 +458,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public List<Integer> ready(String relay) {
-    return laneScan.findLanesWithRows(lanes, relay);
+    return laneReader.findLanesWithRows(laneLeases, relay);
   }
 
   /**
@@ -495,7 +497,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public LanePages readFrom(List<LaneSeek> seeks, long maxBytes) {
-    return laneScan.read(seeks, maxBytes);
+    return laneReader.read(seeks, maxBytes);
   }
 
   /**
@@ -506,7 +508,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   public Map<LaneLease, List<OutboxRow>> readAfter(
       Map<LaneLease, Long> positions, int maxRowsPerLane, long maxBytes) {
     List<LaneSeek> seeks = new ArrayList<>();
-    positions.forEach((lease, id) -> seeks.add(Seeks.after(lease, id, Set.of(), maxRowsPerLane)));
+    positions.forEach(
+        (lease, id) -> seeks.add(LaneSeekFactory.after(lease, id, Set.of(), maxRowsPerLane)));
     return readFrom(seeks, maxBytes).rows();
   }
 
@@ -517,7 +520,8 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Override
   public List<OutboxRow> readExcept(
       LaneLease lease, Set<SequenceKey> excludedKeys, long afterRowId, int maxRows, long maxBytes) {
-    return readFrom(List.of(Seeks.after(lease, afterRowId, excludedKeys, maxRows)), maxBytes)
+    return readFrom(
+            List.of(LaneSeekFactory.after(lease, afterRowId, excludedKeys, maxRows)), maxBytes)
         .rows()
         .getOrDefault(lease, List.of());
   }
@@ -528,7 +532,7 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public long sumOfIds(LaneLease lease, long lastRowId) {
-    return laneScan.sumOfIds(lease.lane(), lastRowId);
+    return laneReader.sumOfIds(lease.lane(), lastRowId);
   }
 
   /**
@@ -591,8 +595,13 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
    */
   @Internal
   public static List<String> names(MongoClient client, String database) {
-    return OutboxRows.listOutboxNames(
-        new Mongo(client, database, Schema.LANES, Schema.OUTBOX, Schema.PARKED));
+    return OutboxDocuments.listOutboxNames(
+        new MongoStoreDatabase(
+            client,
+            database,
+            MongoStoreCollection.LANES,
+            MongoStoreCollection.OUTBOX,
+            MongoStoreCollection.PARKED));
   }
 
   /**
@@ -614,6 +623,6 @@ public final class MongoOutbox implements SeekableOutboxStore, PlacementStore.So
   @Internal
   @Override
   public Optional<PlacementStore> placements() {
-    return Optional.of(new PlacementDocuments(mongo));
+    return Optional.of(new MongoBrokerPlacementStore(mongo));
   }
 }

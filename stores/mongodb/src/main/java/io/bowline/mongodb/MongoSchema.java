@@ -2,7 +2,7 @@
 package io.bowline.mongodb;
 
 import com.mongodb.client.MongoClient;
-import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 
 /** Creates Bowline's collections and indexes. Their names begin with {@code bowline_}. */
 public final class MongoSchema {
@@ -16,6 +16,6 @@ public final class MongoSchema {
    * @throws MongoStoreException if MongoDB fails
    */
   public static void create(MongoClient client, String database) {
-    new Mongo(client, database).createCollections();
+    new MongoStoreDatabase(client, database).createCollections();
   }
 }

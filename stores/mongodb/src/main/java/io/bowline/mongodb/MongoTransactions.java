@@ -3,7 +3,7 @@ package io.bowline.mongodb;
 
 import com.mongodb.client.ClientSession;
 import io.bowline.engine.Internal;
-import io.bowline.mongodb.engine.client.Transactions;
+import io.bowline.mongodb.engine.client.MongoTransactionRunner;
 import java.time.Duration;
 
 /**
@@ -26,8 +26,8 @@ public interface MongoTransactions {
    */
   @Internal
   static ClientSession adopt(ClientSession session, Duration timeout) {
-    Transactions.restartWithTimeout(session, timeout);
-    return Transactions.withCommitRetries(session);
+    MongoTransactionRunner.restartWithTimeout(session, timeout);
+    return MongoTransactionRunner.withCommitRetries(session);
   }
 
   /** The work of one transaction. */

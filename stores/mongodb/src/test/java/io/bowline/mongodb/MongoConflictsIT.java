@@ -18,7 +18,7 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.store.InboxMessages;
+import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.LocalMongo;
 import io.bowline.transport.TopicSpec;
@@ -40,7 +40,7 @@ final class MongoConflictsIT {
   private final String name = "case-" + UUID.randomUUID();
   private final MongoCollection<Document> sums;
   private final MongoInbox inbox;
-  private final Received message = InboxMessages.withStamp(name, "key", "1");
+  private final Received message = ReceivedMessageFactory.withStamp(name, "key", "1");
 
   MongoConflictsIT() {
     inbox = MongoInbox.in(client, "shop", "billing");

@@ -18,13 +18,13 @@ import com.mongodb.client.model.Updates;
 import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
-import io.bowline.engine.InboxVerdict;
+import io.bowline.engine.InboxFailureAction;
 import io.bowline.gap.GapStore;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
-import io.bowline.mongodb.engine.client.Failures;
+import io.bowline.mongodb.engine.client.MongoFailureClassifier;
 import io.bowline.testkit.EffectsOnceConformance;
-import io.bowline.testkit.engine.store.InboxMessages;
+import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import io.bowline.testkit.servers.LocalMongo;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -76,8 +76,8 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     return OptionalLong.of(TestDatabase.reads());
   }
 
-  private Received message(String id) {
-    return InboxMessages.withStamp(topic, "key", id);
+  private Received messageWithId(String id) {
+    return ReceivedMessageFactory.withStamp(topic, "key", id);
   }
 
   private void apply(Received message, ClientSession session) {
@@ -91,7 +91,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   @Test
   void aHandlerThatAbortsOrCatchesAnErrorOfTheServerFails() {
     Handler aborting = inbox.handler((message, session) -> session.abortTransaction());
-    assertThrows(IllegalStateException.class, () -> aborting.handle(message("1")));
+    assertThrows(IllegalStateException.class, () -> aborting.handle(messageWithId("1")));
     Document twice = new Document("_id", 1);
     AtomicInteger calls = new AtomicInteger();
     Handler catching =
@@ -102,8 +102,9 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
               assertThrows(
                   MongoException.class, () -> effects.insertMany(session, List.of(twice, twice)));
             });
-    Exception failure = assertThrows(RuntimeException.class, () -> catching.handle(message("1")));
-    assertTrue(calls.get() <= InboxVerdict.MAX_ATTEMPTS, calls + " calls");
+    Exception failure =
+        assertThrows(RuntimeException.class, () -> catching.handle(messageWithId("1")));
+    assertTrue(calls.get() <= InboxFailureAction.MAX_ATTEMPTS, calls + " calls");
     assertTrue(String.valueOf(failure.getMessage()).contains("duplicate key"), failure::toString);
     assertEquals(List.of(), applied());
   }
@@ -117,10 +118,10 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
     try (ClientSession other = TestDatabase.client().startSession()) {
       other.startTransaction();
       effects.updateOne(other, eq("sum"), Updates.inc("count", 10));
-      assertThrows(Postponed.class, () -> counting.handle(message("1")));
+      assertThrows(Postponed.class, () -> counting.handle(messageWithId("1")));
       other.commitTransaction();
     }
-    counting.handle(message("1"));
+    counting.handle(messageWithId("1"));
     assertEquals(11, Objects.requireNonNull(effects.find().first()).getInteger("count"));
   }
 
@@ -145,8 +146,8 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   void aHandlerThatWritesABusyDocumentLateIsDoneOnce() throws Exception {
     AtomicInteger calls = new AtomicInteger();
     Handler handler = countingAfterAnotherWrite(() -> {}, calls);
-    assertTrue(handledLikeAConsumer(handler, message("1")));
-    handler.handle(message("1"));
+    assertTrue(handledLikeAConsumer(handler, messageWithId("1")));
+    handler.handle(messageWithId("1"));
     assertEquals(1, count());
   }
 
@@ -160,14 +161,14 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
                 (copy, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
     Runnable overtake =
         () -> {
-          assertDoesNotThrow(() -> other.handle(message("1")));
+          assertDoesNotThrow(() -> other.handle(messageWithId("1")));
           if (handlerNoticesIt) {
             throw new IllegalStateException("It is counted already");
           }
         };
     assertTrue(
         handledLikeAConsumer(
-            countingAfterAnotherWrite(overtake, new AtomicInteger()), message("1")));
+            countingAfterAnotherWrite(overtake, new AtomicInteger()), messageWithId("1")));
     assertEquals(1, count());
     assertEquals(1, inbox.duplicates());
   }
@@ -185,7 +186,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
             .handler(this::apply);
     inbox
         .handler((same, session) -> assertThrows(Postponed.class, () -> successor.handle(same)))
-        .handle(message("1"));
+        .handle(messageWithId("1"));
     assertEquals(1, transactions.get());
   }
 
@@ -212,24 +213,24 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
                   session.startTransaction();
                   apply(message, session);
                 });
-    assertThrows(IllegalStateException.class, () -> handler.handle(message("1")));
+    assertThrows(IllegalStateException.class, () -> handler.handle(messageWithId("1")));
     assertEquals(List.of(), applied());
   }
 
   @Test
   void nothingIsProcessedInATransactionWithoutMajorityConcern() {
     Handler handler = inbox.transactions(managed(WriteConcern.W1)).handler(this::apply);
-    Exception refusal = assertThrows(Postponed.class, () -> handler.handle(message("1")));
+    Exception refusal = assertThrows(Postponed.class, () -> handler.handle(messageWithId("1")));
     assertTrue(String.valueOf(refusal.getMessage()).contains("w=majority"), refusal::toString);
     assertEquals(List.of(), applied());
   }
 
   @Test
   void aBatchGetsEachNewMessageOnce() throws Exception {
-    inbox.handler(this::apply).handle(message("2"));
+    inbox.handler(this::apply).handle(messageWithId("2"));
     inbox
         .batchHandler((messages, session) -> messages.forEach(one -> apply(one, session)))
-        .handle(Stream.of("3", "2", "1", "3").map(this::message).toList());
+        .handle(Stream.of("3", "2", "1", "3").map(this::messageWithId).toList());
     assertEquals(List.of("2", "3", "1"), applied());
     assertEquals(2, inbox.duplicates());
   }
@@ -238,7 +239,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
   void aCloudEventThatIsPublishedAgainTakesEffectOnce() throws Exception {
     BatchHandler handler =
         inbox.batchHandler((messages, session) -> messages.forEach(one -> apply(one, session)));
-    handler.handle(List.of(event("a", "first"), event("a", "second"), message("plain")));
+    handler.handle(List.of(event("a", "first"), event("a", "second"), messageWithId("plain")));
     handler.handle(List.of(event("a", "third"), event("b", "other")));
     assertEquals(List.of("first", "plain", "other"), applied());
   }
@@ -257,7 +258,7 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
             (message, session) -> effects.updateOne(session, eq("sum"), Updates.inc("count", 1)));
     List<Callable<Boolean>> copies = new ArrayList<>();
     for (int i = 0; i < 90; i++) {
-      Received copy = message("m" + i / 3);
+      Received copy = messageWithId("m" + i / 3);
       copies.add(() -> handledLikeAConsumer(counting, copy));
     }
     ExecutorService threads = Executors.newFixedThreadPool(6);
@@ -278,7 +279,8 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
         handler.handle(message);
         return true;
       } catch (Postponed conflict) {
-        assertEquals(InboxVerdict.Cause.LOST, Failures.classify(conflict));
+        assertEquals(
+            InboxFailureAction.DatabaseFailureKind.LOST, MongoFailureClassifier.classify(conflict));
       }
     }
     return false;
@@ -286,8 +288,8 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
 
   @Test
   void aRecordExpiresAnHourAfterTheTimeForWhichItIsRemembered() throws Exception {
-    inbox.remembers(Duration.ofDays(2)).handler(this::apply).handle(message("1"));
-    inbox.remembers(Duration.ofDays(1)).handler(this::apply).handle(message("1"));
+    inbox.remembers(Duration.ofDays(2)).handler(this::apply).handle(messageWithId("1"));
+    inbox.remembers(Duration.ofDays(1)).handler(this::apply).handle(messageWithId("1"));
     Document record =
         Objects.requireNonNull(
             TestDatabase.collection("bowline_inbox").find(eq("topic", topic)).first());
@@ -312,15 +314,15 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
       MongoOutbox outbox = MongoOutbox.in(client, "shop", "shop");
       MongoGapStore gaps = MongoGapStore.in(client, "shop");
       GapStore.GroupLane lane = new GapStore.GroupLane(topic, "billing", 0);
-      handler.handle(message("1"));
+      handler.handle(messageWithId("1"));
       outbox.pending();
       gaps.claim(lane);
       server.pause();
       assertThrows(MongoStoreException.class, () -> gaps.claim(lane));
-      assertThrows(Postponed.class, () -> handler.handle(message("2")));
+      assertThrows(Postponed.class, () -> handler.handle(messageWithId("2")));
       assertThrows(MongoStoreException.class, outbox::pending);
       server.resume();
-      handler.handle(message("1"));
+      handler.handle(messageWithId("1"));
       assertEquals(1, calls.get());
     }
   }

@@ -12,7 +12,7 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
 import com.mongodb.client.MongoDatabase;
 import io.bowline.message.Message;
-import io.bowline.mongodb.engine.client.Mongo;
+import io.bowline.mongodb.engine.client.MongoStoreDatabase;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -113,7 +113,9 @@ final class MongoMistakesIT {
             MongoClientSettings.getDefaultCodecRegistry());
     try (MongoClient client =
         MongoClients.create(TestDatabase.settings().codecRegistry(codecs).build())) {
-      assertEquals(Duration.ofSeconds(60), new Mongo(client, name).queryTransactionLifetimeLimit());
+      assertEquals(
+          Duration.ofSeconds(60),
+          new MongoStoreDatabase(client, name).queryTransactionLifetimeLimit());
     }
   }
 }

@@ -30,7 +30,7 @@ import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.TooManyPending;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.store.InboxMessages;
+import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.servers.LocalMongo;
 import io.bowline.transport.Outgoing;
@@ -201,7 +201,7 @@ final class MongoOutboxIT {
       Handler inbox = MongoInbox.in(client, "shop", "billing").handler((message, session) -> {});
       assertRefused(
           "--replSet",
-          () -> inbox.handle(InboxMessages.withStamp("orders", "a", "1")),
+          () -> inbox.handle(ReceivedMessageFactory.withStamp("orders", "a", "1")),
           Postponed.class);
       assertRefused("--replSet", () -> bowline.consumer("orders", "billing").start(inbox));
     }

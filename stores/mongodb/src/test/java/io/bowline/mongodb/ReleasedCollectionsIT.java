@@ -25,7 +25,7 @@ import io.bowline.message.StampCodec;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.Parked;
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.store.InboxMessages;
+import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TopicSpec;
@@ -138,7 +138,7 @@ final class ReleasedCollectionsIT {
       handler.handle(message);
     }
     handler.handle(ReleasedCollectionsWriter.event("published again"));
-    handler.handle(InboxMessages.withStamp(TOPIC, "user-1", "new"));
+    handler.handle(ReceivedMessageFactory.withStamp(TOPIC, "user-1", "new"));
     assertEquals(List.of("new"), handled);
   }
 

@@ -18,12 +18,12 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.move.engine.BrokerIdentity;
-import io.bowline.move.engine.Placement;
-import io.bowline.move.engine.Placement.Owner;
-import io.bowline.move.engine.Placement.State;
+import io.bowline.move.engine.TopicBrokerPlacement;
+import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
+import io.bowline.move.engine.TopicBrokerPlacement.MoveState;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
-import io.bowline.testkit.engine.store.InboxMessages;
+import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import io.bowline.transport.Cluster;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,11 +97,11 @@ final class ReleasedCollectionsWriter {
                       List.of(new KeyNumbers("k", 5, 6)))),
               new Counts(List.of(new Range(17, 18)), 9)));
 
-  static final Placement MOVING =
-      new Placement(
-          Owner.group(GROUP, TOPIC),
+  static final TopicBrokerPlacement MOVING =
+      new TopicBrokerPlacement(
+          GroupOrOutbox.group(GROUP, TOPIC),
           TOPIC,
-          State.MOVING,
+          MoveState.MOVING,
           new BrokerIdentity("kafka", Set.of("one:9092"), new Cluster("", Set.of(), Set.of("id"))),
           4,
           new BrokerIdentity(
@@ -121,8 +121,8 @@ final class ReleasedCollectionsWriter {
   /** A stamped message, one of a plain client, and a CloudEvent. */
   static List<Received> processed() {
     return List.of(
-        InboxMessages.withStamp(TOPIC, "user-1", "stamped"),
-        InboxMessages.withoutStamp(TOPIC, "plain"),
+        ReceivedMessageFactory.withStamp(TOPIC, "user-1", "stamped"),
+        ReceivedMessageFactory.withoutStamp(TOPIC, "plain"),
         event("first"));
   }
 

@@ -35,9 +35,9 @@ public final class RedisAccess implements AutoCloseable {
   static final RedisCodec<String, byte[]> CODEC =
       RedisCodec.of(StringCodec.UTF8, ByteArrayCodec.INSTANCE);
 
-  private final Deployment deployment;
+  private final RedisDeployment deployment;
 
-  private RedisAccess(Deployment deployment) {
+  private RedisAccess(RedisDeployment deployment) {
     this.deployment = deployment;
   }
 
@@ -58,7 +58,7 @@ public final class RedisAccess implements AutoCloseable {
    * @throws IllegalStateException if Lettuce is older than 6.6
    */
   public static RedisAccess connect(String address) {
-    return new RedisAccess(new AddressedDeployment(RedisAddress.parse(address)));
+    return new RedisAccess(new AutoDetectingDeployment(RedisAddressParser.parse(address)));
   }
 
   /**
@@ -69,7 +69,8 @@ public final class RedisAccess implements AutoCloseable {
    * #of(RedisClient, RedisURI)}.
    */
   public static RedisAccess of(RedisClient client) {
-    return new RedisAccess(new SinglePrimary(() -> client.connect(CODEC), new SentinelWatch()));
+    return new RedisAccess(
+        new SinglePrimaryDeployment(() -> client.connect(CODEC), new SentinelFailoverWatcher()));
   }
 
   /**
@@ -80,7 +81,8 @@ public final class RedisAccess implements AutoCloseable {
    */
   public static RedisAccess of(RedisClient client, RedisURI uri) {
     return new RedisAccess(
-        new SinglePrimary(() -> client.connect(CODEC, uri), new SentinelWatch(client, uri)));
+        new SinglePrimaryDeployment(
+            () -> client.connect(CODEC, uri), new SentinelFailoverWatcher(client, uri)));
   }
 
   /**
@@ -89,7 +91,7 @@ public final class RedisAccess implements AutoCloseable {
    * as long as the timeout of its URIs, so set that to a few seconds.
    */
   public static RedisAccess of(RedisClusterClient client) {
-    return new RedisAccess(new Cluster(client));
+    return new RedisAccess(new RedisClusterDeployment(client));
   }
 
   /**
@@ -101,9 +103,9 @@ public final class RedisAccess implements AutoCloseable {
    * @throws RedisStoreException if it failed, or its result is unknown
    */
   List<Object> runScript(
-      String description, Script script, List<String> keys, Object... arguments) {
+      String description, LuaScript script, List<String> keys, Object... arguments) {
     String[] names = keys.toArray(String[]::new);
-    byte[][] values = Values.encodeArguments(arguments);
+    byte[][] values = LuaValueCodec.encodeArguments(arguments);
     try {
       return deployment.runScript(script, names, values);
     } catch (RuntimeException | TimeoutException failure) {

@@ -22,8 +22,8 @@ public final class RedisAttemptStore implements AttemptStore {
    * Counts an attempt for each message. KEYS: the messages. ARGV: how long a count is kept, in
    * milliseconds.
    */
-  private static final Script INCREMENT_ATTEMPTS =
-      Script.of(
+  private static final LuaScript INCREMENT_ATTEMPTS =
+      LuaScript.of(
           """
           local counts = {}
           for i, message in ipairs(KEYS) do
@@ -33,8 +33,8 @@ public final class RedisAttemptStore implements AttemptStore {
           return counts
           """);
 
-  private static final Script DECREMENT_ATTEMPTS =
-      Script.of(
+  private static final LuaScript DECREMENT_ATTEMPTS =
+      LuaScript.of(
           """
           for _, message in ipairs(KEYS) do
             if tonumber(redis.call('GET', message) or '0') > 1 then
@@ -46,8 +46,8 @@ public final class RedisAttemptStore implements AttemptStore {
           return {}
           """);
 
-  private static final Script DELETE_ATTEMPTS =
-      Script.of("for _, message in ipairs(KEYS) do redis.call('DEL', message) end return {}");
+  private static final LuaScript DELETE_ATTEMPTS =
+      LuaScript.of("for _, message in ipairs(KEYS) do redis.call('DEL', message) end return {}");
 
   private final RedisAccess redis;
 
@@ -65,7 +65,9 @@ public final class RedisAttemptStore implements AttemptStore {
   }
 
   private static String redisKey(AttemptKey message) {
-    return Keys.of("attempt", message.topic(), message.group()) + ":" + message.messageId();
+    return RedisKeyNames.of("attempt", message.topic(), message.group())
+        + ":"
+        + message.messageId();
   }
 
   @Override

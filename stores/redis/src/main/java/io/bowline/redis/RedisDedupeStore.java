@@ -5,15 +5,15 @@ import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.engine.Durations;
-import io.bowline.message.engine.DerivedId;
+import io.bowline.message.engine.DerivedMessageId;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 
 /**
  * Stores in Redis which messages were processed, with a key for each message, so that they spread
- * over a cluster. Each call takes one round trip, the claim of a {@link DerivedId} two. Leases use
- * Redis's clock. Thread-safe.
+ * over a cluster. Each call takes one round trip, the claim of a {@link DerivedMessageId} two.
+ * Leases use Redis's clock. Thread-safe.
  *
  * <p>Redis may forget claims and processed messages if it crashes without {@code appendonly}, fails
  * over or evicts keys: such a message is processed again. Each method throws a {@link
@@ -32,7 +32,7 @@ public final class RedisDedupeStore implements DedupeStore {
    * the message was processed; and a token.
    */
   private static final String SCRIPT_PRELUDE =
-      Script.CLOCK_PRELUDE
+      LuaScript.CLOCK_PRELUDE
           + """
           local kept = redis.call('GET', KEYS[1])
           local ends, token
@@ -47,8 +47,8 @@ public final class RedisDedupeStore implements DedupeStore {
    * Reserves a message for its handler. ARGV: token, lease, how long a key is kept. Returns 0, the
    * remaining time of another lease, or -1 if the message was processed.
    */
-  private static final Script CLAIM_MESSAGE =
-      Script.of(
+  private static final LuaScript CLAIM_MESSAGE =
+      LuaScript.of(
           SCRIPT_PRELUDE
               + """
               if ends == 'done' then return {-1} end
@@ -71,8 +71,8 @@ public final class RedisDedupeStore implements DedupeStore {
    * If that is in the future, the store remembered for longer then, and 0 stands for the unknown
    * time.
    */
-  private static final Script READ_LEGACY_RECORD =
-      Script.of(
+  private static final LuaScript READ_LEGACY_RECORD =
+      LuaScript.of(
           SCRIPT_PRELUDE
               + """
               if not token or string.sub(token, 1, #ARGV[1]) == ARGV[1] then return {0} end
@@ -81,15 +81,15 @@ public final class RedisDedupeStore implements DedupeStore {
               return {-1, at <= now + 1000 and at or 0}
               """);
 
-  private static final Script IS_PROCESSED =
-      Script.of(SCRIPT_PRELUDE + "return {ends == 'done' and 1 or 0}");
+  private static final LuaScript IS_PROCESSED =
+      LuaScript.of(SCRIPT_PRELUDE + "return {ends == 'done' and 1 or 0}");
 
-  private static final Script EXTEND_LEASE =
-      Script.of(
+  private static final LuaScript EXTEND_LEASE =
+      LuaScript.of(
           SCRIPT_PRELUDE + "if token == ARGV[1] and ends ~= 'done' then claim() end return {}");
 
-  private static final Script MARK_PROCESSED =
-      Script.of(
+  private static final LuaScript MARK_PROCESSED =
+      LuaScript.of(
           SCRIPT_PRELUDE
               + """
               if token == ARGV[1] or not kept then
@@ -98,8 +98,8 @@ public final class RedisDedupeStore implements DedupeStore {
               return {token == ARGV[1] and 1 or 0}
               """);
 
-  private static final Script RELEASE_CLAIM =
-      Script.of(
+  private static final LuaScript RELEASE_CLAIM =
+      LuaScript.of(
           SCRIPT_PRELUDE
               + """
               if token == ARGV[1] and ends ~= 'done' then redis.call('DEL', KEYS[1]) end
@@ -167,12 +167,12 @@ public final class RedisDedupeStore implements DedupeStore {
     return "the dedupe store in Redis";
   }
 
-  private List<Object> runScriptForClaim(String operation, Script script, Claim claim) {
+  private List<Object> runScriptForClaim(String operation, LuaScript script, Claim claim) {
     DedupeKey message = claim.message();
     return redis.runScript(
         operation + " " + message,
         script,
-        List.of(Keys.of("dedupe", message.topic(), message.group(), message.messageId())),
+        List.of(RedisKeyNames.of("dedupe", message.topic(), message.group(), message.messageId())),
         claim.token(),
         lease.toMillis(),
         retention.plus(lease).toMillis());
@@ -183,11 +183,11 @@ public final class RedisDedupeStore implements DedupeStore {
     Claim claim =
         new Claim(message, CLAIM_TOKEN_VERSION_PREFIX + UUID.randomUUID() + "/" + lease.toMillis());
     long result =
-        DerivedId.parse(message.messageId())
+        DerivedMessageId.parse(message.messageId())
             .map(id -> readLegacyClaimResult(message, id))
             .orElse(0L);
     if (result == 0) {
-      result = Values.toLong(runScriptForClaim("Claiming", CLAIM_MESSAGE, claim).get(0));
+      result = LuaValueCodec.toLong(runScriptForClaim("Claiming", CLAIM_MESSAGE, claim).get(0));
     }
     if (result == RESULT_ALREADY_PROCESSED) {
       return new Answer.Done();
@@ -199,20 +199,20 @@ public final class RedisDedupeStore implements DedupeStore {
    * Reads what an earlier version of Bowline recorded under the base id of a message with a derived
    * id. The result has the same meaning as that of {@link #CLAIM_MESSAGE}.
    */
-  private long readLegacyClaimResult(DedupeKey message, DerivedId id) {
+  private long readLegacyClaimResult(DedupeKey message, DerivedMessageId id) {
     DedupeKey base = new DedupeKey(message.topic(), message.group(), id.baseId());
     List<Object> found =
         runScriptForClaim(
             "Looking up", READ_LEGACY_RECORD, new Claim(base, CLAIM_TOKEN_VERSION_PREFIX));
-    long result = Values.toLong(found.get(0));
-    return result == RESULT_ALREADY_PROCESSED && id.isNewerThan(Values.toLong(found.get(1)))
+    long result = LuaValueCodec.toLong(found.get(0));
+    return result == RESULT_ALREADY_PROCESSED && id.isNewerThan(LuaValueCodec.toLong(found.get(1)))
         ? 0
         : result;
   }
 
   /** Whether a message is still remembered as processed. Changes nothing. */
   public boolean isDone(DedupeKey message) {
-    return Values.toLong(
+    return LuaValueCodec.toLong(
             runScriptForClaim(
                     "Looking up", IS_PROCESSED, new Claim(message, CLAIM_TOKEN_VERSION_PREFIX))
                 .get(0))
@@ -239,7 +239,8 @@ public final class RedisDedupeStore implements DedupeStore {
 
   @Override
   public boolean done(Claim claim) {
-    return Values.toLong(runScriptForClaim("Recording as processed", MARK_PROCESSED, claim).get(0))
+    return LuaValueCodec.toLong(
+            runScriptForClaim("Recording as processed", MARK_PROCESSED, claim).get(0))
         == 1;
   }
 

@@ -8,7 +8,7 @@ import io.bowline.gap.ChainState;
 import io.bowline.gap.ChainStateCodec;
 import io.bowline.gap.Gap;
 import io.bowline.gap.GapStore;
-import io.bowline.gap.engine.ChainRetention;
+import io.bowline.gap.engine.ChainRetentionPolicy;
 import io.bowline.move.engine.PlacementStore;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -37,7 +37,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
    * How many chains of a lane are kept when old ones are deleted, besides those with missing
    * numbers.
    */
-  public static final int MAX_CHAINS_OF_LANE = ChainRetention.MAX_CHAINS_WITHOUT_GAPS;
+  public static final int MAX_CHAINS_OF_LANE = ChainRetentionPolicy.MAX_CHAINS_WITHOUT_GAPS;
 
   /**
    * The sorted-set score of a chain with missing numbers, which is above the age scores of all
@@ -49,19 +49,20 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   private static final long RESULT_CLAIM_LOST = 0;
 
   /** Adds a lane to the set of its group's lanes. KEYS: that set. ARGV: lane. */
-  private static final Script REGISTER_LANE =
-      Script.of("return {redis.call('SADD', KEYS[1], ARGV[1])}");
+  private static final LuaScript REGISTER_LANE =
+      LuaScript.of("return {redis.call('SADD', KEYS[1], ARGV[1])}");
 
   /** Returns the lanes of a group. KEYS: the set of its lanes. */
-  private static final Script READ_LANES = Script.of("return redis.call('SMEMBERS', KEYS[1])");
+  private static final LuaScript READ_LANES =
+      LuaScript.of("return redis.call('SMEMBERS', KEYS[1])");
 
   /**
    * Claims a lane, so that only the caller may save its state from now on. KEYS: lane, chains by
    * age, chains. ARGV: owner, lowest score, further chains. Returns the claim's number and the
    * states, the oldest first.
    */
-  private static final Script CLAIM_LANE =
-      Script.of(
+  private static final LuaScript CLAIM_LANE =
+      LuaScript.of(
           """
           local number = redis.call('HINCRBY', KEYS[1], 'claim', 1)
           redis.call('HSET', KEYS[1], 'owner', ARGV[1], 'turn', '0')
@@ -75,8 +76,8 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
           """);
 
   /** Returns the states of a lane's chains, the oldest first. KEYS: lane, chains by age, chains. */
-  private static final Script READ_CHAINS_BY_AGE =
-      Script.of(
+  private static final LuaScript READ_CHAINS_BY_AGE =
+      LuaScript.of(
           """
           local found = {}
           for _, chain in ipairs(redis.call('ZRANGE', KEYS[2], 0, -1)) do
@@ -88,8 +89,8 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   /**
    * Returns the state of one chain, if it has one. KEYS: lane, chains by age, chains. ARGV: chain.
    */
-  private static final Script FIND_CHAIN =
-      Script.of("return {redis.call('HGET', KEYS[3], ARGV[1]) or nil}");
+  private static final LuaScript FIND_CHAIN =
+      LuaScript.of("return {redis.call('HGET', KEYS[3], ARGV[1]) or nil}");
 
   /**
    * Deletes old chains, and sets the score of open ones, which have missing numbers. KEYS: lane,
@@ -97,8 +98,8 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
    * chains to remove, those chains, then the open chains. An earlier version may have saved these
    * with a lower score.
    */
-  private static final Script TRIM_CHAINS =
-      Script.of(
+  private static final LuaScript TRIM_CHAINS =
+      LuaScript.of(
           """
           local kept = redis.call('HMGET', KEYS[1], 'claim', 'owner')
           if kept[1] ~= ARGV[1] or kept[2] ~= ARGV[2] then return {0} end
@@ -112,7 +113,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
           """);
 
   /** Returns the states of all chains of a lane. KEYS: lane, chains by age, chains. */
-  private static final Script READ_CHAINS = Script.of("return redis.call('HVALS', KEYS[3])");
+  private static final LuaScript READ_CHAINS = LuaScript.of("return redis.call('HVALS', KEYS[3])");
 
   /**
    * Saves chains if the caller still owns the lane by its claim. KEYS: lane, chains by age, chains.
@@ -120,8 +121,8 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
    * score, which is 0 for its age. A save with a lower number than the last one was delayed, and
    * does nothing.
    */
-  private static final Script SAVE_CHAINS =
-      Script.of(
+  private static final LuaScript SAVE_CHAINS =
+      LuaScript.of(
           """
           local kept = redis.call('HMGET', KEYS[1], 'claim', 'owner', 'turn')
           if kept[1] ~= ARGV[1] or kept[2] ~= ARGV[2] then return {0} end
@@ -204,8 +205,9 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   private List<ChainState> deleteOldChainsAndReturnRest(Claim claim, List<ChainState> oldestFirst) {
     List<ChainState> newestFirst = new ArrayList<>(oldestFirst);
     Collections.reverse(newestFirst);
-    Set<ChainState> surplus = ChainRetention.chainsToRemove(newestFirst);
-    List<ChainState> open = oldestFirst.stream().filter(ChainRetention::hasMissingNumbers).toList();
+    Set<ChainState> surplus = ChainRetentionPolicy.chainsToRemove(newestFirst);
+    List<ChainState> open =
+        oldestFirst.stream().filter(ChainRetentionPolicy::hasMissingNumbers).toList();
     if (!surplus.isEmpty() || !open.isEmpty()) {
       List<Object> values =
           new ArrayList<>(
@@ -228,11 +230,11 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   }
 
   private static String lanesKey(String topic, String group) {
-    return Keys.of("gap-lanes", topic, group);
+    return RedisKeyNames.of("gap-lanes", topic, group);
   }
 
   private static List<String> redisKeysOfLane(GroupLane lane) {
-    String key = Keys.of("gap", lane.topic(), lane.group(), lane.lane());
+    String key = RedisKeyNames.of("gap", lane.topic(), lane.group(), lane.lane());
     return List.of(key, key + ":age", key + ":chains");
   }
 
@@ -247,7 +249,7 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
     for (ChainState chain : changedChains) {
       values.add(hashFieldOfChain(chain.source(), chain.epoch()));
       values.add(ChainStateCodec.write(chain));
-      values.add(ChainRetention.hasMissingNumbers(chain) ? SORT_SCORE_OF_CHAIN_WITH_GAPS : 0);
+      values.add(ChainRetentionPolicy.hasMissingNumbers(chain) ? SORT_SCORE_OF_CHAIN_WITH_GAPS : 0);
     }
     GroupLane lane = claim.lane();
     List<Object> saved =
@@ -279,6 +281,6 @@ public final class RedisGapStore implements GapStore, PlacementStore.Source {
   @Internal
   @Override
   public Optional<PlacementStore> placements() {
-    return Optional.of(new RedisPlacements(redis));
+    return Optional.of(new RedisBrokerPlacementStore(redis));
   }
 }

@@ -21,8 +21,8 @@ public final class RedisIdBlocks implements IdBlocks {
    * Reserves a block of numbers, and returns its last one. Lua counts exactly up to 2^53, which as
    * microseconds since 2020 lasts until the year 2305.
    */
-  private static final Script RESERVE_BLOCK =
-      Script.of(
+  private static final LuaScript RESERVE_BLOCK =
+      LuaScript.of(
           """
           local time = redis.call('TIME')
           local floor = (tonumber(time[1]) - 1577836800) * 1000000 + tonumber(time[2])
@@ -64,7 +64,7 @@ public final class RedisIdBlocks implements IdBlocks {
             List.of(counterKey),
             maxNumbers,
             highestReserved.get());
-    long last = Values.toLong(result.get(0));
+    long last = LuaValueCodec.toLong(result.get(0));
     highestReserved.accumulateAndGet(last, Math::max);
     return new IdBlock(last - maxNumbers + 1, maxNumbers);
   }

@@ -25,8 +25,8 @@ public final class RedisKeySequences implements KeySequences {
    * Returns the next number of each key. KEYS: the topics. ARGV: for each number the index of its
    * topic, and the key.
    */
-  private static final Script ASSIGN_NUMBERS =
-      Script.of(
+  private static final LuaScript ASSIGN_NUMBERS =
+      LuaScript.of(
           """
           local numbers = {}
           for i = 1, #ARGV, 2 do
@@ -59,7 +59,7 @@ public final class RedisKeySequences implements KeySequences {
     if (keys.isEmpty()) {
       return List.of();
     }
-    String slot = Keys.of("sequence", Names.required("source", source));
+    String slot = RedisKeyNames.of("sequence", Names.required("source", source));
     Map<String, Integer> topics = new LinkedHashMap<>();
     List<Object> values = new ArrayList<>(2 * keys.size());
     for (SequenceKey key : keys) {
@@ -72,7 +72,7 @@ public final class RedisKeySequences implements KeySequences {
     return redis
         .runScript(what, ASSIGN_NUMBERS, List.copyOf(topics.keySet()), values.toArray())
         .stream()
-        .map(Values::toLong)
+        .map(LuaValueCodec::toLong)
         .toList();
   }
 }

@@ -31,7 +31,7 @@ public final class RedisLockLeases implements LockLeases {
    * how long the hash is kept; both in milliseconds.
    */
   private static final String SCRIPT_PRELUDE =
-      Script.CLOCK_PRELUDE
+      LuaScript.CLOCK_PRELUDE
           + """
           local micros = tonumber(time[1]) * 1000000 + tonumber(time[2])
           local owner = redis.call('HGET', KEYS[1], 'owner')
@@ -43,8 +43,8 @@ public final class RedisLockLeases implements LockLeases {
           end
           """;
 
-  private static final Script ACQUIRE_LOCK =
-      Script.of(
+  private static final LuaScript ACQUIRE_LOCK =
+      LuaScript.of(
           SCRIPT_PRELUDE
               + """
               local free = tonumber(redis.call('HGET', KEYS[1], 'free') or '0')
@@ -61,8 +61,8 @@ public final class RedisLockLeases implements LockLeases {
               return {token}
               """);
 
-  private static final Script RENEW_LEASE =
-      Script.of(
+  private static final LuaScript RENEW_LEASE =
+      LuaScript.of(
           SCRIPT_PRELUDE
               + """
               if owner ~= ARGV[1] then
@@ -72,8 +72,8 @@ public final class RedisLockLeases implements LockLeases {
               return {1}
               """);
 
-  private static final Script RELEASE_LOCK =
-      Script.of(
+  private static final LuaScript RELEASE_LOCK =
+      LuaScript.of(
           """
           if redis.call('HGET', KEYS[1], 'owner') == ARGV[1] then
             redis.call('HSET', KEYS[1], 'owner', '', 'free', '0')
@@ -82,11 +82,11 @@ public final class RedisLockLeases implements LockLeases {
           """);
 
   private final RedisAccess redis;
-  private final String realm;
+  private final String lockNamespace;
 
-  private RedisLockLeases(RedisAccess redis, String realm) {
+  private RedisLockLeases(RedisAccess redis, String lockNamespace) {
     this.redis = redis;
-    this.realm = realm;
+    this.lockNamespace = lockNamespace;
   }
 
   /**
@@ -104,7 +104,7 @@ public final class RedisLockLeases implements LockLeases {
    * cluster.
    */
   private List<String> redisKeysOfLock(String name) {
-    return List.of(Keys.of("lock", realm, name));
+    return List.of(RedisKeyNames.of("lock", lockNamespace, name));
   }
 
   @Override
@@ -119,7 +119,7 @@ public final class RedisLockLeases implements LockLeases {
             KEPT.toMillis());
     return result.isEmpty()
         ? Optional.empty()
-        : Optional.of(new LockLease(name, owner, Values.toLong(result.get(0))));
+        : Optional.of(new LockLease(name, owner, LuaValueCodec.toLong(result.get(0))));
   }
 
   @Override
@@ -132,7 +132,7 @@ public final class RedisLockLeases implements LockLeases {
             lease.owner(),
             leaseDuration.toMillis(),
             KEPT.toMillis());
-    return Values.toLong(result.get(0)) == 1;
+    return LuaValueCodec.toLong(result.get(0)) == 1;
   }
 
   @Override

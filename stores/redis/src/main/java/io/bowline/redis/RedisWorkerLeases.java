@@ -25,7 +25,7 @@ public final class RedisWorkerLeases implements WorkerLeases {
    * changed.
    */
   private static final String SCRIPT_PRELUDE =
-      Script.CLOCK_PRELUDE
+      LuaScript.CLOCK_PRELUDE
           + """
           local run = string.match(redis.call('INFO', 'server'), 'run_id:(%w+)')
           local known = redis.call('HGET', KEYS[1], 'run')
@@ -50,8 +50,8 @@ public final class RedisWorkerLeases implements WorkerLeases {
           end
           """;
 
-  private static final Script ACQUIRE_WORKER_ID =
-      Script.of(
+  private static final LuaScript ACQUIRE_WORKER_ID =
+      LuaScript.of(
           SCRIPT_PRELUDE
               + """
               local closed = tonumber(redis.call('HGET', KEYS[1], 'closed') or '0')
@@ -74,8 +74,8 @@ public final class RedisWorkerLeases implements WorkerLeases {
               return {-1}
               """);
 
-  private static final Script RENEW_LEASE =
-      Script.of(
+  private static final LuaScript RENEW_LEASE =
+      LuaScript.of(
           SCRIPT_PRELUDE
               + """
               local free, used, owner = row(ARGV[4])
@@ -86,8 +86,8 @@ public final class RedisWorkerLeases implements WorkerLeases {
               return {1}
               """);
 
-  private static final Script RELEASE_LEASE =
-      Script.of(
+  private static final LuaScript RELEASE_LEASE =
+      LuaScript.of(
           SCRIPT_PRELUDE
               + """
               local free, used, owner = row(ARGV[4])
@@ -146,13 +146,13 @@ public final class RedisWorkerLeases implements WorkerLeases {
             range.first(),
             count,
             ThreadLocalRandom.current().nextInt(count));
-    long worker = Values.toLong(result.get(0));
+    long worker = LuaValueCodec.toLong(result.get(0));
     if (worker == RESULT_BLOCKED_AFTER_RESTART) {
       throw new IllegalStateException(
           "Redis was restarted or failed over, and may have lost leases of worker ids of "
               + workerIdPoolName
               + ": none is assigned for the next "
-              + Values.toLong(result.get(1))
+              + LuaValueCodec.toLong(result.get(1))
               + " ms, until they have expired");
     }
     return worker == RESULT_NONE_FREE
@@ -171,7 +171,7 @@ public final class RedisWorkerLeases implements WorkerLeases {
             lease.owner(),
             terms.upTo(),
             lease.worker());
-    return Values.toLong(result.get(0)) == 1;
+    return LuaValueCodec.toLong(result.get(0)) == 1;
   }
 
   @Override

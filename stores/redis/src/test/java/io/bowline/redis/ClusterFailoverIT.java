@@ -57,7 +57,7 @@ final class ClusterFailoverIT {
   }
 
   private static String keyOf(DedupeKey message) {
-    return Keys.of("dedupe", message.topic(), message.group(), message.messageId());
+    return RedisKeyNames.of("dedupe", message.topic(), message.group(), message.messageId());
   }
 
   private DedupeKey messageOn(int shard) {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.redis;
 
-import static io.bowline.testkit.engine.Mutations.tryParse;
+import static io.bowline.testkit.engine.InputFuzzer.tryParse;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.bowline.testkit.Seed;
-import io.bowline.testkit.engine.Mutations;
+import io.bowline.testkit.engine.InputFuzzer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -13,11 +13,11 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class DamagedAddressTest {
   @Test
   void anAddressIsRefusedOrHasANode() {
-    new Mutations(Seed.value(), 3_000)
+    new InputFuzzer(Seed.value(), 3_000)
         .checkTextVariants(
             "redis://anna:pw@a.example:6379,b.example:6380/0?timeout=5s",
             text ->
-                tryParse(() -> RedisAddress.parse(text), IllegalArgumentException.class)
+                tryParse(() -> RedisAddressParser.parse(text), IllegalArgumentException.class)
                     .ifPresent(nodes -> assertFalse(nodes.isEmpty())));
   }
 }

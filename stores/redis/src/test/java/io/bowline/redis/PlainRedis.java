@@ -10,7 +10,7 @@ import java.util.List;
 
 /** Direct connections to servers, as an operator has them. */
 final class PlainRedis implements AutoCloseable {
-  private static final Script COUNT = Script.of("return {redis.call('INCR', KEYS[1])}");
+  private static final LuaScript COUNT = LuaScript.of("return {redis.call('INCR', KEYS[1])}");
 
   private final RedisClient client = RedisClient.create();
 

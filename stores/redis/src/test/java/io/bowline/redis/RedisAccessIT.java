@@ -26,7 +26,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 final class RedisAccessIT {
-  private static final Script COUNT = Script.of("return {redis.call('INCR', KEYS[1])}");
+  private static final LuaScript COUNT = LuaScript.of("return {redis.call('INCR', KEYS[1])}");
 
   @AutoClose private static BrokerServer server;
   private final String key = "test:" + UUID.randomUUID();

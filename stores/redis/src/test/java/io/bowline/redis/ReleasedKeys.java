@@ -64,7 +64,7 @@ final class ReleasedKeys implements AutoCloseable {
   private static final Pattern TIME = Pattern.compile("\\b\\d{13,16}\\b");
   private static final Pattern WORD = Pattern.compile("\"([^\"]*)\"|\\S+");
   private static final Pattern ESCAPED = Pattern.compile("\\\\x(..)");
-  private static final Script COMMAND = Script.of("redis.call(unpack(ARGV)) return {}");
+  private static final LuaScript COMMAND = LuaScript.of("redis.call(unpack(ARGV)) return {}");
 
   private final RedisClient client = RedisClient.create(Servers.redis().address());
   private final StatefulRedisConnection<String, byte[]> connection =

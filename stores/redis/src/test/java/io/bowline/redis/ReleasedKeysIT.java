@@ -20,8 +20,8 @@ import io.bowline.id.IdBlock;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
 import io.bowline.lock.LockLease;
-import io.bowline.move.engine.Placement;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.servers.Servers;
 import java.io.IOException;
@@ -97,10 +97,11 @@ final class ReleasedKeysIT {
   @Test
   void aPlacementIsReadAndItsMoveIsFinished() {
     PlacementStore store = RedisGapStore.in(redis).placements().orElseThrow();
-    Placement moving = ReleasedKeysWriter.MOVING;
-    Placement stored = version >= ReleasedKeys.WITH_PLACEMENTS ? moving : null;
+    TopicBrokerPlacement moving = ReleasedKeysWriter.MOVING;
+    TopicBrokerPlacement stored = version >= ReleasedKeys.WITH_PLACEMENTS ? moving : null;
     assertEquals(Stream.ofNullable(stored).toList(), store.read(moving.owner()));
-    Placement moved = moving.movedTo(Objects.requireNonNull(moving.otherBrokerOfMove()), 8);
+    TopicBrokerPlacement moved =
+        moving.movedTo(Objects.requireNonNull(moving.otherBrokerOfMove()), 8);
     assertTrue(store.compareAndSet(stored, moved));
     assertEquals(List.of(moved), store.read(moving.owner()));
   }

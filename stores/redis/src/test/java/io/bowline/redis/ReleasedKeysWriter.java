@@ -19,9 +19,9 @@ import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerRange;
 import io.bowline.message.LaneNumber.Range;
 import io.bowline.move.engine.BrokerIdentity;
-import io.bowline.move.engine.Placement;
-import io.bowline.move.engine.Placement.Owner;
-import io.bowline.move.engine.Placement.State;
+import io.bowline.move.engine.TopicBrokerPlacement;
+import io.bowline.move.engine.TopicBrokerPlacement.GroupOrOutbox;
+import io.bowline.move.engine.TopicBrokerPlacement.MoveState;
 import io.bowline.sequence.SequenceKey;
 import io.bowline.testkit.servers.Servers;
 import io.bowline.transport.Cluster;
@@ -52,9 +52,15 @@ final class ReleasedKeysWriter {
           "rabbitmq", Set.of("three:0"), new Cluster("/shop", Set.of("rabbit@\u00e4"), Set.of()));
 
   /** A group in the middle of a move. */
-  static final Placement MOVING =
-      new Placement(
-          Owner.group(GROUP, NAME), NAME, State.MOVING, KAFKA, 4, RABBIT, Set.of("dead", "shed"));
+  static final TopicBrokerPlacement MOVING =
+      new TopicBrokerPlacement(
+          GroupOrOutbox.group(GROUP, NAME),
+          NAME,
+          MoveState.MOVING,
+          KAFKA,
+          4,
+          RABBIT,
+          Set.of("dead", "shed"));
 
   static final ChainState PLAIN_CHAIN =
       new ChainState(

@@ -55,11 +55,11 @@ public final class ZooKeeperLockLeases implements LockLeases {
   private static final String ROOT_PATH = "/bowline/lock/";
 
   private final CuratorFramework client;
-  private final LockNodes nodes;
-  private final LeaseExpiry expiredNodeRemover;
-  private final String realmPath;
+  private final LockNodeClient nodes;
+  private final ExpiredLockNodeRemover expiredNodeRemover;
+  private final String lockNamespacePath;
 
-  private final Map<String, Granted> leasesByOwner = new ConcurrentHashMap<>();
+  private final Map<String, GrantedLease> leasesByOwner = new ConcurrentHashMap<>();
 
   /**
    * The lease of a lock that this process has acquired.
@@ -67,7 +67,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
    * @param path its node
    * @param session the session of the node: each handle has only one session
    */
-  private record Granted(LockLease lease, String path, ZooKeeper session) {
+  private record GrantedLease(LockLease lease, String path, ZooKeeper session) {
     boolean maySessionBeAlive() {
       return session.getState().isAlive();
     }
@@ -75,9 +75,9 @@ public final class ZooKeeperLockLeases implements LockLeases {
 
   private ZooKeeperLockLeases(CuratorFramework client, String realm) {
     this.client = client;
-    nodes = new LockNodes(client);
-    expiredNodeRemover = new LeaseExpiry(nodes);
-    realmPath = ROOT_PATH + NodeName.of(realm) + "/";
+    nodes = new LockNodeClient(client);
+    expiredNodeRemover = new ExpiredLockNodeRemover(nodes);
+    lockNamespacePath = ROOT_PATH + NodeNameEncoder.of(realm) + "/";
   }
 
   /**
@@ -94,14 +94,14 @@ public final class ZooKeeperLockLeases implements LockLeases {
   @Override
   public Optional<LockLease> take(String name, String owner, Duration leaseDuration) {
     String what = "Taking the lock of " + name;
-    String place = realmPath + NodeName.of(name);
+    String place = lockNamespacePath + NodeNameEncoder.of(name);
     if (!expiredNodeRemover.deleteExpiredAndCheckLockFree(what, place)) {
       return Optional.empty(); // most calls end here, without a write
     }
     ZooKeeper session = currentSession(what);
     requireSessionOutlastsLease(what, session, leaseDuration);
     // The path is unique, so a delayed request does no harm.
-    String path = place + "/" + UUID.randomUUID() + LockNodes.LEASED_NODE_SUFFIX;
+    String path = place + "/" + UUID.randomUUID() + LockNodeClient.LEASED_NODE_SUFFIX;
     Stat own = nodes.createEphemeral(what, path, name, leaseDuration);
     try {
       if (!isOldestNodeOfLock(what, place, path, own)) {
@@ -114,7 +114,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
       throw failure;
     }
     LockLease lease = new LockLease(name, owner, own.getCzxid());
-    leasesByOwner.put(owner, new Granted(lease, path, session));
+    leasesByOwner.put(owner, new GrantedLease(lease, path, session));
     return Optional.of(lease);
   }
 
@@ -172,7 +172,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
 
   @Override
   public boolean renew(LockLease lease, Duration leaseDuration) {
-    Granted held = leasesByOwner.get(lease.owner());
+    GrantedLease held = leasesByOwner.get(lease.owner());
     if (held == null || !held.maySessionBeAlive()) {
       return false;
     }
@@ -196,7 +196,7 @@ public final class ZooKeeperLockLeases implements LockLeases {
 
   @Override
   public void giveBack(LockLease lease) {
-    Granted held = leasesByOwner.remove(lease.owner());
+    GrantedLease held = leasesByOwner.remove(lease.owner());
     if (held == null || !held.maySessionBeAlive()) {
       return; // a node goes with its session, and a failed take() deletes its own
     }

@@ -186,13 +186,13 @@ final class ZooKeeperLockFailuresIT {
 
   @Test
   void aNodeCreatedWithALostReplyIsRemovedWithinItsSession() throws Exception {
-    String place = "/bowline/lock/" + NodeName.of(realm) + "/" + NodeName.of("u1");
+    String place = "/bowline/lock/" + NodeNameEncoder.of(realm) + "/" + NodeNameEncoder.of("u1");
     otherClient.create().creatingParentsIfNeeded().forPath(place); // stays, though it is empty
     taken(locks).close();
     long before = handle(client).getSessionId();
     int changes = otherClient.checkExists().forPath(place).getCversion();
     cable.dropAnswers();
-    LockNodes nodes = new LockNodes(client);
+    LockNodeClient nodes = new LockNodeClient(client);
     assertThrows(
         ZooKeeperStoreException.class,
         () -> nodes.createEphemeral("Taking u1", place + "/late", "u1", LONG));
@@ -222,7 +222,7 @@ final class ZooKeeperLockFailuresIT {
   @ParameterizedTest(name = "request {0}")
   @ValueSource(ints = {1, 2, 3, 4})
   void aHolderThatIsCutOffAfterAnyRequestHoldsNothingBeyondItsLease(int requests) throws Exception {
-    String place = "/bowline/lock/" + NodeName.of(realm) + "/" + NodeName.of("u1");
+    String place = "/bowline/lock/" + NodeNameEncoder.of(realm) + "/" + NodeNameEncoder.of("u1");
     client.create().creatingParentsIfNeeded().forPath(place);
     AtomicInteger left = new AtomicInteger(requests);
     client

@@ -71,9 +71,9 @@ final class ZooKeeperLockLeasesIT {
 
   @Test
   void aFreeNameLeavesNoNodeAndTokensStillGrow() throws Exception {
-    String place = "/bowline/lock/" + NodeName.of(realm);
+    String place = "/bowline/lock/" + NodeNameEncoder.of(realm);
     LockLease first = taken();
-    assertEquals(List.of(NodeName.of("u1")), nodes(place));
+    assertEquals(List.of(NodeNameEncoder.of("u1")), nodes(place));
     leases.giveBack(first);
     Zoo.until("the server removed the name", () -> nodes(place).isEmpty());
     LockLease second = taken();
@@ -117,7 +117,7 @@ final class ZooKeeperLockLeasesIT {
   @Test
   void aManuallyDeletedNodeIsNotRenewed() throws Exception {
     LockLease held = taken();
-    String place = "/bowline/lock/" + NodeName.of(realm) + "/" + NodeName.of("u1");
+    String place = "/bowline/lock/" + NodeNameEncoder.of(realm) + "/" + NodeNameEncoder.of("u1");
     client.delete().forPath(place + "/" + nodes(place).get(0));
     LockLease next = taken();
     assertFalse(leases.renew(held, LEASE));
@@ -188,10 +188,10 @@ final class ZooKeeperLockLeasesIT {
   @Test
   void aRenewalAtTheLastMomentKeepsTheNode() throws Exception {
     LockLease held = taken();
-    String place = "/bowline/lock/" + NodeName.of(realm) + "/" + NodeName.of("u1");
+    String place = "/bowline/lock/" + NodeNameEncoder.of(realm) + "/" + NodeNameEncoder.of("u1");
     String path = place + "/" + nodes(place).get(0);
-    LockNodes other = new LockNodes(client);
-    LockNodes.Renewal seen = other.readLastRenewal("Reading", path).orElseThrow();
+    LockNodeClient other = new LockNodeClient(client);
+    LockNodeClient.Renewal seen = other.readLastRenewal("Reading", path).orElseThrow();
     assertTrue(leases.renew(held, LEASE));
     assertFalse(other.deleteUnlessRenewed("Expiring", path, seen));
   }
@@ -201,7 +201,7 @@ final class ZooKeeperLockLeasesIT {
   void aNodeThatStatesNoLeaseNeverExpires() throws Exception {
     taken(); // keeps the parents of the node, which the server removes while they are empty
     String name = "0 beans";
-    String place = "/bowline/lock/" + NodeName.of(realm) + "/" + NodeName.of(name);
+    String place = "/bowline/lock/" + NodeNameEncoder.of(realm) + "/" + NodeNameEncoder.of(name);
     client
         .create()
         .creatingParentsIfNeeded()
@@ -212,7 +212,7 @@ final class ZooKeeperLockLeasesIT {
 
   @Test
   void fiftyUsersOfLocksShareTheCallersSessionAndLeaveItOpen() throws Exception {
-    String place = "/bowline/lock/" + NodeName.of(realm) + "/" + NodeName.of("u1");
+    String place = "/bowline/lock/" + NodeNameEncoder.of(realm) + "/" + NodeNameEncoder.of("u1");
     client.create().creatingParentsIfNeeded().withMode(CreateMode.EPHEMERAL).forPath("/" + realm);
     long session = client.checkExists().forPath("/" + realm).getEphemeralOwner();
     for (int i = 0; i < 50; i++) {
@@ -230,7 +230,7 @@ final class ZooKeeperLockLeasesIT {
   /** Curator asks for the ACL of a parent between finding its own parent and creating it. */
   @Test
   void aParentThatIsDeletedWhileALockIsTakenIsCreatedAgain() {
-    String parent = "/bowline/lock/" + NodeName.of(realm);
+    String parent = "/bowline/lock/" + NodeNameEncoder.of(realm);
     AtomicBoolean deleted = new AtomicBoolean();
     ACLProvider deleting =
         new ACLProvider() {
@@ -241,7 +241,7 @@ final class ZooKeeperLockLeasesIT {
 
           @Override
           public List<ACL> getAclForPath(String path) {
-            if (path.equals(parent + "/" + NodeName.of("u1")) && !deleted.getAndSet(true)) {
+            if (path.equals(parent + "/" + NodeNameEncoder.of("u1")) && !deleted.getAndSet(true)) {
               assertDoesNotThrow(() -> client.delete().forPath(parent));
             }
             return getDefaultAcl();

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.attempt.AttemptKey;
 import io.bowline.attempt.AttemptStore;
-import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
@@ -129,7 +129,7 @@ public abstract class AttemptStoreConformance {
   final void noCountIsLostBetweenThreadsAndProcesses() throws Exception {
     List<AttemptStore> stores = List.of(open(), open());
     List<Integer> all =
-        Concurrently.callAllAndFlatten(
+        ConcurrentTaskRunner.callAllAndFlatten(
             THREADS, thread -> beginManyAttempts(stores.get(thread % 2)));
     assertEquals(
         IntStream.rangeClosed(1, THREADS * ATTEMPTS_PER_THREAD).boxed().toList(),

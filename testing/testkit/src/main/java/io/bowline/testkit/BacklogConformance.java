@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.engine.broker.BreakableBroker;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import io.bowline.transport.Transport;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the backlog that the broker reports for a group. */
 abstract class BacklogConformance extends SharingConformance {
-  private Backlog readBacklog(Place place) {
+  private Backlog readBacklog(TopicAndGroups place) {
     return env().transport().admin().backlog(place.topic(), place.group());
   }
 
@@ -33,7 +33,7 @@ abstract class BacklogConformance extends SharingConformance {
    * Waits until the group's backlog has the expected number of messages, since a broker may count
    * with a delay.
    */
-  private void awaitBacklog(Place place, long expectedMessageCount) {
+  private void awaitBacklog(TopicAndGroups place, long expectedMessageCount) {
     env()
         .await(
             expectedMessageCount + " to be left",
@@ -49,7 +49,7 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void whatNobodyReadIsLeft() {
-    Place place = env().createTopic(3);
+    TopicAndGroups place = env().createTopic(3);
     assertEquals(0, readBacklog(place).messages());
     env().sendTextsAndConfirm(place, 0, "a", "b", "c");
     env().sendTextsAndConfirm(place, 2, "d");
@@ -61,7 +61,7 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void whatIsAcceptedIsLeftNoMore() {
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     env().sendTextsAndConfirm(place, 0, "a", "b");
     env().sendTextsAndConfirm(place, 1, "c");
     awaitBacklog(place, 3);
@@ -72,9 +72,9 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void whatAMemberHoldsIsCountedOrSaidToBeLeftOut() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b", "c");
-    Member holder = env().startNonAckingMember(place);
+    RecordingGroupMember holder = env().startNonAckingMember(place);
     env().awaitTexts(holder, "a", "b", "c");
     Backlog held = readBacklog(place);
     boolean whole = held.quality() == Quality.EXACT || held.quality() == Quality.AT_MOST;
@@ -85,7 +85,7 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void eachGroupHasABacklogOfItsOwn() {
-    Place place = env().createTopic(1, 2);
+    TopicAndGroups place = env().createTopic(1, 2);
     env().sendTextsAndConfirm(place, 0, "a", "b");
     env().awaitTexts(env().startAcceptingMember(place), "a", "b");
     awaitBacklog(place, 0);
@@ -94,7 +94,7 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void askingTakesNothingAway() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b");
     awaitBacklog(place, 2);
     awaitBacklog(place, 2);
@@ -103,7 +103,7 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void theAgeOfTheOldestIsTrueOrNotTold() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     long sent = System.nanoTime();
     env().sendTextsAndConfirm(place, 0, "a");
     long stored = System.nanoTime();
@@ -124,7 +124,8 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void aMissingTopicHasNoBacklogAndIsNotMade() {
-    Place nowhere = new Place(Environment.uniqueName(), List.of("unknown"));
+    TopicAndGroups nowhere =
+        new TopicAndGroups(BrokerTestEnvironment.uniqueTopicName(), List.of("unknown"));
     for (int time = 0; time < 2; time++) {
       TransportException refused =
           assertThrows(TransportException.class, () -> readBacklog(nowhere));
@@ -135,9 +136,9 @@ abstract class BacklogConformance extends SharingConformance {
 
   @Test
   final void aGroupThatIsNotThereIsRefusedOrHasAll() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b");
-    Place stranger = place.withGroup(place.topic() + "-stranger");
+    TopicAndGroups stranger = place.withGroup(place.topic() + "-stranger");
     for (int time = 0; time < 2; time++) {
       try {
         assertEquals(2, readBacklog(stranger).messages());
@@ -152,7 +153,7 @@ abstract class BacklogConformance extends SharingConformance {
   @Test
   final void aBrokerThatHangsIsNotWaitedForLong() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     TransportConfig hasty =
         fixture().config().connectTimeout(shortTimeout()).confirmTimeout(shortTimeout());
     Transport transport = env().retryUntilAnswered("a connection", () -> env().connect(hasty));

@@ -3,7 +3,7 @@ package io.bowline.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.testkit.engine.broker.Environment;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.TestInstance;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class Conformance {
   private BrokerFixture fixture;
-  private @Nullable Environment env;
+  private @Nullable BrokerTestEnvironment env;
 
   /** The broker under test; called once for the class. */
   protected abstract BrokerFixture broker();
@@ -56,7 +56,7 @@ abstract class Conformance {
     String name = test.getTestMethod().orElseThrow().getName();
     String reason = impossible().get(name);
     Assumptions.assumeTrue(reason == null, () -> "Impossible here: " + name + ": " + reason);
-    env = new Environment(fixture);
+    env = new BrokerTestEnvironment(fixture);
   }
 
   @AfterEach
@@ -70,12 +70,12 @@ abstract class Conformance {
     return fixture;
   }
 
-  final Environment env() {
+  final BrokerTestEnvironment env() {
     return Objects.requireNonNull(env, "the environment of this behaviour");
   }
 
   /** Returns the timeout that tests configure when they expect it to expire: 3 s. */
   static Duration shortTimeout() {
-    return Environment.SHORT_TIMEOUT;
+    return BrokerTestEnvironment.SHORT_TIMEOUT;
   }
 }

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.testkit.PlainClient.Feature;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
 import io.bowline.transport.Outgoing;
 import java.util.Optional;
 import org.junit.jupiter.api.Assumptions;
@@ -19,16 +19,16 @@ import org.junit.jupiter.api.Test;
  * client wrote, and that binary, null and repeated headers can be sent.
  */
 abstract class CopyingConformance extends BacklogConformance {
-  private void assertCopyKeeps(Feature feature) {
+  private void assertCopyKeepsFeature(Feature feature) {
     Optional<PlainClient> client = fixture().plainClient();
     Assumptions.assumeTrue(client.isPresent(), "the fixture has no plain client");
     try (PlainClient plain = client.get()) {
       Assumptions.assumeTrue(
           plain.features().contains(feature), () -> "this broker has no " + feature);
-      Place place = env().createTopic(1, 2);
+      TopicAndGroups place = env().createTopic(1, 2);
       plain.write(place.topic(), feature);
       String original = plain.read(place.topic(), place.groups().get(1));
-      Member member = env().startAcceptingMember(place);
+      RecordingGroupMember member = env().startAcceptingMember(place);
       env().await("the message", () -> member.arrivals().size() == 1, member::receivedTexts);
       Message copy =
           Message.copyOf(member.arrivals().get(0).delivery().asReceived(), place.topic());
@@ -53,8 +53,8 @@ abstract class CopyingConformance extends BacklogConformance {
   @Test
   final void theLastValueOfABinaryNullOrRepeatedHeaderArrives() {
     byte[] binary = {0, -1};
-    Place place = env().createTopic(1, 1);
-    Member member = env().startAcceptingMember(place);
+    TopicAndGroups place = env().createTopic(1, 1);
+    RecordingGroupMember member = env().startAcceptingMember(place);
 
     sendAndAwaitConfirm(
         Message.to(place.topic())
@@ -75,36 +75,36 @@ abstract class CopyingConformance extends BacklogConformance {
 
   @Test
   final void aBinaryKeyIsCopied() {
-    assertCopyKeeps(Feature.BINARY_KEY);
+    assertCopyKeepsFeature(Feature.BINARY_KEY);
   }
 
   @Test
   final void aMissingBodyIsCopied() {
-    assertCopyKeeps(Feature.NO_BODY);
+    assertCopyKeepsFeature(Feature.NO_BODY);
   }
 
   @Test
   final void aBinaryHeaderIsCopied() {
-    assertCopyKeeps(Feature.BINARY_HEADER);
+    assertCopyKeepsFeature(Feature.BINARY_HEADER);
   }
 
   @Test
   final void aHeaderWithoutValueIsCopied() {
-    assertCopyKeeps(Feature.NULL_HEADER);
+    assertCopyKeepsFeature(Feature.NULL_HEADER);
   }
 
   @Test
   final void repeatedHeadersAreCopied() {
-    assertCopyKeeps(Feature.REPEATED_HEADER);
+    assertCopyKeepsFeature(Feature.REPEATED_HEADER);
   }
 
   @Test
   final void anOddHeaderNameIsCopied() {
-    assertCopyKeeps(Feature.ODD_HEADER_NAME);
+    assertCopyKeepsFeature(Feature.ODD_HEADER_NAME);
   }
 
   @Test
   final void whatOnlyThisBrokerHasIsCopied() {
-    assertCopyKeeps(Feature.PROPERTIES);
+    assertCopyKeepsFeature(Feature.PROPERTIES);
   }
 }

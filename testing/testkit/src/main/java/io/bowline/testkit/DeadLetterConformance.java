@@ -20,9 +20,9 @@ import io.bowline.replay.ReplayBuilder;
 import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.End;
 import io.bowline.replay.ReplayReport.Fate;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.broker.Numbered;
-import io.bowline.testkit.engine.broker.Samples;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.broker.NumberedTestMessages;
+import io.bowline.testkit.engine.broker.SampleMessages;
 import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
@@ -32,7 +32,7 @@ import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import io.bowline.transport.engine.Auditor;
+import io.bowline.transport.engine.TopicAuditor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -70,10 +70,10 @@ public abstract class DeadLetterConformance extends Conformance {
   private static final int LANES = 4;
   private static final int KEYS = 6;
   private static final int MESSAGES_PER_KEY = 5;
-  private static final Numbered NUMBERED_MESSAGES = new Numbered(KEYS);
-  private static final int LETTERS_PER_SHORT_LANE = 40;
-  private static final int MIDWAY_LETTER_NUMBER = LANES * LETTERS_PER_SHORT_LANE;
-  private static final int LETTERS_IN_UNEVEN_LANES = MIDWAY_LETTER_NUMBER + 200;
+  private static final NumberedTestMessages NUMBERED_MESSAGES = new NumberedTestMessages(KEYS);
+  private static final int MIN_LETTERS_PER_LANE = 40;
+  private static final int EARLY_END_LETTER_NUMBER = LANES * MIN_LETTERS_PER_LANE;
+  private static final int EARLY_END_TOTAL_LETTERS = EARLY_END_LETTER_NUMBER + 200;
 
   /**
    * So many dead letters that a replay leaves the unselected ones in place. With few dead letters,
@@ -87,24 +87,24 @@ public abstract class DeadLetterConformance extends Conformance {
   protected DeadLetterConformance() {}
 
   /** A topic, the group that reads it, and the topic of its dead letters. */
-  private record Setup(Connected broker, String topic, String group, String deadLetterTopic) {
+  private record TestTopics(Connected broker, String topic, String group, String deadLetterTopic) {
     ReliableConsumer startConsumer(Handler handler) {
       return new ConsumerBuilder(broker, topic, group).deadLetters(deadLetterTopic).start(handler);
     }
   }
 
-  private Setup createTopics() {
-    String topic = Environment.uniqueName();
+  private TestTopics createTopics() {
+    String topic = BrokerTestEnvironment.uniqueTopicName();
     String group = topic + "-g";
     String dead = topic + "-dead";
     Connected broker = env().defaultConnection();
     broker.transport().admin().ensure(new TopicSpec(topic, LANES, List.of(group)));
     String reader = ReplayBuilder.reader(group);
     broker.transport().admin().ensure(new TopicSpec(dead, LANES, List.of(reader)));
-    return new Setup(broker, topic, group, dead);
+    return new TestTopics(broker, topic, group, dead);
   }
 
-  private ReplayBuilder newReplay(Setup setup) {
+  private ReplayBuilder newReplay(TestTopics setup) {
     return new ReplayBuilder(setup.broker, setup.deadLetterTopic, setup.group)
         .quiet(shortTimeout());
   }
@@ -117,8 +117,8 @@ public abstract class DeadLetterConformance extends Conformance {
    * Creates topics, sends five messages for each of six keys, and lets a consumer dead-letter them
    * all. The texts are "0" to "29", and message i has the key number i mod 6.
    */
-  private Setup produceDeadLetters() {
-    Setup setup = createTopics();
+  private TestTopics produceDeadLetters() {
+    TestTopics setup = createTopics();
     env()
         .sendByNewProducer(
             "shop",
@@ -129,7 +129,7 @@ public abstract class DeadLetterConformance extends Conformance {
     return setup;
   }
 
-  private void deadLetterAll(Setup setup, int count) {
+  private void deadLetterAll(TestTopics setup, int count) {
     ReliableConsumer consumer =
         setup.startConsumer(
             message -> {
@@ -144,7 +144,10 @@ public abstract class DeadLetterConformance extends Conformance {
    * settled ones that follow in the lane.
    */
   private void closeAfterDeadLetters(
-      Setup setup, ReliableConsumer consumer, int deadLetterCount, BooleanSupplier extraCondition) {
+      TestTopics setup,
+      ReliableConsumer consumer,
+      int deadLetterCount,
+      BooleanSupplier extraCondition) {
     BrokerAdmin admin = setup.broker.transport().admin();
     String reader = ReplayBuilder.reader(setup.group);
     try {
@@ -164,11 +167,12 @@ public abstract class DeadLetterConformance extends Conformance {
    * Runs a consumer that no longer fails, and returns the texts of this many messages. It checks
    * that no more arrive shortly after.
    */
-  private List<String> consumeExactly(Setup setup, int count) {
+  private List<String> consumeExactly(TestTopics setup, int count) {
     return consumeExactly(setup, count, message -> true);
   }
 
-  private List<String> consumeExactly(Setup setup, int count, Predicate<Received> messageFilter) {
+  private List<String> consumeExactly(
+      TestTopics setup, int count, Predicate<Received> messageFilter) {
     ConcurrentLinkedQueue<String> texts = new ConcurrentLinkedQueue<>();
     ReliableConsumer consumer =
         setup.startConsumer(
@@ -179,7 +183,8 @@ public abstract class DeadLetterConformance extends Conformance {
             });
     try {
       env().await(count + " to be handled", () -> texts.size() >= count, texts::size);
-      boolean more = env().holdsWithin(shortTimeout().dividedBy(3), () -> texts.size() > count);
+      boolean more =
+          env().becomesTrueWithin(shortTimeout().dividedBy(3), () -> texts.size() > count);
       assertTrue(!more, () -> "more than " + count + " were handled: " + texts);
     } finally {
       consumer.close(fixture().patience());
@@ -189,8 +194,9 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void theLettersOfAGroupThatWasAddedLaterSurviveTheReplayOfAnother() {
-    Setup first = createTopics();
-    Setup later = new Setup(first.broker, first.topic, first.group + "2", first.deadLetterTopic);
+    TestTopics first = createTopics();
+    TestTopics later =
+        new TestTopics(first.broker, first.topic, first.group + "2", first.deadLetterTopic);
     BrokerAdmin admin = first.broker.transport().admin();
     admin.ensure(new TopicSpec(later.topic, LANES, List.of(later.group)));
     env().sendByNewProducer("shop", NUMBERED_MESSAGES.messages(later.topic, 0, KEYS));
@@ -210,7 +216,7 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aReplayBringsAllBackOnceAndInTheOrderOfTheirKeys() {
-    Setup setup = produceDeadLetters();
+    TestTopics setup = produceDeadLetters();
     ReplayReport report = runReplay(newReplay(setup).where(DeadLetterConformance::isTagged));
     assertEquals(
         Map.of(Fate.REPLAYED, (long) KEYS * MESSAGES_PER_KEY), report.counts(), report::toString);
@@ -226,7 +232,7 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void whatIsNotSelectedStaysAndNothingIsReplayedTwice() {
-    Setup setup = produceDeadLetters();
+    TestTopics setup = produceDeadLetters();
     ReplayReport dry = runReplay(newReplay(setup).key("k1").dryRun());
     assertTrue(dry.replayed() <= MESSAGES_PER_KEY, dry::toString);
     ReplayReport one = runReplay(newReplay(setup).key("k1"));
@@ -240,9 +246,9 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aReplayThatEndsAtItsLimitKeepsTheOrderOfKeys() {
-    Setup setup = createTopics();
-    String key = Samples.keyInLane("a", 0, LANES);
-    String other = Samples.keyInLane("b", 0, LANES);
+    TestTopics setup = createTopics();
+    String key = SampleMessages.keyInLane("a", 0, LANES);
+    String other = SampleMessages.keyInLane("b", 0, LANES);
     env().sendByNewProducer("shop", List.of(deadLetter(setup, key, 1)));
     env().sendByNewProducer("shop", List.of(deadLetter(setup, other, 0)));
     env().sendByNewProducer("shop", List.of(deadLetter(setup, key, 2)));
@@ -258,7 +264,7 @@ public abstract class DeadLetterConformance extends Conformance {
   @Tag("long")
   final void aReplayThatEndsAtItsLimitAmongManyLettersKeepsTheOrderOfKeys() {
     assertKeyOrderSurvivesEarlyEnd(
-        End.LIMIT, replay -> replay.where(DeadLetterConformance::hasMidwayLetterNumber).limit(1));
+        End.LIMIT, replay -> replay.where(DeadLetterConformance::isLetterThatEndsReplay).limit(1));
   }
 
   @Test
@@ -269,7 +275,7 @@ public abstract class DeadLetterConformance extends Conformance {
         replay ->
             replay.where(
                 letter -> {
-                  if (hasMidwayLetterNumber(letter)) {
+                  if (isLetterThatEndsReplay(letter)) {
                     throw new IllegalStateException("thrown by the test");
                   }
                   return false;
@@ -284,15 +290,15 @@ public abstract class DeadLetterConformance extends Conformance {
         replay ->
             replay.where(
                 letter -> {
-                  if (hasMidwayLetterNumber(letter)) {
+                  if (isLetterThatEndsReplay(letter)) {
                     Thread.currentThread().interrupt();
                   }
                   return false;
                 }));
   }
 
-  private static boolean hasMidwayLetterNumber(Received letter) {
-    return letter.text().equals(Integer.toString(MIDWAY_LETTER_NUMBER));
+  private static boolean isLetterThatEndsReplay(Received letter) {
+    return letter.text().equals(Integer.toString(EARLY_END_LETTER_NUMBER));
   }
 
   /**
@@ -302,14 +308,14 @@ public abstract class DeadLetterConformance extends Conformance {
    */
   private void assertKeyOrderSurvivesEarlyEnd(
       End expectedEnd, UnaryOperator<ReplayBuilder> configureEarlyEnd) {
-    Setup setup = createTopics();
+    TestTopics setup = createTopics();
     List<Message> letters = new ArrayList<>();
-    for (int i = 0; i < LETTERS_IN_UNEVEN_LANES; i++) {
-      int lane = Math.min(i / LETTERS_PER_SHORT_LANE, LANES - 1);
-      letters.add(deadLetter(setup, Samples.keyInLane("k" + i % KEYS, lane, LANES), i));
+    for (int i = 0; i < EARLY_END_TOTAL_LETTERS; i++) {
+      int lane = Math.min(i / MIN_LETTERS_PER_LANE, LANES - 1);
+      letters.add(deadLetter(setup, SampleMessages.keyInLane("k" + i % KEYS, lane, LANES), i));
     }
     env().sendByNewProducer("shop", letters);
-    awaitDeadLetterBacklog(setup, LETTERS_IN_UNEVEN_LANES);
+    awaitDeadLetterBacklog(setup, EARLY_END_TOTAL_LETTERS);
     ReplayReport early = runReplay(configureEarlyEnd.apply(newReplay(setup)));
     var unused = Thread.interrupted();
     assertEquals(expectedEnd, early.end(), early::toString);
@@ -325,16 +331,16 @@ public abstract class DeadLetterConformance extends Conformance {
                 }));
     assertTrue(
         oldest.values().stream()
-            .allMatch(i -> i % LETTERS_PER_SHORT_LANE < KEYS && i < MIDWAY_LETTER_NUMBER),
+            .allMatch(i -> i % MIN_LETTERS_PER_LANE < KEYS && i < EARLY_END_LETTER_NUMBER),
         () -> "The first dead letter of a key is not its oldest: " + oldest);
 
     ReplayReport rest = runReplay(newReplay(setup).all());
-    assertEquals(LETTERS_IN_UNEVEN_LANES, early.replayed() + rest.replayed(), rest::toString);
+    assertEquals(EARLY_END_TOTAL_LETTERS, early.replayed() + rest.replayed(), rest::toString);
     assertEquals(0, rest.outOfOrder(), rest::toString);
     Map<String, List<Integer>> ofKeys = new HashMap<>();
-    for (String text : consumeExactly(setup, LETTERS_IN_UNEVEN_LANES)) {
+    for (String text : consumeExactly(setup, EARLY_END_TOTAL_LETTERS)) {
       int i = Integer.parseInt(text);
-      if (i != MIDWAY_LETTER_NUMBER) {
+      if (i != EARLY_END_LETTER_NUMBER) {
         String key = letters.get(i).key().orElseThrow();
         ofKeys.computeIfAbsent(key, first -> new ArrayList<>()).add(i);
       }
@@ -348,7 +354,7 @@ public abstract class DeadLetterConformance extends Conformance {
    */
   @Test
   final void aReplayRestoresTheOrderThatACrashedOneLeft() {
-    Setup setup = createTopics();
+    TestTopics setup = createTopics();
     env().sendByNewProducer("shop", List.of(deadLetter(setup, "k", 3), deadLetter(setup, "k", 4)));
     env()
         .sendByNewProducer(
@@ -361,7 +367,7 @@ public abstract class DeadLetterConformance extends Conformance {
     assertEquals(List.of("1", "2", "3", "4"), consumeExactly(setup, 4), report::toString);
   }
 
-  private static Message deadLetter(Setup setup, String key, int number) {
+  private static Message deadLetter(TestTopics setup, String key, int number) {
     return Message.to(setup.deadLetterTopic)
         .key(key)
         .text(Integer.toString(number))
@@ -373,8 +379,8 @@ public abstract class DeadLetterConformance extends Conformance {
    * Stores dead letters whose texts and ids are "0", "1" and so on. The failure reason of every
    * third one begins with "price", and that of the others with "user".
    */
-  private Setup storeDeadLetters(int count) {
-    Setup setup = createTopics();
+  private TestTopics storeDeadLetters(int count) {
+    TestTopics setup = createTopics();
     env()
         .sendByNewProducer(
             "shop",
@@ -394,7 +400,7 @@ public abstract class DeadLetterConformance extends Conformance {
    * Waits until the dead-letter backlog has at least this many records, since a broker may count a
    * message a moment after confirming it.
    */
-  private void awaitDeadLetterBacklog(Setup setup, int minRecords) {
+  private void awaitDeadLetterBacklog(TestTopics setup, int minRecords) {
     env()
         .await(
             minRecords + " records",
@@ -402,12 +408,12 @@ public abstract class DeadLetterConformance extends Conformance {
             () -> deadLetterBacklog(setup));
   }
 
-  private static long deadLetterBacklog(Setup setup) {
+  private static long deadLetterBacklog(TestTopics setup) {
     String reader = ReplayBuilder.reader(setup.group);
     return setup.broker.transport().admin().backlog(setup.deadLetterTopic, reader).messages();
   }
 
-  private static boolean canBrowseDeadLetters(Setup setup) {
+  private static boolean canBrowseDeadLetters(TestTopics setup) {
     String reader = ReplayBuilder.reader(setup.group);
     Optional<BacklogCursor> cursor =
         setup.broker.transport().admin().browse(setup.deadLetterTopic, reader);
@@ -419,11 +425,11 @@ public abstract class DeadLetterConformance extends Conformance {
    * Builds a replay that never ends for lack of new messages, but only when it has read as many as
    * the broker counts.
    */
-  private ReplayBuilder replayWithoutQuietTimeout(Setup setup) {
+  private ReplayBuilder replayWithoutQuietTimeout(TestTopics setup) {
     return newReplay(setup).quiet(fixture().patience().multipliedBy(2));
   }
 
-  private DeadLetterSummary readCompleteSummary(Setup setup) {
+  private DeadLetterSummary readCompleteSummary(TestTopics setup) {
     DeadLetterSummary summary = replayWithoutQuietTimeout(setup).summary(fixture().patience());
     assertTrue(summary.complete(), summary::toString);
     return summary;
@@ -431,7 +437,7 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aSummaryEndsWithoutSilenceAndChangesNothing() {
-    Setup setup = storeDeadLetters(KEYS * MESSAGES_PER_KEY);
+    TestTopics setup = storeDeadLetters(KEYS * MESSAGES_PER_KEY);
     BrokerAdmin admin = setup.broker.transport().admin();
     boolean known = admin.knowsGroup(setup.deadLetterTopic, ReplayBuilder.reader(setup.group));
     DeadLetterSummary summary = readCompleteSummary(setup);
@@ -444,9 +450,9 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void noKindOfLookChangesTheLettersOrCreatesAGroup() {
-    Setup setup = storeDeadLetters(KEYS * MESSAGES_PER_KEY);
-    Setup misspelled =
-        new Setup(setup.broker, setup.topic, setup.group + "x", setup.deadLetterTopic);
+    TestTopics setup = storeDeadLetters(KEYS * MESSAGES_PER_KEY);
+    TestTopics misspelled =
+        new TestTopics(setup.broker, setup.topic, setup.group + "x", setup.deadLetterTopic);
     BrokerAdmin admin = setup.broker.transport().admin();
     Duration patience = fixture().patience();
     List<Object> before = readBrokerState(setup);
@@ -456,13 +462,13 @@ public abstract class DeadLetterConformance extends Conformance {
     replayWithoutQuietTimeout(setup).limit(3).read(patience, letter -> {});
     replayWithoutQuietTimeout(setup).all().dryRun().run(patience);
     replayWithoutQuietTimeout(setup).key("k1").dryRun().discard(patience);
-    for (Setup one : List.of(setup, misspelled)) {
+    for (TestTopics one : List.of(setup, misspelled)) {
       String reader = ReplayBuilder.reader(one.group);
       answerOrRefusal(() -> replayWithoutQuietTimeout(one).summary(patience));
       answerOrRefusal(() -> newReplay(one).all().dryRun().run(patience));
       answerOrRefusal(() -> admin.backlogWithAge(one.deadLetterTopic, reader));
       answerOrRefusal(
-          () -> Auditor.audit(admin, Audited.topic(one.deadLetterTopic).groups(reader)));
+          () -> TopicAuditor.audit(admin, Audited.topic(one.deadLetterTopic).groups(reader)));
     }
 
     assertEquals(absent, readBrokerState(misspelled));
@@ -478,7 +484,7 @@ public abstract class DeadLetterConformance extends Conformance {
    * Reads whether the broker knows the group that reads dead letters, and the backlogs of the
    * dead-letter topic and of the original topic.
    */
-  private static List<Object> readBrokerState(Setup setup) {
+  private static List<Object> readBrokerState(TestTopics setup) {
     BrokerAdmin admin = setup.broker.transport().admin();
     String reader = ReplayBuilder.reader(setup.group);
     return List.of(
@@ -487,7 +493,7 @@ public abstract class DeadLetterConformance extends Conformance {
         answerOrRefusal(() -> admin.backlog(setup.topic, setup.group).messages()));
   }
 
-  private Map<Integer, List<String>> readLetterIdsByLane(Setup setup) {
+  private Map<Integer, List<String>> readLetterIdsByLane(TestTopics setup) {
     List<Received> letters = new ArrayList<>();
     assertTrue(
         replayWithoutQuietTimeout(setup).read(fixture().patience(), letters::add).complete());
@@ -513,7 +519,7 @@ public abstract class DeadLetterConformance extends Conformance {
    */
   @Test
   final void lettersThatAnotherMemberHoldsAreNotTakenForNone() {
-    Setup setup = storeDeadLetters(1);
+    TestTopics setup = storeDeadLetters(1);
     SubscriptionSpec spec =
         new SubscriptionSpec(setup.deadLetterTopic, ReplayBuilder.reader(setup.group), 10);
     try (Subscription holder = setup.broker.transport().subscribe(spec, new IgnoringListener())) {
@@ -538,7 +544,7 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aDiscardRemovesTheSelectedLettersAndNoOthers() {
-    Setup setup = storeDeadLetters(KEYS * MESSAGES_PER_KEY);
+    TestTopics setup = storeDeadLetters(KEYS * MESSAGES_PER_KEY);
     DiscardReport report = newReplay(setup).reason("price").discard(fixture().patience());
     assertEquals(10, report.discarded());
     assertEquals(10, Set.copyOf(report.ids()).size());
@@ -552,7 +558,7 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aFewOfManyLettersAreChangedWithoutWritingTheOthersAgain() {
-    Setup setup = storeDeadLetters(LETTERS_ABOVE_REWRITE_LIMIT);
+    TestTopics setup = storeDeadLetters(LETTERS_ABOVE_REWRITE_LIMIT);
     boolean inPlace = canBrowseDeadLetters(setup);
     assertEquals(1, runReplay(newReplay(setup).ids(Set.of("500"))).replayed());
     assertEquals(1, newReplay(setup).ids(Set.of("7")).discard(fixture().patience()).discarded());
@@ -574,14 +580,17 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aPoisonMessageAtTheHeadOfEachLaneHoldsNoneBack() {
-    Setup setup = createTopics();
+    TestTopics setup = createTopics();
     List<Message> poison = new ArrayList<>();
     List<Message> sound = new ArrayList<>();
     for (int lane = 0; lane < LANES; lane++) {
-      poison.add(Message.to(setup.topic).key(Samples.keyInLane("bad", lane, LANES)).text("poison"));
+      poison.add(
+          Message.to(setup.topic).key(SampleMessages.keyInLane("bad", lane, LANES)).text("poison"));
       for (int i = 0; i < MESSAGES_PER_KEY; i++) {
         sound.add(
-            Message.to(setup.topic).key(Samples.keyInLane("good" + i, lane, LANES)).text("sound"));
+            Message.to(setup.topic)
+                .key(SampleMessages.keyInLane("good" + i, lane, LANES))
+                .text("sound"));
       }
     }
     env().sendByNewProducer("shop", poison);
@@ -601,8 +610,8 @@ public abstract class DeadLetterConformance extends Conformance {
 
   @Test
   final void aDeadLetterTopicThatDoesNotExistIsNamedAtTheStart() {
-    Setup setup = createTopics();
-    String nowhere = Environment.uniqueName();
+    TestTopics setup = createTopics();
+    String nowhere = BrokerTestEnvironment.uniqueTopicName();
     ConsumerBuilder consumer =
         new ConsumerBuilder(setup.broker, setup.topic, setup.group).deadLetters(nowhere);
     TransportException missing =

@@ -11,7 +11,7 @@ import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.dedupe.DedupeStore;
 import io.bowline.dedupe.DedupeStore.Answer;
-import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -294,7 +294,7 @@ public abstract class DedupeStoreConformance {
   final void ofThreadsAndProcessesAtOnceOneGetsTheClaim() throws Exception {
     List<DedupeStore> stores = List.of(open(LONG_LEASE), open(LONG_LEASE));
     List<String> all =
-        Concurrently.callAllAndFlatten(
+        ConcurrentTaskRunner.callAllAndFlatten(
             THREADS, thread -> claimAvailableIds(stores.get(thread % 2)));
     assertEquals(
         IntStream.range(0, CLAIMS_PER_THREAD).mapToObj(i -> "m" + i).sorted().toList(),

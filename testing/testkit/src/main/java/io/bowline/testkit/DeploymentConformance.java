@@ -4,8 +4,8 @@ package io.bowline.testkit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.bowline.testkit.engine.scenario.HandlerLog;
-import io.bowline.testkit.engine.scenario.RollingDeployment;
+import io.bowline.testkit.engine.scenario.HandlerCallLog;
+import io.bowline.testkit.engine.scenario.RollingDeploymentScenario;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import java.time.Duration;
 import java.util.List;
@@ -38,28 +38,30 @@ public abstract class DeploymentConformance extends Conformance {
   @Test
   @Tag("long")
   final void membersThatCloseInAStableGroupHandOverCleanly() {
-    assertCleanHandover("in a stable group", RollingDeployment::replaceOldestInStableGroup);
+    assertCleanHandover("in a stable group", RollingDeploymentScenario::replaceOldestInStableGroup);
   }
 
   @Test
   final void membersThatCloseDuringARebalanceHandOverCleanly() {
-    assertCleanHandover("during a rebalance", RollingDeployment::replaceOldestDuringRebalance);
+    assertCleanHandover(
+        "during a rebalance", RollingDeploymentScenario::replaceOldestDuringRebalance);
   }
 
   private void assertCleanHandover(
-      String situationLabel, Consumer<RollingDeployment> replaceOneMember) {
+      String situationLabel, Consumer<RollingDeploymentScenario> replaceOneMember) {
     Optional<Proxied> proxied = fixture().proxied();
     assumeTrue(proxied.isPresent(), "this broker has no proxy");
     Proxied link = proxied.orElseThrow();
     env().addCleanup(link.proxy()::forward);
     link.proxy().latency(SIMULATED_ROUND_TRIP.dividedBy(2));
 
-    RollingDeployment deployment = new RollingDeployment(env(), fixture().config(), link.address());
+    RollingDeploymentScenario deployment =
+        new RollingDeploymentScenario(env(), fixture().config(), link.address());
     deployment.start();
-    for (int i = 0; i < RollingDeployment.MEMBERS; i++) {
+    for (int i = 0; i < RollingDeploymentScenario.MEMBERS; i++) {
       replaceOneMember.accept(deployment);
     }
-    HandlerLog log = deployment.drainAndCloseMembers();
+    HandlerCallLog log = deployment.drainAndCloseMembers();
 
     System.out.printf("[bowline] members closed %s: %s%n", situationLabel, log);
     assertEquals(List.of(), log.outOfOrderNumbers(), "out of order");

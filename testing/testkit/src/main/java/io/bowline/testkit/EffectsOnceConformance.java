@@ -10,8 +10,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Received;
-import io.bowline.testkit.engine.store.Concurrently;
-import io.bowline.testkit.engine.store.InboxMessages;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
+import io.bowline.testkit.engine.store.ReceivedMessageFactory;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -99,8 +99,8 @@ public abstract class EffectsOnceConformance<T> {
     return inboxHandler("billing", work);
   }
 
-  final Received message(String id) {
-    return InboxMessages.withStamp(topic, "key", id);
+  final Received messageWithId(String id) {
+    return ReceivedMessageFactory.withStamp(topic, "key", id);
   }
 
   /** Counts a handler call and writes one effect row for the message. */
@@ -111,7 +111,9 @@ public abstract class EffectsOnceConformance<T> {
 
   /** A name for the effect of a message that no database treats as equal to another one. */
   private static String effectName(Received message) {
-    return message.topic() + " " + UUID.nameUUIDFromBytes(InboxMessages.utf8Bytes(message.id()));
+    return message.topic()
+        + " "
+        + UUID.nameUUIDFromBytes(ReceivedMessageFactory.utf8Bytes(message.id()));
   }
 
   final int countCommittedEffects(Received message) throws Exception {
@@ -136,17 +138,17 @@ public abstract class EffectsOnceConformance<T> {
   final void anEffectHappensOnceHoweverOftenItsMessageComes() throws Exception {
     Handler handler = billingGroupInboxHandler(this::applyEffect);
     for (int delivery = 0; delivery < 3; delivery++) {
-      handler.handle(message("m"));
-      assertEquals(1, countCommittedEffects(message("m")));
+      handler.handle(messageWithId("m"));
+      assertEquals(1, countCommittedEffects(messageWithId("m")));
     }
     assertEquals(1, handlerCalls.get());
   }
 
   @Test
   final void theNextProcessSkipsProcessedMessages() throws Exception {
-    billingGroupInboxHandler(this::applyEffect).handle(message("m"));
-    billingGroupInboxHandler(this::applyEffect).handle(message("m"));
-    assertEquals(1, countCommittedEffects(message("m")));
+    billingGroupInboxHandler(this::applyEffect).handle(messageWithId("m"));
+    billingGroupInboxHandler(this::applyEffect).handle(messageWithId("m"));
+    assertEquals(1, countCommittedEffects(messageWithId("m")));
   }
 
   @Test
@@ -159,10 +161,11 @@ public abstract class EffectsOnceConformance<T> {
               throw thrown;
             });
     assertSame(
-        thrown, assertThrows(IllegalStateException.class, () -> failing.handle(message("m"))));
-    assertEquals(0, countCommittedEffects(message("m")));
-    billingGroupInboxHandler(this::applyEffect).handle(message("m"));
-    assertEquals(1, countCommittedEffects(message("m")), "it was not done before");
+        thrown,
+        assertThrows(IllegalStateException.class, () -> failing.handle(messageWithId("m"))));
+    assertEquals(0, countCommittedEffects(messageWithId("m")));
+    billingGroupInboxHandler(this::applyEffect).handle(messageWithId("m"));
+    assertEquals(1, countCommittedEffects(messageWithId("m")), "it was not done before");
   }
 
   @Test
@@ -173,26 +176,26 @@ public abstract class EffectsOnceConformance<T> {
             (message, transaction) -> {
               throw thrown;
             });
-    assertSame(thrown, assertThrows(Unprocessable.class, () -> failing.handle(message("m"))));
+    assertSame(thrown, assertThrows(Unprocessable.class, () -> failing.handle(messageWithId("m"))));
     // The message comes again, as after a replay.
-    handleWithRetries(billingGroupInboxHandler(this::applyEffect), message("m"));
-    assertEquals(1, countCommittedEffects(message("m")));
+    handleWithRetries(billingGroupInboxHandler(this::applyEffect), messageWithId("m"));
+    assertEquals(1, countCommittedEffects(messageWithId("m")));
   }
 
   @Test
   final void messagesOfOneKeyAreDistinguished() throws Exception {
     Handler handler = billingGroupInboxHandler(this::applyEffect);
-    handler.handle(message("m1"));
-    handler.handle(message("m2"));
-    assertEquals(1, countCommittedEffects(message("m2")));
+    handler.handle(messageWithId("m1"));
+    handler.handle(messageWithId("m2"));
+    assertEquals(1, countCommittedEffects(messageWithId("m2")));
   }
 
   @Test
   final void groupsAndTopicsKnowNothingOfEachOther() throws Exception {
-    billingGroupInboxHandler(this::applyEffect).handle(message("m"));
-    inboxHandler("shipping", this::applyEffect).handle(message("m"));
-    assertEquals(2, countCommittedEffects(message("m")));
-    Received elsewhere = InboxMessages.withStamp(topic + "-2", "key", "m");
+    billingGroupInboxHandler(this::applyEffect).handle(messageWithId("m"));
+    inboxHandler("shipping", this::applyEffect).handle(messageWithId("m"));
+    assertEquals(2, countCommittedEffects(messageWithId("m")));
+    Received elsewhere = ReceivedMessageFactory.withStamp(topic + "-2", "key", "m");
     billingGroupInboxHandler(this::applyEffect).handle(elsewhere);
     assertEquals(1, countCommittedEffects(elsewhere));
   }
@@ -205,9 +208,9 @@ public abstract class EffectsOnceConformance<T> {
         List.of(
             "m", "M", "m ", " m", "\u00e4", "a", longOne, longOne + "x", "x\0y", "x?y", "$$NOW");
     for (String id : ids) {
-      handler.handle(message(id));
-      handler.handle(message(id));
-      assertEquals(1, countCommittedEffects(message(id)), id);
+      handler.handle(messageWithId(id));
+      handler.handle(messageWithId(id));
+      assertEquals(1, countCommittedEffects(messageWithId(id)), id);
     }
   }
 
@@ -215,10 +218,12 @@ public abstract class EffectsOnceConformance<T> {
   final void aMessageWithoutStampIsKnownByTheBrokersId() throws Exception {
     Handler handler = billingGroupInboxHandler(this::applyEffect);
     for (String id : List.of(topic + "/0/1", topic + "/0/1", topic + "/0/2")) {
-      handler.handle(InboxMessages.withoutStamp(topic, id));
+      handler.handle(ReceivedMessageFactory.withoutStamp(topic, id));
     }
-    assertEquals(1, countCommittedEffects(InboxMessages.withoutStamp(topic, topic + "/0/1")));
-    assertEquals(1, countCommittedEffects(InboxMessages.withoutStamp(topic, topic + "/0/2")));
+    assertEquals(
+        1, countCommittedEffects(ReceivedMessageFactory.withoutStamp(topic, topic + "/0/1")));
+    assertEquals(
+        1, countCommittedEffects(ReceivedMessageFactory.withoutStamp(topic, topic + "/0/2")));
   }
 
   @Test
@@ -249,13 +254,13 @@ public abstract class EffectsOnceConformance<T> {
     CountDownLatch begun = new CountDownLatch(1);
     ExecutorService threads = Executors.newFixedThreadPool(2);
     try {
-      Future<?> one = threads.submit(() -> callHandler(first, message("m")));
+      Future<?> one = threads.submit(() -> callHandler(first, messageWithId("m")));
       assertTrue(inside.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
       Future<?> other =
           threads.submit(
               () -> {
                 begun.countDown();
-                return callHandler(second, message("m"));
+                return callHandler(second, messageWithId("m"));
               });
       assertTrue(begun.await(Patience.limit().toSeconds(), TimeUnit.SECONDS));
       assertFalse(
@@ -263,9 +268,9 @@ public abstract class EffectsOnceConformance<T> {
       proceed.countDown();
       assertEquals(!firstFails, awaitNormalReturn(one));
       if (!awaitNormalReturn(other)) {
-        handleWithRetries(billingGroupInboxHandler(this::applyEffect), message("m"));
+        handleWithRetries(billingGroupInboxHandler(this::applyEffect), messageWithId("m"));
       }
-      assertEquals(1, countCommittedEffects(message("m")));
+      assertEquals(1, countCommittedEffects(messageWithId("m")));
     } finally {
       proceed.countDown();
       threads.shutdownNow();
@@ -305,14 +310,14 @@ public abstract class EffectsOnceConformance<T> {
     long seed = Seed.value();
     List<Received> copies = new ArrayList<>();
     for (int i = 0; i < MESSAGES * COPIES_PER_MESSAGE; i++) {
-      copies.add(message("m" + i % MESSAGES));
+      copies.add(messageWithId("m" + i % MESSAGES));
     }
     Random seeds = new Random(seed);
     Collections.shuffle(copies, seeds);
     // Each copy of a message gets a random seed. Consecutive seeds give similar first numbers,
     // so that no handler call might fail at all.
     long[] ofCopies = LongStream.generate(seeds::nextLong).limit(copies.size()).toArray();
-    Concurrently.run(
+    ConcurrentTaskRunner.run(
         THREADS,
         thread -> {
           for (int i = thread; i < copies.size(); i += THREADS) {
@@ -324,7 +329,7 @@ public abstract class EffectsOnceConformance<T> {
           }
         });
     for (int i = 0; i < MESSAGES; i++) {
-      assertEquals(1, countCommittedEffects(message("m" + i)), "seed " + seed);
+      assertEquals(1, countCommittedEffects(messageWithId("m" + i)), "seed " + seed);
     }
   }
 
@@ -368,7 +373,7 @@ public abstract class EffectsOnceConformance<T> {
 
   private void handleNumberedMessages(Handler handler, int from, int to) throws Exception {
     for (int i = from; i < to; i++) {
-      handleWithRetries(handler, message("m" + i));
+      handleWithRetries(handler, messageWithId("m" + i));
     }
   }
 }

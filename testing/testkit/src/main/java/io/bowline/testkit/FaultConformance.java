@@ -17,13 +17,13 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(Seed.class)
 abstract class FaultConformance extends Conformance {
-  private final List<Runnable> pendingHeals = new ArrayList<>();
+  private final List<Runnable> healActionsOfActiveFaults = new ArrayList<>();
   private final long seed = Seed.value();
 
   @AfterEach
   final void healAllFaults() {
-    pendingHeals.forEach(Runnable::run);
-    pendingHeals.clear();
+    healActionsOfActiveFaults.forEach(Runnable::run);
+    healActionsOfActiveFaults.clear();
     fixture().proxied().ifPresent(way -> way.proxy().forward());
   }
 
@@ -45,13 +45,13 @@ abstract class FaultConformance extends Conformance {
    * The factor by which fault durations are divided: 1, except where the test kits themselves are
    * tested.
    */
-  int durationDivisor() {
+  int faultDurationDivisor() {
     return 1;
   }
 
   /** The length of a fault that every send must survive: 2 s. */
   final Duration faultDuration() {
-    return Duration.ofSeconds(2).dividedBy(durationDivisor());
+    return Duration.ofSeconds(2).dividedBy(faultDurationDivisor());
   }
 
   /**
@@ -68,17 +68,17 @@ abstract class FaultConformance extends Conformance {
     Runnable ending = fault::heal;
     return BrokerFault.of(
         () -> {
-          pendingHeals.add(ending);
+          healActionsOfActiveFaults.add(ending);
           fault.strike();
         },
         () -> {
-          pendingHeals.remove(ending);
+          healActionsOfActiveFaults.remove(ending);
           fault.heal();
         });
   }
 
   final void letTimePass(Duration time) {
-    env().holdsWithin(time, () -> false);
+    env().becomesTrueWithin(time, () -> false);
   }
 
   /** The configuration, with the proxy's address if there is one. */

@@ -18,8 +18,8 @@ import io.bowline.replay.ReplayReport;
 import io.bowline.replay.ReplayReport.Fate;
 import io.bowline.retry.Retry;
 import io.bowline.telemetry.Telemetry;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.broker.Numbered;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.broker.NumberedTestMessages;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -54,7 +54,7 @@ public abstract class FlowConformance extends Conformance {
   private static final int MESSAGES = 24;
   private static final int KEYS = 6;
   private static final int FAILURES_TO_OPEN_CIRCUIT = 5;
-  private static final Numbered NUMBERED_MESSAGES = new Numbered(KEYS);
+  private static final NumberedTestMessages NUMBERED_MESSAGES = new NumberedTestMessages(KEYS);
 
   /**
    * The backlog policy of the tests: a backlog is high above 10 messages, and low again once it is
@@ -66,7 +66,7 @@ public abstract class FlowConformance extends Conformance {
   protected FlowConformance() {}
 
   /** A topic with its group and its dead letters, and what the consumer has begun and handled. */
-  private record Setup(
+  private record FlowTestContext(
       Connected broker,
       String topic,
       String group,
@@ -117,15 +117,15 @@ public abstract class FlowConformance extends Conformance {
     }
   }
 
-  private Setup createTopics() {
-    String topic = Environment.uniqueName();
+  private FlowTestContext createTopics() {
+    String topic = BrokerTestEnvironment.uniqueTopicName();
     String group = topic + "-g";
     String dead = topic + "-dead";
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     Connected broker = env().defaultConnection().telemetry(Telemetry.NONE.meters(registry));
     broker.transport().admin().ensure(new TopicSpec(topic, LANES, List.of(group)));
     broker.transport().admin().ensure(new TopicSpec(dead, LANES, List.of(group)));
-    return new Setup(
+    return new FlowTestContext(
         broker,
         topic,
         group,
@@ -135,11 +135,11 @@ public abstract class FlowConformance extends Conformance {
         new ConcurrentLinkedQueue<>());
   }
 
-  private void sendNumbered(Setup setup, int from, int to) {
+  private void sendNumbered(FlowTestContext setup, int from, int to) {
     env().sendByNewProducer("shop", NUMBERED_MESSAGES.messages(setup.topic, from, to));
   }
 
-  private void awaitHandled(Setup setup, int count) {
+  private void awaitHandled(FlowTestContext setup, int count) {
     env()
         .await(
             count + " to be handled",
@@ -155,14 +155,14 @@ public abstract class FlowConformance extends Conformance {
    * Closes the consumer, and checks that everything was settled, each message handled once, and
    * keys in order.
    */
-  private void assertAllHandledOnce(Setup setup, ReliableConsumer consumer) {
+  private void assertAllHandledOnce(FlowTestContext setup, ReliableConsumer consumer) {
     DrainReport report = consumer.close(fixture().patience());
     assertEquals(MESSAGES, report.settled(), report::toString);
     assertEachOnceInOrder(setup);
     assertEquals(0, setup.deadLetterBacklog(), "dead letters");
   }
 
-  private static void assertEachOnceInOrder(Setup setup) {
+  private static void assertEachOnceInOrder(FlowTestContext setup) {
     List<Integer> numbers = setup.handledTexts.stream().map(Integer::valueOf).toList();
     assertEquals(IntStream.range(0, MESSAGES).boxed().toList(), numbers.stream().sorted().toList());
     NUMBERED_MESSAGES.assertOrderPerKey(setup.handledTexts);
@@ -170,7 +170,7 @@ public abstract class FlowConformance extends Conformance {
 
   @Test
   final void aPausedMemberKeepsItsLanesPastItsLeaseAndLosesNothing() {
-    Setup setup = createTopics();
+    FlowTestContext setup = createTopics();
     CountDownLatch first = new CountDownLatch(1);
     sendNumbered(setup, 0, MESSAGES / 2);
     ConsumerBuilder builder = setup.consumerBuilder().concurrency(1);
@@ -186,7 +186,7 @@ public abstract class FlowConformance extends Conformance {
       awaitHandled(setup, 1);
       sendNumbered(setup, MESSAGES / 2, MESSAGES);
       Duration longer = fixture().lease().multipliedBy(3).dividedBy(2);
-      boolean more = env().holdsWithin(longer, () -> setup.handledTexts.size() > 1);
+      boolean more = env().becomesTrueWithin(longer, () -> setup.handledTexts.size() > 1);
       assertFalse(more, () -> "handled in a pause: " + setup.handledTexts);
       assertEquals(Status.DEGRADED, consumer.health().status());
       consumer.resume();
@@ -202,7 +202,7 @@ public abstract class FlowConformance extends Conformance {
 
   @Test
   final void aHandlerThatHangsIsStuckAndUpAgainOnceItReturns() {
-    Setup setup = createTopics();
+    FlowTestContext setup = createTopics();
     CountDownLatch answer = new CountDownLatch(1);
     CountDownLatch none = new CountDownLatch(0);
     sendNumbered(setup, 0, MESSAGES);
@@ -227,7 +227,7 @@ public abstract class FlowConformance extends Conformance {
 
   @Test
   final void aCircuitThatOpensSpendsNothingAndAllIsHandledOnceItCloses() {
-    Setup setup = createTopics();
+    FlowTestContext setup = createTopics();
     AtomicBoolean down = new AtomicBoolean(true);
     sendNumbered(setup, 0, MESSAGES);
     // Without a circuit breaker, each message would be dead-lettered within half a second.
@@ -250,7 +250,7 @@ public abstract class FlowConformance extends Conformance {
               setup.handledTexts.add(message.text());
             })) {
       awaitStatus(consumer, Status.DEGRADED);
-      boolean dies = env().holdsWithin(shortTimeout(), () -> setup.deadLetteredCount() > 0);
+      boolean dies = env().becomesTrueWithin(shortTimeout(), () -> setup.deadLetteredCount() > 0);
       assertFalse(dies, "a message died while what its handler needs was away");
       assertEquals(Status.DEGRADED, consumer.health().status());
       down.set(false);
@@ -262,7 +262,7 @@ public abstract class FlowConformance extends Conformance {
 
   @Test
   final void aBacklogIsSeenAndToldOnceWithAdviceAndOnceMoreWhenItIsDrained() {
-    Setup setup = createTopics();
+    FlowTestContext setup = createTopics();
     CountDownLatch gate = new CountDownLatch(1);
     Queue<BacklogAlert> alerts = new ConcurrentLinkedQueue<>();
     ConsumerBuilder builder =
@@ -284,7 +284,7 @@ public abstract class FlowConformance extends Conformance {
       awaitHandled(setup, MESSAGES);
       awaitBacklog(consumer, 0);
       env().await("the second alert", () -> alerts.size() > 1, consumer::backlog);
-      boolean more = env().holdsWithin(shortTimeout().dividedBy(3), () -> alerts.size() > 2);
+      boolean more = env().becomesTrueWithin(shortTimeout().dividedBy(3), () -> alerts.size() > 2);
       assertFalse(more, alerts::toString);
       assertEquals(List.of(true, false), alerts.stream().map(BacklogAlert::high).toList());
       assertAllHandledOnce(setup, consumer);
@@ -301,7 +301,7 @@ public abstract class FlowConformance extends Conformance {
 
   @Test
   final void whatIsShedIsParkedOnceAndComesBackByAReplay() {
-    Setup setup = createTopics();
+    FlowTestContext setup = createTopics();
     String parked = setup.topic + "-parked";
     List<String> readers = List.of(ReplayBuilder.reader(setup.group));
     setup.broker.transport().admin().ensure(new TopicSpec(parked, LANES, readers));
@@ -323,7 +323,8 @@ public abstract class FlowConformance extends Conformance {
       awaitHandled(setup, MESSAGES);
       boolean more =
           env()
-              .holdsWithin(shortTimeout().dividedBy(3), () -> setup.handledTexts.size() > MESSAGES);
+              .becomesTrueWithin(
+                  shortTimeout().dividedBy(3), () -> setup.handledTexts.size() > MESSAGES);
       assertFalse(more, () -> "handled twice: " + setup.handledTexts);
       assertEquals(shed, consumer.close(fixture().patience()).settled());
     }
@@ -333,7 +334,7 @@ public abstract class FlowConformance extends Conformance {
   /**
    * Runs a consumer that is behind and sheds the messages of odd keys; returns how many it shed.
    */
-  private int runSheddingConsumer(Setup setup, String shedTopic) {
+  private int runSheddingConsumer(FlowTestContext setup, String shedTopic) {
     CountDownLatch gate = new CountDownLatch(1);
     Queue<BacklogAlert> alerts = new ConcurrentLinkedQueue<>();
     sendNumbered(setup, 0, MESSAGES);

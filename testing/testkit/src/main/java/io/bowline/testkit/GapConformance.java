@@ -5,11 +5,11 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.InMemoryGapStore;
 import io.bowline.producer.ProducerBuilder;
-import io.bowline.testkit.engine.scenario.FaultSchedule;
-import io.bowline.testkit.engine.scenario.LossScenario;
-import io.bowline.testkit.engine.scenario.LossScenario.With;
-import io.bowline.testkit.engine.scenario.ReceiveScenario;
-import io.bowline.testkit.engine.scenario.ReceiveScenario.Topics;
+import io.bowline.testkit.engine.scenario.ConsumerFaultScenario;
+import io.bowline.testkit.engine.scenario.ConsumerFaultScenario.TopicSettings;
+import io.bowline.testkit.engine.scenario.MessageLossScenario;
+import io.bowline.testkit.engine.scenario.MessageLossScenario.BuilderCustomizers;
+import io.bowline.testkit.engine.scenario.RandomFaultInjector;
 import io.bowline.testkit.servers.BrokerServer;
 import java.time.Duration;
 import java.util.List;
@@ -47,19 +47,21 @@ public abstract class GapConformance extends FaultConformance {
   /** Lets a subclass run these tests against its broker. */
   protected GapConformance() {}
 
-  private LossScenario scenarioWithGapStore() {
+  private MessageLossScenario scenarioWithGapStore() {
     return scenarioWithGapStore(producer -> producer);
   }
 
-  private LossScenario scenarioWithGapStore(UnaryOperator<ProducerBuilder> producerCustomizer) {
+  private MessageLossScenario scenarioWithGapStore(
+      UnaryOperator<ProducerBuilder> producerCustomizer) {
     GapStore store = new InMemoryGapStore();
-    With with = new With(producerCustomizer, consumer -> consumer.gapStore(store));
-    return new LossScenario(env(), fixture(), LANES, with);
+    BuilderCustomizers with =
+        new BuilderCustomizers(producerCustomizer, consumer -> consumer.gapStore(store));
+    return new MessageLossScenario(env(), fixture(), LANES, with);
   }
 
   @Test
   final void whatWasLostBehindAGroupsBackIsNamedByItsNumbers() {
-    LossScenario scenario = scenarioWithGapStore();
+    MessageLossScenario scenario = scenarioWithGapStore();
     for (int round = 0; round < ROUNDS; round++) {
       scenario.sendAndConsume(4);
       scenario.sendAndLose(1 + round);
@@ -72,8 +74,9 @@ public abstract class GapConformance extends FaultConformance {
   @Tag("long")
   final void lossesAreReportedInAllLanesAfterTenThousandRunsOfProducers() {
     GapStore store = new InMemoryGapStore();
-    With with = new With(producer -> producer, consumer -> consumer.gapStore(store));
-    LossScenario scenario = new LossScenario(env(), fixture(), 32, with);
+    BuilderCustomizers with =
+        new BuilderCustomizers(producer -> producer, consumer -> consumer.gapStore(store));
+    MessageLossScenario scenario = new MessageLossScenario(env(), fixture(), 32, with);
     scenario.saveFinishedEpochs(store, "shop", 0, 5_000);
     scenario.sendAndConsume(2);
     scenario.saveFinishedEpochs(store, "job", Long.MAX_VALUE - 5_000, 5_000);
@@ -84,7 +87,7 @@ public abstract class GapConformance extends FaultConformance {
 
   @Test
   final void theLossOfTheLastMessagesIsNamedByAWatermark() {
-    LossScenario scenario =
+    MessageLossScenario scenario =
         scenarioWithGapStore(producer -> producer.watermarks(Duration.ofMillis(500)));
     scenario.sendAndConsume(4);
     scenario.sendAndLose(2);
@@ -95,8 +98,8 @@ public abstract class GapConformance extends FaultConformance {
   @Test
   @Tag("long")
   final void whatAnotherMemberDidIsNotNamed() {
-    With nothing = new With(producer -> producer, consumer -> consumer);
-    assertNoGapWhileMembersChange(new LossScenario(env(), fixture(), LANES, nothing));
+    BuilderCustomizers nothing = new BuilderCustomizers(producer -> producer, consumer -> consumer);
+    assertNoGapWhileMembersChange(new MessageLossScenario(env(), fixture(), LANES, nothing));
   }
 
   @Test
@@ -107,7 +110,7 @@ public abstract class GapConformance extends FaultConformance {
 
   // The consumers are never referenced: they only need to run during the try blocks.
   @SuppressWarnings("try")
-  private static void assertNoGapWhileMembersChange(LossScenario scenario) {
+  private static void assertNoGapWhileMembersChange(MessageLossScenario scenario) {
     try (ReliableConsumer first = scenario.startMember()) {
       for (int round = 0; round < ROUNDS; round++) {
         scenario.send(20);
@@ -131,29 +134,31 @@ public abstract class GapConformance extends FaultConformance {
 
   @Test
   final void killsCutsAndRebalancesWithoutALossNameNothingByAStore() {
-    ReceiveScenario scenario = newReceiveScenario();
+    ConsumerFaultScenario scenario = newReceiveScenario();
     scenario.useGapStore();
     injectRandomFaults(scenario, ~seed())
         .finishAndVerify(); // the inverted seed gives another order of faults
   }
 
-  private ReceiveScenario newReceiveScenario() {
+  private ConsumerFaultScenario newReceiveScenario() {
     String direct = fixture().address().orElse("");
     Assumptions.assumeFalse(direct.isEmpty(), "no other process reaches this broker");
     printSeed();
     String address = fixture().proxied().map(BrokerServer.Proxied::address).orElse(direct);
-    return new ReceiveScenario(env(), fixture(), address, new Topics(1, LANES, seed()));
+    return new ConsumerFaultScenario(
+        env(), fixture(), address, new TopicSettings(1, LANES, seed()));
   }
 
-  private ReceiveScenario injectRandomFaults(ReceiveScenario scenario, long seed) {
-    FaultSchedule faults = new FaultSchedule(scenario, new Random(seed), supportedFaults());
+  private ConsumerFaultScenario injectRandomFaults(ConsumerFaultScenario scenario, long seed) {
+    RandomFaultInjector faults =
+        new RandomFaultInjector(scenario, new Random(seed), supportedFaults());
     faults.runFor(isLongRun() ? LONG_FAULT_PHASE_DURATION : FAULT_PHASE_DURATION);
     System.out.printf("[bowline] %s: %s%n", getClass().getSimpleName(), faults);
     return scenario;
   }
 
   /** The faults that this fixture supports; each lasts for a while and is then ended. */
-  private List<FaultSchedule.Fault> supportedFaults() {
+  private List<RandomFaultInjector.Fault> supportedFaults() {
     return Stream.of(
             FaultKind.KILLED,
             FaultKind.PAUSED,
@@ -161,7 +166,7 @@ public abstract class GapConformance extends FaultConformance {
             FaultKind.CUT_BEFORE_ANSWER,
             FaultKind.UNREACHABLE)
         .filter(kind -> fixture().fault(kind).isPresent())
-        .map(kind -> new FaultSchedule.Fault(kind.name(), () -> injectAndHeal(kind)))
+        .map(kind -> new RandomFaultInjector.Fault(kind.name(), () -> injectAndHeal(kind)))
         .toList();
   }
 

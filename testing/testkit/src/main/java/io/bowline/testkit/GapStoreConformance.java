@@ -17,7 +17,7 @@ import io.bowline.gap.GapStore;
 import io.bowline.gap.GapStore.Claim;
 import io.bowline.gap.GapStore.GroupLane;
 import io.bowline.message.LaneNumber.Range;
-import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import io.bowline.testkit.servers.BrokerServer;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -55,7 +55,7 @@ import org.junit.jupiter.api.Test;
 public abstract class GapStoreConformance {
   private static final int RACE_ROUNDS = 20;
   private static final int MANY_EPOCHS = 2_500;
-  private static final int EPOCHS_PER_TRIM = 500;
+  private static final int EPOCHS_SAVED_BETWEEN_TRIMS = 500;
 
   private final String topic = "topic-" + UUID.randomUUID();
 
@@ -96,7 +96,7 @@ public abstract class GapStoreConformance {
   }
 
   /** Builds a chain state in which every field is filled, some with extreme values. */
-  private static ChainState stateWithAllParts(long epoch) {
+  private static ChainState fullyPopulatedChainState(long epoch) {
     List<KeyNumbers> keys = List.of(new KeyNumbers("user-7 \u00e4\u4e2d'\"", 5, 9));
     return new ChainState(
         "trade",
@@ -173,9 +173,13 @@ public abstract class GapStoreConformance {
   @Test
   final void everyPartOfAStateIsKept() {
     GapStore store = open();
-    saveOrFail(store, store.claim(groupLane(0)), stateWithAllParts(7), stateWithAllParts(-1));
+    saveOrFail(
+        store,
+        store.claim(groupLane(0)),
+        fullyPopulatedChainState(7),
+        fullyPopulatedChainState(-1));
     assertEquals(
-        Set.of(stateWithAllParts(7), stateWithAllParts(-1)),
+        Set.of(fullyPopulatedChainState(7), fullyPopulatedChainState(-1)),
         claimAndReadChains(open(), groupLane(0)));
   }
 
@@ -197,8 +201,9 @@ public abstract class GapStoreConformance {
    * from the lane, as a consumer does.
    */
   private static void saveEpochsAndTrim(GapStore store, Claim claim, int fromEpoch, int toEpoch) {
-    for (int first = fromEpoch; first < toEpoch; first += EPOCHS_PER_TRIM) {
-      IntStream epochs = IntStream.range(first, Math.min(toEpoch, first + EPOCHS_PER_TRIM));
+    for (int first = fromEpoch; first < toEpoch; first += EPOCHS_SAVED_BETWEEN_TRIMS) {
+      IntStream epochs =
+          IntStream.range(first, Math.min(toEpoch, first + EPOCHS_SAVED_BETWEEN_TRIMS));
       saveOrFail(
           store,
           claim,
@@ -247,10 +252,12 @@ public abstract class GapStoreConformance {
   final void oneChainIsFoundWithoutAClaim() {
     GapStore store = open();
     Claim claim = store.claim(groupLane(0));
-    saveOrFail(store, claim, chainState(7, 3), stateWithAllParts(7));
+    saveOrFail(store, claim, chainState(7, 3), fullyPopulatedChainState(7));
 
     assertEquals(Optional.of(chainState(7, 3)), open().find(chainOf(chainState(7, 3))));
-    assertEquals(Optional.of(stateWithAllParts(7)), open().find(chainOf(stateWithAllParts(7))));
+    assertEquals(
+        Optional.of(fullyPopulatedChainState(7)),
+        open().find(chainOf(fullyPopulatedChainState(7))));
     assertEquals(Optional.empty(), open().find(chainOf(chainState(8, 3))));
     saveOrFail(store, claim, chainState(7, 4));
   }
@@ -264,20 +271,24 @@ public abstract class GapStoreConformance {
         first,
         chainState(7, 3),
         chainState(8, 1),
-        stateWithAllParts(5),
-        stateWithAllParts(6),
-        stateWithAllParts(7));
+        fullyPopulatedChainState(5),
+        fullyPopulatedChainState(6),
+        fullyPopulatedChainState(7));
     saveOrFail(store, first, chainState("trade", 5, 70));
 
     Set<Gap.Chain> wanted =
-        Set.of(chainOf(chainState(7, 3)), chainOf(chainState(9, 1)), chainOf(stateWithAllParts(7)));
+        Set.of(
+            chainOf(chainState(7, 3)),
+            chainOf(chainState(9, 1)),
+            chainOf(fullyPopulatedChainState(7)));
     Claim second = open().claimPart(groupLane(0), wanted);
 
     List<ChainState> chains = second.chains();
     assertTrue(
-        chains.containsAll(Set.of(chainState(7, 3), stateWithAllParts(6), stateWithAllParts(7))),
+        chains.containsAll(
+            Set.of(chainState(7, 3), fullyPopulatedChainState(6), fullyPopulatedChainState(7))),
         chains::toString);
-    assertFalse(chains.contains(stateWithAllParts(5)), "an outdated state");
+    assertFalse(chains.contains(fullyPopulatedChainState(5)), "an outdated state");
     assertEquals(chains.size(), Set.copyOf(chains).size(), "each chain once");
     assertTrue(second.number() > first.number());
     assertFalse(store.save(first, List.of(chainState(7, 4))));
@@ -288,10 +299,10 @@ public abstract class GapStoreConformance {
     GapStore store = open();
     Assumptions.assumeTrue(reads().isPresent(), "the database does not count what it reads");
     saveEpochsAndTrim(store, store.claim(groupLane(0)), 0, 100);
-    long young = measureReadsOfBatches(store);
+    long young = measureDatabaseReads(store);
 
     saveEpochsAndTrim(store, store.claim(groupLane(0)), 100, 1_000);
-    long old = measureReadsOfBatches(store);
+    long old = measureDatabaseReads(store);
 
     assertTrue(2 * old <= 3 * young, young + " reads after 100 runs, " + old + " after 1,000");
   }
@@ -300,7 +311,7 @@ public abstract class GapStoreConformance {
    * Counts the database reads of all store calls that a batch of messages can cause, repeated often
    * enough to include work that the store does only rarely.
    */
-  private long measureReadsOfBatches(GapStore store) {
+  private long measureDatabaseReads(GapStore store) {
     long before = reads().orElseThrow();
     for (int batch = 1; batch <= 300; batch++) {
       Claim claim = store.claimPart(groupLane(0), Set.of(chainOf(chainState(7, 1))));
@@ -383,12 +394,12 @@ public abstract class GapStoreConformance {
   final void aReportReadsAllLanesAndClaimsNone() {
     GapStore store = open();
     Claim claim = store.claim(groupLane(0));
-    saveOrFail(store, claim, stateWithAllParts(7), chainState(8, 2));
+    saveOrFail(store, claim, fullyPopulatedChainState(7), chainState(8, 2));
     saveOrFail(store, store.claim(groupLane(12)), chainState(9, 3));
     saveOrFail(store, store.claim(new GroupLane(topic, "shipping", 5)), chainState(1, 1));
     Map<Integer, List<ChainState>> read = open().read(topic, "billing");
     assertEquals(Set.of(0, 12), read.keySet());
-    assertEquals(Set.of(stateWithAllParts(7), chainState(8, 2)), new HashSet<>(read.get(0)));
+    assertEquals(Set.of(fullyPopulatedChainState(7), chainState(8, 2)), new HashSet<>(read.get(0)));
     assertEquals(List.of(chainState(9, 3)), read.get(12));
     saveOrFail(store, claim, chainState(8, 3));
   }
@@ -459,7 +470,7 @@ public abstract class GapStoreConformance {
   private static <T> List<T> callConcurrently(Callable<T> firstTask, Callable<T> secondTask)
       throws Exception {
     CyclicBarrier begin = new CyclicBarrier(2);
-    return Concurrently.callAll(
+    return ConcurrentTaskRunner.callAll(
         2,
         thread -> {
           begin.await();
@@ -472,12 +483,12 @@ public abstract class GapStoreConformance {
     BrokerServer database = breakableDatabaseOrSkip();
     GapStore store = open();
     Claim claim = store.claim(groupLane(0));
-    saveOrFail(store, claim, stateWithAllParts(7));
+    saveOrFail(store, claim, fullyPopulatedChainState(7));
     database.kill();
     database.start();
     GapStore next = open();
     Claim later = claimWithRetries(next, groupLane(0));
-    assertEquals(List.of(stateWithAllParts(7)), later.chains());
+    assertEquals(List.of(fullyPopulatedChainState(7)), later.chains());
     assertTrue(later.number() > claim.number(), "claims go on above the earlier ones");
   }
 

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.producer.ReliableProducer;
-import io.bowline.testkit.engine.scenario.GrowingTopic;
+import io.bowline.testkit.engine.scenario.TopicGrowthScenario;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Growable;
 import io.bowline.transport.Growth;
@@ -45,13 +45,13 @@ public abstract class GrowthConformance extends Conformance {
   }
 
   /** Adds lanes to a topic, and runs the action once, when the growth reaches the given state. */
-  private void growAndRunInState(
-      GrowingTopic topic, int targetLaneCount, Growth.State state, Runnable action) {
+  private void growWithActionAtState(
+      TopicGrowthScenario topic, int targetLaneCount, Growth.State state, Runnable action) {
     AtomicBoolean ran = new AtomicBoolean();
     Growth grown =
         admin()
             .grow(
-                topic.name(),
+                topic.topicName(),
                 targetLaneCount,
                 Duration.ZERO,
                 (growth, left) -> {
@@ -65,12 +65,12 @@ public abstract class GrowthConformance extends Conformance {
 
   @Test
   final void keysKeepTheirOrderThroughTwoGrowthsWhileAParentIsSlow() {
-    GrowingTopic topic = new GrowingTopic(env());
+    TopicGrowthScenario topic = new TopicGrowthScenario(env());
     ReliableProducer producer = topic.producerBuilder(env().transport()).open();
     topic.sendRoundAndGetSlowKeyLane(producer);
     List<ReliableConsumer> members = List.of(topic.startMember(), topic.startMember());
     for (int lanes : List.of(4, 8)) {
-      growAndRunInState(
+      growWithActionAtState(
           topic, lanes, Growth.State.MOVING, () -> topic.sendUntilLaneCountIsUsed(producer, lanes));
     }
     topic.sendRoundAndGetSlowKeyLane(producer);
@@ -86,45 +86,48 @@ public abstract class GrowthConformance extends Conformance {
                     .anyMatch(
                         health -> health.reason().contains("lane 6 has been waiting for lane 2")),
             () -> members.stream().map(ReliableConsumer::health).toList());
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
     assertEquals(0, topic.metricSum("bowline.consumer.misplaced"));
     assertEquals(0, topic.metricSum("bowline.producer.unprotected.moves"));
   }
 
   @Test
   final void aProducerThatStartsAfterAGrowthDoesNotOvertakeAnEarlierOne() {
-    GrowingTopic topic = new GrowingTopic(env());
+    TopicGrowthScenario topic = new TopicGrowthScenario(env());
     topic.sendRoundByNewProducer();
-    growAndRunInState(
+    growWithActionAtState(
         topic, 4, Growth.State.DONE, () -> assertEquals(2, topic.sendRoundByNewProducer()));
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
   }
 
   @Test
   final void aProducerThatStartsDuringAGrowthDoesNotOvertakeAnEarlierOne() {
-    GrowingTopic topic = new GrowingTopic(env());
-    admin().growable().orElseThrow().advance(topic.name(), new Growth(2, 4, Growth.State.PLANNED));
+    TopicGrowthScenario topic = new TopicGrowthScenario(env());
+    admin()
+        .growable()
+        .orElseThrow()
+        .advance(topic.topicName(), new Growth(2, 4, Growth.State.PLANNED));
     assertEquals(
         0,
         topic.sendRoundByNewProducer(),
         "the lane of a key while the new lanes are only planned");
-    growAndRunInState(
+    growWithActionAtState(
         topic, 4, Growth.State.MOVING, () -> assertEquals(2, topic.sendRoundByNewProducer()));
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
   }
 
   @Test
   final void aLateGroupWithRoomForTwoMessagesFinishesParentsBeforeNewLanes() {
-    GrowingTopic topic = new GrowingTopic(env());
+    TopicGrowthScenario topic = new TopicGrowthScenario(env());
     for (int lanes : List.of(4, 8)) {
       topic.sendRoundByNewProducer();
-      growAndRunInState(topic, lanes, Growth.State.MOVING, topic::sendRoundByNewProducer);
+      growWithActionAtState(topic, lanes, Growth.State.MOVING, topic::sendRoundByNewProducer);
     }
-    String late = topic.place.groups().get(1);
+    String late = topic.topicAndGroups.groups().get(1);
     topic.releaseSlowMessage();
     topic.consumerBuilder(late).concurrency(2).maxInMemory(2, 1 << 20).start(topic.handler(late));
     topic.releaseAndAssertKeyOrder(late);
@@ -132,13 +135,13 @@ public abstract class GrowthConformance extends Conformance {
 
   @Test
   final void anInterruptedGrowthRefusesAnotherAndCanBeRepeated() {
-    GrowingTopic topic = new GrowingTopic(env());
+    TopicGrowthScenario topic = new TopicGrowthScenario(env());
     assertThrows(
         TransportException.class,
         () ->
             admin()
                 .grow(
-                    topic.name(),
+                    topic.topicName(),
                     4,
                     Duration.ofHours(1),
                     (growth, left) -> {
@@ -148,30 +151,33 @@ public abstract class GrowthConformance extends Conformance {
                     }));
     assertTrue(Thread.interrupted(), "the interrupt is kept");
     assertGrowthRefused(topic, 8, "under way (MOVING). Wait for it, or finish it by growing to 4");
-    assertEquals(new Growth(2, 4, Growth.State.MOVING), admin().planGrowth(topic.name(), 4));
+    assertEquals(new Growth(2, 4, Growth.State.MOVING), admin().planGrowth(topic.topicName(), 4));
 
-    growAndRunInState(topic, 4, Growth.State.MOVING, () -> {});
-    assertEquals(new Growth(2, 4, Growth.State.DONE), admin().grow(topic.name(), 4));
-    Provisioning old = admin().ensure(new TopicSpec(topic.name(), 2, topic.place.groups()));
+    growWithActionAtState(topic, 4, Growth.State.MOVING, () -> {});
+    assertEquals(new Growth(2, 4, Growth.State.DONE), admin().grow(topic.topicName(), 4));
+    Provisioning old =
+        admin().ensure(new TopicSpec(topic.topicName(), 2, topic.topicAndGroups.groups()));
     assertEquals(4, old.lanes());
     assertEquals(1, old.parts(Provisioning.Part.State.DIFFERENT).size(), old::toString);
   }
 
   @Test
   final void aNumberThatDoesNotWorkIsRefusedBeforeAnythingChanges() {
-    GrowingTopic topic = new GrowingTopic(env());
+    TopicGrowthScenario topic = new TopicGrowthScenario(env());
     assertGrowthRefused(topic, 1, "The nearest number that works is 4");
     assertGrowthRefused(topic, 7, "The nearest number that works is 8");
     assertGrowthRefused(topic, 2_048, "The nearest number that works is 1024");
-    assertEquals(new Growth(2, 6, Growth.State.PLANNED), admin().planGrowth(topic.name(), 6));
+    assertEquals(new Growth(2, 6, Growth.State.PLANNED), admin().planGrowth(topic.topicName(), 6));
     Growable broker = admin().growable().orElseThrow();
-    assertEquals(2, broker.lanes(topic.name()));
-    assertEquals(Optional.empty(), broker.growth(topic.name()));
+    assertEquals(2, broker.lanes(topic.topicName()));
+    assertEquals(Optional.empty(), broker.growth(topic.topicName()));
   }
 
-  private void assertGrowthRefused(GrowingTopic topic, int targetLaneCount, String expectedReason) {
+  private void assertGrowthRefused(
+      TopicGrowthScenario topic, int targetLaneCount, String expectedReason) {
     TransportException refused =
-        assertThrows(TransportException.class, () -> admin().grow(topic.name(), targetLaneCount));
+        assertThrows(
+            TransportException.class, () -> admin().grow(topic.topicName(), targetLaneCount));
     assertEquals(Verdict.REFUSED, refused.verdict());
     assertTrue(String.valueOf(refused.getMessage()).contains(expectedReason), refused::toString);
   }

@@ -13,9 +13,9 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.Unprocessable;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
-import io.bowline.testkit.engine.broker.Numbered;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.NumberedTestMessages;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
 import io.bowline.transport.TopicSpec;
 import java.time.Duration;
 import java.util.List;
@@ -54,7 +54,7 @@ public abstract class HandlerFaults extends Conformance {
   private static final int MESSAGES_PER_KEY = 3;
 
   private static final int TOTAL_MESSAGES = KEYS * MESSAGES_PER_KEY;
-  private static final Numbered NUMBERED_MESSAGES = new Numbered(KEYS);
+  private static final NumberedTestMessages NUMBERED_MESSAGES = new NumberedTestMessages(KEYS);
   private static final Duration LONG_HANDLER_DURATION = Duration.ofMinutes(3);
   private static final Retry FAST_RETRY =
       Retry.forever().backoff(Duration.ofMillis(10), Duration.ofMillis(100));
@@ -74,7 +74,7 @@ public abstract class HandlerFaults extends Conformance {
     return fixture().deleteTopic(topic);
   }
 
-  private ConsumerBuilder consumerBuilder(Place place) {
+  private ConsumerBuilder consumerBuilder(TopicAndGroups place) {
     return new ConsumerBuilder(env().defaultConnection(), place.topic(), place.group())
         .retry(FAST_RETRY);
   }
@@ -90,9 +90,9 @@ public abstract class HandlerFaults extends Conformance {
    * Creates a topic and sends the texts "0" to "23" to it before there is a consumer. Message i has
    * the key number i mod 8.
    */
-  private Place createTopicWithMessages() {
+  private TopicAndGroups createTopicWithMessages() {
     handledTexts.clear();
-    Place place = env().createTopic(LANES);
+    TopicAndGroups place = env().createTopic(LANES);
     env()
         .sendByNewProducer(
             "handler-faults", NUMBERED_MESSAGES.messages(place.topic(), 0, TOTAL_MESSAGES));
@@ -122,15 +122,15 @@ public abstract class HandlerFaults extends Conformance {
    * next member.
    */
   private void closeAndAssertAllSettled(
-      ReliableConsumer consumer, Place place, int expectedSettledCount) {
+      ReliableConsumer consumer, TopicAndGroups place, int expectedSettledCount) {
     DrainReport report = consumer.close(fixture().patience());
     assertEquals(expectedSettledCount, report.settled(), report::toString);
     assertNothingIsRedelivered(place);
   }
 
-  private void assertNothingIsRedelivered(Place place) {
+  private void assertNothingIsRedelivered(TopicAndGroups place) {
     env().sendTextsAndConfirm(place, 0, "sentinel");
-    Member next = env().startAcceptingMember(place);
+    RecordingGroupMember next = env().startAcceptingMember(place);
     env().awaitTexts(next, "sentinel");
     assertEquals(List.of("sentinel"), next.receivedTexts(), "what a later member got");
     next.close();
@@ -138,7 +138,7 @@ public abstract class HandlerFaults extends Conformance {
 
   @Test
   final void aHandlerThatNeverReturnsHoldsItsKeyOnlyAndIsToldAsStuck() {
-    Place place = createTopicWithMessages();
+    TopicAndGroups place = createTopicWithMessages();
     CountDownLatch never = new CountDownLatch(1);
     ReliableConsumer consumer =
         startConsumer(
@@ -173,7 +173,7 @@ public abstract class HandlerFaults extends Conformance {
 
   @Test
   final void whateverAHandlerThrowsCostsNoMessageAndNoOrder() {
-    Place place = createTopicWithMessages();
+    TopicAndGroups place = createTopicWithMessages();
     ReliableConsumer consumer =
         startConsumer(
             consumerBuilder(place),
@@ -211,7 +211,7 @@ public abstract class HandlerFaults extends Conformance {
 
   @Test
   final void aHandlerThatOutlastsTheLeaseIsCalledOnceAndOthersGoOn() {
-    Place place = createTopicWithMessages();
+    TopicAndGroups place = createTopicWithMessages();
     Duration lease = fixture().lease();
     Duration work =
         FaultConformance.isLongRun()
@@ -230,8 +230,9 @@ public abstract class HandlerFaults extends Conformance {
             });
     awaitHandled(TOTAL_MESSAGES - MESSAGES_PER_KEY);
     assertFalse(handledTexts.contains("0"), "the others waited for it");
-    boolean ended = env().holdsWithin(work, () -> handledTexts.contains("0"));
-    assertTrue(ended || env().holdsWithin(fixture().patience(), () -> handledTexts.contains("0")));
+    boolean ended = env().becomesTrueWithin(work, () -> handledTexts.contains("0"));
+    assertTrue(
+        ended || env().becomesTrueWithin(fixture().patience(), () -> handledTexts.contains("0")));
     awaitHandled(TOTAL_MESSAGES);
     assertEquals(1, begun.size(), () -> "calls for one message: " + begun);
     assertAllInOrder(TOTAL_MESSAGES);
@@ -241,8 +242,8 @@ public abstract class HandlerFaults extends Conformance {
   @Test
   @Tag("long")
   final void aDeadLetterTopicThatIsDeletedKeepsTheOriginalUntilItIsBack() {
-    Place place = createTopicWithMessages();
-    Place dead = env().createTopic(1);
+    TopicAndGroups place = createTopicWithMessages();
+    TopicAndGroups dead = env().createTopic(1);
     ConsumerBuilder builder = consumerBuilder(place).deadLetters(dead.topic());
     CountDownLatch deleted = new CountDownLatch(1);
     ReliableConsumer consumer =
@@ -260,7 +261,7 @@ public abstract class HandlerFaults extends Conformance {
     awaitHandled(TOTAL_MESSAGES - MESSAGES_PER_KEY);
     boolean went =
         env()
-            .holdsWithin(
+            .becomesTrueWithin(
                 shortTimeout(), () -> handledTexts.size() > TOTAL_MESSAGES - MESSAGES_PER_KEY);
     assertTrue(!went, () -> "its key went on, though the copy cannot be stored: " + handledTexts);
     env().transport().admin().ensure(new TopicSpec(dead.topic(), 1, dead.groups()));

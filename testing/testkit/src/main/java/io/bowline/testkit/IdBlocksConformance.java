@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.id.BlockIdsBuilder;
 import io.bowline.id.IdBlock;
 import io.bowline.id.IdBlocks;
-import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -125,7 +125,7 @@ public abstract class IdBlocksConformance {
   final void threadsAndProcessesAtOnceReserveDifferentNumbers() throws Exception {
     List<IdBlocks> stores = List.of(openStore(), openStore());
     List<IdBlock> all =
-        Concurrently.callAllAndFlatten(
+        ConcurrentTaskRunner.callAllAndFlatten(
             THREADS, thread -> reserveManyBlocks(stores.get(thread % 2)));
     assertEquals(THREADS * BLOCKS_PER_THREAD, all.size());
     assertDisjoint(all);

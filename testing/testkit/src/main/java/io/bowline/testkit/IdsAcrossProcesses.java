@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.id.MessageIds;
 import io.bowline.testkit.engine.child.ChildJvm;
 import io.bowline.testkit.engine.child.IdProcess;
-import io.bowline.testkit.engine.child.IdSettings;
+import io.bowline.testkit.engine.child.IdProcessSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ public abstract class IdsAcrossProcesses {
 
   private final SplittableRandom random = new SplittableRandom(SEED);
   private final String sharedGeneratorName = "ids-" + UUID.randomUUID();
-  private final List<Drawing> startedProcesses = new ArrayList<>();
+  private final List<RunningIdGenerator> startedProcesses = new ArrayList<>();
   private @TempDir Path idFilesFolder;
 
   /**
@@ -80,36 +80,37 @@ public abstract class IdsAcrossProcesses {
   }
 
   /** A child process that generates ids, with its settings. */
-  private record Drawing(IdSettings settings, ChildJvm jvm) {
+  private record RunningIdGenerator(IdProcessSettings settings, ChildJvm jvm) {
 
     /** Waits until the process has generated more ids, unless it has reached its limit. */
     void awaitMoreIds() {
-      long goal = Math.min(jvm.lastReportedCount() + IDS_BETWEEN_FAULTS, settings.maxIds());
+      long goal = Math.min(jvm.reportedProgress() + IDS_BETWEEN_FAULTS, settings.maxIds());
       Patience.until(
-          settings + " draws more", () -> jvm.lastReportedCount() >= goal, jvm::recentOutput);
+          settings + " draws more", () -> jvm.reportedProgress() >= goal, jvm::recentOutput);
     }
   }
 
-  private Drawing startProcess() {
+  private RunningIdGenerator startProcess() {
     long skew = CLOCK_SKEWS_MILLIS[startedProcesses.size() % CLOCK_SKEWS_MILLIS.length];
     Path file = idFilesFolder.resolve("ids-" + startedProcesses.size());
-    IdSettings settings =
-        new IdSettings(
+    IdProcessSettings settings =
+        new IdProcessSettings(
             opener().getName(), address(), sharedGeneratorName, skew, file, MAX_IDS_PER_PROCESS);
-    Drawing begun = new Drawing(settings, ChildJvm.start(IdProcess.class, settings));
+    RunningIdGenerator begun =
+        new RunningIdGenerator(settings, ChildJvm.start(IdProcess.class, settings));
     startedProcesses.add(begun);
     return begun;
   }
 
   @Test
   final void idsAreUniqueAcrossKillsPausesAndRestarts() throws IOException {
-    List<Drawing> running = new ArrayList<>();
+    List<RunningIdGenerator> running = new ArrayList<>();
     try {
       for (int i = 0; i < PROCESSES; i++) {
         running.add(startProcess());
       }
       for (int fault = 0; fault < FAULT_COUNT; fault++) {
-        running.forEach(Drawing::awaitMoreIds);
+        running.forEach(RunningIdGenerator::awaitMoreIds);
         int victim = random.nextInt(PROCESSES);
         if (fault % 3 == 2) {
           pausePastLease(running, running.get(victim));
@@ -118,7 +119,7 @@ public abstract class IdsAcrossProcesses {
           running.set(victim, startProcess());
         }
       }
-      running.forEach(Drawing::awaitMoreIds);
+      running.forEach(RunningIdGenerator::awaitMoreIds);
       running.forEach(one -> one.jvm.stopGracefully(Patience.limit()));
     } finally {
       startedProcesses.forEach(one -> one.jvm.kill());
@@ -126,7 +127,7 @@ public abstract class IdsAcrossProcesses {
     assertIdsAreUnique();
   }
 
-  private void pausePastLease(List<Drawing> running, Drawing victim) {
+  private void pausePastLease(List<RunningIdGenerator> running, RunningIdGenerator victim) {
     victim.jvm.pause();
     long end = System.nanoTime() + standstill().toNanos();
     // Another process is replaced, so that the new one may take over the paused process's
@@ -144,7 +145,7 @@ public abstract class IdsAcrossProcesses {
   private void assertIdsAreUnique() throws IOException {
     HashSet<String> ids = new HashSet<>();
     long drawn = 0;
-    for (Drawing one : startedProcesses) {
+    for (RunningIdGenerator one : startedProcesses) {
       String text = Files.readString(one.settings.outputFile());
       List<String> lines = text.substring(0, text.lastIndexOf('\n') + 1).lines().toList();
       for (String id : lines) {

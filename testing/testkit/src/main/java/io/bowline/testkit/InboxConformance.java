@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Handler;
 import io.bowline.message.Received;
-import io.bowline.testkit.engine.store.FragileDatabase;
-import io.bowline.testkit.engine.store.FragileDatabase.Fault;
+import io.bowline.testkit.engine.store.JdbcFaultInjector;
+import io.bowline.testkit.engine.store.JdbcFaultInjector.JdbcFault;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -102,14 +102,14 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
 
   @Test
   final void whereverTheDatabaseBreaksOffTheEffectHappensOnce() throws Exception {
-    FragileDatabase fragile = new FragileDatabase(database());
+    JdbcFaultInjector fragile = new JdbcFaultInjector(database());
     Handler handler = handler(fragile.dataSource(), "billing", this::applyEffect);
-    handler.handle(message("first"));
-    for (Fault fault : Fault.values()) {
+    handler.handle(messageWithId("first"));
+    for (JdbcFault fault : JdbcFault.values()) {
       boolean broke = true;
       for (int step = 1; broke; step++) {
         assertTrue(step < MAX_JDBC_CALLS_PER_MESSAGE, "one message takes so many steps");
-        Received message = message(fault + "-" + step);
+        Received message = messageWithId(fault + "-" + step);
         fragile.failAtJdbcCall(step, fault);
         boolean returned = tryHandle(handler, message);
         broke = fragile.disarmAndCheckIfFired();
@@ -134,10 +134,10 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
               applyEffect(message, connection);
               callAndSwallowFailure(InboxConformance::violateConstraint, connection);
             });
-    boolean returned = tryHandle(careless, message("m"));
-    assertEquals(returned ? 1 : 0, countCommittedEffects(message("m")));
-    handleWithRetries(billingGroupInboxHandler(this::applyEffect), message("m"));
-    assertEquals(1, countCommittedEffects(message("m")));
+    boolean returned = tryHandle(careless, messageWithId("m"));
+    assertEquals(returned ? 1 : 0, countCommittedEffects(messageWithId("m")));
+    handleWithRetries(billingGroupInboxHandler(this::applyEffect), messageWithId("m"));
+    assertEquals(1, countCommittedEffects(messageWithId("m")));
   }
 
   private static void violateConstraint(Connection connection) throws SQLException {
@@ -152,20 +152,20 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
    */
   @Test
   final void aHandlerThatCatchesADeadlockCommitsNoPart() throws Exception {
-    FragileDatabase fragile = new FragileDatabase(database());
+    JdbcFaultInjector fragile = new JdbcFaultInjector(database());
     AtomicInteger calls = new AtomicInteger();
     Effect careless =
         (message, connection) -> {
           applyEffect(message, connection);
           if (calls.incrementAndGet() == 1) {
-            fragile.failAtJdbcCall(1, Fault.LOSES);
+            fragile.failAtJdbcCall(1, JdbcFault.LOSES);
             callAndSwallowFailure(InboxConformance::violateConstraint, connection);
           }
-          applyEffect(message("second part"), connection);
+          applyEffect(messageWithId("second part"), connection);
         };
-    handleWithRetries(handler(fragile.dataSource(), "billing", careless), message("m"));
-    assertEquals(1, countCommittedEffects(message("m")));
-    assertEquals(1, countCommittedEffects(message("second part")));
+    handleWithRetries(handler(fragile.dataSource(), "billing", careless), messageWithId("m"));
+    assertEquals(1, countCommittedEffects(messageWithId("m")));
+    assertEquals(1, countCommittedEffects(messageWithId("second part")));
   }
 
   private static boolean tryHandle(Handler handler, Received message) {
@@ -178,11 +178,11 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   }
 
   /** A call that a handler makes on its JDBC connection, and that is expected to fail. */
-  private interface Trick {
+  private interface ConnectionCall {
     void applyTo(Connection connection) throws Exception;
   }
 
-  private static List<Trick> forbiddenCalls() {
+  private static List<ConnectionCall> transactionEndingCalls() {
     return List.of(
         Connection::commit,
         Connection::rollback,
@@ -197,11 +197,12 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
 
   @Test
   final void aHandlerCannotEndTheTransaction() throws Exception {
-    for (int trick = 0; trick < forbiddenCalls().size(); trick++) {
-      Received message = message("trick-" + trick);
+    for (int trick = 0; trick < transactionEndingCalls().size(); trick++) {
+      Received message = messageWithId("trick-" + trick);
       for (boolean fails : List.of(true, false)) {
         boolean returned =
-            tryHandle(handlerWithForbiddenCall(forbiddenCalls().get(trick), fails), message);
+            tryHandle(
+                handlerWithForbiddenCall(transactionEndingCalls().get(trick), fails), message);
         assertEquals(returned ? 1 : 0, countCommittedEffects(message), "trick " + trick);
       }
       handleWithRetries(billingGroupInboxHandler(this::applyEffect), message);
@@ -209,7 +210,7 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
     }
   }
 
-  private Handler handlerWithForbiddenCall(Trick forbiddenCall, boolean throwsAfterCall) {
+  private Handler handlerWithForbiddenCall(ConnectionCall forbiddenCall, boolean throwsAfterCall) {
     return billingGroupInboxHandler(
         (message, connection) -> {
           applyEffect(message, connection);
@@ -220,7 +221,7 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
         });
   }
 
-  private static void callAndSwallowFailure(Trick connectionCall, Connection connection) {
+  private static void callAndSwallowFailure(ConnectionCall connectionCall, Connection connection) {
     try {
       connectionCall.applyTo(connection);
     } catch (Exception refused) {
@@ -233,9 +234,10 @@ public abstract class InboxConformance extends EffectsOnceConformance<Connection
   @Test
   final void theConnectionIsTheHandlersUntilItReturnsAndNoLonger() throws Exception {
     List<Connection> kept = new ArrayList<>();
-    billingGroupInboxHandler((message, connection) -> kept.add(connection)).handle(message("m1"));
-    assertThrows(Exception.class, () -> applyEffect(message("m2"), kept.get(0)));
-    assertEquals(0, countCommittedEffects(message("m2")));
+    billingGroupInboxHandler((message, connection) -> kept.add(connection))
+        .handle(messageWithId("m1"));
+    assertThrows(Exception.class, () -> applyEffect(messageWithId("m2"), kept.get(0)));
+    assertEquals(0, countCommittedEffects(messageWithId("m2")));
     assertTrue(kept.get(0).isClosed());
   }
 }

@@ -8,7 +8,7 @@ import io.bowline.consumer.Handler;
 import io.bowline.testkit.InboxConformance.Effect;
 import io.bowline.testkit.engine.child.ChildJvm;
 import io.bowline.testkit.engine.child.InboxProcess;
-import io.bowline.testkit.engine.child.InboxSettings;
+import io.bowline.testkit.engine.child.InboxProcessSettings;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -85,16 +85,16 @@ public abstract class InboxKills {
       ChildJvm consumer = startConsumerProcess(first, messages);
       Patience.until(
           some + " are done",
-          () -> consumer.lastReportedCount() >= some || consumer.awaitExit(0),
+          () -> consumer.reportedProgress() >= some || consumer.awaitExit(0),
           consumer::recentOutput);
       LockSupport.parkNanos(random.nextLong(5_000_000));
       consumer.kill();
-      handled += consumer.lastReportedCount();
+      handled += consumer.reportedProgress();
     }
     ChildJvm last = startConsumerProcess(0, messages);
     int all = messages;
     Patience.until(
-        "all " + all + " are done", () -> last.lastReportedCount() >= all, last::recentOutput);
+        "all " + all + " are done", () -> last.reportedProgress() >= all, last::recentOutput);
     last.stopGracefully(Patience.limit());
     System.out.printf(
         "[bowline] %s: %d kills, %d messages, handled %d times, %s%n",
@@ -114,7 +114,7 @@ public abstract class InboxKills {
   private ChildJvm startConsumerProcess(int firstNumber, int endNumberExclusive) {
     return ChildJvm.start(
         InboxProcess.class,
-        new InboxSettings(
+        new InboxProcessSettings(
             opener().getName(), address(), topic, effectTable, firstNumber, endNumberExclusive));
   }
 

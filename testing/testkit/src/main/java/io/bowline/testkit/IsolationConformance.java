@@ -7,11 +7,11 @@ import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.retry.Retry;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Traffic;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.TrackedTestTraffic;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.TransportConfig;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashSet;
@@ -47,11 +47,12 @@ import org.junit.jupiter.api.Test;
  */
 public abstract class IsolationConformance extends SendIsolationConformance {
   private static final int FAILING_LANE = 1;
-  private static final String FAILING_KEY = Traffic.keysInLane("failing", FAILING_LANE, 1).get(0);
+  private static final String FAILING_KEY =
+      TrackedTestTraffic.keysInLane("failing", FAILING_LANE, 1).get(0);
   private static final Retry RETRY_FOREVER =
       Retry.forever().backoff(Duration.ofMillis(50), Duration.ofMillis(200));
 
-  private @Nullable Boolean laneWaitsForSettledBatch;
+  private @Nullable Boolean cachedUnsettledBlocksLane;
 
   /** Lets a subclass run these tests against its broker. */
   protected IsolationConformance() {}
@@ -65,20 +66,21 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   }
 
   /** Whether a lane delivers nothing more while one of its messages is unsettled. */
-  private boolean laneWaitsForSettledBatch() {
-    if (laneWaitsForSettledBatch == null) {
+  private boolean unsettledMessageBlocksLane() {
+    if (cachedUnsettledBlocksLane == null) {
       try (Subscription subscription = subscribe(env().createTopic(1))) {
-        laneWaitsForSettledBatch = Capabilities.lanePausing(subscription).deliversAfterSettling();
+        cachedUnsettledBlocksLane =
+            TransportCapabilityLookup.lanePausing(subscription).deliversAfterSettling();
       }
     }
-    return laneWaitsForSettledBatch;
+    return cachedUnsettledBlocksLane;
   }
 
-  private ConsumerBuilder consumerBuilder(Traffic traffic) {
-    return consumerBuilder(traffic.place(), fixture().config());
+  private ConsumerBuilder consumerBuilder(TrackedTestTraffic traffic) {
+    return consumerBuilder(traffic.topicAndGroups(), fixture().config());
   }
 
-  private ConsumerBuilder consumerBuilder(Place place, TransportConfig config) {
+  private ConsumerBuilder consumerBuilder(TopicAndGroups place, TransportConfig config) {
     return new ConsumerBuilder(connect(config), place.topic(), place.group()).retry(RETRY_FOREVER);
   }
 
@@ -89,7 +91,8 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   }
 
   /** A handler that fails for one key while the condition is true. */
-  private static Handler handlerFailingWhile(BooleanSupplier isKeyFailing, Traffic traffic) {
+  private static Handler handlerFailingWhile(
+      BooleanSupplier isKeyFailing, TrackedTestTraffic traffic) {
     return message -> {
       if (message.key().orElseThrow().equals(FAILING_KEY) && isKeyFailing.getAsBoolean()) {
         throw new IOException("this key fails on purpose");
@@ -110,7 +113,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
 
   @Test
   final void aKeyThatFailsBehindAFullMemoryDelaysNoOtherLaneAndIsNamed() {
-    Traffic traffic = newTraffic();
+    TrackedTestTraffic traffic = newTraffic();
     AtomicBoolean broken = new AtomicBoolean(true);
     traffic.sendKeyByKey(List.of(FAILING_KEY), backlog());
     ReliableConsumer consumer =
@@ -126,7 +129,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
     traffic.sendAcrossKeysOfLane(0, 2 * consecutiveMessagesPerKey());
     traffic.sendAcrossKeysOfLane(2, 2 * consecutiveMessagesPerKey());
     traffic.awaitHandled(
-        "the other lanes", Traffic.keyFilterForLanes(lane -> lane != FAILING_LANE));
+        "the other lanes", TrackedTestTraffic.keyFilterForLanes(lane -> lane != FAILING_LANE));
     env()
         .await(
             "health to name them still",
@@ -139,8 +142,9 @@ public abstract class IsolationConformance extends SendIsolationConformance {
 
   @Test
   final void otherKeysOfALaneContinueBehindAFailingKey() {
-    Assumptions.assumeFalse(laneWaitsForSettledBatch(), "a lane waits until its batch is settled");
-    Traffic traffic = newTraffic();
+    Assumptions.assumeFalse(
+        unsettledMessageBlocksLane(), "a lane waits until its batch is settled");
+    TrackedTestTraffic traffic = newTraffic();
     traffic.sendKeyByKey(List.of(FAILING_KEY), consecutiveMessagesPerKey());
     traffic.sendAcrossKeysOfLane(FAILING_LANE, 2 * consecutiveMessagesPerKey());
     startConsumer(consumerBuilder(traffic), handlerFailingWhile(() -> true, traffic));
@@ -149,7 +153,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
 
   @Test
   final void aLaneThatStopsAtALimitOfTheTransportIsNamed() {
-    Traffic traffic = newTraffic();
+    TrackedTestTraffic traffic = newTraffic();
     AtomicBoolean broken = new AtomicBoolean(true);
     traffic.sendKeyByKey(List.of(FAILING_KEY), 2 * consecutiveMessagesPerKey());
     traffic.sendAcrossKeysOfLane(FAILING_LANE, consecutiveMessagesPerKey());
@@ -158,7 +162,8 @@ public abstract class IsolationConformance extends SendIsolationConformance {
         startConsumer(
             consumerBuilder(traffic).maxSpan(consecutiveMessagesPerKey()),
             handlerFailingWhile(broken::get, traffic));
-    traffic.awaitHandled("the other lane", Traffic.keyFilterForLanes(lane -> lane != FAILING_LANE));
+    traffic.awaitHandled(
+        "the other lane", TrackedTestTraffic.keyFilterForLanes(lane -> lane != FAILING_LANE));
     env()
         .await(
             "the other keys of the lane to be handled, or health to name key and lane",
@@ -173,12 +178,12 @@ public abstract class IsolationConformance extends SendIsolationConformance {
 
   @Test
   final void aBacklogWithRunsOfOneKeyIsHandledOnSeveralLanesAndKeysAtOnce() {
-    Traffic traffic = newTraffic();
+    TrackedTestTraffic traffic = newTraffic();
     int length = usesDefaultConsumerLimits() ? 250 : 20;
-    int keysAtOnce = laneWaitsForSettledBatch() ? 1 : 2;
+    int keysAtOnce = unsettledMessageBlocksLane() ? 1 : 2;
     Set<String> first = new HashSet<>();
-    for (int lane = 0; lane < Traffic.LANES; lane++) {
-      List<String> keys = Traffic.keysInLane("run", lane, backlog() / length);
+    for (int lane = 0; lane < TrackedTestTraffic.LANES; lane++) {
+      List<String> keys = TrackedTestTraffic.keysInLane("run", lane, backlog() / length);
       traffic.sendKeyByKey(keys, length);
       first.addAll(keys.subList(0, keysAtOnce));
     }
@@ -205,7 +210,7 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   @Test
   @Tag("long")
   final void aMessageThatWaitsForItsRetryIsDegradedAndNotStuck() {
-    Traffic traffic = newTraffic();
+    TrackedTestTraffic traffic = newTraffic();
     Duration stuckAfter = Duration.ofSeconds(1);
     CountDownLatch failed = new CountDownLatch(1);
     traffic.sendKeyByKey(List.of(FAILING_KEY), 1);
@@ -231,17 +236,18 @@ public abstract class IsolationConformance extends SendIsolationConformance {
   final void anUnreachableBrokerShowsInHealthUntilItIsBack() {
     boolean proxied = fixture().proxied().isPresent();
     BrokerFault outage = faultOrSkip(proxied ? FaultKind.UNREACHABLE : FaultKind.KILLED);
-    Traffic traffic = newTraffic();
+    TrackedTestTraffic traffic = newTraffic();
     ReliableConsumer consumer =
         startConsumer(
-            consumerBuilder(traffic.place(), configThroughProxy()), traffic::recordHandled);
+            consumerBuilder(traffic.topicAndGroups(), configThroughProxy()),
+            traffic::recordHandled);
     traffic.sendAcrossKeysOfLane(0, 20);
     traffic.awaitHandled("the messages before the outage", key -> true);
     awaitStatus(consumer, Status.UP);
     outage.strike();
     awaitStatus(consumer, Status.DEGRADED);
     outage.heal();
-    for (int lane = 0; lane < Traffic.LANES; lane++) {
+    for (int lane = 0; lane < TrackedTestTraffic.LANES; lane++) {
       traffic.sendAcrossKeysOfLane(lane, 20);
     }
     traffic.awaitHandled("the messages after the outage", key -> true);

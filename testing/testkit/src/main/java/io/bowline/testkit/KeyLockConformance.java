@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.lock.HeldLock;
 import io.bowline.lock.KeyLock;
-import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -139,7 +139,7 @@ public abstract class KeyLockConformance {
     AtomicInteger together = new AtomicInteger();
     List<Long> tokens = Collections.synchronizedList(new ArrayList<>());
     CyclicBarrier start = new CyclicBarrier(THREADS);
-    Concurrently.callAll(
+    ConcurrentTaskRunner.callAll(
         THREADS,
         patience(),
         thread -> {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.sequence.KeySequences;
 import io.bowline.sequence.SequenceKey;
-import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -209,6 +209,7 @@ public abstract class KeySequencesConformance {
   private List<List<Long>> drawNumbersConcurrently(Function<KeySequences, List<Long>> drawNumbers)
       throws Exception {
     List<KeySequences> stores = List.of(open(), open());
-    return Concurrently.callAll(THREADS, thread -> drawNumbers.apply(stores.get(thread % 2)));
+    return ConcurrentTaskRunner.callAll(
+        THREADS, thread -> drawNumbers.apply(stores.get(thread % 2)));
   }
 }

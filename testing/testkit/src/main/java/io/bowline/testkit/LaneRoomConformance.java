@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.ConsumerBuilder;
-import io.bowline.testkit.engine.broker.Arrival;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
-import io.bowline.testkit.engine.broker.Samples;
-import io.bowline.testkit.engine.broker.Traffic;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordedDelivery;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
+import io.bowline.testkit.engine.broker.SampleMessages;
+import io.bowline.testkit.engine.broker.TrackedTestTraffic;
 import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.BrokerState;
 import io.bowline.transport.Connected;
@@ -18,7 +18,7 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportConfig;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -67,11 +67,11 @@ abstract class LaneRoomConformance extends FaultConformance {
     return new Connected(env().connect(reporting), reporting, opened -> {});
   }
 
-  final Traffic newTraffic() {
-    return new Traffic(env(), env().defaultConnection());
+  final TrackedTestTraffic newTraffic() {
+    return new TrackedTestTraffic(env(), env().defaultConnection());
   }
 
-  final Subscription subscribe(Place place) {
+  final Subscription subscribe(TopicAndGroups place) {
     SubscriptionSpec spec =
         new SubscriptionSpec(place.topic(), place.group(), maxMessagesInMemory(64));
     return env().transport().subscribe(spec, new IgnoringListener());
@@ -85,12 +85,12 @@ abstract class LaneRoomConformance extends FaultConformance {
       Subscription subscription,
       int maxDeliveries,
       IntUnaryOperator capacityOfLane,
-      Traffic traffic) {
+      TrackedTestTraffic traffic) {
     List<Delivery> polled = subscription.poll(maxDeliveries, capacityOfLane, POLL_WAIT);
     assertTrue(
         polled.size() <= maxDeliveries,
         () -> polled.size() + " deliveries for a max of " + maxDeliveries);
-    int[] counts = new int[Traffic.LANES];
+    int[] counts = new int[TrackedTestTraffic.LANES];
     for (Delivery delivery : polled) {
       int lane = delivery.lane();
       counts[lane]++;
@@ -109,7 +109,7 @@ abstract class LaneRoomConformance extends FaultConformance {
 
   /** Takes messages until a poll returns none. */
   private static void pollUntilEmpty(
-      Subscription subscription, IntUnaryOperator capacityOfLane, Traffic traffic) {
+      Subscription subscription, IntUnaryOperator capacityOfLane, TrackedTestTraffic traffic) {
     List<Delivery> polled;
     do {
       polled = pollAndAccept(subscription, MAX_DELIVERIES_PER_POLL, capacityOfLane, traffic);
@@ -118,9 +118,9 @@ abstract class LaneRoomConformance extends FaultConformance {
 
   @Test
   final void aLaneWithoutRoomWaitsAloneAndContinuesInOrder() {
-    Traffic traffic = newTraffic();
+    TrackedTestTraffic traffic = newTraffic();
     traffic.sendAcrossKeysOfLane(0, backlog());
-    try (Subscription subscription = subscribe(traffic.place())) {
+    try (Subscription subscription = subscribe(traffic.topicAndGroups())) {
       // The test takes only a few messages of lane 0, so that the lane is then paused while the
       // transport still has prefetched messages of it.
       env()
@@ -131,18 +131,18 @@ abstract class LaneRoomConformance extends FaultConformance {
                       .isEmpty(),
               () -> "none");
       assertEquals(
-          Traffic.LANES,
-          Capabilities.lanePausing(subscription).laneCount(),
+          TrackedTestTraffic.LANES,
+          TransportCapabilityLookup.lanePausing(subscription).laneCount(),
           "lanes that can be paused");
       traffic.sendAcrossKeysOfLane(1, 100);
       traffic.sendAcrossKeysOfLane(2, 100);
       traffic.awaitHandled(
           "the lanes with room",
-          Traffic.keyFilterForLanes(lane -> lane != 0),
+          TrackedTestTraffic.keyFilterForLanes(lane -> lane != 0),
           () -> pollUntilEmpty(subscription, lane -> lane * 7, traffic));
       traffic.awaitHandled(
           "the lane that has room again",
-          Traffic.keyFilterForLanes(lane -> lane == 0),
+          TrackedTestTraffic.keyFilterForLanes(lane -> lane == 0),
           () -> pollUntilEmpty(subscription, lane -> MAX_DELIVERIES_PER_POLL / 2, traffic));
     }
   }
@@ -150,12 +150,12 @@ abstract class LaneRoomConformance extends FaultConformance {
   @Test
   @Tag("long")
   final void aLaneThatNeverRunsEmptyLetsTheOthersTakeTurns() {
-    Traffic traffic = newTraffic();
-    for (int lane = 0; lane < Traffic.LANES; lane++) {
+    TrackedTestTraffic traffic = newTraffic();
+    for (int lane = 0; lane < TrackedTestTraffic.LANES; lane++) {
       traffic.sendAcrossKeysOfLane(lane, 20);
     }
-    int[] counts = new int[Traffic.LANES];
-    try (Subscription subscription = subscribe(traffic.place())) {
+    int[] counts = new int[TrackedTestTraffic.LANES];
+    try (Subscription subscription = subscribe(traffic.topicAndGroups())) {
       env()
           .await(
               "10 deliveries of each lane",
@@ -173,19 +173,20 @@ abstract class LaneRoomConformance extends FaultConformance {
   @Test
   final void theSizeOfADeliveryCountsBodyKeyAndHeaders() {
     int part = 3_000;
-    Place place = env().createTopic(1);
-    Outgoing small = Samples.message(place.topic(), 0, "small");
+    TopicAndGroups place = env().createTopic(1);
+    Outgoing small = SampleMessages.message(place.topic(), 0, "small");
     Outgoing plain =
-        Samples.message(place.topic(), 0, "k".repeat(part), Samples.bytesOfEveryValue(part));
+        SampleMessages.message(
+            place.topic(), 0, "k".repeat(part), SampleMessages.bytesOfEveryValue(part));
     Map<String, String> headers = new HashMap<>(plain.headers());
     headers.put("note", "h".repeat(part));
     Outgoing large =
         new Outgoing(plain.messageId(), plain.topic(), 0, plain.key(), headers, plain.body());
     env().awaitReceipt(env().transport().send(small));
     env().awaitReceipt(env().transport().send(large));
-    Member member = env().startAcceptingMember(place);
+    RecordingGroupMember member = env().startAcceptingMember(place);
     env().await("both messages", () -> member.arrivals().size() >= 2, member::receivedTexts);
-    for (Arrival arrival : member.arrivals()) {
+    for (RecordedDelivery arrival : member.arrivals()) {
       int size = arrival.delivery().size();
       if (arrival.delivery().key() == null) {
         assertTrue(size > 0 && size < part, () -> "a small message has the size " + size);

@@ -18,10 +18,10 @@ import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKey;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.telemetry.Telemetry;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Interceptor;
-import io.bowline.testkit.engine.broker.Member;
-import io.bowline.testkit.engine.broker.Traffic;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.CallInterceptor;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
+import io.bowline.testkit.engine.broker.TrackedTestTraffic;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Subscription;
@@ -97,16 +97,16 @@ public abstract class LongRetryConformance extends Conformance {
     return new Connected(transport, fixture().config(), opened -> {});
   }
 
-  private Traffic newTraffic() {
-    return new Traffic(env(), env().defaultConnection());
+  private TrackedTestTraffic newTraffic() {
+    return new TrackedTestTraffic(env(), env().defaultConnection());
   }
 
   /** A member with a connection of its own, whose failed messages wait in the store. */
-  private ConsumerBuilder memberBuilder(Place place) {
+  private ConsumerBuilder memberBuilder(TopicAndGroups place) {
     return memberBuilder(toConnected(env().connect(fixture().config())), place);
   }
 
-  private ConsumerBuilder memberBuilder(Connected broker, Place place) {
+  private ConsumerBuilder memberBuilder(Connected broker, TopicAndGroups place) {
     return new ConsumerBuilder(broker, place.topic(), place.group())
         .retry(Retry.attempts(3).backoff(BACKOFF, BACKOFF))
         .retryStore(store, Duration.ofSeconds(1));
@@ -118,13 +118,13 @@ public abstract class LongRetryConformance extends Conformance {
     return consumer;
   }
 
-  private StoredKeys storedKeysOf(Place place) {
+  private StoredKeys storedKeysOf(TopicAndGroups place) {
     return store.keys(place.topic(), place.group());
   }
 
   /** Waits until each sent message has been handled or is in the retry store. */
-  private void awaitHandledOrStored(Traffic traffic) {
-    StoredKeys stored = storedKeysOf(traffic.place());
+  private void awaitHandledOrStored(TrackedTestTraffic traffic) {
+    StoredKeys stored = storedKeysOf(traffic.topicAndGroups());
     Predicate<Map.Entry<String, Integer>> isStored =
         left ->
             stored.messages(left.getKey(), Integer.MAX_VALUE).stream()
@@ -144,12 +144,12 @@ public abstract class LongRetryConformance extends Conformance {
   }
 
   /** Closes the last member, and checks that it has left nothing at the broker. */
-  private void closeAndAssertAllAcknowledged(Place place, ReliableConsumer lastMember) {
+  private void closeAndAssertAllAcknowledged(TopicAndGroups place, ReliableConsumer lastMember) {
     awaitNoBacklog(place); // some brokers omit delivered messages from the backlog
     assertEquals(0, lastMember.close(fixture().patience()).returned(), "returned to the broker");
   }
 
-  private void awaitNoBacklog(Place place) {
+  private void awaitNoBacklog(TopicAndGroups place) {
     BrokerAdmin admin = env().transport().admin();
     env()
         .await(
@@ -158,22 +158,22 @@ public abstract class LongRetryConformance extends Conformance {
             () -> admin.backlog(place.topic(), place.group()));
   }
 
-  private void awaitRetryStoreDrained(Traffic traffic) {
+  private void awaitRetryStoreDrained(TrackedTestTraffic traffic) {
     traffic.awaitHandled("the stored messages", any -> true);
-    StoredKeys stored = storedKeysOf(traffic.place());
+    StoredKeys stored = storedKeysOf(traffic.topicAndGroups());
     env().await("an empty store", () -> stored.summary().messages() == 0, stored::summary);
   }
 
   @Test
   final void aLaneContinuesPastAFailingKeyWithMoreMessagesThanFitIntoMemory() {
-    Traffic traffic = newTraffic();
-    String failing = Traffic.keysInLane("failing", 1, 1).get(0);
+    TrackedTestTraffic traffic = newTraffic();
+    String failing = TrackedTestTraffic.keysInLane("failing", 1, 1).get(0);
     AtomicBoolean broken = new AtomicBoolean(true);
     traffic.sendKeyByKey(List.of(failing), 3 * MAX_MESSAGES_IN_MEMORY);
     traffic.sendAcrossKeysOfLane(1, MAX_MESSAGES_IN_MEMORY);
     ReliableConsumer consumer =
         startMember(
-            memberBuilder(traffic.place())
+            memberBuilder(traffic.topicAndGroups())
                 .maxInMemory(MAX_MESSAGES_IN_MEMORY, ConsumerBuilder.DEFAULT_MAX_BYTES),
             message -> {
               boolean first = message.text().equals("1");
@@ -184,26 +184,27 @@ public abstract class LongRetryConformance extends Conformance {
             });
     traffic.awaitHandled("the other keys of the lane", key -> !key.equals(failing));
     awaitHandledOrStored(traffic);
-    awaitNoBacklog(traffic.place());
+    awaitNoBacklog(traffic.topicAndGroups());
     assertEquals(
         Map.of(failing, 3 * MAX_MESSAGES_IN_MEMORY), traffic.unhandledCountsByKey(any -> true));
     broken.set(false);
     advanceClockPastBackoffs();
     awaitRetryStoreDrained(traffic);
-    closeAndAssertAllAcknowledged(traffic.place(), consumer);
+    closeAndAssertAllAcknowledged(traffic.topicAndGroups(), consumer);
   }
 
   @Test
   final void aMemberThatGetsALaneBackOvertakesNothingThatAnotherHasStored() {
-    Traffic traffic = newTraffic();
-    StoredKeys stored = storedKeysOf(traffic.place());
-    ReliableConsumer first = startMember(memberBuilder(traffic.place()), traffic::recordHandled);
+    TrackedTestTraffic traffic = newTraffic();
+    StoredKeys stored = storedKeysOf(traffic.topicAndGroups());
+    ReliableConsumer first =
+        startMember(memberBuilder(traffic.topicAndGroups()), traffic::recordHandled);
     traffic.sendKeyByKey(keyOfEachLane("before"), 1);
     traffic.awaitHandled("a message of each lane", any -> true);
 
     ReliableConsumer second =
         startMember(
-            memberBuilder(traffic.place()),
+            memberBuilder(traffic.topicAndGroups()),
             message -> {
               throw new IOException("this member fails on purpose");
             });
@@ -215,7 +216,7 @@ public abstract class LongRetryConformance extends Conformance {
               List<String> more = keyOfEachLane("key" + keys.size());
               keys.addAll(more);
               traffic.sendKeyByKey(more, 1);
-              return stored.summary().keys() >= Traffic.LANES;
+              return stored.summary().keys() >= TrackedTestTraffic.LANES;
             },
             stored::summary);
     second.close(fixture().patience());
@@ -225,32 +226,34 @@ public abstract class LongRetryConformance extends Conformance {
     awaitHandledOrStored(traffic);
     advanceClockPastBackoffs();
     awaitRetryStoreDrained(traffic);
-    closeAndAssertAllAcknowledged(traffic.place(), first);
+    closeAndAssertAllAcknowledged(traffic.topicAndGroups(), first);
   }
 
   private static List<String> keyOfEachLane(String keyPrefix) {
     List<String> keys = new ArrayList<>();
-    for (int lane = 0; lane < Traffic.LANES; lane++) {
-      keys.addAll(Traffic.keysInLane(keyPrefix, lane, 1));
+    for (int lane = 0; lane < TrackedTestTraffic.LANES; lane++) {
+      keys.addAll(TrackedTestTraffic.keysInLane(keyPrefix, lane, 1));
     }
     return keys;
   }
 
   @Test
   final void parkedKeysSurviveARestartAndAreEditedRetriedAndSkippedForOneGroup() {
-    Traffic traffic = newTraffic();
-    Place place = traffic.place();
-    Place other = place.withGroup(place.group() + "-other");
-    Place dead = env().createTopic(1);
+    TrackedTestTraffic traffic = newTraffic();
+    TopicAndGroups place = traffic.topicAndGroups();
+    TopicAndGroups other = place.withGroup(place.group() + "-other");
+    TopicAndGroups dead = env().createTopic(1);
     env()
         .transport()
         .admin()
-        .ensure(new TopicSpec(place.topic(), Traffic.LANES, List.of(place.group(), other.group())));
+        .ensure(
+            new TopicSpec(
+                place.topic(), TrackedTestTraffic.LANES, List.of(place.group(), other.group())));
     StoredKeys stored = storedKeysOf(place);
     List<String> keys = List.of("edited", "retried", "skipped");
     Set<String> failing = ConcurrentHashMap.newKeySet();
     failing.addAll(keys);
-    Texts ours = new Texts();
+    RecordingHandler ours = new RecordingHandler();
     Handler handler =
         message -> {
           if (message.text().equals("1") && failing.contains(message.key().orElseThrow())) {
@@ -266,7 +269,7 @@ public abstract class LongRetryConformance extends Conformance {
     before.close(fixture().patience());
     ReliableConsumer after =
         startMember(memberBuilder(place).deadLetters(dead.topic()).parkKey(), handler);
-    Texts theirs = new Texts();
+    RecordingHandler theirs = new RecordingHandler();
     ReliableConsumer neighbour =
         startMember(memberBuilder(other).deadLetters(dead.topic()).parkKey(), theirs);
     traffic.sendKeyByKey(keys, 1);
@@ -301,7 +304,7 @@ public abstract class LongRetryConformance extends Conformance {
   }
 
   /** A handler that records its messages. */
-  private static final class Texts implements Handler {
+  private static final class RecordingHandler implements Handler {
     private final Queue<Received> handled = new ConcurrentLinkedQueue<>();
 
     @Override
@@ -320,8 +323,8 @@ public abstract class LongRetryConformance extends Conformance {
     }
   }
 
-  private List<Received> awaitDeadLetters(Place deadLetterPlace, int count) {
-    Member reader = env().startAcceptingMember(deadLetterPlace);
+  private List<Received> awaitDeadLetters(TopicAndGroups deadLetterPlace, int count) {
+    RecordingGroupMember reader = env().startAcceptingMember(deadLetterPlace);
     env()
         .await(
             count + " dead letters",
@@ -334,19 +337,19 @@ public abstract class LongRetryConformance extends Conformance {
   final void aStoredMessageOfAnotherClientMakesTheSameDeadLetterAsOneThatWasNotStored() {
     Optional<PlainClient> client = fixture().plainClient();
     Assumptions.assumeTrue(client.isPresent(), "the fixture has no plain client");
-    Place place = env().createTopic(1, 2);
+    TopicAndGroups place = env().createTopic(1, 2);
     int count;
     try (PlainClient plain = client.get()) {
       count = plain.features().size();
       plain.features().forEach(feature -> plain.write(place.topic(), feature));
     }
-    Place direct = env().createTopic(1);
+    TopicAndGroups direct = env().createTopic(1);
     startMember(
         memberBuilder(place.withGroup(place.groups().get(1))).deadLetters(direct.topic()),
         message -> {
           throw new Unprocessable("it fails on purpose");
         });
-    Place indirect = env().createTopic(1);
+    TopicAndGroups indirect = env().createTopic(1);
     Set<String> delivered = ConcurrentHashMap.newKeySet();
     AtomicBoolean waits = new AtomicBoolean(true);
     startMember(
@@ -410,9 +413,9 @@ public abstract class LongRetryConformance extends Conformance {
 
   @Test
   final void healthyMessagesCostNoCallOfTheStoreExceptOneForEachPollOfSharedLanes() {
-    Traffic traffic = newTraffic();
+    TrackedTestTraffic traffic = newTraffic();
     Map<String, Integer> calls = new ConcurrentHashMap<>();
-    Interceptor counter =
+    CallInterceptor counter =
         (method, call) -> {
           Object result = call.proceed();
           boolean emptyPoll = method.equals("poll") && List.of().equals(result);
@@ -431,9 +434,9 @@ public abstract class LongRetryConformance extends Conformance {
     store = counter.wrap(RetryStore.class, store);
     long start = System.nanoTime();
     ReliableConsumer consumer =
-        startMember(memberBuilder(broker, traffic.place()), traffic::recordHandled);
-    for (int round = 0; round < 3 * Traffic.LANES; round++) {
-      traffic.sendAcrossKeysOfLane(round % Traffic.LANES, 40);
+        startMember(memberBuilder(broker, traffic.topicAndGroups()), traffic::recordHandled);
+    for (int round = 0; round < 3 * TrackedTestTraffic.LANES; round++) {
+      traffic.sendAcrossKeysOfLane(round % TrackedTestTraffic.LANES, 40);
       traffic.awaitHandled("healthy messages", any -> true);
     }
     Counter assigned = meters.get("bowline.consumer.lanes").tag("change", "assigned").counter();

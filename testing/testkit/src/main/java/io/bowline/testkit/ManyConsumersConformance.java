@@ -8,7 +8,7 @@ import io.bowline.Bowline;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import io.bowline.transport.TransportConfig;
@@ -47,7 +47,8 @@ public abstract class ManyConsumersConformance extends Conformance {
     Optional<Proxied> proxied = fixture().proxied();
     assumeTrue(proxied.isPresent(), "this broker has no proxy");
     FaultProxy link = proxied.orElseThrow().proxy();
-    List<Place> places = Stream.generate(() -> env().createTopic(LANES)).limit(CONSUMERS).toList();
+    List<TopicAndGroups> places =
+        Stream.generate(() -> env().createTopic(LANES)).limit(CONSUMERS).toList();
     env().addCleanup(link::forward);
     link.latency(SIMULATED_ROUND_TRIP.dividedBy(2));
 
@@ -56,7 +57,7 @@ public abstract class ManyConsumersConformance extends Conformance {
     env().addCleanup(service::close);
     Set<String> handled = ConcurrentHashMap.newKeySet();
     List<ReliableConsumer> consumers = new ArrayList<>();
-    for (Place place : places) {
+    for (TopicAndGroups place : places) {
       consumers.add(
           service.consumer(place.topic(), place.group()).start(one -> handled.add(one.text())));
     }
@@ -84,8 +85,8 @@ public abstract class ManyConsumersConformance extends Conformance {
   }
 
   private void sendToEachAndAwaitHandled(
-      List<Place> places, String text, Set<String> handledTexts) {
-    List<String> topics = places.stream().map(Place::topic).toList();
+      List<TopicAndGroups> places, String text, Set<String> handledTexts) {
+    List<String> topics = places.stream().map(TopicAndGroups::topic).toList();
     places.forEach(to -> env().awaitReceipt(env().sendKeyed(to, "k", to.topic() + text)));
     Patience.until(
         env().awaitTimeout(),

@@ -14,9 +14,9 @@ import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.retry.Retry;
 import io.bowline.telemetry.Telemetry;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
-import io.bowline.testkit.engine.broker.Traffic;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
+import io.bowline.testkit.engine.broker.TrackedTestTraffic;
 import io.bowline.testkit.memory.InMemoryOutboxStore;
 import io.bowline.transport.BrokerState;
 import io.bowline.transport.Connected;
@@ -65,8 +65,8 @@ public abstract class OutageConformance extends FaultConformance {
   @Test
   final void anOfflineTopicLeavesRoomInTheWindowForOthers() {
     int window = isLongRun() ? ProducerBuilder.DEFAULT_WINDOW_MESSAGES : 512;
-    Place offline = env().createTopic(Traffic.LANES);
-    Place healthy = env().createTopic(Traffic.LANES);
+    TopicAndGroups offline = env().createTopic(TrackedTestTraffic.LANES);
+    TopicAndGroups healthy = env().createTopic(TrackedTestTraffic.LANES);
     List<String> keys = endlessKeys().limit(KEYS).toList();
     ReliableProducer producer =
         openProducer(producerBuilder().window(window, ProducerBuilder.DEFAULT_WINDOW_BYTES));
@@ -97,9 +97,10 @@ public abstract class OutageConformance extends FaultConformance {
 
   @Test
   final void aRefusedLanePausesAndProbesWhileOthersContinue() {
-    Place place = env().createTopic(Traffic.LANES);
+    TopicAndGroups place = env().createTopic(TrackedTestTraffic.LANES);
     Optional<BrokerFault> ofLane = fixture().laneOutage(place.topic(), 0);
-    Place healthy = ofLane.isPresent() ? place : env().createTopic(Traffic.LANES);
+    TopicAndGroups healthy =
+        ofLane.isPresent() ? place : env().createTopic(TrackedTestTraffic.LANES);
     MeterRegistry meters = new SimpleMeterRegistry();
     // A client may repeat a refused send by itself until the confirm timeout.
     Connected broker = connect(fixture().config().confirmTimeout(shortTimeout()));
@@ -108,7 +109,8 @@ public abstract class OutageConformance extends FaultConformance {
     Gauge paused = meters.get("bowline.producer.paused.lanes").gauge();
     env().awaitReceipt(producer.send(warmUpMessage(place)));
     BrokerFault outage = startOutageOrSkip(ofLane.or(() -> fixture().topicOutage(place.topic())));
-    List<Message> refused = messagesWithKeys(place, Traffic.keysInLane("refused", 0, 50), 150);
+    List<Message> refused =
+        messagesWithKeys(place, TrackedTestTraffic.keysInLane("refused", 0, 50), 150);
     long begun = System.nanoTime();
     List<CompletableFuture<Receipt>> waiting = refused.stream().map(producer::send).toList();
     env().await("the lane to pause", () -> paused.value() > 0, () -> "no paused lane");
@@ -116,7 +118,7 @@ public abstract class OutageConformance extends FaultConformance {
     double retries =
         meters.get("bowline.producer.retries").tag("topic", place.topic()).counter().count();
     assertTrue(retries <= maxExpectedAttempts(refused, begun), () -> retries + " attempts failed");
-    messagesWithKeys(healthy, Traffic.keysInLane("healthy", 1, 50), 150).stream()
+    messagesWithKeys(healthy, TrackedTestTraffic.keysInLane("healthy", 1, 50), 150).stream()
         .map(producer::send)
         .toList()
         .forEach(env()::awaitReceipt);
@@ -136,8 +138,8 @@ public abstract class OutageConformance extends FaultConformance {
 
   @Test
   final void aRelayPassesAnOfflineTopicAndParksOnlyAFaultyMessage() {
-    Place offline = env().createTopic(Traffic.LANES);
-    Place healthy = env().createTopic(Traffic.LANES);
+    TopicAndGroups offline = env().createTopic(TrackedTestTraffic.LANES);
+    TopicAndGroups healthy = env().createTopic(TrackedTestTraffic.LANES);
     InMemoryOutboxStore outbox = new InMemoryOutboxStore("orders");
     ProducerBuilder producer = producerBuilder().window(KEYS / 2, 2L * fixture().tooLarge());
     OutboxRelay relay = OutboxRelay.of(outbox, producer).backoff(BACKOFF, BACKOFF).start();
@@ -201,7 +203,7 @@ public abstract class OutageConformance extends FaultConformance {
    * Returns the message that is sent before an outage. A client that first uses a topic during an
    * outage may be slow to notice that the outage has ended.
    */
-  private static Message warmUpMessage(Place place) {
+  private static Message warmUpMessage(TopicAndGroups place) {
     return Message.to(place.topic()).id("first").text("first");
   }
 
@@ -213,7 +215,8 @@ public abstract class OutageConformance extends FaultConformance {
    * Builds messages that cycle through the given keys. Each has a unique text, which begins with
    * its key.
    */
-  private static List<Message> messagesWithKeys(Place place, List<String> keys, int count) {
+  private static List<Message> messagesWithKeys(
+      TopicAndGroups place, List<String> keys, int count) {
     List<Message> messages = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       String key = keys.get(i % keys.size());
@@ -239,9 +242,9 @@ public abstract class OutageConformance extends FaultConformance {
   }
 
   /** Waits for these messages, and checks the order in which those of each key first arrive. */
-  private Member receiveAndAssertKeyOrder(Place place, List<Message> sent) {
+  private RecordingGroupMember receiveAndAssertKeyOrder(TopicAndGroups place, List<Message> sent) {
     List<String> texts = sent.stream().map(one -> new String(one.body(), UTF_8)).toList();
-    Member member = env().startAcceptingMember(place);
+    RecordingGroupMember member = env().startAcceptingMember(place);
     env().awaitTexts(member, texts.toArray(String[]::new));
     assertEquals(
         groupByKey(texts.stream()),

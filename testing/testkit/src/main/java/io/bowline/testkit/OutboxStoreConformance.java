@@ -21,7 +21,7 @@ import io.bowline.outbox.Pending;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
 import io.bowline.sequence.SequenceKey;
-import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -152,7 +152,7 @@ public abstract class OutboxStoreConformance {
 
   private static Map<LaneLease, List<OutboxRow>> readFirstRows(
       OutboxStore store, List<LaneLease> leases, int maxRowsPerLane, long maxBytes) {
-    return readRowsNotInMemory(
+    return readRowsNewToRelay(
         store,
         leases.stream().map(lease -> new LaneRead(lease, Map.of(), 0, maxRowsPerLane)).toList(),
         maxBytes);
@@ -160,7 +160,7 @@ public abstract class OutboxStoreConformance {
 
   /** Reads lanes from their start, by the method that a relay calls. */
   @SuppressWarnings("deprecation") // a store that cannot seek has no newer way to read
-  private static Map<LaneLease, List<OutboxRow>> readRowsNotInMemory(
+  private static Map<LaneLease, List<OutboxRow>> readRowsNewToRelay(
       OutboxStore store, List<LaneRead> lanes, long maxBytes) {
     return store instanceof SeekableOutboxStore seekable
         ? seekable.readFrom(lanes.stream().map(LaneSeek::fromStart).toList(), maxBytes).rows()
@@ -232,7 +232,7 @@ public abstract class OutboxStoreConformance {
   @Test
   final void ofRelaysThatTakeAtOnceOneHasEachLane() throws Exception {
     List<LaneLease> taken =
-        Concurrently.callAllAndFlatten(
+        ConcurrentTaskRunner.callAllAndFlatten(
             4, thread -> leaseAllFreeLanes(openStore(), newRelayName(), LONG_LEASE));
     assertEquals(openStore().lanes(), taken.stream().map(LaneLease::lane).distinct().count());
     assertEquals(openStore().lanes(), taken.size());
@@ -372,11 +372,11 @@ public abstract class OutboxStoreConformance {
         Map.of(rows.get(1), "2", rows.get(2), "3", rows.get(3), "4", rows.get(4), longId);
     assertEquals(
         List.of("late", "restored", "new"),
-        readMessageIdsNotInMemory(store, lane, known, MANY_ROWS, NO_BYTE_LIMIT));
+        readMessageIdsNewToRelay(store, lane, known, MANY_ROWS, NO_BYTE_LIMIT));
     assertEquals(
         List.of("late", "restored"),
-        readMessageIdsNotInMemory(store, lane, known, 2, NO_BYTE_LIMIT));
-    assertEquals(List.of("late"), readMessageIdsNotInMemory(store, lane, Map.of(), MANY_ROWS, 1));
+        readMessageIdsNewToRelay(store, lane, known, 2, NO_BYTE_LIMIT));
+    assertEquals(List.of("late"), readMessageIdsNewToRelay(store, lane, Map.of(), MANY_ROWS, 1));
   }
 
   @Test
@@ -387,11 +387,11 @@ public abstract class OutboxStoreConformance {
     LaneLease lane = onlyLaneWithMessages(store, leases);
     List<OutboxRow> rows = readAllRows(store, lane);
     Map<Long, String> known = new HashMap<>(Map.of(rows.get(0).id(), "1", rows.get(1).id(), "2"));
-    assertEquals(List.of("3"), readMessageIdsNotInMemory(store, lane, known, 1, NO_BYTE_LIMIT));
+    assertEquals(List.of("3"), readMessageIdsNewToRelay(store, lane, known, 1, NO_BYTE_LIMIT));
     known.put(rows.get(2).id(), "3");
     assertEquals(
         Map.of(),
-        readRowsNotInMemory(store, List.of(new LaneRead(lane, known, 0, 1)), NO_BYTE_LIMIT));
+        readRowsNewToRelay(store, List.of(new LaneRead(lane, known, 0, 1)), NO_BYTE_LIMIT));
 
     appendMessages(
         IntStream.range(0, 64)
@@ -403,7 +403,7 @@ public abstract class OutboxStoreConformance {
             .flatMap(ready -> leases.stream().filter(lease -> lease.lane() == ready))
             .map(lease -> new LaneRead(lease, Map.of(), 0, MANY_ROWS))
             .toList();
-    Map<LaneLease, List<OutboxRow>> cut = readRowsNotInMemory(store, descending, 1);
+    Map<LaneLease, List<OutboxRow>> cut = readRowsNewToRelay(store, descending, 1);
     assertEquals(descending.size(), cut.size(), "lanes with rows, also if no bytes were left");
     assertEquals(1, cut.getOrDefault(descending.get(0).lease(), List.of()).size());
   }
@@ -444,7 +444,7 @@ public abstract class OutboxStoreConformance {
     for (int round = 0; round < 2; round++) {
       List<LaneRead> lanes = new ArrayList<>();
       known.forEach((lease, rows) -> lanes.add(new LaneRead(lease, Map.copyOf(rows), 0, 1)));
-      Map<LaneLease, List<OutboxRow>> found = readRowsNotInMemory(store, lanes, NO_BYTE_LIMIT);
+      Map<LaneLease, List<OutboxRow>> found = readRowsNewToRelay(store, lanes, NO_BYTE_LIMIT);
       known.forEach(
           (lease, rows) ->
               found
@@ -455,7 +455,7 @@ public abstract class OutboxStoreConformance {
     return reads().orElseThrow() - before;
   }
 
-  private static List<String> readMessageIdsNotInMemory(
+  private static List<String> readMessageIdsNewToRelay(
       OutboxStore store,
       LaneLease lane,
       Map<Long, String> rowsInMemory,
@@ -463,7 +463,7 @@ public abstract class OutboxStoreConformance {
       long maxBytes) {
     LaneRead read = new LaneRead(lane, rowsInMemory, 0, maxRows);
     return messageIds(
-        readRowsNotInMemory(store, List.of(read), maxBytes).getOrDefault(lane, List.of()));
+        readRowsNewToRelay(store, List.of(read), maxBytes).getOrDefault(lane, List.of()));
   }
 
   @Test
@@ -1019,7 +1019,7 @@ public abstract class OutboxStoreConformance {
   final void relaysThatReleaseAtOnceReleaseEachMessageOnceAndInOrder() throws Exception {
     List<String> all = IntStream.range(0, 20).mapToObj(String::valueOf).toList();
     all.forEach(id -> schedule(outboxName, keyedMessage("k", id), PAST));
-    Concurrently.run(4, relay -> releaseAllDueMessages(openStore()));
+    ConcurrentTaskRunner.run(4, relay -> releaseAllDueMessages(openStore()));
     OutboxStore store = openStore();
     assertEquals(
         all,

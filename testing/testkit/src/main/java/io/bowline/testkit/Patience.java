@@ -96,7 +96,7 @@ public final class Patience {
       if (now - end > 0) {
         return false;
       }
-      LockSupport.parkNanos(pauseAfter(Duration.ofNanos(now - begun)).toNanos());
+      LockSupport.parkNanos(pauseBeforeNextCheck(Duration.ofNanos(now - begun)).toNanos());
     }
     return true;
   }
@@ -105,7 +105,7 @@ public final class Patience {
    * The pause after a check of a condition: ten times as long as the check, within bounds, so that
    * the processor is left to what the test waits for.
    */
-  static Duration pauseAfter(Duration checkDuration) {
+  static Duration pauseBeforeNextCheck(Duration checkDuration) {
     long nanos = Math.max(MIN_PAUSE_BETWEEN_CHECKS.toNanos(), 10 * checkDuration.toNanos());
     return Duration.ofNanos(Math.min(MAX_PAUSE_BETWEEN_CHECKS.toNanos(), nanos));
   }

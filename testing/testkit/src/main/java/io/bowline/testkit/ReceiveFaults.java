@@ -3,11 +3,11 @@ package io.bowline.testkit;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.testkit.engine.scenario.ChildService;
+import io.bowline.testkit.engine.scenario.ConsumerFaultScenario;
+import io.bowline.testkit.engine.scenario.ConsumerFaultScenario.TopicSettings;
 import io.bowline.testkit.engine.scenario.CrashScenario;
 import io.bowline.testkit.engine.scenario.CrashingProcess;
-import io.bowline.testkit.engine.scenario.ReceiveScenario;
-import io.bowline.testkit.engine.scenario.ReceiveScenario.Topics;
+import io.bowline.testkit.engine.scenario.ServiceProcessHandle;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -49,11 +49,12 @@ public abstract class ReceiveFaults extends FaultConformance {
   /** Lets a subclass run these tests against its broker. */
   protected ReceiveFaults() {}
 
-  private ReceiveScenario newScenario(int topics, int lanes) {
+  private ConsumerFaultScenario newScenario(int topics, int lanes) {
     String address = fixture().address().orElse("");
     Assumptions.assumeFalse(address.isEmpty(), "no other process reaches this broker");
     printSeed();
-    return new ReceiveScenario(env(), fixture(), address, new Topics(topics, lanes, seed()));
+    return new ConsumerFaultScenario(
+        env(), fixture(), address, new TopicSettings(topics, lanes, seed()));
   }
 
   private static int roundCount() {
@@ -63,11 +64,11 @@ public abstract class ReceiveFaults extends FaultConformance {
   @Test
   final void membersKilledInMidWorkLoseNothing() {
     Random random = new Random(seed());
-    ReceiveScenario scenario = newScenario(1, LANES);
+    ConsumerFaultScenario scenario = newScenario(1, LANES);
     scenario.startService();
     scenario.startService();
     for (int kill = 0; kill < (isLongRun() ? LONG_KILLS : KILLS); kill++) {
-      ChildService victim = scenario.services().get(random.nextInt(2));
+      ServiceProcessHandle victim = scenario.services().get(random.nextInt(2));
       scenario.awaitBusyAfterEffects(victim, MESSAGES_BETWEEN_FAULTS);
       scenario.kill(victim);
       scenario.startService();
@@ -79,13 +80,13 @@ public abstract class ReceiveFaults extends FaultConformance {
 
   @Test
   final void aRollingRestartLosesNothingAndKeepsOrder() {
-    ReceiveScenario scenario = newScenario(1, 2 * LANES);
+    ConsumerFaultScenario scenario = newScenario(1, 2 * LANES);
     for (int member = 0; member < 4; member++) {
       scenario.startService();
     }
     scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
     for (int round = 0; round < roundCount(); round++) {
-      for (ChildService old : scenario.services()) {
+      for (ServiceProcessHandle old : scenario.services()) {
         scenario.stopGracefully(old);
         scenario.startService();
         scenario.awaitMoreEffects(MESSAGES_BETWEEN_FAULTS);
@@ -101,9 +102,9 @@ public abstract class ReceiveFaults extends FaultConformance {
    */
   @Test
   final void aMemberThatSleepsAndWakesHarmsNothing() {
-    ReceiveScenario scenario = newScenario(1, LANES);
-    ChildService sleeper = scenario.startService();
-    ChildService other = scenario.startService();
+    ConsumerFaultScenario scenario = newScenario(1, LANES);
+    ServiceProcessHandle sleeper = scenario.startService();
+    ServiceProcessHandle other = scenario.startService();
     for (int round = 0; round < roundCount(); round++) {
       scenario.awaitBusyAfterEffects(other, MESSAGES_BETWEEN_FAULTS);
       Set<String> held = scenario.pauseWhileHandling(sleeper, MESSAGES_BETWEEN_FAULTS);
@@ -122,8 +123,8 @@ public abstract class ReceiveFaults extends FaultConformance {
   final void aBrokerThatIsKilledOrStandsStillUnderItsMembersCostsNoMessage() {
     List<BrokerFault> faults =
         List.of(faultOrSkip(FaultKind.KILLED), faultOrSkip(FaultKind.PAUSED));
-    ReceiveScenario scenario = newScenario(1, LANES);
-    List<ChildService> members = List.of(scenario.startService(), scenario.startService());
+    ConsumerFaultScenario scenario = newScenario(1, LANES);
+    List<ServiceProcessHandle> members = List.of(scenario.startService(), scenario.startService());
     for (int round = 0; round < roundCount(); round++) {
       members.forEach(member -> scenario.awaitBusyAfterEffects(member, MESSAGES_BETWEEN_FAULTS));
       BrokerFault fault = faults.get(round % faults.size());
@@ -140,9 +141,9 @@ public abstract class ReceiveFaults extends FaultConformance {
   @Tag("long")
   final void connectionsCutBetweenEffectAndAcknowledgementCostNoMessage() {
     Assumptions.assumeTrue(fixture().proxied().isPresent(), "no way to cut connections");
-    ReceiveScenario scenario = scenarioBehindTheProxy();
-    ChildService one = scenario.startService();
-    ChildService other = scenario.startService();
+    ConsumerFaultScenario scenario = scenarioBehindTheProxy();
+    ServiceProcessHandle one = scenario.startService();
+    ServiceProcessHandle other = scenario.startService();
     List<FaultKind> kinds =
         List.of(FaultKind.CUT_BEFORE_ANSWER, FaultKind.CUT, FaultKind.UNREACHABLE);
     for (int cut = 0; cut < CONNECTION_CUTS_PER_ROUND * roundCount(); cut++) {
@@ -161,16 +162,17 @@ public abstract class ReceiveFaults extends FaultConformance {
    * Creates a scenario in which the consuming services connect through the proxy, while the
    * producer of the load connects directly.
    */
-  private ReceiveScenario scenarioBehindTheProxy() {
+  private ConsumerFaultScenario scenarioBehindTheProxy() {
     printSeed();
     String address = fixture().proxied().orElseThrow().address();
-    return new ReceiveScenario(env(), fixture(), address, new Topics(1, LANES, seed()));
+    return new ConsumerFaultScenario(
+        env(), fixture(), address, new TopicSettings(1, LANES, seed()));
   }
 
   @Test
   final void twoTopicsOfOneGroupLoseNothingWhenTheirServiceIsKilled() {
-    ReceiveScenario scenario = newScenario(2, 2);
-    ChildService doomed = scenario.startService();
+    ConsumerFaultScenario scenario = newScenario(2, 2);
+    ServiceProcessHandle doomed = scenario.startService();
     for (int round = 0; round < roundCount(); round++) {
       scenario.awaitBusyAfterEffects(doomed, 2 * MESSAGES_BETWEEN_FAULTS);
       scenario.kill(doomed);

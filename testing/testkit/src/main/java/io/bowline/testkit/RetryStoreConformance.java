@@ -71,8 +71,8 @@ public abstract class RetryStoreConformance {
   private static final Duration ONE_MILLISECOND = Duration.ofMillis(1);
   private static final Wait DUE_NOW = dueAfter(Duration.ZERO, "");
   private static final Wait DUE_LATER = dueAfter(HOUR, "failed");
-  private static final Wait PARKED = new Wait(Optional.empty(), "gave up");
-  private static final Limits WIDE_LIMITS = new Limits(10_000, 10_000, Long.MAX_VALUE);
+  private static final Wait WAIT_FOR_OPERATOR = new Wait(Optional.empty(), "gave up");
+  private static final Limits GENEROUS_LEASE_LIMITS = new Limits(10_000, 10_000, Long.MAX_VALUE);
 
   /** More rows than a store is likely to put into one statement. */
   private static final int MANY_ROWS = 1_100;
@@ -102,7 +102,7 @@ public abstract class RetryStoreConformance {
 
   private final String topic = "topic-" + UUID.randomUUID();
   private RetryQueues queues;
-  private StoredKeys keys;
+  private StoredKeys storedKeys;
 
   /** Lets a subclass run these tests against its retry store. */
   protected RetryStoreConformance() {}
@@ -116,7 +116,7 @@ public abstract class RetryStoreConformance {
   @BeforeEach
   final void claimLaneZero() {
     queues = openQueues();
-    keys = open().keys(topic, GROUP);
+    storedKeys = open().keys(topic, GROUP);
     queues.claim(0);
   }
 
@@ -126,13 +126,13 @@ public abstract class RetryStoreConformance {
   final void aClaimRisesAndReturnsTheKeysOfItsLane() {
     LaneKeys first = queues.claim(1);
     assertEquals(Set.of(), first.keys());
-    appendToLane(0, newQueue("other lane", DUE_NOW, "m"));
+    appendToLane(0, newQueueAppend("other lane", DUE_NOW, "m"));
     appendToLane(
         1,
-        newQueue("due", DUE_NOW, "m"),
-        newQueue("later", DUE_LATER, "m"),
-        newQueue("parked", PARKED, "m"));
-    appendToLane(1, newQueue(null, DUE_LATER, "m"));
+        newQueueAppend("due", DUE_NOW, "m"),
+        newQueueAppend("later", DUE_LATER, "m"),
+        newQueueAppend("parked", WAIT_FOR_OPERATOR, "m"));
+    appendToLane(1, newQueueAppend(null, DUE_LATER, "m"));
     LaneKeys second = openQueues().claim(1);
     assertTrue(second.claim() > first.claim(), "the claim rises");
     assertTrue(second.version() > first.version(), "the version rises");
@@ -144,9 +144,11 @@ public abstract class RetryStoreConformance {
     OptionalLong earlier = OptionalLong.of(queues.claim(0).claim());
     queues.claim(1);
     assertEquals(
-        Optional.of(Set.of()), queues.append(0, earlier, List.of(newQueue("a", DUE_LATER, "1"))));
+        Optional.of(Set.of()),
+        queues.append(0, earlier, List.of(newQueueAppend("a", DUE_LATER, "1"))));
     OptionalLong last = OptionalLong.of(openQueues().claim(0).claim());
-    List<Append> appends = List.of(toExistingQueue("a", "2"), newQueue("b", DUE_LATER, "3"));
+    List<Append> appends =
+        List.of(existingQueueAppend("a", "2"), newQueueAppend("b", DUE_LATER, "3"));
     assertEquals(Optional.empty(), queues.append(0, earlier, appends));
     assertEquals(Optional.empty(), queues.append(2, OptionalLong.empty(), appends), "not claimed");
     assertSummaryCounts(1, 0, 1);
@@ -156,29 +158,29 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void appendsToMissingQueuesAreReportedAndStoreNothing() {
-    appendToLane(0, newQueue("a", DUE_LATER, "1"), newQueue("b", DUE_LATER, "2"));
+    appendToLane(0, newQueueAppend("a", DUE_LATER, "1"), newQueueAppend("b", DUE_LATER, "2"));
     assertEquals(
         Set.of("c", "d"),
         appendToLane(
             0,
-            toExistingQueue("a", "3"),
-            toExistingQueue("b"),
-            toExistingQueue("c", "4"),
-            toExistingQueue("d")));
+            existingQueueAppend("a", "3"),
+            existingQueueAppend("b"),
+            existingQueueAppend("c", "4"),
+            existingQueueAppend("d")));
     assertSummaryCounts(2, 0, 3);
     assertEquals(Set.of("a", "b"), queues.claim(0).keys());
   }
 
   @Test
   final void messagesKeepTheirOrderAndTheirDuplicates() {
-    appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
-    appendToLane(0, toExistingQueue("a", "0", "1", "2"));
-    List<StoredMessage> stored = keys.messages("a", 10);
+    appendToLane(0, newQueueAppend("a", DUE_NOW, "1", "2"));
+    appendToLane(0, existingQueueAppend("a", "0", "1", "2"));
+    List<StoredMessage> stored = storedKeys.messages("a", 10);
     assertEquals(List.of("1", "2", "0", "1", "2"), messageIds(stored));
     assertEquals(rowIds(stored).stream().distinct().sorted().toList(), rowIds(stored));
-    assertEquals(List.of("1", "2"), messageIds(keys.messages("a", 2)));
-    assertEquals(rowIds(stored), rowIds(leaseOnlyDueQueue().messages()));
-    assertEquals(List.of(), keys.messages("unknown", 10));
+    assertEquals(List.of("1", "2"), messageIds(storedKeys.messages("a", 2)));
+    assertEquals(rowIds(stored), rowIds(leaseSingleDueQueue().messages()));
+    assertEquals(List.of(), storedKeys.messages("unknown", 10));
   }
 
   @Test
@@ -193,7 +195,7 @@ public abstract class RetryStoreConformance {
             new Content("empty", new byte[0], new byte[0], 0, Integer.MAX_VALUE));
     appendToLane(0, new Append("a", contents, DUE_NOW));
     for (List<StoredMessage> read :
-        List.of(keys.messages("a", 2), leaseOnlyDueQueue().messages())) {
+        List.of(storedKeys.messages("a", 2), leaseSingleDueQueue().messages())) {
       assertEquals(List.of("large", "empty"), messageIds(read));
       for (int i = 0; i < 2; i++) {
         Content content = read.get(i).content();
@@ -211,32 +213,32 @@ public abstract class RetryStoreConformance {
   final void anAppendLeavesTheWaitOfAnExistingQueue() {
     appendToLane(
         0,
-        newQueue("parked", PARKED, "1"),
-        newQueue("later", DUE_LATER, "1"),
-        newQueue("run", DUE_NOW, "1"));
-    Leased running = leaseOnlyDueQueue();
+        newQueueAppend("parked", WAIT_FOR_OPERATOR, "1"),
+        newQueueAppend("later", DUE_LATER, "1"),
+        newQueueAppend("run", DUE_NOW, "1"));
+    Leased running = leaseSingleDueQueue();
     Optional<Instant> due = findKey("later").due();
     appendToLane(
         0,
-        newQueue("parked", DUE_NOW, "2"),
-        newQueue("later", DUE_NOW, "2"),
-        newQueue("run", DUE_NOW, "2"));
-    assertEquals(List.of(), leaseDueQueues(WIDE_LIMITS));
+        newQueueAppend("parked", DUE_NOW, "2"),
+        newQueueAppend("later", DUE_NOW, "2"),
+        newQueueAppend("run", DUE_NOW, "2"));
+    assertEquals(List.of(), leaseDueQueues(GENEROUS_LEASE_LIMITS));
     assertTrue(findKey("parked").isParked());
     assertEquals(due, findKey("later").due());
     assertEquals(DUE_LATER.reason(), findKey("later").reason());
     assertEquals(Set.of(), saveProgress(progressRemovingAll(running, DUE_NOW)));
-    assertEquals(List.of("2"), messageIds(leaseOnlyDueQueue().messages()));
+    assertEquals(List.of("2"), messageIds(leaseSingleDueQueue().messages()));
   }
 
   @Test
   final void eachMessageWithoutAKeyWaitsAlone() {
-    appendToLane(0, newQueue(null, DUE_NOW, "1"), newQueue(null, DUE_NOW, "2"));
-    appendToLane(0, newQueue(null, DUE_LATER, "3"));
+    appendToLane(0, newQueueAppend(null, DUE_NOW, "1"), newQueueAppend(null, DUE_NOW, "2"));
+    appendToLane(0, newQueueAppend(null, DUE_LATER, "3"));
     assertSummaryCounts(3, 0, 3);
-    assertEquals(Optional.empty(), keys.waiting(1).get(0).key());
-    assertEquals(Optional.empty(), keys.find(""));
-    List<Leased> leased = leaseDueQueues(WIDE_LIMITS);
+    assertEquals(Optional.empty(), storedKeys.waiting(1).get(0).key());
+    assertEquals(Optional.empty(), storedKeys.find(""));
+    List<Leased> leased = leaseDueQueues(GENEROUS_LEASE_LIMITS);
     assertEquals(List.of("1", "2"), firstMessageIdOfEach(leased).stream().sorted().toList());
     saveProgress(
         progressRemovingAll(leased.get(0), DUE_NOW), progressRemovingAll(leased.get(1), DUE_NOW));
@@ -246,17 +248,17 @@ public abstract class RetryStoreConformance {
   @Test
   final void enteredReturnsTheNewKeysOfLanesWithANewerVersion() {
     long ofOne = queues.claim(1).version();
-    appendToLane(0, newQueue("old", DUE_LATER, "m"));
+    appendToLane(0, newQueueAppend("old", DUE_LATER, "m"));
     LaneKeys known = queues.claim(0);
-    appendToLane(0, newQueue("old", DUE_LATER, "m"));
+    appendToLane(0, newQueueAppend("old", DUE_LATER, "m"));
     Map<Integer, Long> versions = Map.of(0, known.version(), 1, ofOne, 2, RetryQueues.NO_VERSION);
     assertEquals(Map.of(), queues.entered(versions));
     appendToLane(
         0,
-        newQueue("new", DUE_LATER, "m"),
-        newQueue("gone", DUE_NOW, "m"),
-        newQueue(null, DUE_LATER, "m"));
-    saveProgress(progressRemovingAll(leaseOnlyDueQueue(), DUE_NOW));
+        newQueueAppend("new", DUE_LATER, "m"),
+        newQueueAppend("gone", DUE_NOW, "m"),
+        newQueueAppend(null, DUE_LATER, "m"));
+    saveProgress(progressRemovingAll(leaseSingleDueQueue(), DUE_NOW));
     Map<Integer, LaneKeys> newer = openQueues().entered(versions);
     assertEquals(Set.of(0), newer.keySet());
     LaneKeys entered = Objects.requireNonNull(newer.get(0));
@@ -264,7 +266,7 @@ public abstract class RetryStoreConformance {
     assertEquals(Map.of(), queues.entered(Map.of(0, entered.version())));
     assertEquals(Set.of("old", "new"), keysStoredSinceVersion(0, RetryQueues.NO_VERSION));
     assertEquals(Set.of(), keysStoredSinceVersion(1, RetryQueues.NO_VERSION));
-    appendToLane(0, newQueue("gone", DUE_NOW, "m"));
+    appendToLane(0, newQueueAppend("gone", DUE_NOW, "m"));
     assertEquals(Set.of("gone"), keysStoredSinceVersion(0, entered.version()));
   }
 
@@ -273,7 +275,7 @@ public abstract class RetryStoreConformance {
     List<String> texts = new ArrayList<>(CONFUSABLE_TEXTS);
     texts.add("k".repeat(1 << 20) + "1");
     texts.add("k".repeat(1 << 20) + "2");
-    texts.forEach(text -> appendToLane(0, newQueue(text, PARKED, text)));
+    texts.forEach(text -> appendToLane(0, newQueueAppend(text, WAIT_FOR_OPERATOR, text)));
     assertTrue(Set.copyOf(texts).equals(queues.claim(0).keys()), "the keys of the claim");
     for (int i = 0; i < texts.size(); i++) {
       String text = texts.get(i);
@@ -281,13 +283,14 @@ public abstract class RetryStoreConformance {
       assertTrue(found.key().equals(Optional.of(text)), "key " + i);
       assertTrue(found.messageId().equals(text), "id " + i);
     }
-    appendToLane(0, newQueue("ids", PARKED, "a"));
-    appendToLane(0, toExistingQueue("ids", CONFUSABLE_TEXTS.toArray(String[]::new)));
-    assertFalse(keys.skip("ids", "A"));
-    assertTrue(keys.skip("ids", "a"));
+    appendToLane(0, newQueueAppend("ids", WAIT_FOR_OPERATOR, "a"));
+    appendToLane(0, existingQueueAppend("ids", CONFUSABLE_TEXTS.toArray(String[]::new)));
+    assertFalse(storedKeys.skip("ids", "A"));
+    assertTrue(storedKeys.skip("ids", "a"));
     assertEquals(
         List.of("a", "a"),
-        messageIds(keys.messages("ids", 99).stream().filter(StoredMessage::skipped).toList()));
+        messageIds(
+            storedKeys.messages("ids", 99).stream().filter(StoredMessage::skipped).toList()));
   }
 
   @Test
@@ -301,13 +304,13 @@ public abstract class RetryStoreConformance {
     for (List<String> name : names) {
       RetryQueues own = store.queues(name.get(0), name.get(1));
       assertEquals(Set.of(), own.claim(0).keys());
-      assertEquals(List.of(), own.lease(LEASE_TOKEN, HOUR, WIDE_LIMITS));
-      own.append(0, OptionalLong.empty(), List.of(newQueue("a", PARKED, "m")));
+      assertEquals(List.of(), own.lease(LEASE_TOKEN, HOUR, GENEROUS_LEASE_LIMITS));
+      own.append(0, OptionalLong.empty(), List.of(newQueueAppend("a", WAIT_FOR_OPERATOR, "m")));
       StoredKeys operator = store.keys(name.get(0), name.get(1));
       assertEquals(1, operator.summary().messages());
       assertTrue(operator.skip("a", "m"));
     }
-    store.queues(topic + "/", "never claimed").lease(LEASE_TOKEN, HOUR, WIDE_LIMITS);
+    store.queues(topic + "/", "never claimed").lease(LEASE_TOKEN, HOUR, GENEROUS_LEASE_LIMITS);
     assertEquals(Set.copyOf(CONFUSABLE_TEXTS), open().groups(topic + "/"));
     assertEquals(Set.of(), store.groups(topic + "/ "));
   }
@@ -316,39 +319,42 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void onlyDueQueuesAreLeasedTheLongestDueFirst() {
-    appendToLane(0, newQueue("later", DUE_LATER, "later"), newQueue("parked", PARKED, "parked"));
+    appendToLane(
+        0,
+        newQueueAppend("later", DUE_LATER, "later"),
+        newQueueAppend("parked", WAIT_FOR_OPERATOR, "parked"));
     for (String key : List.of("c", "a", "d", "b")) {
-      appendToLane(0, newQueue(key, dueAfter(ONE_MILLISECOND, ""), key));
+      appendToLane(0, newQueueAppend(key, dueAfter(ONE_MILLISECOND, ""), key));
       awaitStoreClockTick();
     }
     assertEquals(
         List.of("c", "a", "d"),
         firstMessageIdOfEach(leaseDueQueues(new Limits(3, 9, Long.MAX_VALUE))));
-    assertEquals(List.of("b"), firstMessageIdOfEach(leaseDueQueues(WIDE_LIMITS)));
-    assertEquals(List.of(), leaseDueQueues(WIDE_LIMITS));
+    assertEquals(List.of("b"), firstMessageIdOfEach(leaseDueQueues(GENEROUS_LEASE_LIMITS)));
+    assertEquals(List.of(), leaseDueQueues(GENEROUS_LEASE_LIMITS));
   }
 
   @Test
   final void aQueueWithAReasonIsLeasedWithItsFirstMessageOnly() {
     String reason = "\u4e2d\ud83d\ude00".repeat(500);
-    appendToLane(0, newQueue("a", dueAfter(Duration.ZERO, reason), "1", "2", "3", "4"));
-    Leased failing = leaseOnlyDueQueue();
+    appendToLane(0, newQueueAppend("a", dueAfter(Duration.ZERO, reason), "1", "2", "3", "4"));
+    Leased failing = leaseSingleDueQueue();
     assertEquals(reason, failing.reason());
     assertEquals(List.of("1"), messageIds(failing.messages()));
     saveProgress(progressRemovingAll(failing, DUE_NOW));
-    Leased healthy = onlyLease(leaseDueQueues(new Limits(9, 2, Long.MAX_VALUE)));
+    Leased healthy = requireSingleLease(leaseDueQueues(new Limits(9, 2, Long.MAX_VALUE)));
     assertEquals("", healthy.reason());
     assertEquals(List.of("2", "3"), messageIds(healthy.messages()));
   }
 
   @Test
   final void aReasonComesBackAsItWasGiven() {
-    appendToLane(0, newQueue("a", DUE_NOW, "m"));
-    Leased leased = leaseOnlyDueQueue();
+    appendToLane(0, newQueueAppend("a", DUE_NOW, "m"));
+    Leased leased = leaseSingleDueQueue();
     for (String reason : CONFUSABLE_TEXTS) {
       saveProgress(progressRemovingNone(leased, dueAfter(Duration.ZERO, reason)));
       assertEquals(reason, findKey("a").reason());
-      leased = leaseOnlyDueQueue();
+      leased = leaseSingleDueQueue();
       assertEquals(reason, leased.reason());
     }
   }
@@ -356,32 +362,35 @@ public abstract class RetryStoreConformance {
   @Test
   final void aLeaseKeepsToItsBytesButHasOneMessage() {
     for (String key : List.of("a", "b", "c")) {
-      appendToLane(0, newQueue(key, DUE_NOW, key + 1, key + 2, key + 3));
+      appendToLane(0, newQueueAppend(key, DUE_NOW, key + 1, key + 2, key + 3));
       awaitStoreClockTick();
     }
-    long size = keys.messages("a", 1).get(0).size();
+    long size = storedKeys.messages("a", 1).get(0).size();
     List<Leased> leased = leaseDueQueues(new Limits(9, 9, 5 * size - 1));
     assertEquals(
         List.of(List.of("a1", "a2", "a3"), List.of("b1")),
         leased.stream().map(one -> messageIds(one.messages())).toList());
     assertFalse(findKey("c").running());
     assertEquals(
-        List.of("c1"), messageIds(onlyLease(leaseDueQueues(new Limits(9, 9, 1))).messages()));
+        List.of("c1"),
+        messageIds(requireSingleLease(leaseDueQueues(new Limits(9, 9, 1))).messages()));
   }
 
   @Test
   final void anEditedBodyCountsAgainstTheBytesOfALease() {
-    appendToLane(0, newQueue("a", new Wait(Optional.empty(), ""), "1", "2", "3"));
-    keys.edit("a", "1", new byte[10_000]);
-    long two = keys.messages("a", 2).stream().mapToLong(StoredMessage::size).sum();
+    appendToLane(0, newQueueAppend("a", new Wait(Optional.empty(), ""), "1", "2", "3"));
+    storedKeys.edit("a", "1", new byte[10_000]);
+    long two = storedKeys.messages("a", 2).stream().mapToLong(StoredMessage::size).sum();
     assertEquals(
-        List.of("1", "2"), messageIds(onlyLease(leaseDueQueues(new Limits(9, 9, two))).messages()));
+        List.of("1", "2"),
+        messageIds(requireSingleLease(leaseDueQueues(new Limits(9, 9, two))).messages()));
   }
 
   @Test
   final void anExpiredLeaseCountsUntilTheQueueIsLeasedAgain() {
-    appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
-    Leased first = onlyLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, new Limits(1, 1, 1)));
+    appendToLane(0, newQueueAppend("a", DUE_NOW, "1", "2"));
+    Leased first =
+        requireSingleLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, new Limits(1, 1, 1)));
     awaitStoreClockTick();
     assertFalse(findKey("a").running());
     assertEquals(
@@ -389,16 +398,19 @@ public abstract class RetryStoreConformance {
     awaitStoreClockTick();
     assertEquals(
         List.of("2"),
-        messageIds(onlyLease(openQueues().lease(LEASE_TOKEN + 1, HOUR, WIDE_LIMITS)).messages()));
+        messageIds(
+            requireSingleLease(openQueues().lease(LEASE_TOKEN + 1, HOUR, GENEROUS_LEASE_LIMITS))
+                .messages()));
   }
 
   @Test
   final void aRenewalKeepsTheQueueForAnotherTerm() {
-    appendToLane(0, newQueue("a", dueAfter(Duration.ZERO, "failed"), "1"));
-    Leased leased = onlyLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, WIDE_LIMITS));
+    appendToLane(0, newQueueAppend("a", dueAfter(Duration.ZERO, "failed"), "1"));
+    Leased leased =
+        requireSingleLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, GENEROUS_LEASE_LIMITS));
     assertEquals(Set.of(), saveProgress(progressRemovingNone(leased, null)));
     awaitStoreClockTick();
-    assertEquals(List.of(), openQueues().lease(LEASE_TOKEN + 1, HOUR, WIDE_LIMITS));
+    assertEquals(List.of(), openQueues().lease(LEASE_TOKEN + 1, HOUR, GENEROUS_LEASE_LIMITS));
     assertTrue(findKey("a").running());
     assertEquals("failed", findKey("a").reason());
     assertDueIn(HOUR, findKey("a"));
@@ -406,18 +418,20 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void progressWithAStaleTokenChangesNothing() {
-    appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
-    Leased stale = onlyLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, WIDE_LIMITS));
+    appendToLane(0, newQueueAppend("a", DUE_NOW, "1", "2"));
+    Leased stale =
+        requireSingleLease(queues.lease(LEASE_TOKEN, ONE_MILLISECOND, GENEROUS_LEASE_LIMITS));
     awaitStoreClockTick();
-    onlyLease(openQueues().lease(LEASE_TOKEN + 1, HOUR, WIDE_LIMITS));
-    appendToLane(0, newQueue("b", DUE_NOW, "3"));
-    Leased valid = leaseOnlyDueQueue();
+    requireSingleLease(openQueues().lease(LEASE_TOKEN + 1, HOUR, GENEROUS_LEASE_LIMITS));
+    appendToLane(0, newQueueAppend("b", DUE_NOW, "3"));
+    Leased valid = leaseSingleDueQueue();
     List<Long> rows = rowIds(stale.messages());
     List<Tried> tried = List.of(new Tried(rows.get(1), 5, 5));
-    Progress late = new Progress(stale.id(), LEASE_TOKEN, rows.subList(0, 1), tried, "2", PARKED);
+    Progress late =
+        new Progress(stale.id(), LEASE_TOKEN, rows.subList(0, 1), tried, "2", WAIT_FOR_OPERATOR);
     assertEquals(Set.of(stale.id()), saveProgress(late, progressRemovingAll(valid, DUE_NOW)));
     assertSummaryCounts(1, 0, 2);
-    StoredMessage second = keys.messages("a", 2).get(1);
+    StoredMessage second = storedKeys.messages("a", 2).get(1);
     assertEquals(1, second.content().attempts());
     assertFalse(second.skipped());
     assertTrue(findKey("a").running());
@@ -425,8 +439,8 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void aReleaseEndsTheLeaseWithItsWaitAndItsCounts() {
-    appendToLane(0, newQueue("a", DUE_NOW, "1", "2"));
-    Leased leased = leaseOnlyDueQueue();
+    appendToLane(0, newQueueAppend("a", DUE_NOW, "1", "2"));
+    Leased leased = leaseSingleDueQueue();
     Duration century = Duration.ofDays(36_525);
     List<Tried> tried = List.of(new Tried(rowIds(leased.messages()).get(0), 4, 9));
     saveProgress(
@@ -439,15 +453,15 @@ public abstract class RetryStoreConformance {
         Set.of(leased.id()),
         saveProgress(progressRemovingNone(leased, DUE_NOW)),
         "it was released");
-    keys.retry("a");
-    saveProgress(progressRemovingNone(leaseOnlyDueQueue(), PARKED));
+    storedKeys.retry("a");
+    saveProgress(progressRemovingNone(leaseSingleDueQueue(), WAIT_FOR_OPERATOR));
     assertTrue(findKey("a").isParked());
   }
 
   @Test
   final void aQueueEndsWithItsLastMessage() {
-    appendToLane(0, newQueue("a", DUE_NOW, "1", "2", "3", "4"));
-    Leased leased = leaseOnlyDueQueue();
+    appendToLane(0, newQueueAppend("a", DUE_NOW, "1", "2", "3", "4"));
+    Leased leased = leaseSingleDueQueue();
     List<Long> rows = rowIds(leased.messages());
     saveProgress(progressRemovingRows(leased, List.of(rows.get(1))));
     saveProgress(progressRemovingRows(leased, rows.subList(0, 2)));
@@ -457,30 +471,31 @@ public abstract class RetryStoreConformance {
     assertEquals(Set.of(), saveProgress(progressRemovingRows(leased, rows)));
     assertSummaryCounts(0, 0, 0);
     assertEquals(Set.of(), queues.claim(0).keys());
-    assertEquals(Set.of("a"), appendToLane(0, toExistingQueue("a", "5")));
+    assertEquals(Set.of("a"), appendToLane(0, existingQueueAppend("a", "5")));
     assertEquals(Set.of(leased.id()), saveProgress(progressRemovingRows(leased, rows)));
-    appendToLane(0, newQueue("a", DUE_NOW, "6"));
+    appendToLane(0, newQueueAppend("a", DUE_NOW, "6"));
     assertEquals(
         Set.of(leased.id()),
         saveProgress(progressRemovingRows(leased, rows)),
         "a new queue has no token");
-    assertEquals(List.of("6"), messageIds(leaseOnlyDueQueue().messages()));
+    assertEquals(List.of("6"), messageIds(leaseSingleDueQueue().messages()));
   }
 
   @Test
   final void theDuplicatesOfADeadLetterAreSkippedInItsQueueOnly() {
-    appendToLane(0, newQueue("a", DUE_NOW, "1", "2", "1"), newQueue("b", DUE_LATER, "1"));
-    Leased leased = onlyLease(leaseDueQueues(new Limits(1, 1, Long.MAX_VALUE)));
+    appendToLane(
+        0, newQueueAppend("a", DUE_NOW, "1", "2", "1"), newQueueAppend("b", DUE_LATER, "1"));
+    Leased leased = requireSingleLease(leaseDueQueues(new Limits(1, 1, Long.MAX_VALUE)));
     saveProgress(
         new Progress(leased.id(), LEASE_TOKEN, rowIds(leased.messages()), List.of(), "1", DUE_NOW));
-    assertEquals(List.of(false, true), skippedFlags(leaseOnlyDueQueue().messages()));
-    assertEquals(List.of(false), skippedFlags(keys.messages("b", 9)));
+    assertEquals(List.of(false, true), skippedFlags(leaseSingleDueQueue().messages()));
+    assertEquals(List.of(false), skippedFlags(storedKeys.messages("b", 9)));
   }
 
   @Test
   final void aMessageThatIsMovedToTheFrontIsShownAndLeasedFirst() {
-    appendToLane(0, newQueue("a", DUE_NOW, "1", "2", "3", "4", "5"));
-    Leased leased = leaseOnlyDueQueue();
+    appendToLane(0, newQueueAppend("a", DUE_NOW, "1", "2", "3", "4", "5"));
+    Leased leased = leaseSingleDueQueue();
     List<Long> rows = rowIds(leased.messages());
     Progress progress =
         new Progress(
@@ -493,17 +508,17 @@ public abstract class RetryStoreConformance {
     queues.update(HOUR, List.of(progress), Map.of(leased.id(), rows.get(3)));
     assertEquals("4", findKey("a").messageId());
     assertEquals(7, findKey("a").attempts());
-    assertEquals(List.of("4", "1", "3", "5"), messageIds(leaseOnlyDueQueue().messages()));
+    assertEquals(List.of("4", "1", "3", "5"), messageIds(leaseSingleDueQueue().messages()));
   }
 
   @Test
   final void aLongQueueIsDrainedInOrder() {
     List<String> ids = numberedNames("m", 2 * MANY_ROWS + 100);
-    appendToLane(0, newQueue("a", DUE_NOW, ids.toArray(String[]::new)));
+    appendToLane(0, newQueueAppend("a", DUE_NOW, ids.toArray(String[]::new)));
     List<String> drained = new ArrayList<>();
     for (int part = 0; part < 3; part++) {
       assertEquals(ids.size() - drained.size(), findKey("a").messages());
-      Leased leased = onlyLease(leaseDueQueues(new Limits(1, MANY_ROWS, Long.MAX_VALUE)));
+      Leased leased = requireSingleLease(leaseDueQueues(new Limits(1, MANY_ROWS, Long.MAX_VALUE)));
       drained.addAll(messageIds(leased.messages()));
       saveProgress(progressRemovingAll(leased, DUE_NOW));
     }
@@ -515,19 +530,19 @@ public abstract class RetryStoreConformance {
 
   @Test
   final void theSummaryCountsKeysAndAgesOfWhatIsStillStored() {
-    assertEquals(new Summary(0, 0, 0, Duration.ZERO, Duration.ZERO), keys.summary());
-    appendToLane(0, newQueue("a", DUE_NOW, "1"));
+    assertEquals(new Summary(0, 0, 0, Duration.ZERO, Duration.ZERO), storedKeys.summary());
+    appendToLane(0, newQueueAppend("a", DUE_NOW, "1"));
     awaitStoreClockTick();
-    assertTrue(keys.summary().overdue().compareTo(ONE_MILLISECOND) >= 0, "a key is overdue");
+    assertTrue(storedKeys.summary().overdue().compareTo(ONE_MILLISECOND) >= 0, "a key is overdue");
     Instant first = findKey("a").since();
-    Leased leased = leaseOnlyDueQueue();
+    Leased leased = leaseSingleDueQueue();
     appendToLane(
         0,
-        toExistingQueue("a", "2", "3"),
-        newQueue("b", PARKED, "4"),
-        newQueue(null, DUE_LATER, "5"));
+        existingQueueAppend("a", "2", "3"),
+        newQueueAppend("b", WAIT_FOR_OPERATOR, "4"),
+        newQueueAppend(null, DUE_LATER, "5"));
     assertSummaryCounts(3, 1, 5);
-    assertEquals(Duration.ZERO, keys.summary().overdue());
+    assertEquals(Duration.ZERO, storedKeys.summary().overdue());
     assertOldestStoredAt(first);
     saveProgress(progressRemovingAll(leased, DUE_LATER));
     assertTrue(findKey("a").since().isAfter(first), "the second message is younger");
@@ -538,114 +553,129 @@ public abstract class RetryStoreConformance {
   final void keysAreListedInTheirOrderUpToALimit() {
     queues.claim(3);
     for (String key : List.of("p2", "p3", "p1")) {
-      appendToLane(key.equals("p2") ? 3 : 0, newQueue(key, PARKED, "first", "second"));
+      appendToLane(
+          key.equals("p2") ? 3 : 0, newQueueAppend(key, WAIT_FOR_OPERATOR, "first", "second"));
       awaitStoreClockTick();
     }
     for (int hours : List.of(3, 1, 2)) {
-      appendToLane(0, newQueue("w" + hours, dueAfter(Duration.ofHours(hours), ""), "m"));
+      appendToLane(0, newQueueAppend("w" + hours, dueAfter(Duration.ofHours(hours), ""), "m"));
     }
-    assertEquals(List.of("p2", "p3", "p1"), keyNames(keys.parked(Integer.MAX_VALUE)));
-    assertEquals(List.of("w1", "w2", "w3"), keyNames(keys.waiting(Integer.MAX_VALUE)));
-    assertEquals(List.of("w1", "w2"), keyNames(keys.waiting(2)));
-    Instant since = keys.messages("p2", 1).get(0).storedAt();
+    assertEquals(List.of("p2", "p3", "p1"), keyNames(storedKeys.parked(Integer.MAX_VALUE)));
+    assertEquals(List.of("w1", "w2", "w3"), keyNames(storedKeys.waiting(Integer.MAX_VALUE)));
+    assertEquals(List.of("w1", "w2"), keyNames(storedKeys.waiting(2)));
+    Instant since = storedKeys.messages("p2", 1).get(0).storedAt();
     StoredKey oldest =
         new StoredKey(
             Optional.of("p2"), 3, 2, "first", 1, since, Optional.empty(), false, "gave up");
-    assertEquals(List.of(oldest), keys.parked(1));
+    assertEquals(List.of(oldest), storedKeys.parked(1));
     assertEquals(oldest, findKey("p2"));
-    assertEquals(Optional.empty(), keys.find("unknown"));
+    assertEquals(Optional.empty(), storedKeys.find("unknown"));
   }
 
   @Test
   final void aLimitBelowOneIsRefused() {
-    assertThrows(IllegalArgumentException.class, () -> keys.parked(0));
-    assertThrows(IllegalArgumentException.class, () -> keys.waiting(-1));
-    assertThrows(IllegalArgumentException.class, () -> keys.messages("a", 0));
+    assertThrows(IllegalArgumentException.class, () -> storedKeys.parked(0));
+    assertThrows(IllegalArgumentException.class, () -> storedKeys.waiting(-1));
+    assertThrows(IllegalArgumentException.class, () -> storedKeys.messages("a", 0));
   }
 
   @Test
   final void retryMakesAKeyDueWithAllAttemptsOfItsFirstMessage() {
-    appendToLane(0, newQueue("parked", PARKED, "1", "2"), newQueue("later", DUE_LATER, "3", "4"));
-    assertFalse(keys.retry("unknown"));
+    appendToLane(
+        0,
+        newQueueAppend("parked", WAIT_FOR_OPERATOR, "1", "2"),
+        newQueueAppend("later", DUE_LATER, "3", "4"));
+    assertFalse(storedKeys.retry("unknown"));
     for (String key : List.of("parked", "later")) {
       String reason = findKey(key).reason();
-      assertTrue(keys.retry(key));
+      assertTrue(storedKeys.retry(key));
       assertEquals(List.of(List.of(0, 0), List.of(1, 2)), attemptsAndDeferrals(key));
-      assertEquals(reason, leaseOnlyDueQueue().reason());
+      assertEquals(reason, leaseSingleDueQueue().reason());
     }
   }
 
   @Test
   final void retryLeavesARunningKeyButEndsAnExpiredLease() {
-    appendToLane(0, newQueue("a", DUE_NOW, "1"));
-    Leased leased = leaseOnlyDueQueue();
-    assertFalse(keys.retry("a"));
+    appendToLane(0, newQueueAppend("a", DUE_NOW, "1"));
+    Leased leased = leaseSingleDueQueue();
+    assertFalse(storedKeys.retry("a"));
     assertEquals(1, findKey("a").attempts());
     assertEquals(
         Set.of(), queues.update(ONE_MILLISECOND, List.of(progressRemovingNone(leased, null))));
     awaitStoreClockTick();
-    assertTrue(keys.retry("a"));
+    assertTrue(storedKeys.retry("a"));
     assertEquals(Set.of(leased.id()), saveProgress(progressRemovingAll(leased, DUE_NOW)));
   }
 
   @Test
   final void skipMarksTheFirstMessageAndItsDuplicates() {
-    appendToLane(0, newQueue("a", PARKED, "1", "2", "1"), newQueue("b", PARKED, "1"));
-    assertTrue(keys.skip("a", "1"));
-    assertFalse(keys.skip("a", "1"), "it is not parked any more");
-    assertEquals(List.of(true, false, true), skippedFlags(keys.messages("a", 9)));
-    assertEquals(List.of(false), skippedFlags(keys.messages("b", 9)));
+    appendToLane(
+        0,
+        newQueueAppend("a", WAIT_FOR_OPERATOR, "1", "2", "1"),
+        newQueueAppend("b", WAIT_FOR_OPERATOR, "1"));
+    assertTrue(storedKeys.skip("a", "1"));
+    assertFalse(storedKeys.skip("a", "1"), "it is not parked any more");
+    assertEquals(List.of(true, false, true), skippedFlags(storedKeys.messages("a", 9)));
+    assertEquals(List.of(false), skippedFlags(storedKeys.messages("b", 9)));
     assertEquals(1, findKey("a").attempts(), "for its dead letter");
-    assertEquals(List.of(true), skippedFlags(leaseOnlyDueQueue().messages()));
+    assertEquals(List.of(true), skippedFlags(leaseSingleDueQueue().messages()));
   }
 
   @Test
   final void editGivesTheFirstMessageAndItsDuplicatesAnotherBody() {
-    appendToLane(0, newQueue("a", PARKED, "1", "2", "1"), newQueue("b", PARKED, "1"));
+    appendToLane(
+        0,
+        newQueueAppend("a", WAIT_FOR_OPERATOR, "1", "2", "1"),
+        newQueueAppend("b", WAIT_FOR_OPERATOR, "1"));
     byte[] body = "new".getBytes(UTF_8);
-    assertTrue(keys.edit("a", "1", body));
+    assertTrue(storedKeys.edit("a", "1", body));
     Arrays.fill(body, (byte) 0);
-    assertEquals(List.of("new", "-", "new"), editedBodies(keys.messages("a", 9)));
-    assertEquals(List.of("-"), editedBodies(keys.messages("b", 9)));
-    Leased leased = leaseOnlyDueQueue();
+    assertEquals(List.of("new", "-", "new"), editedBodies(storedKeys.messages("a", 9)));
+    assertEquals(List.of("-"), editedBodies(storedKeys.messages("b", 9)));
+    Leased leased = leaseSingleDueQueue();
     assertEquals(List.of("new"), editedBodies(leased.messages()));
     Content first = leased.messages().get(0).content();
     assertEquals("1", first.id());
     assertArrayEquals(contentWithId("1").body(), first.body());
     assertEquals(0, first.attempts());
-    saveProgress(progressRemovingNone(leased, PARKED));
-    assertTrue(keys.edit("a", "1", new byte[0]));
-    assertEquals(List.of("", "-", ""), editedBodies(keys.messages("a", 9)));
+    saveProgress(progressRemovingNone(leased, WAIT_FOR_OPERATOR));
+    assertTrue(storedKeys.edit("a", "1", new byte[0]));
+    assertEquals(List.of("", "-", ""), editedBodies(storedKeys.messages("a", 9)));
   }
 
   @Test
   final void skipAndEditNeedAParkedKeyAndItsFirstId() {
-    appendToLane(0, newQueue("parked", PARKED, "1", "2"), newQueue("later", DUE_LATER, "2"));
+    appendToLane(
+        0,
+        newQueueAppend("parked", WAIT_FOR_OPERATOR, "1", "2"),
+        newQueueAppend("later", DUE_LATER, "2"));
     for (String key : List.of("parked", "later", "unknown")) {
-      assertFalse(keys.skip(key, "2"), key);
-      assertFalse(keys.edit(key, "2", new byte[1]), key);
-      List<StoredMessage> stored = keys.messages(key, 9);
+      assertFalse(storedKeys.skip(key, "2"), key);
+      assertFalse(storedKeys.edit(key, "2", new byte[1]), key);
+      List<StoredMessage> stored = storedKeys.messages(key, 9);
       assertTrue(stored.stream().noneMatch(one -> one.skipped() || one.editedBody().isPresent()));
     }
-    assertEquals(List.of(), leaseDueQueues(WIDE_LIMITS));
+    assertEquals(List.of(), leaseDueQueues(GENEROUS_LEASE_LIMITS));
   }
 
   @Test
   final void aChangeAppliesToEachLaneOfAKey() {
     queues.claim(1);
-    appendToLane(1, newQueue("a", PARKED, "1", "2"));
+    appendToLane(1, newQueueAppend("a", WAIT_FOR_OPERATOR, "1", "2"));
     awaitStoreClockTick();
-    appendToLane(0, newQueue("a", PARKED, "1", "3"));
+    appendToLane(0, newQueueAppend("a", WAIT_FOR_OPERATOR, "1", "3"));
     assertSummaryCounts(2, 2, 4);
     assertEquals(1, findKey("a").lane());
-    assertEquals(List.of("1", "2", "1"), messageIds(keys.messages("a", 3)));
-    assertTrue(keys.skip("a", "1"));
-    List<Leased> leased = leaseDueQueues(WIDE_LIMITS);
+    assertEquals(List.of("1", "2", "1"), messageIds(storedKeys.messages("a", 3)));
+    assertTrue(storedKeys.skip("a", "1"));
+    List<Leased> leased = leaseDueQueues(GENEROUS_LEASE_LIMITS);
     assertEquals(List.of("1", "1"), firstMessageIdOfEach(leased));
     saveProgress(
-        progressRemovingAll(leased.get(0), PARKED), progressRemovingAll(leased.get(1), DUE_LATER));
-    assertTrue(keys.retry("a"));
-    assertEquals(Set.of("2", "3"), Set.copyOf(firstMessageIdOfEach(leaseDueQueues(WIDE_LIMITS))));
+        progressRemovingAll(leased.get(0), WAIT_FOR_OPERATOR),
+        progressRemovingAll(leased.get(1), DUE_LATER));
+    assertTrue(storedKeys.retry("a"));
+    assertEquals(
+        Set.of("2", "3"), Set.copyOf(firstMessageIdOfEach(leaseDueQueues(GENEROUS_LEASE_LIMITS))));
   }
 
   // Tests of concurrent calls
@@ -661,7 +691,7 @@ public abstract class RetryStoreConformance {
       runConcurrently(
           () -> {
             for (String key : numberedNames("k", 5)) {
-              List<Append> appends = List.of(newQueue(key, DUE_LATER, "m"));
+              List<Append> appends = List.of(newQueueAppend(key, DUE_LATER, "m"));
               queues.append(lane, claim, appends).ifPresent(none -> accepted.add(key));
             }
           },
@@ -676,21 +706,21 @@ public abstract class RetryStoreConformance {
     for (int round = 0; round < RACE_ROUNDS; round++) {
       List<String> names = numberedNames("k", round == 0 ? MANY_ROWS : 3);
       appendToLane(
-          0, names.stream().map(key -> newQueue(key, DUE_NOW, "old")).toArray(Append[]::new));
+          0, names.stream().map(key -> newQueueAppend(key, DUE_NOW, "old")).toArray(Append[]::new));
       List<Progress> last =
-          leaseDueQueues(WIDE_LIMITS).stream()
+          leaseDueQueues(GENEROUS_LEASE_LIMITS).stream()
               .map(one -> progressRemovingAll(one, DUE_NOW))
               .toList();
       assertEquals(names.size(), last.size());
       List<Append> appends =
-          new ArrayList<>(names.stream().map(key -> toExistingQueue(key, key)).toList());
+          new ArrayList<>(names.stream().map(key -> existingQueueAppend(key, key)).toList());
       Collections.reverse(appends);
       Set<String> staying = new HashSet<>(names);
       runConcurrently(
           () -> staying.removeAll(appendToLane(0, appends.toArray(Append[]::new))),
           () -> assertEquals(Set.of(), runner.update(HOUR, last)));
       assertSummaryCounts(staying.size(), 0, staying.size());
-      List<Leased> rest = leaseDueQueues(WIDE_LIMITS);
+      List<Leased> rest = leaseDueQueues(GENEROUS_LEASE_LIMITS);
       assertEquals(staying, Set.copyOf(firstMessageIdOfEach(rest)));
       saveProgress(
           rest.stream().map(one -> progressRemovingAll(one, DUE_NOW)).toArray(Progress[]::new));
@@ -700,7 +730,8 @@ public abstract class RetryStoreConformance {
   @Test
   final void concurrentLeasesGetDifferentQueues() throws Exception {
     List<String> names = numberedNames("k", MANY_ROWS);
-    appendToLane(0, names.stream().map(key -> newQueue(key, DUE_NOW, key)).toArray(Append[]::new));
+    appendToLane(
+        0, names.stream().map(key -> newQueueAppend(key, DUE_NOW, key)).toArray(Append[]::new));
     List<String> leased = Collections.synchronizedList(new ArrayList<>());
     AtomicLong tokens = new AtomicLong();
     Runnable member =
@@ -712,18 +743,20 @@ public abstract class RetryStoreConformance {
           }
         };
     runConcurrently(member, member, member, member);
-    leased.addAll(firstMessageIdOfEach(leaseDueQueues(WIDE_LIMITS)));
+    leased.addAll(firstMessageIdOfEach(leaseDueQueues(GENEROUS_LEASE_LIMITS)));
     assertEquals(names.stream().sorted().toList(), leased.stream().sorted().toList());
   }
 
   @Test
   final void aRetryThatRacesALeaseDoesNotEndIt() throws Exception {
     for (String key : numberedNames("k", RACE_ROUNDS)) {
-      appendToLane(0, newQueue(key, DUE_NOW, "m"));
+      appendToLane(0, newQueueAppend(key, DUE_NOW, "m"));
       List<Leased> leased = new ArrayList<>();
-      runConcurrently(() -> keys.retry(key), () -> leased.addAll(leaseDueQueues(WIDE_LIMITS)));
-      leased.addAll(leaseDueQueues(WIDE_LIMITS));
-      assertEquals(Set.of(), saveProgress(progressRemovingAll(onlyLease(leased), DUE_NOW)));
+      runConcurrently(
+          () -> storedKeys.retry(key), () -> leased.addAll(leaseDueQueues(GENEROUS_LEASE_LIMITS)));
+      leased.addAll(leaseDueQueues(GENEROUS_LEASE_LIMITS));
+      assertEquals(
+          Set.of(), saveProgress(progressRemovingAll(requireSingleLease(leased), DUE_NOW)));
     }
   }
 
@@ -731,10 +764,10 @@ public abstract class RetryStoreConformance {
   final void ofTwoOperatorsOnlyOneChangesAParkedKey() throws Exception {
     StoredKeys other = open().keys(topic, GROUP);
     for (String key : numberedNames("k", RACE_ROUNDS)) {
-      appendToLane(0, newQueue(key, PARKED, "m"));
+      appendToLane(0, newQueueAppend(key, WAIT_FOR_OPERATOR, "m"));
       AtomicInteger changes = new AtomicInteger();
       runConcurrently(
-          () -> changes.addAndGet(keys.skip(key, "m") ? 1 : 0),
+          () -> changes.addAndGet(storedKeys.skip(key, "m") ? 1 : 0),
           () -> changes.addAndGet(other.edit(key, "m", new byte[1]) ? 1 : 0));
       assertEquals(1, changes.get());
     }
@@ -755,10 +788,14 @@ public abstract class RetryStoreConformance {
         () -> ids.forEach(id -> appendToEachKey(0, id)),
         () -> ids.forEach(id -> appendToEachKey(1, id)),
         () ->
-            ids.forEach(any -> keys.waiting(2).forEach(key -> keys.retry(key.key().orElseThrow()))),
+            ids.forEach(
+                any ->
+                    storedKeys
+                        .waiting(2)
+                        .forEach(key -> storedKeys.retry(key.key().orElseThrow()))),
         runner,
         runner);
-    handleDueQueues(LEASE_TOKEN, WIDE_LIMITS, handled);
+    handleDueQueues(LEASE_TOKEN, GENEROUS_LEASE_LIMITS, handled);
     Map<String, List<String>> expected = new HashMap<>();
     List.of(0, 1).forEach(lane -> keysOf(lane).forEach(key -> expected.put(key, ids)));
     assertEquals(expected, handled);
@@ -844,8 +881,8 @@ public abstract class RetryStoreConformance {
     return queues.lease(LEASE_TOKEN, HOUR, limits);
   }
 
-  private Leased leaseOnlyDueQueue() {
-    return onlyLease(leaseDueQueues(WIDE_LIMITS));
+  private Leased leaseSingleDueQueue() {
+    return requireSingleLease(leaseDueQueues(GENEROUS_LEASE_LIMITS));
   }
 
   private Set<String> saveProgress(Progress... progress) {
@@ -853,7 +890,7 @@ public abstract class RetryStoreConformance {
   }
 
   private StoredKey findKey(String key) {
-    return keys.find(key).orElseThrow();
+    return storedKeys.find(key).orElseThrow();
   }
 
   /**
@@ -861,7 +898,7 @@ public abstract class RetryStoreConformance {
    * deferred.
    */
   private List<List<Integer>> attemptsAndDeferrals(String key) {
-    return keys.messages(key, 9).stream()
+    return storedKeys.messages(key, 9).stream()
         .map(one -> List.of(one.content().attempts(), one.content().deferrals()))
         .toList();
   }
@@ -875,7 +912,7 @@ public abstract class RetryStoreConformance {
     RetryStore store = open();
     RetryQueues clock = store.queues(topic + " clock", GROUP);
     clock.claim(0);
-    clock.append(0, OptionalLong.empty(), List.of(newQueue(key, PARKED, "m")));
+    clock.append(0, OptionalLong.empty(), List.of(newQueueAppend(key, WAIT_FOR_OPERATOR, "m")));
     return store.keys(topic + " clock", GROUP).find(key).orElseThrow().since();
   }
 
@@ -886,7 +923,7 @@ public abstract class RetryStoreConformance {
   }
 
   private void assertSummaryCounts(long storedKeyCount, long parkedKeyCount, long messageCount) {
-    Summary summary = keys.summary();
+    Summary summary = storedKeys.summary();
     assertEquals(
         List.of(storedKeyCount, parkedKeyCount, messageCount),
         List.of(summary.keys(), summary.parked(), summary.messages()),
@@ -904,7 +941,7 @@ public abstract class RetryStoreConformance {
 
   private void assertOldestStoredAt(Instant storedAt) {
     Instant before = readStoreClock();
-    Instant counted = storedAt.plus(keys.summary().oldest());
+    Instant counted = storedAt.plus(storedKeys.summary().oldest());
     assertTrue(
         !counted.isBefore(before) && !counted.isAfter(readStoreClock()), "the age of the oldest");
   }
@@ -919,13 +956,14 @@ public abstract class RetryStoreConformance {
     return new Content(id, new byte[] {1}, "body".getBytes(UTF_8), 1, 2);
   }
 
-  private static Append newQueue(@Nullable String key, @Nullable Wait wait, String... messageIds) {
+  private static Append newQueueAppend(
+      @Nullable String key, @Nullable Wait wait, String... messageIds) {
     return new Append(
         key, Arrays.stream(messageIds).map(RetryStoreConformance::contentWithId).toList(), wait);
   }
 
-  private static Append toExistingQueue(String key, String... messageIds) {
-    return newQueue(key, null, messageIds);
+  private static Append existingQueueAppend(String key, String... messageIds) {
+    return newQueueAppend(key, null, messageIds);
   }
 
   private static Progress progressRemovingAll(Leased leased, @Nullable Wait waitAfterRelease) {
@@ -941,7 +979,7 @@ public abstract class RetryStoreConformance {
     return new Progress(leased.id(), LEASE_TOKEN, List.of(), List.of(), null, waitAfterRelease);
   }
 
-  private static Leased onlyLease(List<Leased> leased) {
+  private static Leased requireSingleLease(List<Leased> leased) {
     assertEquals(1, leased.size(), "leased queues");
     return leased.get(0);
   }

@@ -18,11 +18,11 @@ import io.bowline.message.Received;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.replay.ReplayBuilder;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportException;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -44,17 +44,17 @@ abstract class SelectingConformance extends CopyingConformance {
   private static final int CONSECUTIVE_FILTERED_MESSAGES = 3_000;
 
   /** A running consumer, and the tags that it has handled. */
-  private record Reader(ReliableConsumer consumer, List<String> handledTags) {}
+  private record TagRecordingConsumer(ReliableConsumer consumer, List<String> handledTags) {}
 
-  private ConsumerBuilder consumerBuilder(Place place) {
+  private ConsumerBuilder consumerBuilder(TopicAndGroups place) {
     return new ConsumerBuilder(env().defaultConnection(), place.topic(), place.group());
   }
 
-  private Reader startReader(ConsumerBuilder builder) {
+  private TagRecordingConsumer startRecordingConsumer(ConsumerBuilder builder) {
     List<String> tags = new CopyOnWriteArrayList<>();
     ReliableConsumer consumer = builder.start(message -> tags.add(tagOf(message)));
     env().addCleanup(consumer::close);
-    return new Reader(consumer, tags);
+    return new TagRecordingConsumer(consumer, tags);
   }
 
   private static String tagOf(Received message) {
@@ -65,14 +65,14 @@ abstract class SelectingConformance extends CopyingConformance {
    * Sends one message for each tag, all with the same key. An empty tag stands for a message
    * without a tag.
    */
-  private void sendWithTags(Place place, List<String> tags) {
+  private void sendWithTags(TopicAndGroups place, List<String> tags) {
     Message plain = Message.to(place.topic()).key("k");
     env()
         .sendByNewProducer(
             "shop", tags.stream().map(tag -> tag.isEmpty() ? plain : plain.tag(tag)).toList());
   }
 
-  private void awaitExactlyTheseTags(Reader reader, String... tags) {
+  private void awaitExactlyTheseTags(TagRecordingConsumer reader, String... tags) {
     env()
         .await(
             List.of(tags).toString(),
@@ -86,7 +86,7 @@ abstract class SelectingConformance extends CopyingConformance {
    * Checks that the gap store records no missing sequence number. Once the consumer is closed, the
    * store also has the gaps that were only suspected, which the consumer's own list omits.
    */
-  private static void assertNoGapStored(GapStore store, Place place) {
+  private static void assertNoGapStored(GapStore store, TopicAndGroups place) {
     List<ChainState> chains =
         store.read(place.topic(), place.group()).values().stream().flatMap(List::stream).toList();
     assertFalse(chains.isEmpty(), "no numbers were checked");
@@ -104,16 +104,18 @@ abstract class SelectingConformance extends CopyingConformance {
 
   @Test
   final void aGroupHandlesOnlyItsTagsAndMissesNoOthers() {
-    Place place = env().createTopic(1, 2);
+    TopicAndGroups place = env().createTopic(1, 2);
     sendWithTags(
         place,
         List.of(
             "order.paid", "user.new", "", "order", "order.paid.late", "user.old", "order.paid"));
 
     GapStore store = new InMemoryGapStore();
-    Place other = place.withGroup(place.groups().get(1));
-    Reader exact = startReader(consumerBuilder(place).tags("order.paid", "user.old"));
-    Reader checking = startReader(consumerBuilder(other).tags("order.paid").gapStore(store));
+    TopicAndGroups other = place.withGroup(place.groups().get(1));
+    TagRecordingConsumer exact =
+        startRecordingConsumer(consumerBuilder(place).tags("order.paid", "user.old"));
+    TagRecordingConsumer checking =
+        startRecordingConsumer(consumerBuilder(other).tags("order.paid").gapStore(store));
 
     awaitExactlyTheseTags(exact, "order.paid", "user.old", "order.paid");
     awaitExactlyTheseTags(checking, "order.paid", "order.paid");
@@ -125,7 +127,7 @@ abstract class SelectingConformance extends CopyingConformance {
   @Test
   @Tag("long")
   final void aLongRunOfOtherTagsIsPassedAndAcknowledged() {
-    Place place = env().createTopic(1, 2);
+    TopicAndGroups place = env().createTopic(1, 2);
     List<String> tags =
         new ArrayList<>(Collections.nCopies(2 * CONSECUTIVE_FILTERED_MESSAGES, "user.new"));
     tags.set(CONSECUTIVE_FILTERED_MESSAGES, "order.paid");
@@ -135,7 +137,8 @@ abstract class SelectingConformance extends CopyingConformance {
       String group = place.groups().get(i);
       ConsumerBuilder small =
           consumerBuilder(place.withGroup(group)).maxInMemory(100, 1 << 20).maxSpan(200);
-      Reader reader = startReader(small.tags(i == 0 ? "order.paid" : "order.*"));
+      TagRecordingConsumer reader =
+          startRecordingConsumer(small.tags(i == 0 ? "order.paid" : "order.*"));
       awaitExactlyTheseTags(reader, "order.paid");
       awaitBacklog(place.topic(), group, 0);
       Health health = reader.consumer.health();
@@ -147,10 +150,10 @@ abstract class SelectingConformance extends CopyingConformance {
   @Test
   @Tag("long")
   final void aReplayToTheGroupKeepsItsTagAndPassesAChangedFilter() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     ReplayBuilder replay = deadLetterAndPrepareReplay(place, "order.paid", List.of("order.paid"));
 
-    Reader changed = startReader(consumerBuilder(place).tags("user.new"));
+    TagRecordingConsumer changed = startRecordingConsumer(consumerBuilder(place).tags("user.new"));
     sendWithTags(place, List.of("order.paid", "user.new"));
     awaitExactlyTheseTags(changed, "user.new");
     replay.onlyToGroup().run(fixture().patience());
@@ -159,11 +162,13 @@ abstract class SelectingConformance extends CopyingConformance {
 
   @Test
   final void aReplayPassesTheNewFilterOfItsGroupAndReachesEachGroupOnce() {
-    Place place = env().createTopic(1, 2);
+    TopicAndGroups place = env().createTopic(1, 2);
     ReplayBuilder replay = deadLetterAndPrepareReplay(place, "#", List.of("dropped", "", "kept"));
-    Reader changed = startReader(consumerBuilder(place).tags("kept", "now"));
-    Reader other =
-        startReader(consumerBuilder(place.withGroup(place.groups().get(1))).tags("dropped", "now"));
+    TagRecordingConsumer changed =
+        startRecordingConsumer(consumerBuilder(place).tags("kept", "now"));
+    TagRecordingConsumer other =
+        startRecordingConsumer(
+            consumerBuilder(place.withGroup(place.groups().get(1))).tags("dropped", "now"));
     sendWithTags(place, List.of("now"));
     awaitExactlyTheseTags(changed, "now");
 
@@ -183,9 +188,10 @@ abstract class SelectingConformance extends CopyingConformance {
   @Test
   @Tag("long")
   final void aReplayPassesAFilterThatIsSetAfterIt() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     deadLetterAndPrepareReplay(place, "#", List.of("order.paid")).run(fixture().patience());
-    awaitExactlyTheseTags(startReader(consumerBuilder(place).tags("user.new")), "order.paid");
+    awaitExactlyTheseTags(
+        startRecordingConsumer(consumerBuilder(place).tags("user.new")), "order.paid");
   }
 
   /**
@@ -193,7 +199,7 @@ abstract class SelectingConformance extends CopyingConformance {
    * returns a builder for their replay.
    */
   private ReplayBuilder deadLetterAndPrepareReplay(
-      Place place, String tagFilter, List<String> tags) {
+      TopicAndGroups place, String tagFilter, List<String> tags) {
     String dead = place.topic() + "-dead";
     String letters = TopicSpec.replayGroup(place.group());
     env().transport().admin().ensure(TopicSpec.of(dead).lanes(1).groups(letters));
@@ -218,7 +224,7 @@ abstract class SelectingConformance extends CopyingConformance {
    * Waits until the broker counts the messages stored so far, and returns the topic with a group
    * that does not exist yet.
    */
-  private Place awaitBacklogAndNameNewGroup(Place place, int storedMessageCount) {
+  private TopicAndGroups awaitBacklogAndNameNewGroup(TopicAndGroups place, int storedMessageCount) {
     awaitBacklog(place.topic(), place.group(), storedMessageCount);
     return place.withGroup(place.group() + "-new");
   }
@@ -237,18 +243,18 @@ abstract class SelectingConformance extends CopyingConformance {
     }
   }
 
-  private boolean setStartPositionIfNew(Place place, Optional<Instant> startTime) {
+  private boolean setStartPositionIfNew(TopicAndGroups place, Optional<Instant> startTime) {
     return startOrSkipIfUnsupported(
         () ->
-            Capabilities.groupStarting(env().transport())
+            TransportCapabilityLookup.groupStarting(env().transport())
                 .start(place.subscriptionSpec(), startTime));
   }
 
   @Test
   final void onlyANewGroupStartsAtTheNewestMessage() {
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     env().sendTextsAndConfirm(place, 0, "old");
-    Place fresh = awaitBacklogAndNameNewGroup(place, 1);
+    TopicAndGroups fresh = awaitBacklogAndNameNewGroup(place, 1);
 
     assertTrue(setStartPositionIfNew(fresh, Optional.empty()));
     env().transport().admin().ensure(new TopicSpec(place.topic(), 2, fresh.groups()));
@@ -256,7 +262,7 @@ abstract class SelectingConformance extends CopyingConformance {
     env().sendTextsAndConfirm(place, 1, "first of its lane");
     awaitBacklog(place.topic(), place.group(), 3);
     assertFalse(
-        Capabilities.groupStarting(env().transport())
+        TransportCapabilityLookup.groupStarting(env().transport())
             .start(fresh.subscriptionSpec(), Optional.empty()));
 
     awaitBacklog(place.topic(), fresh.group(), 2);
@@ -265,20 +271,21 @@ abstract class SelectingConformance extends CopyingConformance {
   @Test
   @Tag("long")
   final void skippedMessagesAreNoGapAndARestartSkipsNoMore() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     Message message = Message.to(place.topic()).key("k");
     GapStore store = new InMemoryGapStore();
     try (ReliableProducer producer =
         new ProducerBuilder(env().defaultConnection(), "shop").open()) {
       producer.send(message.tag("old")).join();
-      Place fresh = awaitBacklogAndNameNewGroup(place, 1);
+      TopicAndGroups fresh = awaitBacklogAndNameNewGroup(place, 1);
       startOrSkipIfUnsupported(
-              () -> startReader(consumerBuilder(fresh).fromNewest().gapStore(store)))
+              () -> startRecordingConsumer(consumerBuilder(fresh).fromNewest().gapStore(store)))
           .consumer
           .close();
       producer.send(message.tag("while away")).join();
 
-      Reader again = startReader(consumerBuilder(fresh).fromNewest().gapStore(store));
+      TagRecordingConsumer again =
+          startRecordingConsumer(consumerBuilder(fresh).fromNewest().gapStore(store));
       producer.send(message.tag("later")).join();
 
       awaitExactlyTheseTags(again, "while away", "later");
@@ -295,18 +302,18 @@ abstract class SelectingConformance extends CopyingConformance {
   @Test
   @Tag("long")
   final void aNewGroupStartsAtATime() {
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     env().sendTextsAndConfirm(place, 0, "old");
     env().sendTextsAndConfirm(place, 1, "old and last of its lane");
     Instant time = Instant.now().plusMillis(250);
     env().await("the time", () -> Instant.now().isAfter(time.plusMillis(250)), Instant::now);
     env().sendTextsAndConfirm(place, 0, "new");
-    Place fresh = awaitBacklogAndNameNewGroup(place, 3);
+    TopicAndGroups fresh = awaitBacklogAndNameNewGroup(place, 3);
 
     assertTrue(setStartPositionIfNew(fresh, Optional.of(time)));
 
     env().sendTextsAndConfirm(place, 1, "later");
-    Member member = env().startAcceptingMember(fresh);
+    RecordingGroupMember member = env().startAcceptingMember(fresh);
     env().awaitTexts(member, "new", "later");
     assertEquals(Set.of("new", "later"), Set.copyOf(member.receivedTexts()));
   }

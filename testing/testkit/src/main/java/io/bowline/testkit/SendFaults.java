@@ -9,12 +9,12 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendReport;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
-import io.bowline.testkit.engine.broker.Samples;
-import io.bowline.testkit.engine.scenario.SendReading;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
+import io.bowline.testkit.engine.broker.SampleMessages;
 import io.bowline.testkit.engine.scenario.SendScenario;
-import io.bowline.testkit.engine.scenario.SendScenario.Keys;
+import io.bowline.testkit.engine.scenario.SendScenario.KeySettings;
+import io.bowline.testkit.engine.scenario.SentMessageReader;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
@@ -82,14 +82,14 @@ public abstract class SendFaults extends FaultConformance {
 
   /** The confirm timeout: 5 s. */
   private Duration confirmTimeout() {
-    return Duration.ofSeconds(5).dividedBy(durationDivisor());
+    return Duration.ofSeconds(5).dividedBy(faultDurationDivisor());
   }
 
   /**
    * Raises a rate of sends per second by the same factor by which fault durations are shortened.
    */
   private int scaledSendRate(int perSecond) {
-    return perSecond * durationDivisor();
+    return perSecond * faultDurationDivisor();
   }
 
   /** Starts a scenario whose sends have no practical deadline. */
@@ -104,7 +104,7 @@ public abstract class SendFaults extends FaultConformance {
   private Duration confirmTimeout(Order order) {
     return order == Order.STRICT
         ? confirmTimeout()
-        : Duration.ofMinutes(1).dividedBy(durationDivisor());
+        : Duration.ofMinutes(1).dividedBy(faultDurationDivisor());
   }
 
   private SendScenario newScenario(Order order, Duration deadline) {
@@ -113,7 +113,7 @@ public abstract class SendFaults extends FaultConformance {
 
   private SendScenario newScenario(Order order, Duration deadline, long seed) {
     printSeed();
-    Place place = env().createTopic(LANES);
+    TopicAndGroups place = env().createTopic(LANES);
     TransportConfig config = configThroughProxy().confirmTimeout(confirmTimeout(order));
     Transport transport = env().connect(config);
     Assumptions.assumeTrue(
@@ -130,11 +130,11 @@ public abstract class SendFaults extends FaultConformance {
         env(),
         place,
         decorateProducer(builder.open()),
-        new Keys(keys, seed, several ? Order.PIPELINED : Order.STRICT));
+        new KeySettings(keys, seed, several ? Order.PIPELINED : Order.STRICT));
   }
 
   private void closeAndVerifyLedger(SendScenario scenario) {
-    scenario.closeAndVerifyLedger(new SendReading(env(), fixture()), fixture().patience());
+    scenario.closeAndVerifyLedger(new SentMessageReader(env(), fixture()), fixture().patience());
   }
 
   private void closeAndAssertAllConfirmed(SendScenario scenario) {
@@ -238,15 +238,15 @@ public abstract class SendFaults extends FaultConformance {
   @Test
   final void aSendThatIsCutAfterItsWriteIsNotReportedAsUnstored() {
     BrokerFault fault = faultOrSkip(FaultKind.CUT_BEFORE_ANSWER);
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     Transport transport = env().connect(configThroughProxy());
-    Member reader = env().startAcceptingMember(place);
+    RecordingGroupMember reader = env().startAcceptingMember(place);
     env().awaitTexts(reader, env().sendUntilConfirmed(transport, place, 0, "warm"));
     fault.strike();
-    var cut = transport.send(Samples.message(place.topic(), 0, "cut"));
+    var cut = transport.send(SampleMessages.message(place.topic(), 0, "cut"));
     // The message may never arrive, since a client that first needs another answer from the
     // broker does not write it.
-    env().holdsWithin(confirmTimeout(), () -> reader.countArrivals("cut") > 0);
+    env().becomesTrueWithin(confirmTimeout(), () -> reader.countArrivals("cut") > 0);
     fault.heal();
     if (!env().awaitWhetherConfirmed(cut) && env().awaitFailure(cut).verdict() != Verdict.UNKNOWN) {
       env().awaitTexts(reader, env().sendUntilConfirmed(transport, place, 0, "later"));
@@ -318,7 +318,9 @@ public abstract class SendFaults extends FaultConformance {
     SendReport report =
         env()
             .callExpectingNoBlock(
-                "Closing in mid-fault", fault::heal, () -> scenario.close(confirmTimeout()));
+                "Closing in mid-fault",
+                fault::heal,
+                () -> scenario.closeProducer(confirmTimeout()));
     scenario.awaitAllCompleted(Duration.ZERO);
     assertEquals(100, report.confirmed(), "confirmed without the broker");
     fault.heal();

@@ -10,11 +10,11 @@ import io.bowline.producer.Outcome;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
-import io.bowline.testkit.engine.broker.Arrival;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
-import io.bowline.testkit.engine.broker.Samples;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordedDelivery;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
+import io.bowline.testkit.engine.broker.SampleMessages;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import io.bowline.transport.Connected;
@@ -59,18 +59,18 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
 
   @Test
   final void onlyTheFaultOfAMessageIsOfThatMessage() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     Transport transport = env().transport();
     byte[] huge = new byte[fixture().tooLarge()];
     TransportException tooLarge =
-        env().awaitFailure(transport.send(Samples.message(place.topic(), 0, null, huge)));
+        env().awaitFailure(transport.send(SampleMessages.message(place.topic(), 0, null, huge)));
     assertTrue(tooLarge.isOfMessage(), () -> "not of the message: " + tooLarge.getMessage());
-    String missing = Environment.uniqueName();
+    String missing = BrokerTestEnvironment.uniqueTopicName();
     List<CompletableFuture<Receipt>> lost = new ArrayList<>();
     List<CompletableFuture<Receipt>> healthy = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
-      lost.add(transport.send(Samples.message(missing, 0, "lost " + i)));
-      healthy.add(transport.send(Samples.message(place.topic(), 0, "healthy " + i)));
+      lost.add(transport.send(SampleMessages.message(missing, 0, "lost " + i)));
+      healthy.add(transport.send(SampleMessages.message(place.topic(), 0, "healthy " + i)));
     }
     healthy.forEach(env()::awaitReceipt);
     for (CompletableFuture<Receipt> send : lost) {
@@ -81,7 +81,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
 
   @Test
   final void oversizedMessagesInABurstFailAlone() {
-    List<Place> places = List.of(env().createTopic(1), env().createTopic(1));
+    List<TopicAndGroups> places = List.of(env().createTopic(1), env().createTopic(1));
     byte[] huge = new byte[fixture().tooLarge()];
     List<CompletableFuture<Receipt>> oversized = new ArrayList<>();
     List<CompletableFuture<Receipt>> small = new ArrayList<>();
@@ -89,7 +89,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
         new ProducerBuilder(connect(fixture().config()), "shop")
             .window(ProducerBuilder.DEFAULT_WINDOW_MESSAGES, 5L * huge.length + (1 << 20))
             .open()) {
-      for (Place place : places) {
+      for (TopicAndGroups place : places) {
         env().awaitReceipt(producer.send(Message.to(place.topic()).text("first")));
       }
       for (int i = 0; i < 200; i++) {
@@ -115,10 +115,10 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
             : configThroughProxy().confirmTimeout(SHORT_CONFIRM_TIMEOUT);
     // The slow link needs twice the confirm timeout to carry this many messages.
     int count = (int) (2 * config.confirmTimeout().toSeconds() * SLOW_LINK_BODIES_PER_SECOND);
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     Connected far = connect(config);
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
-    DirectProbe probe = new DirectProbe();
+    ConfirmLatencyProbe probe = new ConfirmLatencyProbe();
     env().awaitReceipt(probe.lastSend);
     try (probe;
         ReliableProducer producer =
@@ -165,7 +165,7 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
    * Measures how long the broker takes for a small message that avoids the slow link. That shows a
    * stalled machine. Silence on the link itself would not, since a faulty sender causes it too.
    */
-  private final class DirectProbe implements AutoCloseable {
+  private final class ConfirmLatencyProbe implements AutoCloseable {
     private static final Duration PROBE_INTERVAL = Duration.ofMillis(100);
 
     private final Message message = Message.to(env().createTopic(1).topic()).text("probe");
@@ -194,12 +194,12 @@ abstract class SendIsolationConformance extends LaneRoomConformance {
   }
 
   /** The key of each stored message that has one, in a topic of one lane. */
-  private List<String> consumeStoredKeys(Place place) {
+  private List<String> consumeStoredKeys(TopicAndGroups place) {
     env().sendTextsAndConfirm(place, 0, "last");
-    Member member = env().startAcceptingMember(place);
+    RecordingGroupMember member = env().startAcceptingMember(place);
     env().awaitTexts(member, "last");
     Map<String, String> byPosition = new TreeMap<>();
-    for (Arrival arrival : member.arrivals()) {
+    for (RecordedDelivery arrival : member.arrivals()) {
       String key = arrival.delivery().key();
       if (key != null) {
         byPosition.put(arrival.delivery().position(), key);

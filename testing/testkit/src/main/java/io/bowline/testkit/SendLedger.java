@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 public final class SendLedger {
   private static final int MAX_FINDINGS = 20;
 
-  private final Map<String, Entry> entriesById = new LinkedHashMap<>();
-  private final Map<String, KeyNumbers> numbersByKey = new LinkedHashMap<>();
+  private final Map<String, RecordedSend> sendsById = new LinkedHashMap<>();
+  private final Map<String, KeyArrivalState> arrivalStatesByKey = new LinkedHashMap<>();
   private final List<String> contradictions = new ArrayList<>();
   private final Map<Outcome, Integer> countsByOutcome = new LinkedHashMap<>();
   private int contradictionCount;
@@ -47,7 +47,7 @@ public final class SendLedger {
     this.order = order;
   }
 
-  private static final class Entry {
+  private static final class RecordedSend {
     final int sendOrderIndex;
     final @Nullable String key;
     final String body;
@@ -55,7 +55,7 @@ public final class SendLedger {
     @Nullable Outcome outcome;
     @Nullable Arrived firstArrival;
 
-    Entry(int sendOrderIndex, @Nullable String key, String body) {
+    RecordedSend(int sendOrderIndex, @Nullable String key, String body) {
       this.sendOrderIndex = sendOrderIndex;
       this.key = key;
       this.body = body;
@@ -63,7 +63,7 @@ public final class SendLedger {
   }
 
   /** The send order and key numbers seen so far for one key, not counting duplicates. */
-  private static final class KeyNumbers {
+  private static final class KeyArrivalState {
     int highestArrivedSendIndex = -1;
     long highestKeyNumber;
     final Map<Long, String> messageIdsByNumber = new HashMap<>();
@@ -93,15 +93,15 @@ public final class SendLedger {
 
   /** Records a message before send is called with it. */
   public synchronized void called(String id, @Nullable String key, String body) {
-    Entry entry = new Entry(entriesById.size(), key, body);
-    if (entriesById.putIfAbsent(id, entry) != null) {
+    RecordedSend entry = new RecordedSend(sendsById.size(), key, body);
+    if (sendsById.putIfAbsent(id, entry) != null) {
       throw new IllegalArgumentException("Called twice in one ledger: " + id);
     }
   }
 
   /** Records the outcome of a send. */
   public synchronized void ended(String id, Outcome outcome) {
-    Entry entry = entriesById.get(id);
+    RecordedSend entry = sendsById.get(id);
     if (entry == null) {
       addContradiction("an unknown future completed: " + id + " " + outcome);
       return;
@@ -117,7 +117,7 @@ public final class SendLedger {
 
   /** Records a message found in the topic, in the order of its lane. */
   public synchronized void arrived(Arrived message) {
-    Entry entry = entriesById.get(message.id());
+    RecordedSend entry = sendsById.get(message.id());
     if (entry == null) {
       addContradiction("never sent: " + message);
       return;
@@ -140,11 +140,12 @@ public final class SendLedger {
     return one == null ? other == null : one.equals(other);
   }
 
-  private void checkFirstArrival(Arrived message, Entry entry) {
+  private void checkFirstArrival(Arrived message, RecordedSend entry) {
     if (message.key() == null) {
       return;
     }
-    KeyNumbers seen = numbersByKey.computeIfAbsent(message.key(), fresh -> new KeyNumbers());
+    KeyArrivalState seen =
+        arrivalStatesByKey.computeIfAbsent(message.key(), fresh -> new KeyArrivalState());
     if (entry.sendOrderIndex < seen.highestArrivedSendIndex) {
       addContradiction("out of order: " + message + " came after a later one of its key");
     }
@@ -157,7 +158,8 @@ public final class SendLedger {
     }
   }
 
-  private void checkKeyNumber(Arrived message, Stamp.KeyNumber number, KeyNumbers seenNumbers) {
+  private void checkKeyNumber(
+      Arrived message, Stamp.KeyNumber number, KeyArrivalState seenNumbers) {
     String other = seenNumbers.messageIdsByNumber.putIfAbsent(number.sequence(), message.id());
     if (other != null) {
       addContradiction("one number for two messages: " + other + " and " + message);
@@ -184,7 +186,7 @@ public final class SendLedger {
 
   /** The outcome of a send; null if it has not completed, or was not called. */
   public synchronized @Nullable Outcome outcome(String id) {
-    Entry entry = entriesById.get(id);
+    RecordedSend entry = sendsById.get(id);
     return entry == null ? null : entry.outcome;
   }
 
@@ -195,12 +197,12 @@ public final class SendLedger {
 
   /** The number of recorded sends. */
   public synchronized int calls() {
-    return entriesById.size();
+    return sendsById.size();
   }
 
   /** The number of sends that have not completed. */
   public synchronized int unended() {
-    return entriesById.size() - countsByOutcome.values().stream().mapToInt(Integer::intValue).sum();
+    return sendsById.size() - countsByOutcome.values().stream().mapToInt(Integer::intValue).sum();
   }
 
   /** The number of duplicates found. */
@@ -210,7 +212,7 @@ public final class SendLedger {
 
   /** The ids of confirmed messages that have not been found in the topic yet. */
   public synchronized List<String> missing() {
-    return entriesById.entrySet().stream()
+    return sendsById.entrySet().stream()
         .filter(each -> each.getValue().outcome == Outcome.CONFIRMED)
         .filter(each -> each.getValue().firstArrival == null)
         .map(Map.Entry::getKey)
@@ -224,7 +226,7 @@ public final class SendLedger {
   public synchronized List<String> findings() {
     List<String> all = new ArrayList<>(contradictions);
     int more = contradictionCount - contradictions.size();
-    for (Map.Entry<String, Entry> each : entriesById.entrySet()) {
+    for (Map.Entry<String, RecordedSend> each : sendsById.entrySet()) {
       String finding = findContradiction(each.getKey(), each.getValue());
       if (finding != null && all.size() < MAX_FINDINGS) {
         all.add(finding);
@@ -234,7 +236,7 @@ public final class SendLedger {
     }
     Map<String, Integer> unexplained =
         order == Order.PIPELINED ? countFailedAndAbsentByKey() : Map.of();
-    numbersByKey.forEach(
+    arrivalStatesByKey.forEach(
         (key, seen) -> {
           if (seen.missingNumbers.size() > unexplained.getOrDefault(key, 0)) {
             all.add("a consumer would miss " + seen.missingNumbers + " of key " + key);
@@ -252,7 +254,7 @@ public final class SendLedger {
    */
   private Map<String, Integer> countFailedAndAbsentByKey() {
     Map<String, Integer> absent = new HashMap<>();
-    for (Entry entry : entriesById.values()) {
+    for (RecordedSend entry : sendsById.values()) {
       if (entry.key != null && entry.firstArrival == null && entry.outcome != Outcome.CONFIRMED) {
         absent.merge(entry.key, 1, Integer::sum);
       }
@@ -260,7 +262,7 @@ public final class SendLedger {
     return absent;
   }
 
-  private static @Nullable String findContradiction(String id, Entry entry) {
+  private static @Nullable String findContradiction(String id, RecordedSend entry) {
     if (entry.outcome == null) {
       return "never ended: " + id;
     }
@@ -284,6 +286,6 @@ public final class SendLedger {
   @Override
   public synchronized String toString() {
     return "%d calls, ended %s, %d not ended, %d duplicates"
-        .formatted(entriesById.size(), countsByOutcome, unended(), duplicateArrivalCount);
+        .formatted(sendsById.size(), countsByOutcome, unended(), duplicateArrivalCount);
   }
 }

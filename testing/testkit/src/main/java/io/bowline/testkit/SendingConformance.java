@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.engine.broker.BreakableBroker;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
-import io.bowline.testkit.engine.broker.Samples;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
+import io.bowline.testkit.engine.broker.SampleMessages;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -38,7 +38,7 @@ abstract class SendingConformance extends Conformance {
   @Test
   @Tag("long")
   final void confirmedIsReadableByAnotherProcess() {
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     env().sendTextsAndConfirm(place, 0, "one");
     env().sendTextsAndConfirm(place, 1, "two");
     OtherMember reader = env().startKillableMember(place, 2);
@@ -51,8 +51,8 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void aReceiptNamesItsMessage() {
-    Place place = env().createTopic(2);
-    Outgoing message = Samples.message(place.topic(), 1, "a");
+    TopicAndGroups place = env().createTopic(2);
+    Outgoing message = SampleMessages.message(place.topic(), 1, "a");
     Receipt receipt = env().awaitReceipt(env().transport().send(message));
     assertEquals(message.messageId(), receipt.messageId());
     assertEquals(place.topic(), receipt.topic());
@@ -61,10 +61,10 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void bodyKeyAndHeadersArriveUnchanged() {
-    Place place = env().createTopic(1);
-    List<Outgoing> sent = Samples.edgeCaseMessages(place.topic());
+    TopicAndGroups place = env().createTopic(1);
+    List<Outgoing> sent = SampleMessages.edgeCaseMessages(place.topic());
     sent.forEach(message -> env().awaitReceipt(env().transport().send(message)));
-    Member member = env().startAcceptingMember(place);
+    RecordingGroupMember member = env().startAcceptingMember(place);
     env()
         .await(
             sent.size() + " arrivals",
@@ -88,14 +88,14 @@ abstract class SendingConformance extends Conformance {
    */
   @Test
   final void messagesWithoutAStampHaveDifferentIdsInAllLanes() {
-    Place place = env().createTopic(4);
+    TopicAndGroups place = env().createTopic(4);
     IntStream.range(0, 80)
         .mapToObj(
             i -> new Outgoing("plain-" + i, place.topic(), i % 4, null, Map.of(), new byte[] {1}))
         .map(env().transport()::send)
         .toList()
         .forEach(env()::awaitReceipt);
-    Member member = env().startAcceptingMember(place);
+    RecordingGroupMember member = env().startAcceptingMember(place);
     LongSupplier ids =
         () ->
             member.arrivals().stream()
@@ -111,27 +111,28 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void aBodyNearOneMebibyteArrivesWhole() {
-    Place place = env().createTopic(1);
-    byte[] body = Samples.bytesOfEveryValue(LARGE_BODY_BYTES);
-    env().awaitReceipt(env().transport().send(Samples.message(place.topic(), 0, null, body)));
-    Member member = env().startAcceptingMember(place);
+    TopicAndGroups place = env().createTopic(1);
+    byte[] body = SampleMessages.bytesOfEveryValue(LARGE_BODY_BYTES);
+    env()
+        .awaitReceipt(env().transport().send(SampleMessages.message(place.topic(), 0, null, body)));
+    RecordingGroupMember member = env().startAcceptingMember(place);
     env().await("the large body", () -> !member.arrivals().isEmpty(), () -> "nothing");
     assertArrayEquals(body, member.arrivals().get(0).delivery().body());
   }
 
   @Test
   final void sendsOfALaneKeepTheirOrder() {
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     String[] texts = IntStream.range(0, 200).mapToObj(i -> "m" + i).toArray(String[]::new);
     env().sendTextsAndConfirm(place, 1, texts);
-    Member member = env().startAcceptingMember(place);
+    RecordingGroupMember member = env().startAcceptingMember(place);
     env().awaitTexts(member, texts);
     assertEquals(List.of(texts), env().distinctReceivedTexts());
   }
 
   @Test
   final void manyThreadsMaySendAtOnce() throws InterruptedException {
-    Place place = env().createTopic(4);
+    TopicAndGroups place = env().createTopic(4);
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < 4; i++) {
       int lane = i;
@@ -152,22 +153,22 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void aMissingTopicIsRefusedOrNotStored() {
-    String missing = Environment.uniqueName();
+    String missing = BrokerTestEnvironment.uniqueTopicName();
     TransportException asked =
         assertThrows(TransportException.class, () -> env().transport().lanes(missing));
     assertEquals(Verdict.REFUSED, asked.verdict(), asked.getMessage());
     TransportException sent =
-        env().awaitFailure(env().transport().send(Samples.message(missing, 0, "nowhere")));
+        env().awaitFailure(env().transport().send(SampleMessages.message(missing, 0, "nowhere")));
     assertNotEquals(Verdict.UNKNOWN, sent.verdict(), sent.getMessage());
   }
 
   @Test
   final void tooLargeIsRefusedAndItsNeighboursConfirm() {
-    Place place = env().createTopic(1);
-    Outgoing huge = Samples.message(place.topic(), 0, null, new byte[fixture().tooLarge()]);
-    var before = env().transport().send(Samples.message(place.topic(), 0, "before"));
+    TopicAndGroups place = env().createTopic(1);
+    Outgoing huge = SampleMessages.message(place.topic(), 0, null, new byte[fixture().tooLarge()]);
+    var before = env().transport().send(SampleMessages.message(place.topic(), 0, "before"));
     var refused = env().transport().send(huge);
-    var after = env().transport().send(Samples.message(place.topic(), 0, "after"));
+    var after = env().transport().send(SampleMessages.message(place.topic(), 0, "after"));
     TransportException failure = env().awaitFailure(refused);
     assertEquals(Verdict.REFUSED, failure.verdict(), failure.getMessage());
     env().awaitReceipt(before);
@@ -179,12 +180,12 @@ abstract class SendingConformance extends Conformance {
   @Test
   final void aSeveredSendEndsUnknown() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     Transport transport = env().connect(fixture().config().confirmTimeout(shortTimeout()));
-    Member member = env().startAcceptingMember(place);
+    RecordingGroupMember member = env().startAcceptingMember(place);
     env().sendUntilConfirmed(transport, place, 0, "warm");
     broker.pause();
-    var severed = transport.send(Samples.message(place.topic(), 0, "severed"));
+    var severed = transport.send(SampleMessages.message(place.topic(), 0, "severed"));
     assertEquals(Verdict.UNKNOWN, env().awaitFailure(severed).verdict());
     broker.heal();
     env().awaitTexts(member, env().sendUntilConfirmed(transport, place, 0, "later"));
@@ -194,7 +195,7 @@ abstract class SendingConformance extends Conformance {
   @Test
   final void sendNeverBlocksWhileTheBrokerIsPaused() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     // The confirm timeout is long, so a send that wrongly blocks until its timeout would block
     // until the broker is back.
     Transport transport = env().connect(fixture().config().confirmTimeout(env().awaitTimeout()));
@@ -207,7 +208,7 @@ abstract class SendingConformance extends Conformance {
             broker::heal,
             () -> {
               for (int i = 0; i < 20; i++) {
-                sends.add(transport.send(Samples.message(place.topic(), i % 2, "m" + i)));
+                sends.add(transport.send(SampleMessages.message(place.topic(), i % 2, "m" + i)));
               }
             });
     assertTrue(
@@ -219,13 +220,13 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void closeWaitsForSendsUnderWay() {
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     Transport transport = env().connect(fixture().config());
     // A producer also looks up the lanes before its first send.
     assertEquals(2, transport.lanes(place.topic()));
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      sends.add(transport.send(Samples.message(place.topic(), i % 2, "m" + i)));
+      sends.add(transport.send(SampleMessages.message(place.topic(), i % 2, "m" + i)));
     }
     transport.close();
     assertTrue(sends.stream().allMatch(CompletableFuture::isDone), "close returned before them");
@@ -235,12 +236,12 @@ abstract class SendingConformance extends Conformance {
 
   @Test
   final void aSendAfterCloseIsRefused() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     Transport transport = env().connect(fixture().config());
     env().sendUntilConfirmed(transport, place, 0, "before");
     transport.close();
     TransportException failure =
-        env().awaitFailure(transport.send(Samples.message(place.topic(), 0, "after")));
+        env().awaitFailure(transport.send(SampleMessages.message(place.topic(), 0, "after")));
     assertEquals(Verdict.REFUSED, failure.verdict(), failure.getMessage());
   }
 }

@@ -10,7 +10,7 @@ import io.bowline.report.SentLog;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
 import io.bowline.report.SourceReport;
-import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -58,19 +58,20 @@ public abstract class SentLogConformance {
     return new SentChain(topic, lane, source, epoch);
   }
 
-  private Instant atSecond(long second) {
+  private Instant baseTimePlusSeconds(long second) {
     return baseTime.plusSeconds(second);
   }
 
-  private SentMark sentMark(SentChain markedChain, long sequenceNumber, long secondsAfterBase) {
-    return new SentMark(markedChain, sequenceNumber, atSecond(secondsAfterBase));
+  private SentMark newLogEntry(SentChain markedChain, long sequenceNumber, long secondsAfterBase) {
+    return new SentMark(markedChain, sequenceNumber, baseTimePlusSeconds(secondsAfterBase));
   }
 
   /** Reads the log's entries of a topic in a time range, sorted by chain and time. */
   private List<SentMark> readSortedLogEntries(
       SentLog log, String topicName, long fromSecond, long toSecond) {
     List<SentMark> read =
-        new ArrayList<>(log.read(topicName, atSecond(fromSecond), atSecond(toSecond)));
+        new ArrayList<>(
+            log.read(topicName, baseTimePlusSeconds(fromSecond), baseTimePlusSeconds(toSecond)));
     read.sort(
         Comparator.comparing((SentMark mark) -> mark.chain().toString())
             .thenComparing(SentMark::at));
@@ -88,10 +89,10 @@ public abstract class SentLogConformance {
     SentLog log = open();
     log.add(
         List.of(
-            sentMark(chain, 1, 1),
-            sentMark(chain, 2, 2),
-            sentMark(chain, 4, 4),
-            sentMark(chain, 6, 6)));
+            newLogEntry(chain, 1, 1),
+            newLogEntry(chain, 2, 2),
+            newLogEntry(chain, 4, 4),
+            newLogEntry(chain, 6, 6)));
     assertEquals(List.of(2L, 4L), readSequenceNumbers(log, 3, 5));
     assertEquals(List.of(1L, 2L, 4L), readSequenceNumbers(log, 2, 4), "both ends are included");
     assertEquals(List.of(), readSequenceNumbers(log, -2, 0));
@@ -101,8 +102,8 @@ public abstract class SentLogConformance {
   @Test
   final void aMarkIsReadAsItWasWritten() {
     SentLog log = open();
-    SentMark first = new SentMark(chain, 0, atSecond(1).plusMillis(17));
-    SentMark last = new SentMark(chain, 1L << 53, atSecond(2).plusMillis(999));
+    SentMark first = new SentMark(chain, 0, baseTimePlusSeconds(1).plusMillis(17));
+    SentMark last = new SentMark(chain, 1L << 53, baseTimePlusSeconds(2).plusMillis(999));
     log.add(List.of(first, last));
     assertEquals(List.of(first, last), readSortedLogEntries(log, topic, 0, 9));
   }
@@ -110,28 +111,28 @@ public abstract class SentLogConformance {
   @Test
   final void aMarkThatIsThereAlreadyChangesNothing() {
     SentLog log = open();
-    log.add(List.of(sentMark(chain, 5, 1)));
-    log.add(List.of(sentMark(chain, 5, 1), sentMark(chain, 5, 1)));
+    log.add(List.of(newLogEntry(chain, 5, 1)));
+    log.add(List.of(newLogEntry(chain, 5, 1), newLogEntry(chain, 5, 1)));
     assertEquals(List.of(5L), readSequenceNumbers(log, 0, 9));
   }
 
   @Test
   final void ofTwoAtOneTimeTheGreaterStays() {
     SentLog log = open();
-    log.add(List.of(sentMark(chain, 5, 1)));
-    log.add(List.of(sentMark(chain, 4, 1)));
+    log.add(List.of(newLogEntry(chain, 5, 1)));
+    log.add(List.of(newLogEntry(chain, 4, 1)));
     assertEquals(List.of(5L), readSequenceNumbers(log, 0, 9));
-    open().add(List.of(sentMark(chain, 7, 1)));
+    open().add(List.of(newLogEntry(chain, 7, 1)));
     assertEquals(List.of(7L), readSequenceNumbers(log, 0, 9));
-    log.add(List.of(sentMark(chain, 9, 2), sentMark(chain, 8, 2)));
+    log.add(List.of(newLogEntry(chain, 9, 2), newLogEntry(chain, 8, 2)));
     assertEquals(List.of(7L, 9L), readSequenceNumbers(log, 0, 9));
   }
 
   @Test
   final void marksMayComeInAnyOrder() {
     SentLog log = open();
-    log.add(List.of(sentMark(chain, 6, 6), sentMark(chain, 2, 2)));
-    log.add(List.of(sentMark(chain, 4, 4), sentMark(chain, 1, 1)));
+    log.add(List.of(newLogEntry(chain, 6, 6), newLogEntry(chain, 2, 2)));
+    log.add(List.of(newLogEntry(chain, 4, 4), newLogEntry(chain, 1, 1)));
     assertEquals(List.of(2L, 4L), readSequenceNumbers(log, 3, 5));
   }
 
@@ -145,13 +146,14 @@ public abstract class SentLogConformance {
             sentChain(topic, 0, "Shop", 1),
             sentChain(topic, 0, "shop", Long.MAX_VALUE));
     for (int i = 0; i < chains.size(); i++) {
-      log.add(List.of(sentMark(chains.get(i), 10 + i, 1), sentMark(chains.get(i), 20 + i, 3)));
+      log.add(
+          List.of(newLogEntry(chains.get(i), 10 + i, 1), newLogEntry(chains.get(i), 20 + i, 3)));
     }
-    log.add(List.of(sentMark(sentChain(topic + "-2", 0, "shop", 1), 99, 3)));
+    log.add(List.of(newLogEntry(sentChain(topic + "-2", 0, "shop", 1), 99, 3)));
     List<SentMark> expected = new ArrayList<>();
     for (int i = 0; i < chains.size(); i++) {
-      expected.add(sentMark(chains.get(i), 10 + i, 1));
-      expected.add(sentMark(chains.get(i), 20 + i, 3));
+      expected.add(newLogEntry(chains.get(i), 10 + i, 1));
+      expected.add(newLogEntry(chains.get(i), 20 + i, 3));
     }
     expected.sort(
         Comparator.comparing((SentMark mark) -> mark.chain().toString())
@@ -161,8 +163,8 @@ public abstract class SentLogConformance {
 
   @Test
   final void theNextProcessReadsEarlierMarks() {
-    open().add(List.of(sentMark(chain, 1, 1)));
-    open().add(List.of(sentMark(chain, 2, 2)));
+    open().add(List.of(newLogEntry(chain, 1, 1)));
+    open().add(List.of(newLogEntry(chain, 2, 2)));
     assertEquals(List.of(1L, 2L), readSequenceNumbers(open(), 0, 9));
   }
 
@@ -181,8 +183,9 @@ public abstract class SentLogConformance {
     String longOne = odd + "x".repeat(1_000);
     for (String name : List.of(odd, longOne, longOne + "x")) {
       SentChain named = sentChain(topic + name, 0, name, 1);
-      log.add(List.of(sentMark(named, 3, 1)));
-      assertEquals(List.of(sentMark(named, 3, 1)), readSortedLogEntries(log, topic + name, 0, 9));
+      log.add(List.of(newLogEntry(named, 3, 1)));
+      assertEquals(
+          List.of(newLogEntry(named, 3, 1)), readSortedLogEntries(log, topic + name, 0, 9));
     }
   }
 
@@ -191,7 +194,7 @@ public abstract class SentLogConformance {
     SentLog log = open();
     List<SentMark> many =
         IntStream.range(0, 500)
-            .mapToObj(i -> sentMark(sentChain(topic, i, "shop", 1), 7, 1))
+            .mapToObj(i -> newLogEntry(sentChain(topic, i, "shop", 1), 7, 1))
             .toList();
     log.add(many);
     assertEquals(500, readSequenceNumbers(log, 0, 9).size());
@@ -204,7 +207,8 @@ public abstract class SentLogConformance {
   @Test
   final void threadsAndProcessesAtOnceLoseNoMark() throws Exception {
     List<SentLog> logs = List.of(open(), open());
-    Concurrently.run(THREADS, thread -> writeLogEntriesOfThread(logs.get(thread % 2), thread));
+    ConcurrentTaskRunner.run(
+        THREADS, thread -> writeLogEntriesOfThread(logs.get(thread % 2), thread));
     assertEquals(
         5 * WRITES_PER_THREAD * THREADS,
         readSequenceNumbers(open(), 0, 2L * WRITES_PER_THREAD * THREADS).size());
@@ -217,18 +221,20 @@ public abstract class SentLogConformance {
     for (int i = 1; i <= WRITES_PER_THREAD; i++) {
       int number = i * THREADS + thread;
       Collections.shuffle(lanes, random);
-      log.add(lanes.stream().map(lane -> sentMark(lane, number, number)).toList());
+      log.add(lanes.stream().map(lane -> newLogEntry(lane, number, number)).toList());
     }
   }
 
   @Test
   final void aReportCountsWhatSeveralProcessesSentBeforeAndAfterARestart() {
     SentChain after = sentChain(topic, 0, "shop", 2);
-    open().add(List.of(sentMark(chain, 10, 1), sentMark(chain, 15, 5)));
-    open().add(List.of(sentMark(after, 7, 6)));
+    open().add(List.of(newLogEntry(chain, 10, 1), newLogEntry(chain, 15, 5)));
+    open().add(List.of(newLogEntry(after, 7, 6)));
     GapReport report =
         GapReport.make(
-            new Scope(topic, "billing", atSecond(2), atSecond(9)), open(), new InMemoryGapStore());
+            new Scope(topic, "billing", baseTimePlusSeconds(2), baseTimePlusSeconds(9)),
+            open(),
+            new InMemoryGapStore());
     assertEquals(List.of(12L), report.sources().stream().map(SourceReport::sent).toList());
   }
 }

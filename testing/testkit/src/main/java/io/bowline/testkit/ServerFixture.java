@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit;
 
-import io.bowline.testkit.engine.child.ChildMember;
-import io.bowline.testkit.engine.child.MemberSettings;
+import io.bowline.testkit.engine.child.MemberProcessHandle;
+import io.bowline.testkit.engine.child.MemberProcessSettings;
 import io.bowline.testkit.servers.BrokerServer;
 import io.bowline.testkit.servers.FreePorts;
 import io.bowline.transport.BrokerAddress;
@@ -51,8 +51,8 @@ public class ServerFixture implements BrokerFixture {
 
   @Override
   public OtherMember startMember(SubscriptionSpec spec, int deliveriesToAccept) {
-    return ChildMember.start(
-        new MemberSettings(server.address(), config(), spec, deliveriesToAccept));
+    return MemberProcessHandle.start(
+        new MemberProcessSettings(server.address(), config(), spec, deliveriesToAccept));
   }
 
   @Override

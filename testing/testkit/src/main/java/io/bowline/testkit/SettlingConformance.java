@@ -11,10 +11,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.message.engine.Digest;
-import io.bowline.testkit.engine.broker.AcceptOnRevoke;
-import io.bowline.testkit.engine.broker.Arrival;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.AcceptOnRevokeListener;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordedDelivery;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.DryRunning;
 import io.bowline.transport.Outgoing;
@@ -56,9 +56,9 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void acceptedDoesNotComeBack() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b");
-    Member first = env().startAcceptingMember(place);
+    RecordingGroupMember first = env().startAcceptingMember(place);
     env().awaitTexts(first, "a", "b");
     first.close();
     assertNothingIsRedelivered(place);
@@ -66,9 +66,9 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void unsettledGoesToTheNextMember() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b", "c");
-    Member first = env().startNonAckingMember(place);
+    RecordingGroupMember first = env().startNonAckingMember(place);
     env().awaitTexts(first, "a", "b", "c");
     assertTrue(first.accept(first.latestArrival("b")));
     first.close();
@@ -81,21 +81,21 @@ abstract class SettlingConformance extends SendingConformance {
    */
   @Test
   final void messagesWithACopiedStampKeepTheirOwnIdsWhenRedelivered() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     Stamp stamp = new Stamp("order", "shop", 1, null, null, new Digest("orders").of(new byte[1]));
     Map<String, String> copied = Map.of(StampCodec.HEADER, StampCodec.write(stamp), "line", "1");
     for (String text : List.of("a", "b")) {
       Outgoing line = new Outgoing("order", place.topic(), 0, "k", copied, text.getBytes(UTF_8));
       env().awaitReceipt(env().transport().send(line));
     }
-    Member first = env().startNonAckingMember(place);
+    RecordingGroupMember first = env().startNonAckingMember(place);
     List<String> ids = awaitIdsOfMessagesAAndB(first);
     assertNotEquals(ids.get(0), ids.get(1));
     first.close();
     assertEquals(ids, awaitIdsOfMessagesAAndB(env().startAcceptingMember(place)));
   }
 
-  private List<String> awaitIdsOfMessagesAAndB(Member member) {
+  private List<String> awaitIdsOfMessagesAAndB(RecordingGroupMember member) {
     env().awaitTexts(member, "a", "b");
     return Stream.of("a", "b")
         .map(text -> member.latestArrival(text).delivery().asReceived().id())
@@ -104,13 +104,13 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void releasedComesBackNotBeforeItsDelay() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a");
-    Member member = env().startNonAckingMember(place);
+    RecordingGroupMember member = env().startNonAckingMember(place);
     env().awaitTexts(member, "a");
-    Arrival first = member.latestArrival("a");
+    RecordedDelivery first = member.latestArrival("a");
     long releasedAt = System.nanoTime();
-    assertTrue(member.release(first, Duration.ofSeconds(2)));
+    assertTrue(member.releaseForRedelivery(first, Duration.ofSeconds(2)));
     env().await("a to come back", () -> member.countArrivals("a") == 2, member::receivedTexts);
     long waited = NANOSECONDS.toMillis(member.latestArrival("a").polledAtNanos() - releasedAt);
     assertTrue(waited >= 1_950, "came back after " + waited + " ms instead of 2 s");
@@ -122,11 +122,11 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void releasingOneMovesNoOther() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b", "c");
-    Member member = env().startNonAckingMember(place);
+    RecordingGroupMember member = env().startNonAckingMember(place);
     env().awaitTexts(member, "a", "b", "c");
-    assertTrue(member.release(member.latestArrival("b"), Duration.ofMillis(500)));
+    assertTrue(member.releaseForRedelivery(member.latestArrival("b"), Duration.ofMillis(500)));
     env().await("b to come back", () -> member.countArrivals("b") == 2, member::receivedTexts);
     for (String text : List.of("a", "b", "c")) {
       assertTrue(member.accept(member.latestArrival(text)), text + " is ours and unsettled");
@@ -139,9 +139,9 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void acceptingALaterOneDoesNotAcceptAnEarlierOne() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b", "c");
-    Member member = env().startNonAckingMember(place);
+    RecordingGroupMember member = env().startNonAckingMember(place);
     env().awaitTexts(member, "a", "b", "c");
     assertTrue(member.accept(member.latestArrival("c")));
     assertTrue(member.accept(member.latestArrival("b")));
@@ -151,17 +151,17 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void aDeliverySettlesOnce() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b");
-    Member member = env().startNonAckingMember(place);
+    RecordingGroupMember member = env().startNonAckingMember(place);
     env().awaitTexts(member, "a", "b");
-    Arrival a = member.latestArrival("a");
+    RecordedDelivery a = member.latestArrival("a");
     assertTrue(member.accept(a), "accepted once");
     assertFalse(member.accept(a), "accepted twice");
-    assertFalse(member.release(a, Duration.ZERO), "released after it was accepted");
-    Arrival b = member.latestArrival("b");
-    assertTrue(member.release(b, Duration.ofMillis(500)), "released once");
-    assertFalse(member.release(b, Duration.ZERO), "released twice");
+    assertFalse(member.releaseForRedelivery(a, Duration.ZERO), "released after it was accepted");
+    RecordedDelivery b = member.latestArrival("b");
+    assertTrue(member.releaseForRedelivery(b, Duration.ofMillis(500)), "released once");
+    assertFalse(member.releaseForRedelivery(b, Duration.ZERO), "released twice");
     assertFalse(member.accept(b), "accepted after it was released");
     env().await("b to come back", () -> member.countArrivals("b") == 2, member::receivedTexts);
     assertEquals(1, member.countArrivals("a"), "arrivals of a");
@@ -169,17 +169,17 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void settlingAfterOwnershipWasLostReturnsFalse() {
-    Place place = env().createTopic(4);
+    TopicAndGroups place = env().createTopic(4);
     for (int lane = 0; lane < 4; lane++) {
       env().sendTextsAndConfirm(place, lane, "lane " + lane);
     }
-    Member first = env().startNonAckingMember(place);
+    RecordingGroupMember first = env().startNonAckingMember(place);
     env().awaitTexts(first, "lane 0", "lane 1", "lane 2", "lane 3");
     env().startAcceptingMember(place);
     // The wait may end without a revoked lane, since some brokers never take a lane from a
     // running member.
     boolean moved =
-        env().holdsWithin(REBALANCE_TIMEOUT, () -> !first.revokedOrLostLanes().isEmpty());
+        env().becomesTrueWithin(REBALANCE_TIMEOUT, () -> !first.revokedOrLostLanes().isEmpty());
     for (int lane : moved ? first.revokedOrLostLanes() : Set.<Integer>of()) {
       assertFalse(first.accept(first.latestArrival("lane " + lane)), "lane " + lane + " is gone");
     }
@@ -193,9 +193,9 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void acceptedWhileRevokingDoesNotComeBack() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a");
-    AcceptOnRevoke listener = new AcceptOnRevoke();
+    AcceptOnRevokeListener listener = new AcceptOnRevokeListener();
     Subscription subscription = env().transport().subscribe(place.subscriptionSpec(), listener);
     listener.acceptWhenRevoked(subscription, env().awaitDelivery(subscription));
     subscription.close();
@@ -209,7 +209,7 @@ abstract class SettlingConformance extends SendingConformance {
   @Test
   @Tag("long")
   final void aDryRunLeavesItsMessages() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b");
     try (Subscription subscription = env().subscribe(place)) {
       subscription.capability(DryRunning.class).ifPresent(DryRunning::beginDryRun);
@@ -221,7 +221,7 @@ abstract class SettlingConformance extends SendingConformance {
   @Test
   @Tag("long")
   final void prefetchedMessagesAreTakenInOrderAndCanBeAccepted() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b", "c");
     try (Subscription subscription = env().subscribe(place)) {
       Prefetching ahead =
@@ -242,16 +242,16 @@ abstract class SettlingConformance extends SendingConformance {
 
   @Test
   final void attemptsNeverFall() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a");
-    Member member = env().startNonAckingMember(place);
+    RecordingGroupMember member = env().startNonAckingMember(place);
     for (int arrival = 1; arrival <= 4; arrival++) {
       int expected = arrival;
       env().await("a again", () -> member.countArrivals("a") >= expected, member::receivedTexts);
-      assertTrue(member.release(member.latestArrival("a"), Duration.ZERO));
+      assertTrue(member.releaseForRedelivery(member.latestArrival("a"), Duration.ZERO));
     }
     int previous = 1;
-    for (Arrival arrival : member.arrivals()) {
+    for (RecordedDelivery arrival : member.arrivals()) {
       int attempt = arrival.delivery().attempt();
       assertTrue(attempt >= previous, "attempt " + attempt + " came after " + previous);
       previous = attempt;
@@ -262,9 +262,9 @@ abstract class SettlingConformance extends SendingConformance {
    * Checks that all earlier messages were settled: sends a sentinel message to lane 0, and expects
    * a new member to receive only that one.
    */
-  final void assertNothingIsRedelivered(Place place) {
+  final void assertNothingIsRedelivered(TopicAndGroups place) {
     env().sendTextsAndConfirm(place, 0, "sentinel");
-    Member next = env().startNonAckingMember(place);
+    RecordingGroupMember next = env().startNonAckingMember(place);
     env().awaitTexts(next, "sentinel");
     assertEquals(List.of("sentinel"), next.receivedTexts());
   }

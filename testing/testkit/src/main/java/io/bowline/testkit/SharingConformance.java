@@ -8,16 +8,16 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.engine.broker.Arrival;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
-import io.bowline.testkit.engine.broker.Round;
-import io.bowline.testkit.engine.broker.Samples;
-import io.bowline.testkit.engine.broker.SlowHandOver;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordedDelivery;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
+import io.bowline.testkit.engine.broker.RoundRobinKeySender;
+import io.bowline.testkit.engine.broker.SampleMessages;
+import io.bowline.testkit.engine.broker.SlowRevocationListener;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +33,7 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void everyGroupSeesEveryMessage() {
-    Place place = env().createTopic(2, 2);
+    TopicAndGroups place = env().createTopic(2, 2);
     env().sendTextsAndConfirm(place, 0, "a", "b");
     env().sendTextsAndConfirm(place, 1, "c", "d");
     for (String group : place.groups()) {
@@ -44,7 +44,7 @@ abstract class SharingConformance extends SettlingConformance {
   @Test
   @Tag("long")
   final void twoMembersShareWithoutLoss() {
-    Place place = env().createTopic(4);
+    TopicAndGroups place = env().createTopic(4);
     env().startAcceptingMember(place);
     env().startAcceptingMember(place);
     List<CompletableFuture<Receipt>> sends = new ArrayList<>();
@@ -61,10 +61,10 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void bothMembersGetWork() {
-    Place place = env().createTopic(4);
-    Member one = env().startAcceptingMember(place);
-    Member other = env().startAcceptingMember(place);
-    Round round = new Round(env(), place);
+    TopicAndGroups place = env().createTopic(4);
+    RecordingGroupMember one = env().startAcceptingMember(place);
+    RecordingGroupMember other = env().startAcceptingMember(place);
+    RoundRobinKeySender round = new RoundRobinKeySender(env(), place);
     round.sendUntil(
         env().awaitTimeout(), () -> !one.arrivals().isEmpty() && !other.arrivals().isEmpty());
     assertFalse(one.arrivals().isEmpty(), "the first member got nothing");
@@ -73,7 +73,7 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void aCrashedMembersMessagesMoveOn() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     List<String> all = List.of("a", "b", "c", "d", "e", "f");
     env().sendTextsAndConfirm(place, 0, all.toArray(String[]::new));
     OtherMember doomed = env().startKillableMember(place, 2);
@@ -83,7 +83,7 @@ abstract class SharingConformance extends SettlingConformance {
             () -> doomed.settled().size() == 2 && doomed.received().size() > 2,
             () -> doomed);
     doomed.kill();
-    Member next = env().startAcceptingMember(place);
+    RecordingGroupMember next = env().startAcceptingMember(place);
     env().awaitTexts(next, "c", "d", "e", "f");
     assertEquals(List.of("a", "b"), doomed.settled());
     assertEquals(
@@ -93,14 +93,14 @@ abstract class SharingConformance extends SettlingConformance {
   @Test
   @Tag("long")
   final void aSlowHandlerKeepsItsLanes() {
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     env().sendTextsAndConfirm(place, 0, "a");
     env().sendTextsAndConfirm(place, 1, "b");
-    Member slow = env().startNonAckingMember(place);
+    RecordingGroupMember slow = env().startNonAckingMember(place);
     env().awaitTexts(slow, "a", "b");
     slow.setPollSize(0);
     Duration longer = fixture().lease().multipliedBy(3).dividedBy(2);
-    boolean disturbed = env().holdsWithin(longer, () -> slow.arrivals().size() > 2);
+    boolean disturbed = env().becomesTrueWithin(longer, () -> slow.arrivals().size() > 2);
     assertFalse(
         disturbed, () -> "something came while nothing was wanted: " + slow.receivedTexts());
     assertTrue(slow.accept(slow.latestArrival("a")), "a is still ours");
@@ -111,11 +111,11 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void joiningAndLeavingMidStreamLosesNothingAndKeepsOrder() {
-    Place place = env().createTopic(4);
-    Member first = env().startAcceptingMember(place);
-    Round round = new Round(env(), place);
+    TopicAndGroups place = env().createTopic(4);
+    RecordingGroupMember first = env().startAcceptingMember(place);
+    RoundRobinKeySender round = new RoundRobinKeySender(env(), place);
     round.sendUntil(env().awaitTimeout(), () -> first.arrivals().size() >= 20);
-    Member second = env().startAcceptingMember(place);
+    RecordingGroupMember second = env().startAcceptingMember(place);
     round.sendUntil(REBALANCE_TIMEOUT, () -> second.arrivals().size() >= 20);
     first.close();
     int before = second.arrivals().size();
@@ -126,18 +126,19 @@ abstract class SharingConformance extends SettlingConformance {
             () -> env().distinctReceivedTexts().size() >= round.sentTexts().size(),
             () -> env().distinctReceivedTexts().size() + " of them");
     assertEquals(
-        Round.groupByKey(round.sentTexts()), Round.groupByKey(env().distinctReceivedTexts()));
+        RoundRobinKeySender.groupByKey(round.sentTexts()),
+        RoundRobinKeySender.groupByKey(env().distinctReceivedTexts()));
   }
 
   @Test
   final void lanesAreAssignedBeforeTheirDeliveries() {
-    Place place = env().createTopic(4);
+    TopicAndGroups place = env().createTopic(4);
     env().startAcceptingMember(place);
-    Round round = new Round(env(), place);
+    RoundRobinKeySender round = new RoundRobinKeySender(env(), place);
     round.sendUntil(env().awaitTimeout(), () -> env().allArrivals().size() >= 20);
-    Member second = env().startAcceptingMember(place);
+    RecordingGroupMember second = env().startAcceptingMember(place);
     round.sendUntil(REBALANCE_TIMEOUT, () -> second.arrivals().size() >= 20);
-    for (Arrival arrival : env().allArrivals()) {
+    for (RecordedDelivery arrival : env().allArrivals()) {
       assertTrue(
           arrival.assignment().assigned(), () -> arrival + " came by a lane that was not assigned");
     }
@@ -145,11 +146,11 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void aLaneHasOneOwnerDuringItsHandOver() {
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     env().sendTextsAndConfirm(place, 0, "a");
     env().sendTextsAndConfirm(place, 1, "b");
-    SlowHandOver first = new SlowHandOver(env());
-    Member second;
+    SlowRevocationListener first = new SlowRevocationListener(env());
+    RecordingGroupMember second;
     try (Subscription subscription = env().transport().subscribe(place.subscriptionSpec(), first)) {
       Assumptions.assumeTrue(
           subscription.holdsLanesAlone(), "Nothing to show: members share lanes");
@@ -159,7 +160,7 @@ abstract class SharingConformance extends SettlingConformance {
       // The wait may time out, since some brokers hand a lane over only when its member leaves
       // the group.
       env()
-          .holdsWithin(
+          .becomesTrueWithin(
               REBALANCE_TIMEOUT,
               () -> {
                 subscription.poll(1, Duration.ofMillis(50));
@@ -173,24 +174,28 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void whoHoldsLanesAloneMissesNothingOfThem() {
-    Place place = env().createTopic(4);
-    Member first = env().startAcceptingMember(place);
+    TopicAndGroups place = env().createTopic(4);
+    RecordingGroupMember first = env().startAcceptingMember(place);
     Assumptions.assumeTrue(
         first.callBetweenPolls(Subscription::holdsLanesAlone),
         "Nothing to show: whoHoldsLanesAloneMissesNothingOfThem: here members share lanes without"
             + " notice");
-    Round round = new Round(env(), place);
+    RoundRobinKeySender round = new RoundRobinKeySender(env(), place);
     round.sendUntil(env().awaitTimeout(), () -> first.arrivals().size() >= 20);
-    Member second = env().startAcceptingMember(place);
+    RecordingGroupMember second = env().startAcceptingMember(place);
     round.sendUntil(REBALANCE_TIMEOUT, () -> second.arrivals().size() >= 20);
     second.close();
     round.sendUntil(
         REBALANCE_TIMEOUT,
         () -> first.countArrivals(round.sentTexts().get(round.sentTexts().size() - 1)) > 0);
     assertEquals(
-        List.of(), Round.findSkippedNumbers(first.arrivals()), "holes the first member saw");
+        List.of(),
+        RoundRobinKeySender.findSkippedNumbers(first.arrivals()),
+        "holes the first member saw");
     assertEquals(
-        List.of(), Round.findSkippedNumbers(second.arrivals()), "holes the second member saw");
+        List.of(),
+        RoundRobinKeySender.findSkippedNumbers(second.arrivals()),
+        "holes the second member saw");
   }
 
   /**
@@ -200,15 +205,15 @@ abstract class SharingConformance extends SettlingConformance {
    */
   @Test
   final void latenessIsPositiveBoundedAndNeverChanges() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
-      Duration before = Capabilities.lossFacts(subscription).maxLateness();
+      Duration before = TransportCapabilityLookup.lossFacts(subscription).maxLateness();
       env().awaitAndAcceptOne(subscription);
-      assertEquals(before, Capabilities.lossFacts(subscription).maxLateness());
+      assertEquals(before, TransportCapabilityLookup.lossFacts(subscription).maxLateness());
       assertTrue(before.toMillis() > 0, before::toString);
       assertTrue(before.compareTo(fixture().patience()) <= 0, before::toString);
-      if (Capabilities.lossFacts(subscription).deliversInTurns()) {
+      if (TransportCapabilityLookup.lossFacts(subscription).deliversInTurns()) {
         assertTrue(before.compareTo(fixture().lease()) > 0, before::toString);
       }
     }
@@ -216,9 +221,9 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void pollNeverExceedsItsMax() {
-    Place place = env().createTopic(2);
-    env().sendTextsAndConfirm(place, 0, Samples.numberedTexts("a", 20));
-    env().sendTextsAndConfirm(place, 1, Samples.numberedTexts("b", 20));
+    TopicAndGroups place = env().createTopic(2);
+    env().sendTextsAndConfirm(place, 0, SampleMessages.numberedTexts("a", 20));
+    env().sendTextsAndConfirm(place, 1, SampleMessages.numberedTexts("b", 20));
     Set<String> got = new TreeSet<>();
     try (Subscription subscription = env().subscribe(place)) {
       env()
@@ -240,7 +245,7 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void pollOfZeroReturnsNone() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a", "b");
     try (Subscription subscription = env().subscribe(place)) {
       env().awaitAndAcceptOne(subscription);
@@ -253,7 +258,7 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void pollKeepsItsTimeout() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
       env().awaitAndAcceptOne(subscription);
@@ -270,7 +275,7 @@ abstract class SharingConformance extends SettlingConformance {
    * end, and the test fails.
    */
   private List<Delivery> pollExpectingTimeout(
-      Place place, Subscription subscription, Duration timeout) {
+      TopicAndGroups place, Subscription subscription, Duration timeout) {
     return env()
         .callExpectingNoBlock(
             "An empty poll of " + timeout,
@@ -280,7 +285,7 @@ abstract class SharingConformance extends SettlingConformance {
 
   @Test
   final void anInterruptEndsThePollAndStaysSet() {
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
       env().awaitAndAcceptOne(subscription);

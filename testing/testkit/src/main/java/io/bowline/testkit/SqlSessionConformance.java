@@ -4,8 +4,8 @@ package io.bowline.testkit;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.bowline.testkit.engine.store.SessionCheck;
-import io.bowline.testkit.engine.store.VanishingNode;
+import io.bowline.testkit.engine.store.IdleTransactionProbe;
+import io.bowline.testkit.engine.store.SqlSessionStateCheck;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -59,7 +59,7 @@ public abstract class SqlSessionConformance {
 
   @Test
   final void aBorrowedConnectionGoesBackAsItCame() throws Exception {
-    SessionCheck check = new SessionCheck(() -> true);
+    SqlSessionStateCheck check = new SqlSessionStateCheck(() -> true);
     use(check.wrap(supportedDatabaseOrSkip()));
     check.assertAllReturnedUnchanged();
   }
@@ -73,9 +73,9 @@ public abstract class SqlSessionConformance {
   final void anIdleLimitIsInForceAfterEachStatementOfATransaction() throws Exception {
     List<Boolean> limited = new ArrayList<>();
     use(
-        VanishingNode.afterEachStatement(
+        IdleTransactionProbe.afterEachStatement(
             supportedDatabaseOrSkip(),
-            connection -> limited.add(VanishingNode.hasIdleTransactionTimeout(connection))));
+            connection -> limited.add(IdleTransactionProbe.hasIdleTransactionTimeout(connection))));
     assumeTrue(!limited.isEmpty(), "The store ran no prepared statement in a transaction");
     assertFalse(
         limited.contains(false),

@@ -6,7 +6,7 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Message;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
-import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
 import io.bowline.transport.Connected;
 import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TransportConfig;
@@ -39,11 +39,11 @@ public abstract class TopicFaults extends Conformance {
   protected TopicFaults() {}
 
   /** A topic with a consumer and its handled messages. */
-  private record Setup(
-      Place place, Connected broker, ReliableConsumer consumer, Queue<String> handled) {}
+  private record TopicWithConsumer(
+      TopicAndGroups place, Connected broker, ReliableConsumer consumer, Queue<String> handled) {}
 
-  private Setup createTopicAndConsumer() {
-    Place place = env().createTopic(LANES);
+  private TopicWithConsumer createTopicAndConsumer() {
+    TopicAndGroups place = env().createTopic(LANES);
     TransportConfig config = fixture().config().confirmTimeout(shortTimeout());
     Connected broker = new Connected(env().connect(config), config, opened -> {});
     Queue<String> handled = new ConcurrentLinkedQueue<>();
@@ -51,14 +51,14 @@ public abstract class TopicFaults extends Conformance {
         new ConsumerBuilder(broker, place.topic(), place.group())
             .start(message -> handled.add(message.text()));
     env().addCleanup(consumer::close);
-    return new Setup(place, broker, consumer, handled);
+    return new TopicWithConsumer(place, broker, consumer, handled);
   }
 
   /**
    * Opens a producer with a short deadline, so that tests retry with a new message: a send to a
    * deleted lane fails at its deadline, and the next one uses another lane.
    */
-  private ReliableProducer openProducer(Setup setup) {
+  private ReliableProducer openProducer(TopicWithConsumer setup) {
     ReliableProducer producer =
         new ProducerBuilder(setup.broker, "topic-faults").deadline(shortTimeout()).open();
     env().addCleanup(producer::close);
@@ -69,7 +69,7 @@ public abstract class TopicFaults extends Conformance {
    * Sends one message for each key, each until it is CONFIRMED, and waits until they are handled.
    */
   private void sendToEachKeyAndAwaitHandled(
-      Setup setup, ReliableProducer producer, String textPrefix) {
+      TopicWithConsumer setup, ReliableProducer producer, String textPrefix) {
     Set<String> confirmed = new TreeSet<>();
     for (int key = 0; key < KEYS; key++) {
       String sent = textPrefix + key;
@@ -89,8 +89,8 @@ public abstract class TopicFaults extends Conformance {
   }
 
   private void assertRecreatedTopicIsUsed(int newLaneCount) {
-    Setup setup = createTopicAndConsumer();
-    Place place = setup.place;
+    TopicWithConsumer setup = createTopicAndConsumer();
+    TopicAndGroups place = setup.place;
     ReliableProducer producer = openProducer(setup);
     sendToEachKeyAndAwaitHandled(setup, producer, "before");
     Assumptions.assumeTrue(
@@ -118,7 +118,7 @@ public abstract class TopicFaults extends Conformance {
 
   @Test
   final void aGroupThatIsDeletedIsCreatedAgain() {
-    Setup setup = createTopicAndConsumer();
+    TopicWithConsumer setup = createTopicAndConsumer();
     ReliableProducer producer = openProducer(setup);
     sendToEachKeyAndAwaitHandled(setup, producer, "before");
     Assumptions.assumeTrue(

@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.bowline.testkit.engine.broker.Arrival;
 import io.bowline.testkit.engine.broker.BreakableBroker;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
-import io.bowline.testkit.engine.broker.Samples;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordedDelivery;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
+import io.bowline.testkit.engine.broker.SampleMessages;
 import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.BrokerAdmin;
 import io.bowline.transport.BrokerState;
@@ -75,10 +75,10 @@ public abstract class TransportConformance extends SelectingConformance {
   @Test
   final void aRestartLosesNoConfirmedMessage() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
     for (int i = 0; i < 200; i++) {
-      Outgoing message = Samples.message(place.topic(), i % 2, "m" + i);
+      Outgoing message = SampleMessages.message(place.topic(), i % 2, "m" + i);
       sends.put("m" + i, env().transport().send(message));
       if (i == 100) {
         sends.values().forEach(env()::awaitReceipt);
@@ -87,7 +87,7 @@ public abstract class TransportConformance extends SelectingConformance {
     broker.kill();
     broker.heal();
     sends.values().removeIf(send -> !env().awaitWhetherConfirmed(send));
-    Member member = env().startAcceptingMember(place);
+    RecordingGroupMember member = env().startAcceptingMember(place);
     env().awaitTexts(member, sends.keySet().toArray(String[]::new));
   }
 
@@ -95,9 +95,9 @@ public abstract class TransportConformance extends SelectingConformance {
   @Tag("long")
   final void sendsAndSubscriptionsResumeAfterARestart() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
-    Place place = env().createTopic(2);
+    TopicAndGroups place = env().createTopic(2);
     Transport transport = env().connect(fixture().config().confirmTimeout(shortTimeout()));
-    Member member = env().startMember(transport, place, true);
+    RecordingGroupMember member = env().startMember(transport, place, true);
     env().awaitTexts(member, env().sendUntilConfirmed(transport, place, 0, "before"));
     broker.kill();
     broker.heal();
@@ -109,11 +109,11 @@ public abstract class TransportConformance extends SelectingConformance {
   @Tag("long")
   final void aDeliveryFromBeforeARestartSettlesTrulyOrNotAtAll() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
-    Place place = env().createTopic(2);
-    Member member = env().startNonAckingMember(place);
+    TopicAndGroups place = env().createTopic(2);
+    RecordingGroupMember member = env().startNonAckingMember(place);
     env().sendTextsAndConfirm(place, 0, "held");
     env().awaitTexts(member, "held");
-    Arrival held = member.latestArrival("held");
+    RecordedDelivery held = member.latestArrival("held");
     broker.kill();
     broker.heal();
     String later = env().sendUntilConfirmed(env().transport(), place, 1, "later");
@@ -124,7 +124,7 @@ public abstract class TransportConformance extends SelectingConformance {
     member.close();
     boolean settled = accepted && !member.lostLanes().contains(0);
     env().sendTextsAndConfirm(place, 0, "sentinel");
-    Member next = env().startAcceptingMember(place);
+    RecordingGroupMember next = env().startAcceptingMember(place);
     env().awaitTexts(next, "sentinel");
     if (settled) {
       assertEquals(0, next.countArrivals("held"), "it was said to be settled, and came again");
@@ -137,7 +137,7 @@ public abstract class TransportConformance extends SelectingConformance {
   @Tag("long")
   final void aPauseEndsNoSubscription() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     env().sendTextsAndConfirm(place, 0, "a");
     try (Subscription subscription = env().subscribe(place)) {
       env().awaitAndAcceptOne(subscription);
@@ -158,7 +158,7 @@ public abstract class TransportConformance extends SelectingConformance {
   @Test
   final void aLostConnectionOfConsumersIsReportedUntilItIsBack() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     BrokerState state = new BrokerState();
     Transport transport = env().connect(fixture().config().events(state));
     try (Subscription subscription =
@@ -188,7 +188,7 @@ public abstract class TransportConformance extends SelectingConformance {
   @Test
   final void closingIsBoundedWhileTheBrokerIsPaused() {
     BreakableBroker broker = env().breakableBrokerOrSkip();
-    Place place = env().createTopic(1);
+    TopicAndGroups place = env().createTopic(1);
     TransportConfig hasty =
         fixture().config().connectTimeout(shortTimeout()).confirmTimeout(shortTimeout());
     Transport transport = env().retryUntilAnswered("a connection", () -> env().connect(hasty));
@@ -222,7 +222,7 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void anUnknownTopicCannotBeSubscribed() {
-    String missing = Environment.uniqueName();
+    String missing = BrokerTestEnvironment.uniqueTopicName();
     SubscriptionSpec spec = new SubscriptionSpec(missing, missing + "-g", 10);
     TransportException failure =
         assertThrows(
@@ -233,7 +233,7 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void ensureMakesTheLanesOnce() {
-    Place place = env().createTopic(3);
+    TopicAndGroups place = env().createTopic(3);
     TopicSpec spec = TopicSpec.of(place.topic()).groups(place.group());
     assertEquals(3, env().transport().lanes(place.topic()));
     env().sendTextsAndConfirm(place, 2, "kept");
@@ -248,7 +248,7 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void aPlanMakesNothingAndTellsWhatIsMissing() {
-    String topic = Environment.uniqueName();
+    String topic = BrokerTestEnvironment.uniqueTopicName();
     TopicSpec spec = TopicSpec.of(topic).lanes(2).groups("billing").deadLetters(topic + "-dead");
     BrokerAdmin admin = env().transport().admin();
     List<Part> planned = admin.plan(spec).parts();
@@ -269,7 +269,7 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void aPlanTellsOtherLanesWithBothSides() {
-    Place place = env().createTopic(3);
+    TopicAndGroups place = env().createTopic(3);
     Provisioning plan = env().transport().admin().plan(TopicSpec.of(place.topic()).lanes(5));
     assertEquals(3, plan.lanes());
     Part lanes = plan.parts(State.DIFFERENT).get(0);
@@ -279,8 +279,9 @@ public abstract class TransportConformance extends SelectingConformance {
 
   @Test
   final void deadLettersOfOtherLanesAreTakenAsTheyAre() {
-    Place dead = env().createTopic(3);
-    TopicSpec spec = TopicSpec.of(Environment.uniqueName()).lanes(2).deadLetters(dead.topic());
+    TopicAndGroups dead = env().createTopic(3);
+    TopicSpec spec =
+        TopicSpec.of(BrokerTestEnvironment.uniqueTopicName()).lanes(2).deadLetters(dead.topic());
     env().transport().admin().ensure(spec);
     assertEquals(3, env().transport().lanes(dead.topic()));
   }
@@ -299,8 +300,9 @@ public abstract class TransportConformance extends SelectingConformance {
     Transport transport = env().transport();
     Optional<TopicDeleting> deleting = transport.capability(TopicDeleting.class);
     assumeTrue(deleting.isPresent(), "this transport deletes no topics");
-    Place place = env().createTopic(2);
-    Place similar = new Place(place.topic() + "-0", List.of(place.group() + "-0"));
+    TopicAndGroups place = env().createTopic(2);
+    TopicAndGroups similar =
+        new TopicAndGroups(place.topic() + "-0", List.of(place.group() + "-0"));
     transport.admin().ensure(new TopicSpec(similar.topic(), 2, similar.groups()));
     transport.lanes(similar.topic());
     env().sendTextsAndConfirm(place, 0, "deleted");

@@ -10,7 +10,7 @@ import io.bowline.id.LeaseTerms;
 import io.bowline.id.WorkerLease;
 import io.bowline.id.WorkerLeases;
 import io.bowline.id.WorkerRange;
-import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,9 +46,9 @@ public abstract class WorkerLeasesConformance {
   private static final long CLOCK_TOLERANCE_MILLIS = 40;
 
   private static final int THREADS = 8;
-  private static final WorkerRange ONE_WORKER = new WorkerRange(3, 3);
-  private static final WorkerRange OTHER_WORKER = new WorkerRange(4, 4);
-  private static final WorkerRange SENTINEL_WORKER = new WorkerRange(100, 100);
+  private static final WorkerRange SINGLE_WORKER_ID = new WorkerRange(3, 3);
+  private static final WorkerRange OTHER_WORKER_ID = new WorkerRange(4, 4);
+  private static final WorkerRange EXPIRY_PROBE_WORKER_ID = new WorkerRange(100, 100);
 
   private final String workerPoolName = "ids-" + UUID.randomUUID();
   private long lastReservedIdTimestamp = 1_000;
@@ -94,7 +94,7 @@ public abstract class WorkerLeasesConformance {
         .orElseThrow();
   }
 
-  private WorkerLease takeWhenFree(WorkerLeases store, WorkerRange range) {
+  private WorkerLease takeLeaseWhenFree(WorkerLeases store, WorkerRange range) {
     List<WorkerLease> taken = new ArrayList<>();
     Patience.until(
         patience(),
@@ -109,9 +109,9 @@ public abstract class WorkerLeasesConformance {
 
   /** Returns when all short leases have expired by the store's clock. */
   private void awaitShortLeaseExpiry(WorkerLeases store) {
-    takeLeaseOrFail(store, SENTINEL_WORKER, ONE_MILLISECOND);
+    takeLeaseOrFail(store, EXPIRY_PROBE_WORKER_ID, ONE_MILLISECOND);
     store.giveBack(
-        takeWhenFree(store, SENTINEL_WORKER),
+        takeLeaseWhenFree(store, EXPIRY_PROBE_WORKER_ID),
         termsWithUnusedTimestamps(ONE_MILLISECOND, NO_COOL_DOWN));
   }
 
@@ -142,16 +142,16 @@ public abstract class WorkerLeasesConformance {
     String owner = UUID.randomUUID().toString();
     WorkerLease lease =
         openStore()
-            .take(ONE_WORKER, owner, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
+            .take(SINGLE_WORKER_ID, owner, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
             .orElseThrow();
     assertEquals(new WorkerLease(3, owner), lease);
   }
 
   @Test
   final void aLeaseExcludesOtherProcesses() {
-    WorkerLease lease = takeLeaseOrFail(openStore(), ONE_WORKER, HOUR);
+    WorkerLease lease = takeLeaseOrFail(openStore(), SINGLE_WORKER_ID, HOUR);
     assertTrue(
-        tryTakeLease(openStore(), ONE_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
+        tryTakeLease(openStore(), SINGLE_WORKER_ID, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
             .isEmpty(),
         "it is held");
     assertTrue(
@@ -161,8 +161,9 @@ public abstract class WorkerLeasesConformance {
 
   @Test
   final void namesAreApart() {
-    assertEquals(3, takeLeaseOrFail(openStore(), ONE_WORKER, HOUR).worker());
-    assertEquals(3, takeLeaseOrFail(open(workerPoolName + "-other"), ONE_WORKER, HOUR).worker());
+    assertEquals(3, takeLeaseOrFail(openStore(), SINGLE_WORKER_ID, HOUR).worker());
+    assertEquals(
+        3, takeLeaseOrFail(open(workerPoolName + "-other"), SINGLE_WORKER_ID, HOUR).worker());
   }
 
   @Test
@@ -170,64 +171,69 @@ public abstract class WorkerLeasesConformance {
     WorkerLeases store = openStore();
     long began = System.nanoTime();
     assertTrue(
-        tryTakeLease(store, OTHER_WORKER, termsWithUnusedTimestamps(ONE_MILLISECOND, HOUR))
+        tryTakeLease(store, OTHER_WORKER_ID, termsWithUnusedTimestamps(ONE_MILLISECOND, HOUR))
             .isPresent());
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsWithUnusedTimestamps(SHORT_DURATION, SHORT_DURATION))
+        tryTakeLease(
+                store, SINGLE_WORKER_ID, termsWithUnusedTimestamps(SHORT_DURATION, SHORT_DURATION))
             .isPresent());
-    takeWhenFree(store, ONE_WORKER);
+    takeLeaseWhenFree(store, SINGLE_WORKER_ID);
     assertElapsedAtLeast(SHORT_DURATION.multipliedBy(2), began);
     assertTrue(
-        tryTakeLease(store, OTHER_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(store, OTHER_WORKER_ID, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
+            .isEmpty(),
         "its cool-down lasts an hour");
   }
 
   @Test
   final void aRenewedLeaseIsKept() {
     WorkerLeases store = openStore();
-    WorkerLease kept = takeLeaseOrFail(store, ONE_WORKER, SHORT_DURATION);
-    var left = takeLeaseOrFail(store, OTHER_WORKER, SHORT_DURATION);
+    WorkerLease kept = takeLeaseOrFail(store, SINGLE_WORKER_ID, SHORT_DURATION);
+    var left = takeLeaseOrFail(store, OTHER_WORKER_ID, SHORT_DURATION);
     assertTrue(store.renew(kept, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)));
-    assertEquals(left.worker(), takeWhenFree(store, OTHER_WORKER).worker());
+    assertEquals(left.worker(), takeLeaseWhenFree(store, OTHER_WORKER_ID).worker());
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(store, SINGLE_WORKER_ID, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
+            .isEmpty(),
         "it was renewed");
   }
 
   @Test
   final void aRenewalCountsFromItself() {
     WorkerLeases store = openStore();
-    WorkerLease lease = takeLeaseOrFail(store, ONE_WORKER, HOUR);
-    WorkerLease kept = takeLeaseOrFail(store, OTHER_WORKER, ONE_MILLISECOND);
+    WorkerLease lease = takeLeaseOrFail(store, SINGLE_WORKER_ID, HOUR);
+    WorkerLease kept = takeLeaseOrFail(store, OTHER_WORKER_ID, ONE_MILLISECOND);
     long began = System.nanoTime();
     assertTrue(store.renew(kept, termsWithUnusedTimestamps(ONE_MILLISECOND, HOUR)));
     assertTrue(store.renew(lease, termsWithUnusedTimestamps(SHORT_DURATION, SHORT_DURATION)));
-    takeWhenFree(store, ONE_WORKER);
+    takeLeaseWhenFree(store, SINGLE_WORKER_ID);
     assertElapsedAtLeast(SHORT_DURATION.multipliedBy(2), began);
     assertTrue(
-        tryTakeLease(store, OTHER_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(store, OTHER_WORKER_ID, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
+            .isEmpty(),
         "it was renewed for an hour");
   }
 
   @Test
   final void aReleasedWorkerIsFreeAfterItsCoolDown() {
     WorkerLeases store = openStore();
-    WorkerLease lease = takeLeaseOrFail(store, ONE_WORKER, HOUR);
-    WorkerLease other = takeLeaseOrFail(store, OTHER_WORKER, HOUR);
+    WorkerLease lease = takeLeaseOrFail(store, SINGLE_WORKER_ID, HOUR);
+    WorkerLease other = takeLeaseOrFail(store, OTHER_WORKER_ID, HOUR);
     long began = System.nanoTime();
     store.giveBack(other, termsWithUnusedTimestamps(HOUR, HOUR));
     store.giveBack(lease, termsWithUnusedTimestamps(HOUR, SHORT_DURATION));
-    takeWhenFree(store, ONE_WORKER);
+    takeLeaseWhenFree(store, SINGLE_WORKER_ID);
     assertElapsedAtLeast(SHORT_DURATION, began);
     assertTrue(
-        tryTakeLease(store, OTHER_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(store, OTHER_WORKER_ID, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
+            .isEmpty(),
         "its cool-down lasts an hour");
   }
 
   @Test
   final void aReleasedLeaseCannotBeRenewed() {
     WorkerLeases store = openStore();
-    WorkerLease lease = takeLeaseOrFail(store, ONE_WORKER, HOUR);
+    WorkerLease lease = takeLeaseOrFail(store, SINGLE_WORKER_ID, HOUR);
     store.giveBack(lease, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN));
     assertFalse(store.renew(lease, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)));
   }
@@ -235,15 +241,16 @@ public abstract class WorkerLeasesConformance {
   @Test
   final void aLostLeaseCanBeNeitherRenewedNorReleased() {
     WorkerLeases store = openStore();
-    WorkerLease lost = takeLeaseOrFail(store, ONE_WORKER, ONE_MILLISECOND);
-    WorkerLease next = takeWhenFree(store, ONE_WORKER);
+    WorkerLease lost = takeLeaseOrFail(store, SINGLE_WORKER_ID, ONE_MILLISECOND);
+    WorkerLease next = takeLeaseWhenFree(store, SINGLE_WORKER_ID);
     assertFalse(
         store.renew(lost, termsWithUnusedTimestamps(ONE_MILLISECOND, NO_COOL_DOWN)),
         "another owner has it");
     store.giveBack(lost, termsWithUnusedTimestamps(ONE_MILLISECOND, NO_COOL_DOWN));
     awaitShortLeaseExpiry(store);
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)).isEmpty(),
+        tryTakeLease(store, SINGLE_WORKER_ID, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN))
+            .isEmpty(),
         "another owner still has it");
     assertTrue(store.renew(next, termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN)));
   }
@@ -252,15 +259,16 @@ public abstract class WorkerLeasesConformance {
   final void aTimeThatMayHaveBeenUsedIsNotUsedAgain() {
     WorkerLeases store = openStore();
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(ONE_MILLISECOND, 10_000, 20_000))
+        tryTakeLease(
+                store, SINGLE_WORKER_ID, termsReservingTimestamps(ONE_MILLISECOND, 10_000, 20_000))
             .isPresent());
     awaitShortLeaseExpiry(store);
     assertTrue(
-        tryTakeLease(openStore(), ONE_WORKER, termsReservingTimestamps(HOUR, 20_000, 30_000))
+        tryTakeLease(openStore(), SINGLE_WORKER_ID, termsReservingTimestamps(HOUR, 20_000, 30_000))
             .isEmpty(),
         "used up to 20,000");
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 20_001, 30_000))
+        tryTakeLease(store, SINGLE_WORKER_ID, termsReservingTimestamps(HOUR, 20_001, 30_000))
             .isPresent());
   }
 
@@ -268,15 +276,16 @@ public abstract class WorkerLeasesConformance {
   final void afterAReleaseOnlyTheUsedTimeCounts() {
     WorkerLeases store = openStore();
     WorkerLease lease =
-        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 10_000, 20_000))
+        tryTakeLease(store, SINGLE_WORKER_ID, termsReservingTimestamps(HOUR, 10_000, 20_000))
             .orElseThrow();
     store.giveBack(lease, termsReservingTimestamps(HOUR, 15_000, 15_000));
     awaitShortLeaseExpiry(store);
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 15_000, 30_000)).isEmpty(),
+        tryTakeLease(store, SINGLE_WORKER_ID, termsReservingTimestamps(HOUR, 15_000, 30_000))
+            .isEmpty(),
         "used up to 15,000");
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 15_001, 30_000))
+        tryTakeLease(store, SINGLE_WORKER_ID, termsReservingTimestamps(HOUR, 15_001, 30_000))
             .isPresent());
   }
 
@@ -284,23 +293,24 @@ public abstract class WorkerLeasesConformance {
   final void renewalsRaiseTheReservedTimeAndNeverLowerIt() {
     WorkerLeases store = openStore();
     WorkerLease lease =
-        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 10_000, 20_000))
+        tryTakeLease(store, SINGLE_WORKER_ID, termsReservingTimestamps(HOUR, 10_000, 20_000))
             .orElseThrow();
     assertTrue(store.renew(lease, termsReservingTimestamps(HOUR, 10_000, 30_000)));
     assertTrue(store.renew(lease, termsReservingTimestamps(ONE_MILLISECOND, 10_000, 25_000)));
     awaitShortLeaseExpiry(store);
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 30_000, 40_000)).isEmpty(),
+        tryTakeLease(store, SINGLE_WORKER_ID, termsReservingTimestamps(HOUR, 30_000, 40_000))
+            .isEmpty(),
         "used up to 30,000");
     assertTrue(
-        tryTakeLease(store, ONE_WORKER, termsReservingTimestamps(HOUR, 30_001, 40_000))
+        tryTakeLease(store, SINGLE_WORKER_ID, termsReservingTimestamps(HOUR, 30_001, 40_000))
             .isPresent());
   }
 
   @Test
   final void oneThatWasUsedLaterIsPassedOverForAnother() {
     WorkerLeases store = openStore();
-    WorkerRange both = new WorkerRange(ONE_WORKER.first(), ONE_WORKER.first() + 1);
+    WorkerRange both = new WorkerRange(SINGLE_WORKER_ID.first(), SINGLE_WORKER_ID.first() + 1);
     WorkerLease ahead =
         tryTakeLease(store, both, termsReservingTimestamps(ONE_MILLISECOND, 10_000, 1_000_000))
             .orElseThrow();
@@ -320,7 +330,7 @@ public abstract class WorkerLeasesConformance {
     LeaseTerms terms = termsWithUnusedTimestamps(HOUR, NO_COOL_DOWN);
     List<WorkerLeases> stores = Stream.generate(this::openStore).limit(THREADS).toList();
     List<Integer> all =
-        Concurrently.callAllAndFlatten(
+        ConcurrentTaskRunner.callAllAndFlatten(
             THREADS, thread -> takeWorkerIds(stores.get(thread), range, terms));
     assertEquals(THREADS * THREADS, Set.copyOf(all).size());
   }

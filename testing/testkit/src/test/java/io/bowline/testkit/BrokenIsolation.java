@@ -3,7 +3,7 @@ package io.bowline.testkit;
 
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import io.bowline.testkit.Forwarding.Reading;
-import io.bowline.testkit.engine.broker.Traffic;
+import io.bowline.testkit.engine.broker.TrackedTestTraffic;
 import io.bowline.testkit.memory.InMemoryFixture;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.Delivery;
@@ -80,9 +80,10 @@ final class BrokenIsolation {
   private static List<Delivery> laneByLane(
       Subscription healthy, int max, IntUnaryOperator room, Duration timeout) {
     List<Delivery> polled = new ArrayList<>();
-    for (int next = 0; next < Traffic.LANES; next++) {
+    for (int next = 0; next < TrackedTestTraffic.LANES; next++) {
       int only = next;
-      Duration wait = polled.isEmpty() ? timeout.dividedBy(Traffic.LANES) : Duration.ZERO;
+      Duration wait =
+          polled.isEmpty() ? timeout.dividedBy(TrackedTestTraffic.LANES) : Duration.ZERO;
       polled.addAll(
           healthy.poll(
               max - polled.size(), lane -> lane == only ? room.applyAsInt(lane) : 0, wait));
@@ -92,7 +93,7 @@ final class BrokenIsolation {
 
   /** Counts the unsettled deliveries of each lane. */
   private static class Counting extends Reading {
-    final int[] unsettled = new int[Traffic.LANES];
+    final int[] unsettled = new int[TrackedTestTraffic.LANES];
 
     Counting(Subscription healthy) {
       super(healthy);

@@ -6,7 +6,7 @@ import io.bowline.message.RawMessage.Header;
 import io.bowline.testkit.BrokenKit.BrokenFixture;
 import io.bowline.testkit.BrokenKit.CaughtBy;
 import io.bowline.testkit.Forwarding.Reading;
-import io.bowline.testkit.engine.broker.Interceptor;
+import io.bowline.testkit.engine.broker.CallInterceptor;
 import io.bowline.testkit.engine.child.IgnoringListener;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
@@ -81,7 +81,7 @@ final class BrokenLongRetries {
         }
 
         private Delivery typed(Delivery original) {
-          Interceptor typing =
+          CallInterceptor typing =
               (method, call) -> method.equals("raw") ? buffered(original.raw()) : call.proceed();
           Delivery typed = typing.wrap(Delivery.class, original);
           originals.put(typed, original);

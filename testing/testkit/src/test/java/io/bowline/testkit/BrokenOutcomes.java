@@ -43,7 +43,7 @@ final class BrokenOutcomes {
     }
 
     @Override
-    int durationDivisor() {
+    int faultDurationDivisor() {
       return 5;
     }
 

@@ -11,7 +11,7 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TagFilter;
 import io.bowline.transport.Transport;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -99,7 +99,8 @@ final class BrokenSelections {
   static final class StartsAtTheOldest extends Starting {
     @Override
     boolean startOn(Transport healthy, SubscriptionSpec spec) {
-      return Capabilities.groupStarting(healthy).start(spec, Optional.of(Instant.EPOCH));
+      return TransportCapabilityLookup.groupStarting(healthy)
+          .start(spec, Optional.of(Instant.EPOCH));
     }
   }
 
@@ -110,7 +111,8 @@ final class BrokenSelections {
   static final class SkipsAtEachStart extends Starting {
     @Override
     boolean startOn(Transport healthy, SubscriptionSpec spec) {
-      boolean isNew = Capabilities.groupStarting(healthy).start(spec, Optional.empty());
+      boolean isNew =
+          TransportCapabilityLookup.groupStarting(healthy).start(spec, Optional.empty());
       try (Subscription member = healthy.subscribe(spec, new IgnoringListener())) {
         member.poll(100, Duration.ZERO).forEach(member::accept);
       }

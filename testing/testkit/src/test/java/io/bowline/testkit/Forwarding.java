@@ -12,7 +12,7 @@ import io.bowline.transport.Receipt;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -45,7 +45,7 @@ class Forwarding implements Transport, GroupStarting {
 
   @Override
   public boolean start(SubscriptionSpec spec, Optional<Instant> time) {
-    return Capabilities.groupStarting(healthy).start(spec, time);
+    return TransportCapabilityLookup.groupStarting(healthy).start(spec, time);
   }
 
   @Override
@@ -78,12 +78,12 @@ class Forwarding implements Transport, GroupStarting {
 
     @Override
     public int laneCount() {
-      return Capabilities.lanePausing(healthy).laneCount();
+      return TransportCapabilityLookup.lanePausing(healthy).laneCount();
     }
 
     @Override
     public Optional<String> laneLimit(int lane) {
-      return Capabilities.lanePausing(healthy).laneLimit(lane);
+      return TransportCapabilityLookup.lanePausing(healthy).laneLimit(lane);
     }
 
     @Override
@@ -109,12 +109,12 @@ class Forwarding implements Transport, GroupStarting {
 
     @Override
     public boolean deliversInTurns() {
-      return Capabilities.lossFacts(healthy).deliversInTurns();
+      return TransportCapabilityLookup.lossFacts(healthy).deliversInTurns();
     }
 
     @Override
     public Duration maxLateness() {
-      return Capabilities.lossFacts(healthy).maxLateness();
+      return TransportCapabilityLookup.lossFacts(healthy).maxLateness();
     }
 
     @Override

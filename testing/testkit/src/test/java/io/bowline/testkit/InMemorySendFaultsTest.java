@@ -6,7 +6,7 @@ import io.bowline.testkit.memory.InMemoryFixture;
 /** The kit of faults on the in-memory broker. */
 final class InMemorySendFaultsTest extends SendFaults {
   @Override
-  int durationDivisor() {
+  int faultDurationDivisor() {
     return 5;
   }
 

@@ -27,9 +27,9 @@ import io.bowline.retrystore.RetryStore;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.sequence.KeySequences;
 import io.bowline.telemetry.Telemetry;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.scenario.GrowingTopic;
-import io.bowline.testkit.engine.store.Concurrently;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.scenario.TopicGrowthScenario;
+import io.bowline.testkit.engine.store.ConcurrentTaskRunner;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.memory.InMemoryFixture;
 import io.bowline.transport.Growable;
@@ -78,8 +78,8 @@ final class MovingProducersTest {
 
   private final String name = "moving-" + UUID.randomUUID();
   private final InMemoryBroker broker = InMemoryBroker.named(name);
-  private final Environment env = new Environment(new InMemoryFixture(name));
-  private final GrowingTopic topic = new GrowingTopic(env);
+  private final BrokerTestEnvironment env = new BrokerTestEnvironment(new InMemoryFixture(name));
+  private final TopicGrowthScenario topic = new TopicGrowthScenario(env);
 
   @AfterEach
   void close() {
@@ -87,7 +87,7 @@ final class MovingProducersTest {
   }
 
   private void grow(int lanes) {
-    env.transport().admin().grow(topic.name(), lanes, Duration.ZERO, (growth, left) -> {});
+    env.transport().admin().grow(topic.topicName(), lanes, Duration.ZERO, (growth, left) -> {});
   }
 
   @Test
@@ -95,7 +95,7 @@ final class MovingProducersTest {
     FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
     ReliableProducer producer =
         topic.producerBuilder(transport).watermarks(Duration.ofMillis(200)).open();
-    env.awaitReceipt(producer.send(Message.to(topic.name()).text("opens the topic")));
+    env.awaitReceipt(producer.send(Message.to(topic.topicName()).text("opens the topic")));
     transport.frozen = true;
     grow(4);
     grow(8);
@@ -105,7 +105,7 @@ final class MovingProducersTest {
 
     topic.startMember();
     topic.awaitWaitingLanes(3);
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
     assertTrue(topic.metricSum("bowline.consumer.misplaced") > 0);
   }
 
@@ -117,8 +117,8 @@ final class MovingProducersTest {
     AtomicInteger failures = new AtomicInteger();
     broker.failMatching(message -> message.lane() == 3 && failures.incrementAndGet() > 0);
     Growable growth = env.transport().capability(Growable.class).orElseThrow();
-    growth.advance(topic.name(), new Growth(2, 4, Growth.State.PLANNED));
-    growth.advance(topic.name(), new Growth(2, 4, Growth.State.MOVING));
+    growth.advance(topic.topicName(), new Growth(2, 4, Growth.State.PLANNED));
+    growth.advance(topic.topicName(), new Growth(2, 4, Growth.State.MOVING));
     Patience.until("a fence has failed", () -> failures.get() > 0);
 
     assertEquals(0, topic.sendRoundAndGetSlowKeyLane(producer));
@@ -126,7 +126,7 @@ final class MovingProducersTest {
     topic.sendUntilLaneCountIsUsed(producer, 4);
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
   }
 
   @Test
@@ -153,7 +153,7 @@ final class MovingProducersTest {
         };
     ReliableProducer producer = topic.producerBuilder(lagging).open();
     topic.sendRoundAndGetSlowKeyLane(producer);
-    broker.addLanes(topic.name(), 4);
+    broker.addLanes(topic.topicName(), 4);
     topic.sendUntilLaneCountIsUsed(producer, 4);
 
     lags.set(true);
@@ -175,7 +175,7 @@ final class MovingProducersTest {
             .open();
     AtomicBoolean failed = new AtomicBoolean();
     broker.failMatching(
-        message -> GrowingTopic.SLOW_KEY.equals(message.key()) && !failed.getAndSet(true));
+        message -> TopicGrowthScenario.SLOW_KEY.equals(message.key()) && !failed.getAndSet(true));
     CompletableFuture<BatchResult> first = producer.sendAll(topic.nextMessageOfEachKey());
     grow(4);
     Patience.until("the producer has moved", () -> fences(2) > 1);
@@ -184,7 +184,7 @@ final class MovingProducersTest {
 
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
   }
 
   @Test
@@ -198,7 +198,7 @@ final class MovingProducersTest {
             .maxBlock(Duration.ZERO)
             .open();
     env.addCleanup(producer::close);
-    Message message = Message.to(topic.name()).key(GrowingTopic.SLOW_KEY);
+    Message message = Message.to(topic.topicName()).key(TopicGrowthScenario.SLOW_KEY);
     Patience.until(
         "the topic is looked up", () -> producer.sendAll(List.of(message)).join().allConfirmed());
     // The second exceeds its lane's share of the window. The last two are routed after the move.
@@ -242,7 +242,7 @@ final class MovingProducersTest {
   }
 
   private long fences(int lane) {
-    return broker.stored(topic.name()).stream()
+    return broker.stored(topic.topicName()).stream()
         .filter(stored -> stored.lane() == lane && stored.key() == null)
         .count();
   }
@@ -252,7 +252,7 @@ final class MovingProducersTest {
     FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
     transport.unreadable = new TransportException(Verdict.REFUSED, "not permitted");
     ReliableProducer producer = topic.producerBuilder(transport).open();
-    env.awaitReceipt(producer.send(Message.to(topic.name()).text("opens the topic")));
+    env.awaitReceipt(producer.send(Message.to(topic.topicName()).text("opens the topic")));
     transport.frozen = true;
     grow(4);
     topic.sendRoundAndGetSlowKeyLane(producer);
@@ -261,7 +261,7 @@ final class MovingProducersTest {
 
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
     assertEquals(1, topic.metricSum("bowline.producer.unprotected.moves"));
   }
 
@@ -279,7 +279,7 @@ final class MovingProducersTest {
     topic.startMember();
     topic.sendRoundAndGetSlowKeyLane(producer);
 
-    broker.addLanes(topic.name(), 5);
+    broker.addLanes(topic.topicName(), 5);
     Patience.until(
         "the producer has moved",
         () ->
@@ -288,16 +288,20 @@ final class MovingProducersTest {
     topic.sendRoundAndGetSlowKeyLane(producer);
     producer.close();
 
-    topic.awaitAllHandled(topic.place.group());
-    Patience.until("all is read", () -> broker.unaccepted(topic.name(), topic.place.group()) == 0);
-    assertEquals(List.of(), topic.gapsAndSilences());
-    assertEquals(5, broker.stored(topic.name()).stream().map(Outgoing::lane).distinct().count());
+    topic.awaitAllHandled(topic.topicAndGroups.group());
+    Patience.until(
+        "all is read",
+        () -> broker.unaccepted(topic.topicName(), topic.topicAndGroups.group()) == 0);
+    assertEquals(List.of(), topic.gapAndSilenceReports());
+    assertEquals(
+        5, broker.stored(topic.topicName()).stream().map(Outgoing::lane).distinct().count());
     numbersByKey()
         .forEach((key, numbers) -> assertEquals(countedUpTo(numbers.size()), numbers, key));
     List<String> warnings =
         logged.list.stream()
             .map(ILoggingEvent::getFormattedMessage)
-            .filter(line -> line.contains(topic.name() + " has") && line.contains("not protected"))
+            .filter(
+                line -> line.contains(topic.topicName() + " has") && line.contains("not protected"))
             .toList();
     assertEquals(1, warnings.size(), warnings::toString);
   }
@@ -309,7 +313,7 @@ final class MovingProducersTest {
   /** The numbers in the stamps of each key, in the order of the rounds. */
   private Map<String, List<Long>> numbersByKey() {
     Map<String, List<Long>> numbers = new HashMap<>();
-    broker.stored(topic.name()).stream()
+    broker.stored(topic.topicName()).stream()
         .filter(stored -> stored.key() != null)
         .sorted(Comparator.comparing(stored -> Integer.valueOf(new String(stored.body(), UTF_8))))
         .forEach(
@@ -331,7 +335,7 @@ final class MovingProducersTest {
     topic.sendRoundAndGetSlowKeyLane(producer);
     List<Message> beyondMemory =
         IntStream.range(0, 110_000)
-            .mapToObj(i -> Message.to(topic.name()).key("once-" + i).text("1"))
+            .mapToObj(i -> Message.to(topic.topicName()).key("once-" + i).text("1"))
             .toList();
     for (int i = 0; i < beyondMemory.size(); i += 5_000) {
       assertEquals(
@@ -350,7 +354,7 @@ final class MovingProducersTest {
   @Test
   void aKeyInTheRetryStoreIsNotOvertakenInItsNewLanes() {
     InMemoryRetryStore store = new InMemoryRetryStore();
-    StoredKeys stored = store.keys(topic.name(), topic.place.group());
+    StoredKeys stored = store.keys(topic.topicName(), topic.topicAndGroups.group());
     ReliableProducer producer = topic.producerBuilder(env.transport()).open();
     ReliableConsumer first = storing(store);
     topic.sendRoundAndGetSlowKeyLane(producer);
@@ -365,13 +369,13 @@ final class MovingProducersTest {
     topic.sendUntilLaneCountIsUsed(producer, 8);
     awaitAcknowledged();
 
-    assertEquals(List.of(), topic.finishedNumbers(GrowingTopic.SLOW_KEY));
+    assertEquals(List.of(), topic.finishedNumbers(TopicGrowthScenario.SLOW_KEY));
     assertEquals(1, stored.summary().keys());
     topic.releaseSlowMessage();
-    assertTrue(stored.retry(GrowingTopic.SLOW_KEY));
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    assertTrue(stored.retry(TopicGrowthScenario.SLOW_KEY));
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
     topic.sendRoundAndGetSlowKeyLane(producer);
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
   }
 
   @Test
@@ -379,11 +383,12 @@ final class MovingProducersTest {
     InMemoryRetryStore store = new InMemoryRetryStore();
     FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
     ReliableProducer late = topic.producerBuilder(transport).open();
-    env.awaitReceipt(late.send(Message.to(topic.name()).text("opens the topic")));
+    env.awaitReceipt(late.send(Message.to(topic.topicName()).text("opens the topic")));
     transport.frozen = true;
     grow(4);
     storing(store);
-    List<Message> forEachLane = Collections.nCopies(4, Message.to(topic.name()).text("no key"));
+    List<Message> forEachLane =
+        Collections.nCopies(4, Message.to(topic.topicName()).text("no key"));
     env.sendByNewProducer("other", forEachLane);
     awaitAcknowledged();
 
@@ -392,14 +397,14 @@ final class MovingProducersTest {
     topic.sendUntilLaneCountIsUsed(late, 4);
     awaitAcknowledged();
 
-    assertEquals(List.of(), topic.finishedNumbers(GrowingTopic.SLOW_KEY));
+    assertEquals(List.of(), topic.finishedNumbers(TopicGrowthScenario.SLOW_KEY));
   }
 
   @Test
   void aLaneThatWaitsAtAFenceIsNotReportedAsSilent() {
     FreezingGrowth transport = new FreezingGrowth(env.transport(), OFTEN);
     ReliableProducer late = topic.producerBuilder(transport).open();
-    env.awaitReceipt(late.send(Message.to(topic.name()).text("opens the topic")));
+    env.awaitReceipt(late.send(Message.to(topic.topicName()).text("opens the topic")));
     transport.frozen = true;
     grow(4);
     topic.startMember();
@@ -408,7 +413,7 @@ final class MovingProducersTest {
             .watermarks(Duration.ofMillis(200))
             .open();
     env.addCleanup(() -> dying.close(Duration.ZERO));
-    dying.sendAll(Collections.nCopies(4, Message.to(topic.name()).text("no key"))).join();
+    dying.sendAll(Collections.nCopies(4, Message.to(topic.topicName()).text("no key"))).join();
     Patience.until("each lane has a watermark", () -> lanesWithWatermarks() == 4);
     awaitAcknowledged();
     topic.sendRoundAndGetSlowKeyLane(late);
@@ -416,23 +421,23 @@ final class MovingProducersTest {
     topic.sendUntilLaneCountIsUsed(late, 4);
     topic.awaitWaitingLanes(1);
 
-    int before = topic.gapsAndSilences().size();
+    int before = topic.gapAndSilenceReports().size();
     broker.failMatching(message -> message.key() == null);
     Supplier<Set<Integer>> silent =
         () ->
-            topic.gapsAndSilences().stream()
+            topic.gapAndSilenceReports().stream()
                 .skip(before)
                 .map(alarm -> ((Silence) alarm).chain().lane())
                 .collect(Collectors.toSet());
     Patience.until(
         "other lanes are silent",
         () -> silent.get().containsAll(Set.of(1, 3)),
-        topic::gapsAndSilences);
-    assertFalse(silent.get().contains(2), () -> topic.gapsAndSilences().toString());
+        topic::gapAndSilenceReports);
+    assertFalse(silent.get().contains(2), () -> topic.gapAndSilenceReports().toString());
   }
 
   private long lanesWithWatermarks() {
-    return broker.stored(topic.name()).stream()
+    return broker.stored(topic.topicName()).stream()
         .filter(stored -> stored.headers().getOrDefault(Watermark.HEADER, "").contains("dying"))
         .map(Outgoing::lane)
         .distinct()
@@ -442,11 +447,11 @@ final class MovingProducersTest {
   private void awaitAcknowledged() {
     Patience.until(
         "all is finished or stored",
-        () -> broker.unaccepted(topic.name(), topic.place.group()) == 0);
+        () -> broker.unaccepted(topic.topicName(), topic.topicAndGroups.group()) == 0);
   }
 
   private ReliableConsumer storing(RetryStore store) {
-    String group = topic.place.group();
+    String group = topic.topicAndGroups.group();
     return topic
         .consumerBuilder(group)
         .retry(Retry.forever().backoff(Duration.ofHours(1), Duration.ofHours(1)))
@@ -478,8 +483,8 @@ final class MovingProducersTest {
           }
           last.merge(message.key().orElseThrow(), number, Math::max);
         };
-    topic.consumerBuilder(topic.place.group()).start(checking);
-    topic.consumerBuilder(topic.place.group()).start(checking);
+    topic.consumerBuilder(topic.topicAndGroups.group()).start(checking);
+    topic.consumerBuilder(topic.topicAndGroups.group()).start(checking);
     AtomicInteger highestLane = new AtomicInteger();
     CompletableFuture<Void> grown =
         CompletableFuture.runAsync(
@@ -492,13 +497,13 @@ final class MovingProducersTest {
             task -> new Thread(task, "grow").start());
 
     Map<String, Integer> sent = new ConcurrentHashMap<>();
-    Concurrently.callAllAndFlatten(
+    ConcurrentTaskRunner.callAllAndFlatten(
         4, thread -> List.of(sendUntil(grown, thread, producer, sent, highestLane)));
 
     grown.join();
     Patience.until("all is handled", () -> last.equals(sent), () -> last + " of " + sent);
     assertEquals(List.of(), overtaking);
-    assertEquals(List.of(), topic.gapsAndSilences());
+    assertEquals(List.of(), topic.gapAndSilenceReports());
     numbersByKey()
         .forEach((key, numbers) -> assertEquals(countedUpTo(numbers.size()), numbers, key));
   }
@@ -515,7 +520,8 @@ final class MovingProducersTest {
       List<Message> batch = new ArrayList<>();
       for (int i = 0; i < 50; i++) {
         String key = thread + "-" + random.nextInt(20);
-        batch.add(Message.to(topic.name()).key(key).text("" + sent.merge(key, 1, Integer::sum)));
+        batch.add(
+            Message.to(topic.topicName()).key(key).text("" + sent.merge(key, 1, Integer::sum)));
       }
       if (thread % 2 == 0) {
         assertEquals(List.of(), producer.sendAll(batch).join().unconfirmed());
@@ -526,7 +532,8 @@ final class MovingProducersTest {
             .forEach(one -> highestLane.accumulateAndGet(one.join().lane(), Math::max));
       }
       Patience.until(
-          "the group keeps up", () -> broker.unaccepted(topic.name(), topic.place.group()) < 5_000);
+          "the group keeps up",
+          () -> broker.unaccepted(topic.topicName(), topic.topicAndGroups.group()) < 5_000);
     }
     return thread;
   }

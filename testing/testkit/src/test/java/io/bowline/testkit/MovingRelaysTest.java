@@ -7,8 +7,8 @@ import io.bowline.message.Message;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxStore;
 import io.bowline.outbox.Standing;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.scenario.GrowingTopic;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.scenario.TopicGrowthScenario;
 import io.bowline.testkit.memory.InMemoryBroker;
 import io.bowline.testkit.memory.InMemoryFixture;
 import io.bowline.testkit.memory.InMemoryOutboxStore;
@@ -30,8 +30,8 @@ final class MovingRelaysTest {
 
   private final String name = "relays-" + UUID.randomUUID();
   private final InMemoryBroker broker = InMemoryBroker.named(name);
-  private final Environment env = new Environment(new InMemoryFixture(name));
-  private final GrowingTopic topic = new GrowingTopic(env);
+  private final BrokerTestEnvironment env = new BrokerTestEnvironment(new InMemoryFixture(name));
+  private final TopicGrowthScenario topic = new TopicGrowthScenario(env);
 
   @AfterEach
   void close() {
@@ -65,7 +65,7 @@ final class MovingRelaysTest {
             .start();
     env.addCleanup(relay::close);
     Patience.until("the relay has all lanes", () -> relay.lanes() == outbox.lanes());
-    relayed(List.of(Message.to(topic.name()).id(UUID.randomUUID().toString()).text("no key")));
+    relayed(List.of(Message.to(topic.topicName()).id(UUID.randomUUID().toString()).text("no key")));
     return relay;
   }
 
@@ -76,8 +76,8 @@ final class MovingRelaysTest {
 
   private void beginGrowth() {
     Growable growth = env.transport().capability(Growable.class).orElseThrow();
-    growth.advance(topic.name(), new Growth(2, 4, Growth.State.PLANNED));
-    growth.advance(topic.name(), new Growth(2, 4, Growth.State.MOVING));
+    growth.advance(topic.topicName(), new Growth(2, 4, Growth.State.PLANNED));
+    growth.advance(topic.topicName(), new Growth(2, 4, Growth.State.MOVING));
   }
 
   @Test
@@ -96,7 +96,7 @@ final class MovingRelaysTest {
     topic.startMember();
     topic.awaitWaitingLanes(0);
     assertEquals(List.of(2, 2), lanesOfSlowKey());
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
   }
 
   @Test
@@ -108,7 +108,7 @@ final class MovingRelaysTest {
       beginGrowth();
       Patience.until(
           "the first relay has moved",
-          () -> broker.stored(topic.name()).stream().anyMatch(stored -> stored.lane() == 2));
+          () -> broker.stored(topic.topicName()).stream().anyMatch(stored -> stored.lane() == 2));
       relayed(topic.nextMessageOfEachKey());
       assertEquals(outbox.lanes(), unaware.lanes());
     }
@@ -118,7 +118,7 @@ final class MovingRelaysTest {
     assertEquals(List.of(0, 2), lanesOfSlowKey());
     topic.startMember();
     topic.awaitWaitingLanes(1);
-    topic.releaseAndAssertKeyOrder(topic.place.group());
+    topic.releaseAndAssertKeyOrder(topic.topicAndGroups.group());
   }
 
   @Test
@@ -135,15 +135,15 @@ final class MovingRelaysTest {
     // It counts the lanes in the background, and rows that it has read keep their destination.
     Patience.until(
         "health names the lane among four",
-        () -> reasonWhileLaneFails(relay, 3).contains("lane 3 of topic " + topic.name()));
+        () -> reasonWhileLaneFails(relay, 3).contains("lane 3 of topic " + topic.topicName()));
   }
 
   private String reasonWhileLaneFails(OutboxRelay relay, int lane) {
     Supplier<String> reasons = () -> String.join("\n", relay.health().reasons());
-    Patience.until("no lane is reported", () -> !reasons.get().contains(topic.name()));
+    Patience.until("no lane is reported", () -> !reasons.get().contains(topic.topicName()));
     broker.failMatching(message -> message.lane() == lane);
     outbox.append(topic.nextMessageOfEachKey());
-    Patience.until("a lane is reported", () -> reasons.get().contains(topic.name()));
+    Patience.until("a lane is reported", () -> reasons.get().contains(topic.topicName()));
     String reported = reasons.get();
     broker.failMatching(message -> false);
     relay.retryNow();
@@ -152,8 +152,8 @@ final class MovingRelaysTest {
   }
 
   private List<Integer> lanesOfSlowKey() {
-    return broker.stored(topic.name()).stream()
-        .filter(stored -> GrowingTopic.SLOW_KEY.equals(stored.key()))
+    return broker.stored(topic.topicName()).stream()
+        .filter(stored -> TopicGrowthScenario.SLOW_KEY.equals(stored.key()))
         .sorted(Comparator.comparing(Outgoing::messageId))
         .map(Outgoing::lane)
         .toList();

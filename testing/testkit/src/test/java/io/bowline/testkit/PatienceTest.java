@@ -33,9 +33,9 @@ final class PatienceTest {
 
   @Test
   void aSlowCheckIsRepeatedLessOften() {
-    assertEquals(Duration.ofMillis(5), Patience.pauseAfter(Duration.ZERO));
-    assertEquals(Duration.ofMillis(30), Patience.pauseAfter(Duration.ofMillis(3)));
-    assertEquals(Duration.ofMillis(100), Patience.pauseAfter(Duration.ofMinutes(1)));
+    assertEquals(Duration.ofMillis(5), Patience.pauseBeforeNextCheck(Duration.ZERO));
+    assertEquals(Duration.ofMillis(30), Patience.pauseBeforeNextCheck(Duration.ofMillis(3)));
+    assertEquals(Duration.ofMillis(100), Patience.pauseBeforeNextCheck(Duration.ofMinutes(1)));
   }
 
   @Test

@@ -23,9 +23,9 @@ public final class SuppliedLogin implements AuthenticateCallbackHandler {
   /** The client setting that passes the supplier to this plug-in. */
   private static final String SUPPLIER_SETTING = "bowline.credentials";
 
-  private record Source(Supplier<Credentials> credentials) {}
+  private record CredentialsSource(Supplier<Credentials> credentials) {}
 
-  private volatile @Nullable Source credentialsSource;
+  private volatile @Nullable CredentialsSource credentialsSource;
 
   /**
    * The credentials whose user name was last sent. SCRAM asks for the password a round trip after
@@ -39,13 +39,13 @@ public final class SuppliedLogin implements AuthenticateCallbackHandler {
         SaslConfigs.SASL_CLIENT_CALLBACK_HANDLER_CLASS,
         SuppliedLogin.class,
         SUPPLIER_SETTING,
-        new Source(credentials));
+        new CredentialsSource(credentials));
   }
 
   @Override
   public void configure(
       Map<String, ?> settings, String mechanism, List<AppConfigurationEntry> jaas) {
-    credentialsSource = (Source) settings.get(SUPPLIER_SETTING);
+    credentialsSource = (CredentialsSource) settings.get(SUPPLIER_SETTING);
   }
 
   @Override

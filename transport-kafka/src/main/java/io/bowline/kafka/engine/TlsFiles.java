@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine;
 
-import io.bowline.engine.Causes;
+import io.bowline.engine.CauseChain;
 import io.bowline.engine.OncePerMinute;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -36,7 +36,7 @@ public final class TlsFiles {
       List.of(SslConfigs.SSL_KEYSTORE_LOCATION_CONFIG, SslConfigs.SSL_TRUSTSTORE_LOCATION_CONFIG);
 
   /** The settings and the contents of the store files from which a TLS context is built. */
-  private record Source(Map<String, Object> settings, List<ByteBuffer> contents) {}
+  private record TlsContextInputs(Map<String, Object> settings, List<ByteBuffer> contents) {}
 
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
@@ -45,7 +45,7 @@ public final class TlsFiles {
    */
   private Map<String, Object> settings = Map.of();
 
-  private @Nullable Source loadedFrom;
+  private @Nullable TlsContextInputs loadedFrom;
   private @Nullable SslEngineFactory loadedFactory;
 
   private TlsFiles() {}
@@ -77,7 +77,8 @@ public final class TlsFiles {
    * usable, since a later read may see a half-written file.
    */
   private synchronized SslEngineFactory reloadIfChanged() {
-    Source source = new Source(settings, storePaths().stream().map(TlsFiles::readContent).toList());
+    TlsContextInputs source =
+        new TlsContextInputs(settings, storePaths().stream().map(TlsFiles::readContent).toList());
     if (loadedFactory != null && source.equals(loadedFrom)) {
       return loadedFactory;
     }
@@ -100,7 +101,7 @@ public final class TlsFiles {
             "Loading the changed certificates in {} failed with {}, so new connections to Kafka use"
                 + " the previous ones. Check the files and their passwords",
             storePaths(),
-            Causes.root(e).getClass().getSimpleName());
+            CauseChain.root(e).getClass().getSimpleName());
       }
       return loadedFactory;
     }

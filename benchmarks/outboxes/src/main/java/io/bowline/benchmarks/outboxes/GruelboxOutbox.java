@@ -29,7 +29,7 @@ public final class GruelboxOutbox implements AutoCloseable {
   private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final HikariDataSource pool;
-  private final Sends sends;
+  private final BlockingKafkaSender sender;
   private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
   private final ThreadLocalContextTransactionManager transactions;
   private final TransactionOutbox outbox;
@@ -43,14 +43,14 @@ public final class GruelboxOutbox implements AutoCloseable {
     config.setDriverClassName("org.postgresql.Driver");
     config.setMaximumPoolSize(THREADS + 1);
     this.pool = new HikariDataSource(config);
-    this.sends = new Sends(settings);
+    this.sender = new BlockingKafkaSender(settings);
     this.transactions = TransactionManager.fromDataSource(pool);
     Submitter pooled = Submitter.withExecutor(threads);
     this.outbox =
         TransactionOutbox.builder()
             .transactionManager(transactions)
             .persistor(Persistor.forDialect(Dialect.POSTGRESQL_9))
-            .instantiator(Instantiator.using(type -> sends))
+            .instantiator(Instantiator.using(type -> sender))
             .attemptFrequency(RETRY_INTERVAL)
             .flushBatchSize(FLUSH_BATCH_SIZE)
             .submitter(
@@ -71,7 +71,7 @@ public final class GruelboxOutbox implements AutoCloseable {
       transactions.inTransaction(
           () -> {
             for (int number = begin; number < end; number++) {
-              outbox.schedule(Sending.class).send(Sends.key(number), sends.body());
+              outbox.schedule(Sending.class).send(BlockingKafkaSender.key(number), sender.body());
             }
           });
     }
@@ -85,7 +85,7 @@ public final class GruelboxOutbox implements AutoCloseable {
     while (outbox.flush()) {
       Thread.onSpinWait();
     }
-    while (sends.confirmedCount() < messages || hasPendingRows()) {
+    while (sender.confirmedCount() < messages || hasPendingRows()) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
@@ -108,7 +108,7 @@ public final class GruelboxOutbox implements AutoCloseable {
   @Override
   public void close() {
     threads.shutdownNow();
-    sends.close();
+    sender.close();
     pool.close();
   }
 }

@@ -27,7 +27,7 @@ public final class NamastackOutbox implements AutoCloseable {
   private static final String START_PROBE_KEY = "begun";
 
   private final CountDownLatch startProbeHandled = new CountDownLatch(1);
-  private final Sends sends;
+  private final BlockingKafkaSender sender;
   private final ConfigurableApplicationContext application;
   private final JdbcTemplate database;
   private @Nullable TransactionStatus fillTransaction;
@@ -55,7 +55,7 @@ public final class NamastackOutbox implements AutoCloseable {
 
   /** Opens the outbox with the settings hosts, topic and database. */
   public NamastackOutbox(Map<String, String> settings) {
-    this.sends = new Sends(settings);
+    this.sender = new BlockingKafkaSender(settings);
     Map<String, Object> properties = new HashMap<>();
     properties.put("spring.datasource.url", settings.getOrDefault("database", ""));
     properties.put("spring.datasource.hikari.maximum-pool-size", 20);
@@ -73,7 +73,7 @@ public final class NamastackOutbox implements AutoCloseable {
             .initializers(
                 (GenericApplicationContext context) ->
                     context.registerBean(
-                        Handler.class, () -> new Handler(sends, startProbeHandled)))
+                        Handler.class, () -> new Handler(sender, startProbeHandled)))
             .run();
     this.database = application.getBean(JdbcTemplate.class);
     sendAndAwaitStartProbe();
@@ -104,8 +104,8 @@ public final class NamastackOutbox implements AutoCloseable {
             .getTransaction(new DefaultTransactionDefinition());
     Outbox outbox = application.getBean(Outbox.class);
     for (int number = 0; number < messages; number++) {
-      String key = Sends.key(number);
-      outbox.schedule(new Payload(key, sends.body()), key);
+      String key = BlockingKafkaSender.key(number);
+      outbox.schedule(new Payload(key, sender.body()), key);
     }
   }
 
@@ -115,7 +115,7 @@ public final class NamastackOutbox implements AutoCloseable {
       throw new IllegalStateException("It is not filled");
     }
     application.getBean(PlatformTransactionManager.class).commit(fillTransaction);
-    while (sends.confirmedCount() < messages || hasPendingRows()) {
+    while (sender.confirmedCount() < messages || hasPendingRows()) {
       LockSupport.parkNanos(CHECK_INTERVAL_NANOS);
     }
   }
@@ -127,6 +127,6 @@ public final class NamastackOutbox implements AutoCloseable {
   @Override
   public void close() {
     application.close();
-    sends.close();
+    sender.close();
   }
 }

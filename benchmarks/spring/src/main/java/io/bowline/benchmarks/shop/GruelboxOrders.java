@@ -17,7 +17,7 @@ import javax.sql.DataSource;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The transaction outbox of gruelbox, which sends each message right after its commit. */
-final class GruelboxOrders implements Orders, AutoCloseable {
+final class GruelboxOrders implements ShopOrderService, AutoCloseable {
   /** The outbox gets as many threads as Spring Boot gives to Modulith's listener. */
   private static final int THREADS = 8;
 
@@ -31,7 +31,7 @@ final class GruelboxOrders implements Orders, AutoCloseable {
     void send(String key, String body);
   }
 
-  GruelboxOrders(DataSource pool, JsonMapper json, KafkaAnnouncements kafka) {
+  GruelboxOrders(DataSource pool, JsonMapper json, SpringKafkaOrderSender kafka) {
     this.json = json;
     Sending sending = (key, body) -> kafka.send(key, body.getBytes(StandardCharsets.UTF_8)).join();
     transactions = TransactionManager.fromDataSource(pool);

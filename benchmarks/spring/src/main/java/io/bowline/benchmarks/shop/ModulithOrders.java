@@ -8,7 +8,7 @@ import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 
 /** Spring Modulith's registry of publications, with a listener that sends each to Kafka. */
-class ModulithOrders implements Orders {
+class ModulithOrders implements ShopOrderService {
   private final JdbcTemplate jdbc;
   private final ApplicationEventPublisher events;
 
@@ -29,9 +29,9 @@ class ModulithOrders implements Orders {
    * broker.
    */
   static class Sending {
-    private final Announcements kafka;
+    private final DirectOrderSender kafka;
 
-    Sending(Announcements kafka) {
+    Sending(DirectOrderSender kafka) {
       this.kafka = kafka;
     }
 

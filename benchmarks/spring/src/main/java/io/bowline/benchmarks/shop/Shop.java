@@ -31,8 +31,8 @@ public final class Shop implements AutoCloseable {
   private static final String NO_LINGER = "spring.kafka.producer.properties.linger.ms=0";
 
   private final ConfigurableApplicationContext context;
-  private final Orders orders;
-  private final Invoices invoices;
+  private final ShopOrderService orders;
+  private final CountingInvoiceWriter invoices;
 
   @EnableAutoConfiguration
   static class Application {}
@@ -46,14 +46,14 @@ public final class Shop implements AutoCloseable {
   public Shop(String kind, List<String> givenProperties) {
     List<String> properties = new ArrayList<>(givenProperties);
     SpringApplicationBuilder application =
-        new SpringApplicationBuilder(Application.class, Invoices.class);
+        new SpringApplicationBuilder(Application.class, CountingInvoiceWriter.class);
     if (!kind.equals("starter")) {
-      application.sources(KafkaAnnouncements.class, HandWrittenBilling.class);
+      application.sources(SpringKafkaOrderSender.class, HandWrittenBillingListener.class);
       properties.addAll(SPRING_KAFKA_PROPERTIES);
     }
     switch (kind) {
-      case "starter" -> application.sources(StarterOrders.class);
-      case "hand-written" -> application.sources(HandWrittenOrders.class);
+      case "starter" -> application.sources(StarterOrderService.class);
+      case "hand-written" -> application.sources(HandWrittenOrderService.class);
       case "gruelbox" -> {
         application.sources(GruelboxOrders.class);
         properties.add(NO_LINGER);
@@ -85,8 +85,8 @@ public final class Shop implements AutoCloseable {
             .web(WebApplicationType.NONE)
             .registerShutdownHook(false)
             .run(properties.stream().map(one -> "--" + one).toArray(String[]::new));
-    orders = context.getBean(Orders.class);
-    invoices = context.getBean(Invoices.class);
+    orders = context.getBean(ShopOrderService.class);
+    invoices = context.getBean(CountingInvoiceWriter.class);
   }
 
   /** The auto-configurations that a service of this kind would not have on its class path. */
@@ -110,7 +110,7 @@ public final class Shop implements AutoCloseable {
 
   /** Sends this many orders to the topic, without an outbox. */
   public void send(int count) {
-    Announcements announcements = context.getBean(Announcements.class);
+    DirectOrderSender announcements = context.getBean(DirectOrderSender.class);
     Stream.generate(PlacedOrder::random)
         .limit(count)
         .map(announcements::send)

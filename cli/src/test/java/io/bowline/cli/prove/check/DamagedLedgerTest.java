@@ -4,7 +4,7 @@ package io.bowline.cli.prove.check;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Seed;
-import io.bowline.testkit.engine.Mutations;
+import io.bowline.testkit.engine.InputFuzzer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +20,7 @@ class DamagedLedgerTest {
   @Test
   void aDamagedLedgerIsJudgedOrRefused(@TempDir Path folder) {
     Path ledger = folder.resolve("ledger.txt");
-    new Mutations(Seed.value(), 2_000)
+    new InputFuzzer(Seed.value(), 2_000)
         .checkTextVariants(
             """
             1700000000000 s INTENDED 17 3
@@ -31,10 +31,11 @@ class DamagedLedgerTest {
             """,
             text -> {
               Files.writeString(ledger, text);
-              Checker checker = new Checker(ledger, Instant.ofEpochMilli(START), false);
+              GuaranteeChecker checker =
+                  new GuaranteeChecker(ledger, Instant.ofEpochMilli(START), false);
               try {
                 checker.readNewEntries();
-                checker.findContradictionsAndCount(contradiction -> {});
+                checker.findViolationsAndCount(contradiction -> {});
                 assertTrue(checker.backlog() >= 0 && checker.backlog() <= checker.confirmedCount());
               } catch (IOException refused) {
                 assertTrue(

@@ -36,13 +36,13 @@ import tools.jackson.databind.json.JsonMapper;
  * @param <T> the type of the values, without null
  */
 public final class JacksonCodec<T> implements Codec<T> {
-  private static final JsonMapper DEFAULT_MAPPER = SafeMapper.build();
+  private static final JsonMapper DEFAULT_MAPPER = StrictMapperFactory.build();
 
   private final JavaType type;
   private final ObjectReader reader;
   private final ObjectWriter writer;
-  private final Faults failureDescriber;
-  private final EventCheck eventCheck;
+  private final JacksonFailureDescriber failureDescriber;
+  private final EventDataLossCheck eventCheck;
   private final Optional<DeclaredEvent> declaredEvent;
 
   private JacksonCodec(JavaType type, JsonMapper mapper) {
@@ -51,13 +51,13 @@ public final class JacksonCodec<T> implements Codec<T> {
             .rebuild()
             .disable(StreamReadFeature.INCLUDE_SOURCE_IN_LOCATION)
             .addModule(TimeUnitCheck.newJacksonModule())
-            .addModule(EventCheck.newDataLossCheckModule(type.getRawClass()))
+            .addModule(EventDataLossCheck.newDataLossCheckModule(type.getRawClass()))
             .build();
     this.type = type;
     this.reader = silent.readerFor(type);
     this.writer = silent.writerFor(type);
-    this.failureDescriber = new Faults(type, silent);
-    this.eventCheck = new EventCheck(silent);
+    this.failureDescriber = new JacksonFailureDescriber(type, silent);
+    this.eventCheck = new EventDataLossCheck(silent);
     this.declaredEvent = DeclaredEvent.of(type.getRawClass());
     requireSupportedType();
   }

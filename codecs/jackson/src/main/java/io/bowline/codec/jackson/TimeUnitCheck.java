@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.codec.jackson;
 
-import io.bowline.engine.EpochNumbers;
+import io.bowline.engine.WrongTimeUnitDetector;
 import java.time.DateTimeException;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -20,7 +20,10 @@ import tools.jackson.databind.deser.std.DelegatingDeserializer;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.module.SimpleModule;
 
-/** Refuses values and keys of maps that are {@linkplain EpochNumbers times in a wrong unit}. */
+/**
+ * Refuses values and keys of maps that are {@linkplain WrongTimeUnitDetector times in a wrong
+ * unit}.
+ */
 final class TimeUnitCheck extends ValueDeserializerModifier {
   private static final long serialVersionUID = 1;
 
@@ -44,7 +47,9 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
       DeserializationConfig config,
       BeanDescription.Supplier type,
       ValueDeserializer<?> deserializer) {
-    return EpochNumbers.isTimeType(type.getBeanClass()) ? new Values(deserializer) : deserializer;
+    return WrongTimeUnitDetector.isTimeType(type.getBeanClass())
+        ? new UnitCheckingDeserializer(deserializer)
+        : deserializer;
   }
 
   /**
@@ -54,7 +59,7 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
   @Override
   public KeyDeserializer modifyKeyDeserializer(
       DeserializationConfig config, JavaType type, KeyDeserializer deserializer) {
-    if (!EpochNumbers.isTimeType(type.getRawClass())
+    if (!WrongTimeUnitDetector.isTimeType(type.getRawClass())
         || deserializer instanceof ContextualKeyDeserializer) {
       return deserializer;
     }
@@ -75,21 +80,21 @@ final class TimeUnitCheck extends ValueDeserializerModifier {
     } catch (DateTimeException | ArithmeticException tooLarge) {
       throw new WrongUnit(parser, "a time that is out of range");
     }
-    Optional<String> problem = EpochNumbers.findUnitError(text, time);
+    Optional<String> problem = WrongTimeUnitDetector.findUnitError(text, time);
     if (problem.isPresent()) {
       throw new WrongUnit(parser, problem.get());
     }
     return time;
   }
 
-  private static final class Values extends DelegatingDeserializer {
-    Values(ValueDeserializer<?> timeDeserializer) {
+  private static final class UnitCheckingDeserializer extends DelegatingDeserializer {
+    UnitCheckingDeserializer(ValueDeserializer<?> timeDeserializer) {
       super(timeDeserializer);
     }
 
     @Override
     protected ValueDeserializer<?> newDelegatingInstance(ValueDeserializer<?> contextual) {
-      return new Values(contextual);
+      return new UnitCheckingDeserializer(contextual);
     }
 
     @Override

@@ -2,8 +2,8 @@
 package io.bowline.codec.kafka;
 
 import io.bowline.consumer.Postponed;
-import io.bowline.engine.Causes;
-import io.bowline.engine.ContextLoader;
+import io.bowline.engine.CauseChain;
+import io.bowline.engine.ContextClassLoaderSwitch;
 import io.bowline.message.Codec;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
@@ -67,18 +67,20 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
   private static final String TOMBSTONE_REASON =
       "it is a tombstone: check raw().hasBody() before decoding";
 
-  private record Rule(Predicate<Throwable> applies, Failure failure) {}
+  private record FailureRule(Predicate<Throwable> applies, Failure failure) {}
 
-  private final Serializers<T> serializers;
-  private final List<Rule> failureRules;
+  private final SerializerPair<T> serializers;
+  private final List<FailureRule> failureRules;
   private final boolean deserializesConcurrently;
 
-  private KafkaCodec(Serializers<T> serializers) {
+  private KafkaCodec(SerializerPair<T> serializers) {
     this(serializers, List.of(), false);
   }
 
   private KafkaCodec(
-      Serializers<T> serializers, List<Rule> failureRules, boolean deserializesConcurrently) {
+      SerializerPair<T> serializers,
+      List<FailureRule> failureRules,
+      boolean deserializesConcurrently) {
     this.deserializesConcurrently = deserializesConcurrently;
     this.serializers = serializers;
     this.failureRules = failureRules;
@@ -93,7 +95,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    */
   public static <T> KafkaCodec<T> of(
       @Nullable Serializer<T> serializer, @Nullable Deserializer<T> deserializer) {
-    return new KafkaCodec<>(new Serializers<>(serializer, deserializer, false));
+    return new KafkaCodec<>(new SerializerPair<>(serializer, deserializer, false));
   }
 
   /**
@@ -103,8 +105,9 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * @throws IllegalArgumentException if neither is named, or one cannot be created or configured
    */
   public static <T> KafkaCodec<T> configured(Map<String, ?> properties) {
-    return ContextLoader.runWithLoaderOf(
-        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.fromProperties(properties, false)));
+    return ContextClassLoaderSwitch.runWithLoaderOf(
+        KafkaCodec.class,
+        () -> new KafkaCodec<T>(SerializerPair.fromProperties(properties, false)));
   }
 
   /**
@@ -115,8 +118,8 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * @throws IllegalArgumentException if neither is named, or one cannot be created or configured
    */
   public static <T> KafkaCodec<T> forKeys(Map<String, ?> properties) {
-    return ContextLoader.runWithLoaderOf(
-        KafkaCodec.class, () -> new KafkaCodec<T>(Serializers.fromProperties(properties, true)));
+    return ContextClassLoaderSwitch.runWithLoaderOf(
+        KafkaCodec.class, () -> new KafkaCodec<T>(SerializerPair.fromProperties(properties, true)));
   }
 
   /**
@@ -126,8 +129,8 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * closes both.
    */
   public KafkaCodec<T> when(Predicate<Throwable> condition, Failure failure) {
-    List<Rule> more = new ArrayList<>(failureRules);
-    more.add(new Rule(Objects.requireNonNull(condition), Objects.requireNonNull(failure)));
+    List<FailureRule> more = new ArrayList<>(failureRules);
+    more.add(new FailureRule(Objects.requireNonNull(condition), Objects.requireNonNull(failure)));
     return new KafkaCodec<>(serializers, List.copyOf(more), deserializesConcurrently);
   }
 
@@ -229,7 +232,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
   private RuntimeException decodeFailure(
       Received message, RuntimeException thrown, boolean isTombstone) {
     Optional<String> defect =
-        isTombstone ? Optional.of(TOMBSTONE_REASON) : KnownFailures.findBodyDefect(thrown);
+        isTombstone ? Optional.of(TOMBSTONE_REASON) : SerdeFailureClassifier.findBodyDefect(thrown);
     return switch (classifyFailure(thrown, defect.isPresent())) {
       case POSTPONED ->
           new Postponed(
@@ -249,13 +252,13 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
   }
 
   private Failure classifyFailure(RuntimeException thrown, boolean isBodyDefective) {
-    List<Throwable> causes = Causes.of(thrown);
-    Optional<Rule> own =
+    List<Throwable> causes = CauseChain.of(thrown);
+    Optional<FailureRule> own =
         failureRules.stream().filter(rule -> causes.stream().anyMatch(rule.applies)).findFirst();
     if (own.isPresent()) {
       return own.get().failure;
     }
-    if (KnownFailures.isRegistryOutage(thrown)) {
+    if (SerdeFailureClassifier.isRegistryOutage(thrown)) {
       return Failure.POSTPONED;
     }
     return isBodyDefective ? Failure.UNDECODABLE : Failure.RETRIED;
@@ -266,7 +269,7 @@ public final class KafkaCodec<T> implements Codec<T>, AutoCloseable {
    * body.
    */
   private static String describeCauseClasses(Throwable thrown) {
-    return Causes.of(thrown).stream()
+    return CauseChain.of(thrown).stream()
         .map(cause -> cause.getClass().getSimpleName())
         .collect(Collectors.joining(", caused by "));
   }

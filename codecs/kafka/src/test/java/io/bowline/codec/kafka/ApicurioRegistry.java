@@ -4,8 +4,8 @@ package io.bowline.codec.kafka;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.servers.FreePorts;
 import io.bowline.testkit.servers.JavaCommand;
 import java.nio.file.Files;
@@ -18,7 +18,7 @@ final class ApicurioRegistry implements AutoCloseable {
   private static final Path JARS = Path.of("target", "registry").toAbsolutePath();
 
   private final int port = FreePorts.take(1).get(0);
-  private final ServerFolder folder = ServerFolder.create("registry");
+  private final ServerWorkspace folder = ServerWorkspace.create("registry");
   private final ServerProcess process;
 
   ApicurioRegistry() {
@@ -32,7 +32,7 @@ final class ApicurioRegistry implements AutoCloseable {
                     "-Dquarkus.http.host=127.0.0.1",
                     "-Dquarkus.http.port=" + port,
                     "-Dquarkus.datasource.jdbc.url=" + database));
-    process = folder.newProcess("registry", java.toList(), ServerFolder.MINIMAL_ENVIRONMENT);
+    process = folder.newProcess("registry", java.toList(), ServerWorkspace.MINIMAL_ENVIRONMENT);
     start();
   }
 

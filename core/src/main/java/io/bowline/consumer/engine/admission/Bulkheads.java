@@ -28,7 +28,7 @@ public final class Bulkheads {
    */
   private static final Duration MIN_SLOW_CALL = Duration.ofMillis(250);
 
-  private final Rule rule;
+  private final BulkheadSettings rule;
   private final LongSupplier nanoClock;
   private final @Nullable Overflow overflow;
   private final Map<String, Resource> resourcesByName = new HashMap<>();
@@ -41,7 +41,7 @@ public final class Bulkheads {
    *
    * @param resourceOf names the resource that a message needs; it must not throw
    */
-  public record Rule(Function<Received, String> resourceOf, int callsPerResource) {}
+  public record BulkheadSettings(Function<Received, String> resourceOf, int callsPerResource) {}
 
   /** A place where the keys of a slow resource wait without using the memory of their lanes. */
   public interface Overflow {
@@ -73,7 +73,7 @@ public final class Bulkheads {
    *
    * @param overflow null if all keys wait in memory
    */
-  public Bulkheads(Rule rule, LongSupplier nanoClock, @Nullable Overflow overflow) {
+  public Bulkheads(BulkheadSettings rule, LongSupplier nanoClock, @Nullable Overflow overflow) {
     this.rule = rule;
     this.nanoClock = nanoClock;
     this.overflow = overflow;

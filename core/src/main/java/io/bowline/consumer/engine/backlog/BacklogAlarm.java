@@ -29,7 +29,7 @@ public final class BacklogAlarm {
   private final BacklogPolicy policy;
   private final BacklogLevel level;
   private final BacklogNotifier notifier;
-  private final Teams capacityEstimator;
+  private final GroupCapacityEstimator capacityEstimator;
   private final BooleanSupplier canTopicGrow;
   private final BacklogRates rates = new BacklogRates();
   private final OncePerMinute warningThrottle = new OncePerMinute();
@@ -43,7 +43,7 @@ public final class BacklogAlarm {
 
   /** Estimates the members and handlers that the group has for its backlog. */
   @FunctionalInterface
-  public interface Teams {
+  public interface GroupCapacityEstimator {
     /**
      * Estimates the capacity of the group.
      *
@@ -65,7 +65,7 @@ public final class BacklogAlarm {
       String group,
       BacklogPolicy policy,
       BacklogNotifier notifier,
-      Teams capacityEstimator,
+      GroupCapacityEstimator capacityEstimator,
       BooleanSupplier canTopicGrow) {
     this.canTopicGrow = canTopicGrow;
     this.consumerName = consumerName;
@@ -82,14 +82,18 @@ public final class BacklogAlarm {
    *
    * @param nowNanos the time, by a steady clock
    */
-  void onMeasurement(BacklogView view, HeldBacklog.Seen memorySnapshot, long nowNanos) {
+  void onMeasurement(
+      BacklogView view, InMemoryBacklogSampler.BacklogSnapshot memorySnapshot, long nowNanos) {
     if (memorySnapshot.ownedLaneCount() != ownedLaneCount) {
       rates.restart(); // the rates of this member no longer apply
       ownedLaneCount = memorySnapshot.ownedLaneCount();
     }
     rates.add(
         new BacklogRates.Sample(
-            nowNanos, view.messages(), memorySnapshot.acknowledgedCount(), memorySnapshot.work()));
+            nowNanos,
+            view.messages(),
+            memorySnapshot.acknowledgedCount(),
+            memorySnapshot.handlerLoadSums()));
     BacklogLevel.Change change = level.next(view);
     if (change == BacklogLevel.Change.NONE) {
       if (isAdvicePending) {

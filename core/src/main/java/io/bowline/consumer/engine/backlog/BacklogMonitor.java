@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
 public final class BacklogMonitor {
   private static final Logger log = LoggerFactory.getLogger(BacklogMonitor.class);
 
-  private final Question backlogQuery;
+  private final BacklogQuery backlogQuery;
   private final Machine machine;
-  private final HeldBacklog inMemoryBacklog;
+  private final InMemoryBacklogSampler inMemoryBacklog;
   private final @Nullable BacklogAlarm alarm;
   private final @Nullable LoadShedder loadShedder;
   private final SteadyClock clock;
@@ -43,11 +43,11 @@ public final class BacklogMonitor {
    * @param consumerName names the consumer in the log
    * @param period the time from the end of one request to the beginning of the next
    */
-  public record Question(
+  public record BacklogQuery(
       String consumerName, String group, Supplier<Backlog> backlog, Duration period) {}
 
   public BacklogMonitor(
-      Question backlogQuery,
+      BacklogQuery backlogQuery,
       Machine machine,
       @Nullable BacklogAlarm alarm,
       @Nullable LoadShedder loadShedder) {
@@ -56,7 +56,7 @@ public final class BacklogMonitor {
     this.clock = machine.clock();
     this.alarm = alarm;
     this.loadShedder = loadShedder;
-    this.inMemoryBacklog = new HeldBacklog(alarm != null);
+    this.inMemoryBacklog = new InMemoryBacklogSampler(alarm != null);
   }
 
   /** The size of the backlog at the last check; not a number if unknown. */
@@ -70,7 +70,7 @@ public final class BacklogMonitor {
   }
 
   /** The part of the backlog that is in memory, as the polling thread reports it. */
-  public HeldBacklog inMemoryBacklog() {
+  public InMemoryBacklogSampler inMemoryBacklog() {
     return inMemoryBacklog;
   }
 
@@ -112,7 +112,7 @@ public final class BacklogMonitor {
   }
 
   private void measureBacklog(CountDownLatch closing) {
-    HeldBacklog.Seen seen =
+    InMemoryBacklogSampler.BacklogSnapshot seen =
         inMemoryBacklog.snapshot(); // before asking the broker, to count nothing twice
     Backlog answer = null;
     try {
@@ -135,7 +135,8 @@ public final class BacklogMonitor {
     }
   }
 
-  private void updateShedderAndAlarm(BacklogView view, HeldBacklog.Seen memorySnapshot) {
+  private void updateShedderAndAlarm(
+      BacklogView view, InMemoryBacklogSampler.BacklogSnapshot memorySnapshot) {
     try {
       if (loadShedder != null) {
         loadShedder.onMeasurement(view);

@@ -86,15 +86,15 @@ public final class LoadShedder {
 
   /** Whether the message is diverted. */
   boolean shouldShed(InFlightMessage inFlight) {
-    if (inFlight.shedDecision == InFlightMessage.Shedding.NOT_YET
+    if (inFlight.shedDecision == InFlightMessage.ShedDecision.NOT_YET
         && shedReason != null
         && inFlight.attempts.failedCalls() == 0) {
       inFlight.shedDecision =
           matchesShedPredicate(inFlight)
-              ? InFlightMessage.Shedding.SHED
-              : InFlightMessage.Shedding.KEPT;
+              ? InFlightMessage.ShedDecision.SHED
+              : InFlightMessage.ShedDecision.KEPT;
     }
-    return inFlight.shedDecision == InFlightMessage.Shedding.SHED;
+    return inFlight.shedDecision == InFlightMessage.ShedDecision.SHED;
   }
 
   private boolean matchesShedPredicate(InFlightMessage inFlight) {

@@ -6,7 +6,7 @@ import io.bowline.attempt.AttemptStore;
 import io.bowline.consumer.AttemptsExhausted;
 import io.bowline.consumer.engine.handling.AttemptNotRecorded;
 import io.bowline.consumer.engine.handling.Deferral;
-import io.bowline.consumer.engine.held.Call;
+import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.retry.Retry;
@@ -41,15 +41,15 @@ public final class AttemptCounter {
    * @throws AttemptNotRecorded if the store does not count it: the handler must not be called
    * @throws AttemptsExhausted if there were enough attempts, or more than one for a batch
    */
-  public void beginAttempt(Call call) {
+  public void beginAttempt(HandlerInvocation call) {
     InFlightMessage inFlight = call.firstMessage;
     List<AttemptKey> keys = toAttemptKeys(call.messages());
     List<Integer> counts = incrementStoredCounts(keys);
     if (keys.size() == 1) {
       int before = counts.get(0) - 1;
-      inFlight.attempts.setStoredAttempts(before + 1);
+      inFlight.attempts.setAttemptsCountedByStore(before + 1);
       if (!retry.allowsAfter(before)) {
-        inFlight.attempts.setStoredAttempts(before);
+        inFlight.attempts.setAttemptsCountedByStore(before);
         throw new AttemptsExhausted(before);
       }
     } else if (counts.stream().anyMatch(count -> count > 1)) {
@@ -80,12 +80,13 @@ public final class AttemptCounter {
    * A call has ended. Failures that do not count are subtracted; so are those of a batch, which
    * evidently did not crash the process.
    */
-  public void onCallEnded(Call call, @Nullable Throwable failure, boolean countsAgainstMessage) {
+  public void onCallEnded(
+      HandlerInvocation call, @Nullable Throwable failure, boolean countsAgainstMessage) {
     if (failure == null) {
       updateStoreOrWarn("clear", call.messages(), store::clear);
     } else if (!(failure instanceof Deferral)
         && (!countsAgainstMessage || Deferral.isDeferredByHandler(failure) || call.size() > 1)) {
-      call.firstMessage.attempts.decrementStoredAttempts();
+      call.firstMessage.attempts.decrementAttemptsCountedByStore();
       updateStoreOrWarn("forgive", call.messages(), store::forgive);
     }
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.failure;
 
-import io.bowline.consumer.engine.handling.HandleObservations;
+import io.bowline.consumer.engine.handling.HandlerObservations;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.message.Message;
@@ -30,8 +30,8 @@ public final class DeadLetterSender {
 
   private final String topic;
   private final ReliableProducer producer;
-  private final Copying copySettings;
-  private final DeadLetterCopy copyFactory;
+  private final SenderSettings senderSettings;
+  private final DeadLetterFactory deadLetterFactory;
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
@@ -40,18 +40,18 @@ public final class DeadLetterSender {
    * @param topicPurpose the purpose of the topic, for error messages
    * @param resendExecutor run a second send, which may wait for room
    */
-  public record Copying(
+  public record SenderSettings(
       String topicPurpose,
       String group,
       Clock clock,
-      HandleObservations observations,
+      HandlerObservations observations,
       Executor resendExecutor) {}
 
-  public DeadLetterSender(String topic, ReliableProducer producer, Copying copySettings) {
+  public DeadLetterSender(String topic, ReliableProducer producer, SenderSettings senderSettings) {
     this.topic = topic;
     this.producer = producer;
-    this.copySettings = copySettings;
-    this.copyFactory = new DeadLetterCopy(topic, copySettings.group);
+    this.senderSettings = senderSettings;
+    this.deadLetterFactory = new DeadLetterFactory(topic, senderSettings.group);
   }
 
   /** Sends the copy. It never throws, since the queue of the message must continue in any case. */
@@ -65,19 +65,21 @@ public final class DeadLetterSender {
 
   private CompletableFuture<Receipt> sendWithShortHeaderFallback(
       Received received, Throwable failure) {
-    Instant now = copySettings.clock.instant();
-    return sendObserved(received, copyFactory.withFullHeaders(received, failure, now))
+    Instant now = senderSettings.clock.instant();
+    return sendObserved(received, deadLetterFactory.withFullHeaders(received, failure, now))
         .exceptionallyComposeAsync(
             unconfirmed ->
                 isRefused(unconfirmed)
                     ? sendWithShortHeaders(
-                        received, copyFactory.withShortHeaders(received, failure, now), unconfirmed)
+                        received,
+                        deadLetterFactory.withShortHeaders(received, failure, now),
+                        unconfirmed)
                     : CompletableFuture.failedFuture(unconfirmed),
-            copySettings.resendExecutor);
+            senderSettings.resendExecutor);
   }
 
   private CompletableFuture<Receipt> sendObserved(Received received, Message copy) {
-    return copySettings.observations.observeDeadLetterSend(received, () -> producer.send(copy));
+    return senderSettings.observations.observeDeadLetterSend(received, () -> producer.send(copy));
   }
 
   private CompletableFuture<Receipt> sendWithShortHeaders(
@@ -112,7 +114,8 @@ public final class DeadLetterSender {
           ("The %s topic %s cannot store this message with a body of %d bytes, also with shorter"
                   + " headers. The broker's refusal: %s. Change that topic so that it accepts the"
                   + " message, or let the handler return normally for it")
-              .formatted(copySettings.topicPurpose, topic, copy.body().length, broker.getMessage());
+              .formatted(
+                  senderSettings.topicPurpose, topic, copy.body().length, broker.getMessage());
       return new SendException(send.outcome(), send.messageId(), send.attempts(), advice, broker);
     }
     return failure;
@@ -132,7 +135,7 @@ public final class DeadLetterSender {
 
   /** Whether the target is a dead-letter or a parking topic, as a word for error messages. */
   public String topicPurpose() {
-    return copySettings.topicPurpose;
+    return senderSettings.topicPurpose;
   }
 
   /** Gives up copies in flight: their originals were not acknowledged, and are redelivered. */

@@ -5,14 +5,14 @@ import static io.bowline.engine.Durations.format;
 
 import io.bowline.consumer.engine.handling.ClaimBusy;
 import io.bowline.consumer.engine.handling.Deferral;
-import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.handling.KeyQueueOperations;
 import io.bowline.consumer.engine.handling.SafeLogging;
-import io.bowline.consumer.engine.held.Call;
+import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
-import io.bowline.engine.Causes;
+import io.bowline.engine.CauseChain;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.OncePerMinute;
-import io.bowline.engine.UserText;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -21,36 +21,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the {@link Disposition} that {@link FailurePolicy} chooses for a failed message. No
- * thread waits meanwhile, only the queue of the key. The next step is always arranged before
- * anything is logged, since even logging an exception of user code may fail. Thread-safe.
+ * Carries out the {@link FailureDisposition} that {@link FailurePolicy} chooses for a failed
+ * message. No thread waits meanwhile, only the queue of the key. The next step is always arranged
+ * before anything is logged, since even logging an exception of user code may fail. Thread-safe.
  */
 public final class FailureHandler {
   private static final Logger log = LoggerFactory.getLogger(FailureHandler.class);
 
-  private final QueueSteps steps;
-  private final FailureRules rules;
-  private final DeadLettering deadLetters;
-  private final EarlyMessages outOfTurnResender;
-  private final @Nullable LongWaits retryStoreWaits;
+  private final KeyQueueOperations queueOperations;
+  private final FailureHandlingComponents failureComponents;
+  private final DeadLetterCoordinator deadLetters;
+  private final OutOfTurnResender outOfTurnResender;
+  private final @Nullable RetryStoreOffloader retryStoreOffloader;
   private final OncePerMinute warningThrottle = new OncePerMinute();
 
   /**
    * Creates the failure handler of one consumer.
    *
-   * @param retryStoreWaits null if messages wait in memory only
+   * @param retryStoreOffloader null if messages wait in memory only
    */
   public FailureHandler(
-      QueueSteps steps,
-      FailureRules rules,
-      DeadLettering deadLetters,
-      EarlyMessages outOfTurnResender,
-      @Nullable LongWaits retryStoreWaits) {
-    this.steps = steps;
-    this.rules = rules;
+      KeyQueueOperations queueOperations,
+      FailureHandlingComponents failureComponents,
+      DeadLetterCoordinator deadLetters,
+      OutOfTurnResender outOfTurnResender,
+      @Nullable RetryStoreOffloader retryStoreOffloader) {
+    this.queueOperations = queueOperations;
+    this.failureComponents = failureComponents;
     this.deadLetters = deadLetters;
     this.outOfTurnResender = outOfTurnResender;
-    this.retryStoreWaits = retryStoreWaits;
+    this.retryStoreOffloader = retryStoreOffloader;
   }
 
   /**
@@ -59,37 +59,42 @@ public final class FailureHandler {
    *
    * @param countsAsAttempt false if every call would have failed, as the circuit breaker knows
    */
-  public void onCallFailed(Call call, Throwable failure, boolean countsAsAttempt) {
+  public void onCallFailed(HandlerInvocation call, Throwable failure, boolean countsAsAttempt) {
     InFlightMessage inFlight = call.firstMessage;
     if (Deferral.isDeferral(failure)) {
       inFlight.attempts.recordDeferral(failure);
     } else {
       inFlight.attempts.recordFailure(failure, countsAsAttempt);
     }
-    boolean parks = retryStoreWaits != null && retryStoreWaits.wouldPark(inFlight);
+    boolean parks = retryStoreOffloader != null && retryStoreOffloader.wouldPark(inFlight);
     applyDisposition(
-        rules.policy().chooseDisposition(inFlight, failure, countsAsAttempt, parks, rules.random()),
+        failureComponents
+            .policy()
+            .chooseDisposition(
+                inFlight, failure, countsAsAttempt, parks, failureComponents.random()),
         call,
         failure);
   }
 
-  private void applyDisposition(Disposition next, Call call, Throwable failure) {
+  private void applyDisposition(
+      FailureDisposition next, HandlerInvocation call, Throwable failure) {
     KeyQueue queue = call.queue;
     InFlightMessage message = call.firstMessage;
-    if (next instanceof Disposition.TryAgain again) {
+    if (next instanceof FailureDisposition.TryAgain again) {
       scheduleAndLogRetry(queue, message, again.delay(), failure);
-    } else if (next instanceof Disposition.Defer deferred) {
+    } else if (next instanceof FailureDisposition.Defer deferred) {
       deferMessage(queue, message, deferred.delay(), failure);
-    } else if (next instanceof Disposition.LetPass) {
+    } else if (next instanceof FailureDisposition.LetLaterMessagesPass) {
       letLaterMessagesPass(queue, message, failure);
-    } else if (next instanceof Disposition.AwaitCircuit) {
-      steps.pause(queue, message, call.delayAfterUncountedFailure); // then it waits at the gate
-    } else if (next instanceof Disposition.Hold held) {
+    } else if (next instanceof FailureDisposition.AwaitCircuit) {
+      queueOperations.pause(
+          queue, message, call.delayAfterUncountedFailure); // then it waits at the gate
+    } else if (next instanceof FailureDisposition.RetryIndefinitely held) {
       keepRetryingPermanentFailure(queue, message, held.delay(), failure);
-    } else if (next instanceof Disposition.Park) {
-      rules.forgetAttempts(message); // an operator's retry has all attempts again
-      Objects.requireNonNull(retryStoreWaits)
-          .park(queue, message, rules.policy().permanentFailureRetryDelay(), failure);
+    } else if (next instanceof FailureDisposition.Park) {
+      failureComponents.forgetAttempts(message); // an operator's retry has all attempts again
+      Objects.requireNonNull(retryStoreOffloader)
+          .park(queue, message, failureComponents.policy().permanentFailureRetryDelay(), failure);
 
     } else {
       deadLetters.deadLetterUnlessParkLimitReached(queue, message, failure);
@@ -104,10 +109,11 @@ public final class FailureHandler {
     Optional<Duration> delay = Optional.empty();
     if (Deferral.isDeferral(failure)) {
       delay = Optional.of(deferralDelay(inFlight.attempts.consecutiveDeferrals()));
-    } else if (rules
+    } else if (failureComponents
             .policy()
-            .dispositionAfterFailures(inFlight.attempts.failedCalls(), failure, rules.random())
-        instanceof Disposition.TryAgain later) {
+            .dispositionAfterFailures(
+                inFlight.attempts.failedCalls(), failure, failureComponents.random())
+        instanceof FailureDisposition.TryAgain later) {
       delay = Optional.of(later.delay());
     }
     return delay.filter(wait -> waitsInMemory(inFlight, wait, failure));
@@ -115,7 +121,7 @@ public final class FailureHandler {
 
   /** The wait after so many deferrals in a row. */
   public Duration deferralDelay(int deferrals) {
-    return rules.policy().deferralDelay(deferrals, rules.random());
+    return failureComponents.policy().deferralDelay(deferrals, failureComponents.random());
   }
 
   private void scheduleAndLogRetry(
@@ -141,7 +147,7 @@ public final class FailureHandler {
 
   /** Failures count as one cause if they have the same root, thrown at the same place. */
   private static String rootCauseSignature(Throwable failure) {
-    Throwable root = Causes.root(failure);
+    Throwable root = CauseChain.root(failure);
     StackTraceElement[] frames = root.getStackTrace();
     return root.getClass().getName() + " at " + (frames.length == 0 ? "" : frames[0]);
   }
@@ -161,27 +167,27 @@ public final class FailureHandler {
   }
 
   private boolean waitsInMemory(InFlightMessage inFlight, Duration delay, Throwable failure) {
-    return retryStoreWaits == null || !retryStoreWaits.wouldStore(inFlight, delay, failure);
+    return retryStoreOffloader == null || !retryStoreOffloader.wouldStore(inFlight, delay, failure);
   }
 
   private void retryAfter(
       KeyQueue queue, InFlightMessage inFlight, Duration delay, Throwable failure) {
     if (waitsInMemory(inFlight, delay, failure)) {
-      steps.pause(queue, inFlight, delay);
+      queueOperations.pause(queue, inFlight, delay);
     } else {
-      Objects.requireNonNull(retryStoreWaits).retryAfter(queue, inFlight, delay, failure);
+      Objects.requireNonNull(retryStoreOffloader).retryAfter(queue, inFlight, delay, failure);
     }
   }
 
   private void letLaterMessagesPass(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
     inFlight.endWork();
-    if (steps.scheduler().tryDeferFront(queue)) {
-      steps.schedule(queue);
+    if (queueOperations.scheduler().tryDeferFront(queue)) {
+      queueOperations.schedule(queue);
       return;
     }
     // All messages of the queue are out of turn. The oldest is first again, and decides where
     // the queue waits.
-    InFlightMessage front = Objects.requireNonNull(steps.scheduler().front(queue));
+    InFlightMessage front = Objects.requireNonNull(queueOperations.scheduler().front(queue));
     Duration delay = deferralDelay(front.attempts.consecutiveDeferrals());
     if (!waitsInMemory(front, delay, failure)
         || !outOfTurnResender.resendIfBlockingNewLanes(queue, delay)) {
@@ -200,7 +206,7 @@ public final class FailureHandler {
                       + " retried in {}. Logged at most once a minute. {}",
                   inFlight.describeForLog(),
                   format(delay),
-                  UserText.escape(failure.getMessage()),
+                  LogSafeText.escape(failure.getMessage()),
                   failure));
     }
   }

@@ -4,7 +4,7 @@ package io.bowline.consumer.engine.failure;
 import io.bowline.consumer.OutOfTurn;
 import io.bowline.consumer.engine.handling.ClaimBusy;
 import io.bowline.consumer.engine.handling.Deferral;
-import io.bowline.consumer.engine.handling.FailureClasses;
+import io.bowline.consumer.engine.handling.HandlerFailureClassifier;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.retry.Retry;
 import java.time.Duration;
@@ -13,10 +13,11 @@ import java.util.random.RandomGenerator;
 /** Decides what to do with a message whose handler threw. Pure. */
 public final class FailurePolicy {
   private final Retry retry;
-  private final FailureClasses failureClasses;
+  private final HandlerFailureClassifier failureClasses;
   private final boolean hasDeadLetterTopic;
 
-  public FailurePolicy(Retry retry, FailureClasses failureClasses, boolean hasDeadLetterTopic) {
+  public FailurePolicy(
+      Retry retry, HandlerFailureClassifier failureClasses, boolean hasDeadLetterTopic) {
     this.retry = retry;
     this.failureClasses = failureClasses;
     this.hasDeadLetterTopic = hasDeadLetterTopic;
@@ -28,44 +29,46 @@ public final class FailurePolicy {
    * @param countsAsAttempt false if every call would have failed, as the circuit breaker knows
    * @param parksInRetryStore whether it waits for an operator instead of becoming a dead letter
    */
-  Disposition chooseDisposition(
+  FailureDisposition chooseDisposition(
       InFlightMessage message,
       Throwable failure,
       boolean countsAsAttempt,
       boolean parksInRetryStore,
       RandomGenerator random) {
     if (failure instanceof OutOfTurn) {
-      return new Disposition.LetPass();
+      return new FailureDisposition.LetLaterMessagesPass();
     }
     if (Deferral.isDeferral(failure)) {
       Duration delay = deferralDelay(message.attempts.consecutiveDeferrals(), random);
-      return new Disposition.Defer(
+      return new FailureDisposition.Defer(
           failure instanceof ClaimBusy busy ? busy.capToRemainingLease(delay) : delay);
     }
     if (!countsAsAttempt) {
-      return new Disposition.AwaitCircuit();
+      return new FailureDisposition.AwaitCircuit();
     }
-    Disposition next = dispositionAfterFailures(message.attempts.usedAttempts(), failure, random);
-    if (next instanceof Disposition.Hold
+    FailureDisposition next =
+        dispositionAfterFailures(message.attempts.usedAttempts(), failure, random);
+    if (next instanceof FailureDisposition.RetryIndefinitely
         && failureClasses.mayUseDeadLetterRoute(failure)
         && message.delivery.hasDeadLetterRoute()) {
-      return new Disposition.DeadLetter();
+      return new FailureDisposition.DeadLetter();
     }
-    return next instanceof Disposition.DeadLetter && parksInRetryStore
-        ? new Disposition.Park()
+    return next instanceof FailureDisposition.DeadLetter && parksInRetryStore
+        ? new FailureDisposition.Park()
         : next;
   }
 
   /**
    * Decides between a retry, a dead letter and retrying indefinitely, after this many failed calls.
    */
-  Disposition dispositionAfterFailures(int failedCalls, Throwable failure, RandomGenerator random) {
+  FailureDisposition dispositionAfterFailures(
+      int failedCalls, Throwable failure, RandomGenerator random) {
     if (canRetry(failedCalls, failure)) {
-      return new Disposition.TryAgain(retry.delayAfter(failedCalls, random));
+      return new FailureDisposition.TryAgain(retry.delayAfter(failedCalls, random));
     }
     return hasDeadLetterTopic
-        ? new Disposition.DeadLetter()
-        : new Disposition.Hold(permanentFailureRetryDelay());
+        ? new FailureDisposition.DeadLetter()
+        : new FailureDisposition.RetryIndefinitely(permanentFailureRetryDelay());
   }
 
   private boolean canRetry(int failedCalls, Throwable failure) {

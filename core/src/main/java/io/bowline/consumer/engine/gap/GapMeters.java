@@ -5,7 +5,7 @@ import static io.bowline.telemetry.engine.MeterSet.gaugeId;
 
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
-import io.bowline.gap.engine.ArrivalKind;
+import io.bowline.gap.engine.SequenceCheckResult;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Tags;
@@ -17,19 +17,20 @@ import java.util.Set;
 
 /** The metrics of gaps. Thread-safe. */
 public final class GapMeters {
-  private static final Set<ArrivalKind> COUNTED_ARRIVAL_KINDS =
+  private static final Set<SequenceCheckResult> COUNTED_SEQUENCE_RESULTS =
       EnumSet.of(
-          ArrivalKind.LATE,
-          ArrivalKind.DUPLICATE,
-          ArrivalKind.BASELINE,
-          ArrivalKind.RESTARTED,
-          ArrivalKind.ZOMBIE,
-          ArrivalKind.OTHER_LANE);
+          SequenceCheckResult.LATE,
+          SequenceCheckResult.DUPLICATE,
+          SequenceCheckResult.BASELINE,
+          SequenceCheckResult.RESTARTED,
+          SequenceCheckResult.ZOMBIE,
+          SequenceCheckResult.OTHER_LANE);
 
   private final MeterSet meters;
   private final Tags tags;
   private final Map<State, Counter> countersByGapState = new EnumMap<>(State.class);
-  private final Map<ArrivalKind, Counter> countersByArrivalKind = new EnumMap<>(ArrivalKind.class);
+  private final Map<SequenceCheckResult, Counter> countersBySequenceResult =
+      new EnumMap<>(SequenceCheckResult.class);
   private final Counter uncheckedNumbers;
   private final Counter garbledStamps;
   private final Counter mismatchedStamps;
@@ -47,10 +48,10 @@ public final class GapMeters {
             state, meters.counter("bowline.consumer.gaps", missed, tags.and("change", change)));
       }
     }
-    for (ArrivalKind sight : COUNTED_ARRIVAL_KINDS) {
+    for (SequenceCheckResult sight : COUNTED_SEQUENCE_RESULTS) {
       String what = "Messages whose numbers are not simply the next ones of their lanes";
       String seen = sight.name().toLowerCase(Locale.ROOT).replace('_', ' ');
-      countersByArrivalKind.put(
+      countersBySequenceResult.put(
           sight, meters.counter("bowline.consumer.numbers", what, tags.and("seen", seen)));
     }
     garbledStamps =
@@ -61,7 +62,7 @@ public final class GapMeters {
   }
 
   /** Registers gauges for open gaps. */
-  public void registerGauges(GapView view) {
+  public void registerGauges(OpenGapView view) {
     String suspect = "Numbers that may still come";
     meters.addSumGauge(
         gaugeId("bowline.consumer.gaps.suspect", "numbers", suspect, tags),
@@ -78,7 +79,7 @@ public final class GapMeters {
   void countGap(Gap gap) {
     Counter counter = countersByGapState.get(gap.state());
     if (counter != null) {
-      counter.increment((double) GapView.countMissingNumbers(gap));
+      counter.increment((double) OpenGapView.countMissingNumbers(gap));
     }
   }
 
@@ -88,8 +89,8 @@ public final class GapMeters {
   }
 
   /** Counts a message whose number is not simply the next one of its lane. */
-  void countArrival(ArrivalKind kind) {
-    Counter counter = countersByArrivalKind.get(kind);
+  void countSequenceAnomaly(SequenceCheckResult kind) {
+    Counter counter = countersBySequenceResult.get(kind);
     if (counter != null) {
       counter.increment();
     }

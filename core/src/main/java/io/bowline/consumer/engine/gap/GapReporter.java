@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.consumer.engine.handling.HandlerThreads;
+import io.bowline.consumer.engine.handling.HandlerThreadPool;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.OncePerMinute;
-import io.bowline.engine.UserText;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapListener;
 import io.bowline.gap.Silence;
 import io.bowline.gap.engine.GapDetector;
-import io.bowline.gap.engine.GapNews;
+import io.bowline.gap.engine.GapEvent;
 import java.time.Duration;
 import java.util.List;
 import java.util.Queue;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reports what a detector finds: to the log, the listener, the metrics and {@link GapView}. */
+/** Reports what a detector finds: to the log, the listener, the metrics and {@link OpenGapView}. */
 final class GapReporter {
   private static final Logger log = LoggerFactory.getLogger(GapReporter.class);
 
@@ -31,35 +31,38 @@ final class GapReporter {
   private static final Duration LISTENER_DRAIN_TIMEOUT = Duration.ofSeconds(5);
 
   /** The calls of the listener that have not ended. */
-  private final Queue<Call> pendingListenerCalls = new ConcurrentLinkedQueue<>();
+  private final Queue<ListenerCall> pendingListenerCalls = new ConcurrentLinkedQueue<>();
 
   private final @Nullable GapListener listener;
-  private final HandlerThreads threads;
+  private final HandlerThreadPool threads;
   private final GapMeters meters;
-  private final GapView view;
+  private final OpenGapView view;
   private final OncePerMinute warningThrottle = new OncePerMinute();
   private long changeCountAtViewUpdate;
   private long viewUpdatedAtMillis;
 
   GapReporter(
-      @Nullable GapListener listener, HandlerThreads threads, GapMeters meters, GapView view) {
+      @Nullable GapListener listener,
+      HandlerThreadPool threads,
+      GapMeters meters,
+      OpenGapView view) {
     this.listener = listener;
     this.threads = threads;
     this.meters = meters;
     this.view = view;
   }
 
-  void report(GapNews news) {
-    if (news instanceof GapNews.Found found) {
+  void report(GapEvent news) {
+    if (news instanceof GapEvent.GapFound found) {
       log.warn("Missing numbers: {}", found.gap());
       countAndNotifyListener(found.gap());
-    } else if (news instanceof GapNews.Changed changed) {
+    } else if (news instanceof GapEvent.GapChanged changed) {
       reportChangedGap(changed.gap());
-    } else if (news instanceof GapNews.Unchecked unchecked) {
+    } else if (news instanceof GapEvent.NumbersUnchecked unchecked) {
       reportUncheckedNumbers(unchecked);
-    } else if (news instanceof GapNews.Forgotten forgotten) {
+    } else if (news instanceof GapEvent.ChainStateExpired forgotten) {
       reportForgottenEpoch(forgotten);
-    } else if (news instanceof GapNews.Dropped dropped) {
+    } else if (news instanceof GapEvent.GapEvicted dropped) {
       reportDroppedGap(dropped);
     }
   }
@@ -80,7 +83,7 @@ final class GapReporter {
     countAndNotifyListener(gap);
   }
 
-  private void reportUncheckedNumbers(GapNews.Unchecked numbers) {
+  private void reportUncheckedNumbers(GapEvent.NumbersUnchecked numbers) {
     meters.countUncheckedNumbers(numbers.absentCount());
     if (warningThrottle.allows("unchecked")) {
       log.warn(
@@ -90,11 +93,11 @@ final class GapReporter {
           numbers.absentCount(),
           numbers.first(),
           numbers.last(),
-          UserText.escape(numbers.chain()));
+          LogSafeText.escape(numbers.chain()));
     }
   }
 
-  private void reportForgottenEpoch(GapNews.Forgotten run) {
+  private void reportForgottenEpoch(GapEvent.ChainStateExpired run) {
     meters.countUncheckedNumbers(1); // the count of absent numbers is unknown
     if (warningThrottle.allows("forgotten")) {
       log.warn(
@@ -102,13 +105,13 @@ final class GapReporter {
               + " producer, whose state may have been removed after many newer runs. Logged at most"
               + " once a minute",
           run.number(),
-          UserText.escape(run.chain()));
+          LogSafeText.escape(run.chain()));
     }
   }
 
-  private void reportDroppedGap(GapNews.Dropped dropped) {
+  private void reportDroppedGap(GapEvent.GapEvicted dropped) {
     if (!dropped.isStillInStore() && dropped.gap().state() == State.SUSPECT) {
-      meters.countUncheckedNumbers(GapView.countMissingNumbers(dropped.gap()));
+      meters.countUncheckedNumbers(OpenGapView.countMissingNumbers(dropped.gap()));
     }
     if (warningThrottle.allows("dropped")) {
       log.warn(
@@ -131,7 +134,7 @@ final class GapReporter {
 
   /** Reports a producer that stopped without being closed. */
   void report(Silence silence) {
-    log.warn("A producer stopped without being closed: {}", UserText.escape(silence));
+    log.warn("A producer stopped without being closed: {}", LogSafeText.escape(silence));
     GapListener to = listener;
     if (to != null) {
       callListenerAsync(() -> to.onSilence(silence), silence);
@@ -139,19 +142,19 @@ final class GapReporter {
   }
 
   private void callListenerAsync(Runnable listener, Record event) {
-    Call call = new Call(listener, event);
+    ListenerCall call = new ListenerCall(listener, event);
     pendingListenerCalls.add(call);
     threads.execute(call);
   }
 
   /** One call of the listener, made by the first thread that gets to it. */
-  private final class Call implements Runnable {
+  private final class ListenerCall implements Runnable {
     private final Runnable listener;
     private final Record event;
     private final AtomicBoolean started = new AtomicBoolean();
     private final CountDownLatch completion = new CountDownLatch(1);
 
-    Call(Runnable listener, Record event) {
+    ListenerCall(Runnable listener, Record event) {
       this.listener = listener;
       this.event = event;
     }
@@ -177,10 +180,10 @@ final class GapReporter {
    * of their own, since all handlers may hang.
    */
   void finishListenerCalls() {
-    List<Call> open = List.copyOf(pendingListenerCalls);
+    List<ListenerCall> open = List.copyOf(pendingListenerCalls);
     if (!open.isEmpty()) {
       threads.runOnExtraThreadAndWait(
-          () -> open.forEach(Call::run),
+          () -> open.forEach(ListenerCall::run),
           open.stream().map(call -> call.completion).toList(),
           LISTENER_DRAIN_TIMEOUT);
     }

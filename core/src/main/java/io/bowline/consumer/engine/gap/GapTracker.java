@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.gap;
 
-import io.bowline.consumer.engine.gap.GapView.Asked;
-import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.gap.OpenGapView.DismissalRequest;
+import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.Threads;
-import io.bowline.engine.UserText;
 import io.bowline.gap.Dismissal;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
 import io.bowline.gap.GapStore;
 import io.bowline.gap.engine.GapDetector;
-import io.bowline.gap.engine.GapNews;
-import io.bowline.gap.engine.StoredGaps;
+import io.bowline.gap.engine.GapEvent;
+import io.bowline.gap.engine.GapStoreAdmin;
 import io.bowline.machine.Machine;
 import io.bowline.message.Received;
 import io.bowline.message.Watermark;
@@ -21,7 +21,7 @@ import io.bowline.transport.Delivery;
 import io.bowline.transport.Loss;
 import io.bowline.transport.LossFacts;
 import io.bowline.transport.Subscription;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -58,21 +58,21 @@ public final class GapTracker {
   private final SteadyClock clock;
   private final Machine machine;
   private final ExecutorService saveExecutor;
-  private final GapView view;
-  private final HeldMessages heldMessages;
+  private final OpenGapView view;
+  private final ConsumerMessageBuffer heldMessages;
   private final GapReporter reporter;
-  private final BrokerLosses losses;
-  private final ArrivalChecks arrivalChecks;
-  private final @Nullable GapStoreClaims storeClaims;
+  private final BrokerLossTracker losses;
+  private final StampAnomalyReporter stampAnomalyReporter;
+  private final @Nullable GapProgressSaver progressSaver;
 
   /** Assigned lanes that are not claimed in the store yet. */
   private final Set<Integer> unclaimedLanes = new HashSet<>();
 
   private final Set<Integer> assignedLanes = new HashSet<>();
   private final List<UnsavedDismissal> unsavedDismissals = new ArrayList<>();
-  private @Nullable RotatingLanes rotatingLanes;
+  private @Nullable RotatingLaneGapTracker rotatingLanes;
   private GapDetector detector;
-  private LossesAwaitingNumbers lossesAwaitingNumbers;
+  private DelayedLossReporter delayedLossReporter;
   private List<InFlightMessage> messagesAwaitingSave = new ArrayList<>();
 
   /** The processed messages that a save in the background covers. */
@@ -91,11 +91,11 @@ public final class GapTracker {
    * A request to dismiss a gap, which is answered once the change is saved in the gap store. The
    * claim shows whether this member has owned the lane there without interruption.
    */
-  private record UnsavedDismissal(Asked request, GapStore.@Nullable Claim claim) {}
+  private record UnsavedDismissal(DismissalRequest request, GapStore.@Nullable Claim claim) {}
 
   public GapTracker(
-      ConsumerGaps gaps,
-      HeldMessages heldMessages,
+      GapReportingComponents gaps,
+      ConsumerMessageBuffer heldMessages,
       Machine machine,
       BooleanSupplier storeIsUnresponsive) {
     this.machine = machine;
@@ -110,35 +110,36 @@ public final class GapTracker {
     this.losses = gaps.losses;
     this.heldMessages = heldMessages;
     this.reporter = gaps.reporter;
-    this.arrivalChecks = new ArrivalChecks(settings.topic(), gaps.meters);
+    this.stampAnomalyReporter = new StampAnomalyReporter(settings.topic(), gaps.meters);
     this.detector = new GapDetector(settings.topic(), settings.group(), GapDetector.DEFAULT_GRACE);
-    this.lossesAwaitingNumbers = new LossesAwaitingNumbers(losses, 0);
+    this.delayedLossReporter = new DelayedLossReporter(losses, 0);
     GapStore store = settings.store();
-    this.storeClaims =
+    this.progressSaver =
         store == null
             ? null
-            : new GapStoreClaims(
+            : new GapProgressSaver(
                 store, settings.topic(), settings.group(), clock, storeIsUnresponsive);
   }
 
   /** Starts to detect gaps, as far as the subscription allows that. */
   public void startTracking(Subscription subscription) {
-    LossFacts facts = Capabilities.lossFacts(subscription);
+    LossFacts facts = TransportCapabilityLookup.lossFacts(subscription);
     detector =
-        new GapDetector(settings.topic(), settings.group(), facts.maxLateness(), storeClaims);
-    lossesAwaitingNumbers = new LossesAwaitingNumbers(losses, facts.maxLateness().toMillis());
+        new GapDetector(settings.topic(), settings.group(), facts.maxLateness(), progressSaver);
+    delayedLossReporter = new DelayedLossReporter(losses, facts.maxLateness().toMillis());
     isTopicCompacted = facts::isCompacted;
     if (facts.isFiltered()) {
       logDetectionDisabledByFilter();
       return;
     }
     boolean inTurns = !subscription.holdsLanesAlone() && facts.deliversInTurns();
-    if (inTurns && storeClaims != null) {
-      rotatingLanes = new RotatingLanes(subscription, detector, storeClaims, heldMessages);
+    if (inTurns && progressSaver != null) {
+      rotatingLanes =
+          new RotatingLaneGapTracker(subscription, detector, progressSaver, heldMessages);
     }
     detectsGaps = subscription.holdsLanesAlone() || rotatingLanes != null;
-    savesBeforeAcknowledging = detectsGaps && storeClaims != null;
-    if (!detectsGaps && (settings.listener() != null || storeClaims != null)) {
+    savesBeforeAcknowledging = detectsGaps && progressSaver != null;
+    if (!detectsGaps && (settings.listener() != null || progressSaver != null)) {
       log.warn(
           "Group {} of {}: lost messages are NOT detected, since this broker shares a lane among"
               + " members, and numbers that another member received would look missing{}",
@@ -149,7 +150,7 @@ public final class GapTracker {
   }
 
   private void logDetectionDisabledByFilter() {
-    boolean wanted = settings.listener() != null || storeClaims != null;
+    boolean wanted = settings.listener() != null || progressSaver != null;
     log.atLevel(wanted ? Level.WARN : Level.INFO)
         .log(
             "Group {} of {}: lost messages are NOT detected by their numbers, since the broker {}",
@@ -168,7 +169,7 @@ public final class GapTracker {
 
   /** Whether a failure of the gap store has kept this member from claiming a lane. */
   public boolean hasFailedClaim() {
-    return storeClaims != null && storeClaims.laneOfFailedRequest != null;
+    return progressSaver != null && progressSaver.laneOfFailedRequest != null;
   }
 
   /**
@@ -176,12 +177,12 @@ public final class GapTracker {
    * again.
    */
   public boolean retryClaimAndCheckFailed() {
-    Integer lane = storeClaims == null ? null : storeClaims.laneOfFailedRequest;
+    Integer lane = progressSaver == null ? null : progressSaver.laneOfFailedRequest;
     try {
-      if (storeClaims != null
+      if (progressSaver != null
           && lane != null
           && (rotatingLanes != null || assignedLanes.contains(lane))) {
-        var unused = storeClaims.claimLane(lane);
+        var unused = progressSaver.claimLane(lane);
       }
       return false;
     } catch (RuntimeException failure) {
@@ -204,14 +205,14 @@ public final class GapTracker {
     }
     boolean held = rotatingLanes != null || assignedLanes.contains(loss.lane());
     if (detectsGaps && held && loss.cause() == Gap.Cause.RETENTION && loss.messages() > 0) {
-      lossesAwaitingNumbers.add(gap);
+      delayedLossReporter.add(gap);
     } else {
       losses.reportLoss(gap);
     }
   }
 
   /** The messages of a poll are about to be added. */
-  public void beginArrivals() {
+  public void beginPolledBatch() {
     pollArrivalMillis = clock.millis();
     if (rotatingLanes != null && !rotatingLanes.beginBatch()) {
       rotatingLanes = null;
@@ -226,13 +227,13 @@ public final class GapTracker {
 
   /** A message of this batch has arrived. */
   public void onMessageArrived(Delivery delivery, Received message, List<Delivery> batch) {
-    arrivalChecks.checkStamp(message);
+    stampAnomalyReporter.checkStamp(message);
     if (!detectsGaps) {
       return;
     }
     int lane = delivery.lane();
     prepareLaneForArrival(lane, batch);
-    arrivalChecks.reportArrivalKind(
+    stampAnomalyReporter.reportSequenceCheck(
         detector.onMessageArrived(lane, message, delivery.attempt() > 1, pollArrivalMillis),
         message);
   }
@@ -262,7 +263,7 @@ public final class GapTracker {
   }
 
   private void prepareLaneForArrival(int lane, List<Delivery> batch) {
-    lossesAwaitingNumbers.onArrival(lane, pollArrivalMillis);
+    delayedLossReporter.onArrival(lane, pollArrivalMillis);
     if (rotatingLanes != null) {
       rotatingLanes.onMessageArrived(lane, batch, messagesAwaitingSave, pollArrivalMillis);
     } else if (savesBeforeAcknowledging) {
@@ -271,8 +272,8 @@ public final class GapTracker {
   }
 
   private void ensureLaneClaimed(int lane) {
-    if (storeClaims != null && storeClaims.claimOf(lane) == null) {
-      GapStore.Claim claim = storeClaims.claimLane(lane);
+    if (progressSaver != null && progressSaver.claimOf(lane) == null) {
+      GapStore.Claim claim = progressSaver.claimLane(lane);
       detector.restoreLane(lane, claim.chains(), clock.millis());
       if (claim.number() > 1) {
         detector.markSavedByPreviousOwner(lane);
@@ -301,11 +302,11 @@ public final class GapTracker {
       logCompaction();
       detector.discardSuspectedGaps(moment);
     }
-    List<GapNews> news = detector.takeGapEvents(moment);
-    lossesAwaitingNumbers.withdrawOrPublish(detector, moment);
-    for (GapNews one : news) {
+    List<GapEvent> news = detector.takeGapEvents(moment);
+    delayedLossReporter.withdrawOrPublish(detector, moment);
+    for (GapEvent one : news) {
       if (rotatingLanes == null
-          || !(one instanceof GapNews.Found found)
+          || !(one instanceof GapEvent.GapFound found)
           || rotatingLanes.verifyOwnership(found.gap().lane(), messagesAwaitingSave, moment)) {
         reporter.report(one);
       }
@@ -322,7 +323,7 @@ public final class GapTracker {
   private void logCompaction() {
     if (!compactionLogged) {
       compactionLogged = true;
-      log.atLevel(settings.listener() != null || storeClaims != null ? Level.WARN : Level.INFO)
+      log.atLevel(settings.listener() != null || progressSaver != null ? Level.WARN : Level.INFO)
           .log(
               "Group {} of {}: lost messages are NOT detected by their numbers, since the topic is"
                   + " compacted, and messages that later ones have replaced would look missing",
@@ -332,7 +333,7 @@ public final class GapTracker {
   }
 
   private void failIfLaneClaimedByOthers() {
-    Integer refused = storeClaims == null ? null : storeClaims.anyLaneClaimedByOthers();
+    Integer refused = progressSaver == null ? null : progressSaver.anyLaneClaimedByOthers();
     if (refused != null && rotatingLanes == null) {
       throw new IllegalStateException(
           "Lane "
@@ -345,7 +346,7 @@ public final class GapTracker {
     }
   }
 
-  private void verifyOwnershipOfGapLanes(RotatingLanes lanes) {
+  private void verifyOwnershipOfGapLanes(RotatingLaneGapTracker lanes) {
     for (Gap gap : view.gaps()) {
       lanes.verifyOwnership(gap.lane(), messagesAwaitingSave, ownersCheckedAtMillis);
     }
@@ -363,7 +364,7 @@ public final class GapTracker {
 
   /** Whether more processed messages should be collected, so that they share one save. */
   public boolean isCollectingForNextSave() {
-    return storeClaims != null && rotatingLanes == null && storeClaims.isPausingBetweenSaves();
+    return progressSaver != null && rotatingLanes == null && progressSaver.isPausingBetweenSaves();
   }
 
   /**
@@ -372,14 +373,14 @@ public final class GapTracker {
    * @param awaitRunningSave whether to wait for a running one
    */
   public List<InFlightMessage> takeSavedInBackground(boolean awaitRunningSave) {
-    if (storeClaims == null
+    if (progressSaver == null
         || messagesBeingSaved.isEmpty()
-        || (!awaitRunningSave && storeClaims.isSaving())) {
+        || (!awaitRunningSave && progressSaver.isSaving())) {
       return List.of();
     }
     List<InFlightMessage> covered = messagesBeingSaved;
     messagesBeingSaved = List.of();
-    if (storeClaims.trySaveAllLanes()) {
+    if (progressSaver.trySaveAllLanes()) {
       return covered;
     }
     messagesAwaitingSave.addAll(0, covered);
@@ -392,12 +393,12 @@ public final class GapTracker {
    */
   public boolean saveInBackground() {
     if (messagesBeingSaved.isEmpty()
-        && storeClaims != null
+        && progressSaver != null
         && rotatingLanes == null
         && unsavedDismissals.isEmpty()
         && !messagesAwaitingSave.isEmpty()) {
-      storeClaims.addUnsavedStates(detector.takeChangedStates());
-      if (storeClaims.saveInBackground(machine, saveExecutor)) {
+      progressSaver.addUnsavedStates(detector.takeChangedStates());
+      if (progressSaver.saveInBackground(machine, saveExecutor)) {
         messagesBeingSaved = messagesAwaitingSave;
         messagesAwaitingSave = new ArrayList<>();
       }
@@ -410,16 +411,16 @@ public final class GapTracker {
    * acknowledged.
    */
   public List<InFlightMessage> saveAndTakeMessages() {
-    if (storeClaims != null) {
-      storeClaims.addUnsavedStates(detector.takeChangedStates());
-      if (!storeClaims.trySaveAllLanes()) {
+    if (progressSaver != null) {
+      progressSaver.addUnsavedStates(detector.takeChangedStates());
+      if (!progressSaver.trySaveAllLanes()) {
         if (rotatingLanes != null) {
           rotatingLanes.onSavesRefused(messagesAwaitingSave, clock.millis());
         }
         return List.of();
       }
     }
-    List<Asked> dropped = answerSavedDismissals();
+    List<DismissalRequest> dropped = answerSavedDismissals();
     if (rotatingLanes != null) {
       rotatingLanes.releaseTemporaryClaims();
     }
@@ -440,7 +441,9 @@ public final class GapTracker {
       nextDismissalCheckNanos = clock.nanos() + DISMISSAL_CHECK_INTERVAL_NANOS;
       applyStoredDismissals();
     }
-    for (Asked asked = view.pollDismissal(); asked != null; asked = view.pollDismissal()) {
+    for (DismissalRequest asked = view.pollDismissal();
+        asked != null;
+        asked = view.pollDismissal()) {
       try {
         applyDismissal(asked);
       } catch (RuntimeException failure) { // the store failed: nothing has changed
@@ -460,17 +463,18 @@ public final class GapTracker {
     }
     try {
       open.stream()
-          .filter(StoredGaps.readDismissals(store, settings.topic(), settings.group()))
+          .filter(GapStoreAdmin.readDismissals(store, settings.topic(), settings.group()))
           .forEach(
               gap ->
                   applyDismissal(
-                      new Asked(gap, "see the log of changes", new CompletableFuture<>())));
+                      new DismissalRequest(
+                          gap, "see the log of changes", new CompletableFuture<>())));
     } catch (RuntimeException failure) {
       log.debug("The dismissals of group {} cannot be read now", settings.group(), failure);
     }
   }
 
-  private void applyDismissal(Asked request) {
+  private void applyDismissal(DismissalRequest request) {
     if (request.gap().cause() != Gap.Cause.UNKNOWN) {
       request.complete(losses.dismiss(request.gap(), request.reason()));
       return;
@@ -490,10 +494,10 @@ public final class GapTracker {
       request.complete(request.isRequeued() ? Dismissal.DISMISSED : Dismissal.NOT_OPEN);
       return;
     }
-    log.info("Gap dismissed: {}. Reason: {}", request.gap(), UserText.escape(request.reason()));
+    log.info("Gap dismissed: {}. Reason: {}", request.gap(), LogSafeText.escape(request.reason()));
     detector.takeGapEvents(clock.millis()).forEach(reporter::report);
-    if (savesBeforeAcknowledging && storeClaims != null) {
-      unsavedDismissals.add(new UnsavedDismissal(request, storeClaims.claimOf(lane)));
+    if (savesBeforeAcknowledging && progressSaver != null) {
+      unsavedDismissals.add(new UnsavedDismissal(request, progressSaver.claimOf(lane)));
     } else {
       request.complete(Dismissal.DISMISSED);
     }
@@ -503,13 +507,13 @@ public final class GapTracker {
    * Answers the dismissals that a save has covered. Returns the others, whose lane has been claimed
    * again since, so that their change may have been dropped.
    */
-  private List<Asked> answerSavedDismissals() {
-    if (storeClaims == null || unsavedDismissals.isEmpty()) {
+  private List<DismissalRequest> answerSavedDismissals() {
+    if (progressSaver == null || unsavedDismissals.isEmpty()) {
       return List.of();
     }
-    List<Asked> dropped = new ArrayList<>();
+    List<DismissalRequest> dropped = new ArrayList<>();
     for (UnsavedDismissal one : unsavedDismissals) {
-      if (Objects.equals(one.claim, storeClaims.claimOf(one.request.gap().lane()))) {
+      if (Objects.equals(one.claim, progressSaver.claimOf(one.request.gap().lane()))) {
         one.request.complete(Dismissal.DISMISSED);
       } else {
         dropped.add(one.request);
@@ -523,7 +527,7 @@ public final class GapTracker {
   public void stopTracking() {
     saveExecutor.shutdown();
     detectsGaps = false;
-    lossesAwaitingNumbers.publishLossesOf(lane -> true);
+    delayedLossReporter.publishLossesOf(lane -> true);
     unsavedDismissals.forEach(one -> one.request.complete(Dismissal.NOT_HELD));
     unsavedDismissals.clear();
     reporter.clearView();
@@ -531,12 +535,12 @@ public final class GapTracker {
 
   /** Drops the state of lanes that were revoked or lost. */
   public void forgetLanes(Set<Integer> lanes) {
-    lossesAwaitingNumbers.publishLossesOf(lanes::contains);
+    delayedLossReporter.publishLossesOf(lanes::contains);
     assignedLanes.removeAll(lanes);
     unclaimedLanes.removeAll(lanes);
     detector.forgetLanes(lanes);
-    if (storeClaims != null) {
-      storeClaims.forgetLanes(lanes);
+    if (progressSaver != null) {
+      progressSaver.forgetLanes(lanes);
     }
   }
 }

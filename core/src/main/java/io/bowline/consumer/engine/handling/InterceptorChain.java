@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * either, the handler stays as it is. Thread-safe.
  */
 public record InterceptorChain(
-    String group, List<HandlerInterceptor> interceptors, HandleObservations observations) {
+    String group, List<HandlerInterceptor> interceptors, HandlerObservations observations) {
   public Handler wrapHandler(Handler handler) {
     return observations.wrapHandler(
         interceptors.isEmpty()
@@ -44,7 +44,7 @@ public record InterceptorChain(
       runInterceptorsFrom(
           0,
           List.of(message),
-          one -> begun.add(HandlerCall.requireStage(handler.handle(message), message)));
+          one -> begun.add(HandlerAdapter.requireStage(handler.handle(message), message)));
       return begun.get(0);
     } catch (Exception | Error failure) {
       if (begun.isEmpty()) {
@@ -63,13 +63,14 @@ public record InterceptorChain(
     if (index == interceptors.size()) {
       handler.handle(messages);
     } else {
-      new Link(group, messages, all -> runInterceptorsFrom(index + 1, all, handler))
+      new InterceptorInvocation(
+              group, messages, all -> runInterceptorsFrom(index + 1, all, handler))
           .runInterceptor(interceptors.get(index));
     }
   }
 
   /** What one interceptor sees of one call. */
-  private static final class Link implements HandlerInterceptor.Invocation {
+  private static final class InterceptorInvocation implements HandlerInterceptor.Invocation {
     private final String group;
     private final List<Received> messages;
     private final BatchHandler restOfChain;
@@ -77,7 +78,7 @@ public record InterceptorChain(
     private boolean isProceedForbidden;
     private @Nullable Throwable downstreamFailure;
 
-    Link(String group, List<Received> messages, BatchHandler restOfChain) {
+    InterceptorInvocation(String group, List<Received> messages, BatchHandler restOfChain) {
       this.group = group;
       this.messages = messages;
       this.restOfChain = restOfChain;

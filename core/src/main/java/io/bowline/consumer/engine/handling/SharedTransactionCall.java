@@ -2,10 +2,10 @@
 package io.bowline.consumer.engine.handling;
 
 import io.bowline.consumer.BatchHandler;
-import io.bowline.consumer.engine.held.Call;
-import io.bowline.engine.CurrentCall;
+import io.bowline.consumer.engine.held.HandlerInvocation;
+import io.bowline.engine.HandlerCallContext;
 import io.bowline.message.Received;
-import io.bowline.message.engine.MessageScope;
+import io.bowline.message.engine.MessageObservationScope;
 import io.bowline.telemetry.engine.Watched;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * observation of each message lasts until the commit, but it is current only during the work on
  * that message, as are the interceptors. For the thread of the call.
  */
-public final class SharedTransactionCall extends MessageScope {
+public final class SharedTransactionCall extends MessageObservationScope {
   private final InterceptorChain chain;
   private final IdentityHashMap<Received, Watched> observationsByMessage = new IdentityHashMap<>();
   private final Set<Received> handledMessages = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -30,16 +30,16 @@ public final class SharedTransactionCall extends MessageScope {
   }
 
   /**
-   * The calls of a handler that runs each message in the current {@link MessageScope}.
+   * The calls of a handler that runs each message in the current {@link MessageObservationScope}.
    *
    * @param messageFilter null for all messages
    */
-  public static HandlerCall of(
+  public static HandlerAdapter of(
       int maxBatchSize,
       InterceptorChain chain,
       @Nullable Predicate<Received> messageFilter,
       BatchHandler handler) {
-    return HandlerCall.sharingTransactions(
+    return HandlerAdapter.sharingTransactions(
         maxBatchSize,
         call -> {
           new SharedTransactionCall(chain).handleBatch(call, messageFilter, handler);
@@ -48,17 +48,17 @@ public final class SharedTransactionCall extends MessageScope {
   }
 
   private void handleBatch(
-      Call call, @Nullable Predicate<Received> messageFilter, BatchHandler handler)
+      HandlerInvocation call, @Nullable Predicate<Received> messageFilter, BatchHandler handler)
       throws Exception {
     List<Received> messages = call.messagesForHandler();
     Throwable thrown = null;
     try {
       messages.forEach(this::startObservation);
-      MessageScope.set(this);
+      MessageObservationScope.set(this);
       List<Received> passed =
           messageFilter == null ? messages : filterMessages(messages, messageFilter);
       if (passed.isEmpty()) {
-        CurrentCall.recordHandlerSkipped();
+        HandlerCallContext.recordHandlerSkipped();
       } else {
         handler.handle(passed);
       }
@@ -67,7 +67,7 @@ public final class SharedTransactionCall extends MessageScope {
       thrown = failure;
       throw failure;
     } finally {
-      MessageScope.set(null);
+      MessageObservationScope.set(null);
       for (Watched one : observationsByMessage.values()) {
         one.stop(thrown);
       }

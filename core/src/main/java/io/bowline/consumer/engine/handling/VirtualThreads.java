@@ -22,7 +22,7 @@ public final class VirtualThreads {
   /** A factory of virtual threads; empty if this JVM has none. */
   public static Optional<ThreadFactory> threadFactory() {
     return Optional.ofNullable(
-        Runtime.version().feature() < FIRST_SUPPORTING_JDK ? null : Found.THREAD_FACTORY);
+        Runtime.version().feature() < FIRST_SUPPORTING_JDK ? null : FactoryHolder.THREAD_FACTORY);
   }
 
   /**
@@ -41,10 +41,11 @@ public final class VirtualThreads {
 
   /** Whether virtual threads are the better default on this JVM. */
   public static boolean areAvailableWithoutPinning() {
-    return Runtime.version().feature() >= FIRST_JDK_WITHOUT_PINNING && Found.THREAD_FACTORY != null;
+    return Runtime.version().feature() >= FIRST_JDK_WITHOUT_PINNING
+        && FactoryHolder.THREAD_FACTORY != null;
   }
 
-  private static final class Found {
+  private static final class FactoryHolder {
     static final @Nullable ThreadFactory THREAD_FACTORY = findFactory();
 
     /** Calls {@code Thread.ofVirtual().factory()} by reflection; null if that fails. */

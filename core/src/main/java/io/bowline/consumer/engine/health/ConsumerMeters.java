@@ -4,9 +4,9 @@ package io.bowline.consumer.engine.health;
 import io.bowline.consumer.Health;
 import io.bowline.consumer.Health.Status;
 import io.bowline.consumer.engine.gap.GapMeters;
-import io.bowline.consumer.engine.held.Ending;
-import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.ProcessingOutcome;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.telemetry.engine.MeterSet;
 import io.micrometer.core.instrument.Counter;
@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class ConsumerMeters implements AutoCloseable {
   private final MeterSet meters;
   private final Tags tags;
-  private final CallMeters callMeters;
+  private final HandlerCallMeters callMeters;
   private final GapMeters gapMeters;
-  private final ClaimMeters claimMeters;
+  private final DedupeMeters dedupeMeters;
   private final Counter acknowledgedMessages;
   private final Counter lostAcknowledgements;
   private final Counter deadLettered;
@@ -44,15 +44,16 @@ public final class ConsumerMeters implements AutoCloseable {
   private final Counter lanesRevoked;
   private final Counter lanesLost;
   private final Counter filteredMessages;
-  private final Map<Ending, Counter> countersByEnding = new EnumMap<>(Ending.class);
+  private final Map<ProcessingOutcome, Counter> countersByOutcome =
+      new EnumMap<>(ProcessingOutcome.class);
   private @Nullable OldestMessageAge oldestMessageAge;
 
   public ConsumerMeters(Telemetry telemetry, String group, String topic) {
     meters = new MeterSet(telemetry.meters().orElse(null));
     tags = Tags.of("group", group, "topic", topic);
-    callMeters = new CallMeters(meters, tags);
+    callMeters = new HandlerCallMeters(meters, tags);
     gapMeters = new GapMeters(meters, tags);
-    claimMeters = new ClaimMeters(meters, tags);
+    dedupeMeters = new DedupeMeters(meters, tags);
     acknowledgedMessages =
         meters.counter(
             "bowline.consumer.acknowledged", "Messages processed and acknowledged", tags);
@@ -98,7 +99,7 @@ public final class ConsumerMeters implements AutoCloseable {
   }
 
   /** The metrics of handler calls. */
-  public CallMeters callMeters() {
+  public HandlerCallMeters callMeters() {
     return callMeters;
   }
 
@@ -108,8 +109,8 @@ public final class ConsumerMeters implements AutoCloseable {
   }
 
   /** The metrics of duplicates. */
-  public ClaimMeters claimMeters() {
-    return claimMeters;
+  public DedupeMeters dedupeMeters() {
+    return dedupeMeters;
   }
 
   /** Registers gauges for the messages in memory and the bytes of their bodies. */
@@ -186,8 +187,8 @@ public final class ConsumerMeters implements AutoCloseable {
    * Registers a counter for messages that end in a way that only one feature has, such as being
    * moved to the retry store. Called before the consumer starts.
    */
-  public void registerEndingCounter(Ending ending, String name, String description) {
-    countersByEnding.put(ending, meters.counter(name, description, tags));
+  public void registerOutcomeCounter(ProcessingOutcome ending, String name, String description) {
+    countersByOutcome.put(ending, meters.counter(name, description, tags));
   }
 
   /** Registers a gauge for each status, which is 1 for the current one. */
@@ -203,7 +204,7 @@ public final class ConsumerMeters implements AutoCloseable {
    * Counts a message by how it has ended, once it is acknowledged or removed from the retry store.
    */
   public void countSettledMessage(InFlightMessage inFlight) {
-    switch (Objects.requireNonNull(inFlight.ending())) {
+    switch (Objects.requireNonNull(inFlight.processingOutcome())) {
       case HANDLED -> acknowledgedMessages.increment();
       case DEAD_LETTERED -> deadLettered.increment();
       case KEY_PARKED -> {
@@ -213,13 +214,13 @@ public final class ConsumerMeters implements AutoCloseable {
       case SHED -> shedMessages.increment();
       case FILTERED -> filteredMessages.increment();
       default ->
-          Optional.ofNullable(countersByEnding.get(inFlight.ending()))
+          Optional.ofNullable(countersByOutcome.get(inFlight.processingOutcome()))
               .ifPresent(Counter::increment);
     }
   }
 
   /** Updates the age of the oldest message in memory; called at intervals. */
-  public void updateOldestMessageAge(HeldMessages held) {
+  public void updateOldestMessageAge(ConsumerMessageBuffer held) {
     if (oldestMessageAge != null) {
       oldestMessageAge.update(held);
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.health;
 
-import io.bowline.consumer.engine.admission.Gate;
-import io.bowline.consumer.engine.admission.Gate.Obstacle;
+import io.bowline.consumer.engine.admission.CallAdmissionGate;
+import io.bowline.consumer.engine.admission.CallAdmissionGate.BlockReason;
 import io.bowline.engine.Durations;
 import java.time.Duration;
 import java.util.List;
@@ -22,33 +22,33 @@ import org.jspecify.annotations.Nullable;
  * @param recentLaneLosses how often lanes were lost within the last 10 min
  */
 public record HealthSnapshot(
-    Loop pollLoop,
-    Held heldMessages,
-    Calls recentCalls,
-    Gate.State gate,
+    PollLoopState pollLoop,
+    InMemorySummary heldMessages,
+    RecentCalls recentCalls,
+    CallAdmissionGate.State gate,
     List<String> externalReasons,
-    Flow deliveryObstacles,
+    DeliveryObstacles deliveryObstacles,
     int recentLaneLosses) {
 
   /**
    * What keeps messages from arriving.
    *
-   * @param waitingLanes the lanes that wait for a key
+   * @param blockedLanes the lanes that wait for a key
    * @param readFailure why the transport cannot read, and since when; null if it can
    * @param fencedLanes the newly added lanes that wait for their parent lanes, by their numbers
    */
-  record Flow(
-      List<WaitingLane> waitingLanes,
-      @Nullable Obstacle readFailure,
-      Map<Integer, Fenced> fencedLanes) {
-    static final Flow UNOBSTRUCTED = new Flow(List.of(), null, Map.of());
+  record DeliveryObstacles(
+      List<BlockedLane> blockedLanes,
+      @Nullable BlockReason readFailure,
+      Map<Integer, ParentLaneWait> fencedLanes) {
+    static final DeliveryObstacles UNOBSTRUCTED = new DeliveryObstacles(List.of(), null, Map.of());
   }
 
   /**
    * The parent lane that must be finished before a lane added by a topic's growth may start, and
    * since when the new lane has been waiting.
    */
-  record Fenced(int parentLane, long sinceNanos) {}
+  record ParentLaneWait(int parentLane, long sinceNanos) {}
 
   /**
    * A lane that takes no more messages because of one key.
@@ -61,7 +61,7 @@ public record HealthSnapshot(
    * @param failureClassName the class of what its handler threw; or empty
    * @param sinceNanos when the cause was first seen
    */
-  record WaitingLane(
+  record BlockedLane(
       int lane,
       @Nullable String reachedLimit,
       @Nullable String key,
@@ -88,7 +88,7 @@ public record HealthSnapshot(
   }
 
   /** The state of the polling thread. */
-  enum Phase {
+  enum PollingPhase {
     WORKING,
     /** The subscription failed, and the consumer is joining the group again. */
     JOINING,
@@ -106,8 +106,8 @@ public record HealthSnapshot(
    * @param lastSettledNanos when a message was last acknowledged
    * @param failureText the exception that ended the subscription or the thread; or empty
    */
-  record Loop(
-      Phase phase,
+  record PollLoopState(
+      PollingPhase phase,
       long lastPollNanos,
       long lastJoinAttemptNanos,
       long lastSettledNanos,
@@ -125,15 +125,15 @@ public record HealthSnapshot(
    *     acknowledged
    * @param keysAwaitingRetryStore how many keys wait for an answer of the retry store
    */
-  record Held(
+  record InMemorySummary(
       int messages,
       long nonEmptySinceNanos,
-      @Nullable Place longestRunning,
-      @Nullable Place longestFailing,
+      @Nullable BlockingMessage longestRunning,
+      @Nullable BlockingMessage longestFailing,
       int unconfirmedDeadLetters,
       int messagesAwaitingGapStore,
       int keysAwaitingRetryStore) {
-    static final Held NOTHING = new Held(0, 0, null, null, 0, 0, 0);
+    static final InMemorySummary NOTHING = new InMemorySummary(0, 0, null, null, 0, 0, 0);
   }
 
   /**
@@ -144,7 +144,7 @@ public record HealthSnapshot(
    * @param failedCalls how many calls of its handler failed
    * @param laterMessageCount how many later messages of its lane have arrived since
    */
-  record Place(
+  record BlockingMessage(
       String messageDescription, long sinceNanos, int failedCalls, long laterMessageCount) {}
 
   /**
@@ -155,11 +155,11 @@ public record HealthSnapshot(
    * @param failedStore the store that threw it; null if the handler did
    * @param postponement why messages are postponed, and since when; null if they are not
    */
-  record Calls(
+  record RecentCalls(
       int consecutiveFailures,
       String lastFailureClass,
       @Nullable String failedStore,
-      @Nullable Obstacle postponement) {}
+      @Nullable BlockReason postponement) {}
 
   /** A duration as text: {@code 6 min 10 s}. */
   static String formatDuration(long nanos) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.health;
 
-import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.AssignedLaneState;
+import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Stamp;
 import java.time.Clock;
@@ -29,10 +29,10 @@ public final class OldestMessageAge {
   }
 
   /** Finds the oldest of the messages that are now in memory. */
-  void update(HeldMessages held) {
+  void update(ConsumerMessageBuffer held) {
     long oldest = NOTHING_HELD;
     boolean known = false;
-    for (LaneMessages lane : held.allLanes()) {
+    for (AssignedLaneState lane : held.allLanes()) {
       OptionalLong time = createdAtMillis(lane.oldest());
       if (time.isPresent()) {
         known = true;

@@ -18,5 +18,5 @@ public interface ArrivalListener {
    * A newly added lane has passed its fence, the record at which it waited for an old lane to be
    * finished. Its later messages may have keys that belonged to that old lane.
    */
-  void onFencePassed(LaneMessages lane, int topicLaneCount);
+  void onParentLaneFinished(AssignedLaneState lane, int topicLaneCount);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.consumer.engine.held;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.Received;
 import io.bowline.transport.Delivery;
 import org.jspecify.annotations.Nullable;
@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class InFlightMessage {
   public final Delivery delivery;
-  public final LaneMessages lane;
+  public final AssignedLaneState lane;
   public final Received message;
-  public final Source deliverySource;
-  public final Attempts attempts = new Attempts();
+  public final DeliverySource deliverySource;
+  public final MessageAttemptState attempts = new MessageAttemptState();
 
   /** Where a message comes from, and so who settles it: a subscription, or a lease of a store. */
-  public interface Source {
+  public interface DeliverySource {
     /** Reports that the message is finished and can be settled. Called once, on any thread. */
     void onFinished(InFlightMessage message);
 
@@ -34,7 +34,7 @@ public final class InFlightMessage {
   private boolean workInProgress;
 
   /** How the message has ended; null until it is finished. */
-  private @Nullable Ending ending;
+  private @Nullable ProcessingOutcome processingOutcome;
 
   /**
    * Whether the handler deferred the message behind others of its key, and none of them has
@@ -43,12 +43,12 @@ public final class InFlightMessage {
   public boolean outOfTurn;
 
   /** The decision of the load shedder. */
-  public Shedding shedDecision = Shedding.NOT_YET;
+  public ShedDecision shedDecision = ShedDecision.NOT_YET;
 
   /**
    * Whether load shedding diverts a message to the parking topic, keeps it, or has not decided yet.
    */
-  public enum Shedding {
+  public enum ShedDecision {
     NOT_YET,
     KEPT,
     SHED
@@ -88,7 +88,7 @@ public final class InFlightMessage {
   long arrivalNumber;
 
   public InFlightMessage(
-      Delivery delivery, LaneMessages lane, Received message, Source deliverySource) {
+      Delivery delivery, AssignedLaneState lane, Received message, DeliverySource deliverySource) {
     this.delivery = delivery;
     this.lane = lane;
     this.message = message;
@@ -147,13 +147,13 @@ public final class InFlightMessage {
   }
 
   /** Reports to the message's source that nothing more is to be done with it. */
-  public void finish(Ending outcome) {
-    if (ending == null) {
-      ending = outcome;
+  public void finish(ProcessingOutcome outcome) {
+    if (processingOutcome == null) {
+      processingOutcome = outcome;
       try {
         deliverySource.onFinished(this);
       } catch (Throwable unreported) {
-        ending = null; // so that the message is worked on again
+        processingOutcome = null; // so that the message is worked on again
         throw unreported;
       }
     }
@@ -161,12 +161,12 @@ public final class InFlightMessage {
   }
 
   /** How the message has ended; null until it is finished. */
-  public @Nullable Ending ending() {
-    return ending;
+  public @Nullable ProcessingOutcome processingOutcome() {
+    return processingOutcome;
   }
 
   public boolean isDone() {
-    return ending != null;
+    return processingOutcome != null;
   }
 
   /**
@@ -194,7 +194,9 @@ public final class InFlightMessage {
 
   /** Whether the message has ended as a copy on the dead-letter topic or the parking topic. */
   public boolean isDeadLetteredOrShed() {
-    return ending == Ending.DEAD_LETTERED || ending == Ending.KEY_PARKED || ending == Ending.SHED;
+    return processingOutcome == ProcessingOutcome.DEAD_LETTERED
+        || processingOutcome == ProcessingOutcome.KEY_PARKED
+        || processingOutcome == ProcessingOutcome.SHED;
   }
 
   /**
@@ -202,7 +204,7 @@ public final class InFlightMessage {
    * in order while a topic gets more lanes.
    */
   public boolean isControlRecord() {
-    return ending == Ending.CONTROL_RECORD;
+    return processingOutcome == ProcessingOutcome.CONTROL_RECORD;
   }
 
   /** The message's position among the arrivals of its lane's assignment, from 1. */
@@ -218,7 +220,7 @@ public final class InFlightMessage {
   /** Describes the message for logs by its id, topic, lane, position and group. */
   public String describeForLog() {
     return "Message "
-        + UserText.escape(message.id())
+        + LogSafeText.escape(message.id())
         + " of "
         + message.topic()
         + " lane "

@@ -51,27 +51,27 @@ public final class KeyQueue {
    * This queue's place among those that wait for permission to call the handler, as during a pause
    * or under a rate limit. It is kept until the call may start; 0 if the queue does not wait.
    */
-  public long gateWaitPosition;
+  public long admissionWaitPosition;
 
   /**
    * Whether many later messages of the lane were acknowledged before this queue's first one, when
    * its owning thread last took one; only for that thread.
    */
-  boolean frontWasOvertaken;
+  boolean hasFallenBehindLane;
 
   /**
    * The lane in which this queue runs before the others to catch up; null if it does not. Only for
    * its owning thread.
    */
-  private @Nullable LaneMessages prioritizedInLane;
+  private @Nullable AssignedLaneState prioritizedInLane;
 
   /**
    * The lane of the queue's newest message, with which the queue is scheduled. Any thread may read
    * it.
    */
-  LaneMessages lane;
+  AssignedLaneState lane;
 
-  KeyQueue(@Nullable String key, LaneMessages lane) {
+  KeyQueue(@Nullable String key, AssignedLaneState lane) {
     this.key = key;
     this.lane = lane;
   }
@@ -94,7 +94,7 @@ public final class KeyQueue {
   }
 
   /** Counts this queue among the keys that go first in this lane, until {@link #endPriority}. */
-  void beginPriority(LaneMessages priorityLane) {
+  void beginPriority(AssignedLaneState priorityLane) {
     prioritizedInLane = priorityLane;
     priorityLane.prioritizedKeyCount.incrementAndGet();
   }
@@ -145,7 +145,7 @@ public final class KeyQueue {
    * Whether the message that was just added must be processed at once, since all others were
    * deferred.
    */
-  boolean tryPromoteNewest() {
+  boolean tryMoveNewestBeforeDeferred() {
     if (!allMessagesDeferred || !paused) {
       return false;
     }

@@ -64,7 +64,7 @@ public final class KeyScheduler {
       }
       queue.lane = inFlight.lane;
       queue.messages.add(inFlight);
-      boolean woken = queue.isPausedOnRevokedMessage() || queue.tryPromoteNewest();
+      boolean woken = queue.isPausedOnRevokedMessage() || queue.tryMoveNewestBeforeDeferred();
       if (woken) {
         queue.paused = false;
       }
@@ -99,7 +99,8 @@ public final class KeyScheduler {
    *
    * @param schedulingLane the lane among whose queues it waits for a handler
    */
-  public KeyQueue createDetachedQueue(List<InFlightMessage> messages, LaneMessages schedulingLane) {
+  public KeyQueue createDetachedQueue(
+      List<InFlightMessage> messages, AssignedLaneState schedulingLane) {
     KeyQueue queue = new KeyQueue(null, schedulingLane);
     queue.messages.addAll(messages);
     return queue;
@@ -202,7 +203,7 @@ public final class KeyScheduler {
   private @Nullable InFlightMessage peekFrontAndUpdateQueue(KeyQueue queue) {
     InFlightMessage front = queue.messages.peek();
     queue.lengthAtLastTake = queue.messages.size();
-    queue.frontWasOvertaken = front != null && front.lane.hasOvertaken(front);
+    queue.hasFallenBehindLane = front != null && front.lane.hasOvertaken(front);
     if (front == null) {
       queue.endPriority();
     }

@@ -3,18 +3,18 @@ package io.bowline.outbox.engine.lane;
 
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
-import io.bowline.outbox.engine.deleting.BatchedDeletes;
-import io.bowline.outbox.engine.deleting.ConfirmedRows;
-import io.bowline.outbox.engine.reading.LaneReads;
-import io.bowline.outbox.engine.reading.ReadPace;
-import io.bowline.outbox.engine.reading.ReadingLane;
-import io.bowline.outbox.engine.reading.Request;
-import io.bowline.outbox.engine.sending.Destination;
-import io.bowline.outbox.engine.sending.Destinations;
-import io.bowline.outbox.engine.sending.LaneQueue;
-import io.bowline.outbox.engine.sending.LaneQueue.Refused;
-import io.bowline.outbox.engine.sending.LaneQueue.Stalls;
-import io.bowline.outbox.engine.sending.Stall;
+import io.bowline.outbox.engine.deleting.ConfirmedRowDeleter;
+import io.bowline.outbox.engine.deleting.ConfirmedRowTracker;
+import io.bowline.outbox.engine.reading.OutboxLaneReadPlanner;
+import io.bowline.outbox.engine.reading.OutboxReadRequest;
+import io.bowline.outbox.engine.reading.OutboxReadScheduler;
+import io.bowline.outbox.engine.reading.RelayLaneReadCallbacks;
+import io.bowline.outbox.engine.sending.OutboxLaneQueue;
+import io.bowline.outbox.engine.sending.OutboxLaneQueue.RefusedRow;
+import io.bowline.outbox.engine.sending.OutboxLaneQueue.StallSummary;
+import io.bowline.outbox.engine.sending.RelayDestination;
+import io.bowline.outbox.engine.sending.RelayDestinationRegistry;
+import io.bowline.outbox.engine.sending.RelaySendStall;
 import io.bowline.outbox.engine.store.RelayStore;
 import java.util.List;
 import java.util.Map;
@@ -33,40 +33,41 @@ import org.jspecify.annotations.Nullable;
  * deletion. It does so in tasks that run one at a time; other threads queue events for the next
  * task. Thread-safe.
  */
-public final class RelayLane implements ReadingLane, SendingLane {
+public final class RelayLane implements RelayLaneReadCallbacks, RelayLaneSendCallbacks {
   /** The interval between checks for stalled destinations and keys. */
   private static final long STALL_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final int lane;
   private final RelayStore store;
-  private final LeaseTerm leaseValidity;
-  private final RelayMemory memory;
-  private final Destinations destinations;
-  private final RowAttempts attempts;
-  private final BatchedDeletes deletes;
+  private final RelayLeaseValidity leaseValidity;
+  private final RelayMemoryLimit memory;
+  private final RelayDestinationRegistry destinations;
+  private final RowSendDispatcher sendDispatcher;
+  private final ConfirmedRowDeleter rowDeleter;
   private final OutboxMeters meters;
-  private final RelayLog log;
-  private final LaneThreads steadyTrafficThreads;
-  private final LaneThreads backlogThreads;
+  private final RelayWarningLog log;
+  private final RelayLaneExecutors steadyTrafficThreads;
+  private final RelayLaneExecutors backlogThreads;
   private final LongSupplier nanoClock;
   private final Runnable wakeReader;
-  private final Queue<Consumer<LaneQueue>> pendingQueueUpdates = new ConcurrentLinkedQueue<>();
+  private final Queue<Consumer<OutboxLaneQueue>> pendingQueueUpdates =
+      new ConcurrentLinkedQueue<>();
   private final AtomicInteger pendingTaskRequests = new AtomicInteger();
   private final AtomicLong confirmCount = new AtomicLong();
   private final CompletableFuture<Boolean> releasedForClose = new CompletableFuture<>();
 
   // Only this lane's tasks, which run one at a time, use the following fields. The exceptions
   // are volatile fields, and the reader thread's calls of the read planner.
-  private final LaneQueue queue;
+  private final OutboxLaneQueue queue;
 
-  private final LaneReads reads;
+  private final OutboxLaneReadPlanner readPlanner;
 
   /** The lease under which the rows in the queue were read. */
   private @Nullable LaneLease leaseOfQueuedRows;
 
   private long stallsCheckedAtNanos;
 
-  /** The bytes of this lane that {@link RelayMemory} counts. */
+  /** The bytes of this lane that {@link RelayMemoryLimit} counts. */
   private long bytesInMemory;
 
   private volatile @Nullable LaneLease lease;
@@ -74,7 +75,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
   private volatile boolean relayClosing;
   private volatile boolean hasUnfinishedRows;
   private volatile boolean hasOverdueKeys;
-  private volatile List<Stall> stalls = List.of();
+  private volatile List<RelaySendStall> stalls = List.of();
 
   /**
    * All lanes of a relay share these collaborators, which are thread-safe.
@@ -86,16 +87,16 @@ public final class RelayLane implements ReadingLane, SendingLane {
   public RelayLane(
       int lane,
       RelayStore store,
-      LeaseTerm leaseValidity,
-      ReadPace pace,
-      RelayMemory memory,
-      Destinations destinations,
-      RowAttempts attempts,
-      BatchedDeletes deletes,
+      RelayLeaseValidity leaseValidity,
+      OutboxReadScheduler pace,
+      RelayMemoryLimit memory,
+      RelayDestinationRegistry destinations,
+      RowSendDispatcher sendDispatcher,
+      ConfirmedRowDeleter rowDeleter,
       OutboxMeters meters,
-      RelayLog log,
-      LaneThreads steadyTrafficThreads,
-      LaneThreads backlogThreads,
+      RelayWarningLog log,
+      RelayLaneExecutors steadyTrafficThreads,
+      RelayLaneExecutors backlogThreads,
       LongSupplier nanoClock,
       Runnable wakeReader) {
     this.lane = lane;
@@ -103,8 +104,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
     this.leaseValidity = leaseValidity;
     this.memory = memory;
     this.destinations = destinations;
-    this.attempts = attempts;
-    this.deletes = deletes;
+    this.sendDispatcher = sendDispatcher;
+    this.rowDeleter = rowDeleter;
     this.meters = meters;
     this.log = log;
     this.steadyTrafficThreads = steadyTrafficThreads;
@@ -112,8 +113,9 @@ public final class RelayLane implements ReadingLane, SendingLane {
     this.nanoClock = nanoClock;
     this.wakeReader = wakeReader;
     this.stallsCheckedAtNanos = nanoClock.getAsLong();
-    this.queue = new LaneQueue(destinations::of);
-    this.reads = new LaneReads(queue, destinations, pace, store.canSeek(), stallsCheckedAtNanos);
+    this.queue = new OutboxLaneQueue(destinations::destinationOf);
+    this.readPlanner =
+        new OutboxLaneReadPlanner(queue, destinations, pace, store.canSeek(), stallsCheckedAtNanos);
   }
 
   public @Nullable LaneLease lease() {
@@ -133,7 +135,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
   }
 
   /** The stalled destinations and keys that the last check found. */
-  public List<Stall> stalls() {
+  public List<RelaySendStall> stalls() {
     return stalls;
   }
 
@@ -147,7 +149,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
    * looked up.
    */
   public void assignDestinations() {
-    postQueueUpdate(LaneQueue::assignDestinations);
+    postQueueUpdate(OutboxLaneQueue::assignDestinations);
   }
 
   /**
@@ -183,25 +185,26 @@ public final class RelayLane implements ReadingLane, SendingLane {
   }
 
   @Override
-  public @Nullable Request pendingRequest() {
-    Request next = reads.nextRequest();
+  public @Nullable OutboxReadRequest pendingRequest() {
+    OutboxReadRequest next = readPlanner.nextRequest();
     return next != null && canSend(next.seek().lease()) ? next : null;
   }
 
   @Override
-  public void deliverReadResult(Request request, Request.Answer answer) {
-    reads.markAnswered();
-    postQueueUpdate(same -> reads.acceptAnswer(request, answer, lease, nanoClock.getAsLong()));
+  public void deliverReadResult(OutboxReadRequest request, OutboxReadRequest.ReadResult answer) {
+    readPlanner.markAnswered();
+    postQueueUpdate(
+        same -> readPlanner.acceptReadResult(request, answer, lease, nanoClock.getAsLong()));
   }
 
   /** Marks the lane as behind, so that it asks the store for unread rows. */
   void requestBacklogRead() {
-    postQueueUpdate(same -> reads.markBehind());
+    postQueueUpdate(same -> readPlanner.markBehind());
   }
 
   /** Retries failed messages now. */
   public void retryNow() {
-    pendingQueueUpdates.add(LaneQueue::retryNow);
+    pendingQueueUpdates.add(OutboxLaneQueue::retryNow);
     requestBacklogRead();
   }
 
@@ -212,12 +215,12 @@ public final class RelayLane implements ReadingLane, SendingLane {
 
   @Override
   public boolean isBehind() {
-    return reads.isBehind() && lease != null;
+    return readPlanner.isBehind() && lease != null;
   }
 
   @Override
   public void scheduleTaskIfWaiting() {
-    if (hasUnfinishedRows || (lease != null && !reads.hasOpenRequest())) {
+    if (hasUnfinishedRows || (lease != null && !readPlanner.hasOpenRequest())) {
       scheduleTask();
     }
   }
@@ -245,8 +248,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
     }
   }
 
-  private LaneThreads threadsForCurrentLoad() {
-    return reads.isBehind() ? backlogThreads : steadyTrafficThreads;
+  private RelayLaneExecutors threadsForCurrentLoad() {
+    return readPlanner.isBehind() ? backlogThreads : steadyTrafficThreads;
   }
 
   private void runTask() {
@@ -260,7 +263,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
         queue.unconfirmedCount() > 0 || queue.confirmedRows().hasRowsAwaitingDeletion();
     hasOverdueKeys = queue.hasOverdueConfirms();
     stalls = hasUnfinishedRows ? stalls : List.of();
-    hasUnfinishedRows |= reads.isSkippingStalledRows();
+    hasUnfinishedRows |= readPlanner.isSkippingStalledRows();
     memory.add(queue.unconfirmedBytes() - bytesInMemory);
     bytesInMemory = queue.unconfirmedBytes();
     if (!pendingTaskRequests.compareAndSet(seen, 0)) {
@@ -275,7 +278,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
         event = pendingQueueUpdates.poll()) {
       event.accept(queue);
       if (queue.getAndResetHasDroppedRows()) {
-        reads.clear(); // also resets the read position, which may be past the dropped rows
+        readPlanner.clear(); // also resets the read position, which may be past the dropped rows
       }
     }
     LaneLease mine = lease;
@@ -291,14 +294,15 @@ public final class RelayLane implements ReadingLane, SendingLane {
     }
     checkStalls();
     if (releasingLease && !(queue.hasOverdueConfirms() && cancelRelease())) {
-      reads.withdrawRequest();
+      readPlanner.withdrawRequest();
       parkRefusedAndDeleteConfirmed(mine);
       finishReleaseIfIdle(mine);
       return;
     }
     sendReadyRows(mine);
     parkRefusedAndDeleteConfirmed(mine);
-    if (mine.equals(lease) && reads.requestRows(mine, memory.isFull(), nanoClock.getAsLong())) {
+    if (mine.equals(lease)
+        && readPlanner.requestRows(mine, memory.isFull(), nanoClock.getAsLong())) {
       wakeReader.run();
     }
   }
@@ -313,7 +317,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
   }
 
   private void dropUnsentRowsFromMemory() {
-    reads.clear();
+    readPlanner.clear();
     queue.dropUnsentRows();
     stalls = List.of();
   }
@@ -325,19 +329,19 @@ public final class RelayLane implements ReadingLane, SendingLane {
       return;
     }
     stallsCheckedAtNanos = now;
-    Stalls found = queue.findStalls(now);
+    StallSummary found = queue.findStalls(now);
     stalls = List.copyOf(found.groups().values());
-    for (Stall stall : stalls) {
+    for (RelaySendStall stall : stalls) {
       if (stall.messageId() == null) {
         stall.destination().sendQueue().returnCancelledSends();
       }
     }
-    reads.skipStalledGroups(found, memory.isFull(), now);
+    readPlanner.skipStalledGroups(found, memory.isFull(), now);
   }
 
   private void finishReleaseIfIdle(@Nullable LaneLease heldLease) {
     if (releasingLease && queue.confirmedRows().isDeleting()) {
-      deletes.deleteWithoutDelay();
+      rowDeleter.deleteWithoutDelay();
     } else if (releasingLease && queue.keysInFlight() == 0) {
       dropUnsentRowsFromMemory();
       try {
@@ -356,7 +360,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
 
   private void sendReadyRows(LaneLease heldLease) {
     long now = nanoClock.getAsLong();
-    for (Destination unknown : queue.destinationsAwaitingLookup()) {
+    for (RelayDestination unknown : queue.destinationsAwaitingLookup()) {
       destinations.startLaneCountLookup(
           unknown, now, failure -> log.logNotSent(lane, unknown, failure));
     }
@@ -365,7 +369,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
       if (run.isEmpty()) {
         return;
       }
-      attempts.queueRowsForSending(
+      sendDispatcher.queueRowsForSending(
           this,
           heldLease,
           run,
@@ -375,7 +379,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
   }
 
   @Override
-  public void postQueueUpdate(Consumer<LaneQueue> event) {
+  public void postQueueUpdate(Consumer<OutboxLaneQueue> event) {
     pendingQueueUpdates.add(event);
     scheduleTask();
   }
@@ -384,7 +388,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
   public void recordConfirm(long rowId, long nowNanos) {
     postQueueUpdate(
         same -> {
-          reads.recordConfirmTime(nowNanos);
+          readPlanner.recordConfirmTime(nowNanos);
           queue.recordConfirm(rowId);
           confirmCount.lazySet(confirmCount.get() + 1);
           meters.countSent();
@@ -393,8 +397,8 @@ public final class RelayLane implements ReadingLane, SendingLane {
 
   /** Parks refused messages, and submits confirmed rows for deletion. */
   private void parkRefusedAndDeleteConfirmed(LaneLease heldLease) {
-    for (Refused one : queue.refusedRows()) {
-      reads.withdrawRequest(); // an earlier read could return later rows of the parked key
+    for (RefusedRow one : queue.refusedRows()) {
+      readPlanner.withdrawRequest(); // an earlier read could return later rows of the parked key
       if (!store.park(heldLease, one.row(), one.reason())) {
         loseToOtherRelay(heldLease);
         return;
@@ -403,15 +407,15 @@ public final class RelayLane implements ReadingLane, SendingLane {
       meters.countParked();
       log.logParked(lane, one);
     }
-    ConfirmedRows confirmed = queue.confirmedRows();
+    ConfirmedRowTracker confirmed = queue.confirmedRows();
     if (confirmed.hasRowsAwaitingDeletion()) {
       Map<Long, String> rows = confirmed.beginDeletion();
-      BatchedDeletes.Listener listener =
+      ConfirmedRowDeleter.DeletionListener listener =
           (held, failure) -> onDeletionEnded(heldLease, rows, held, failure);
-      deletes.add(new BatchedDeletes.Part(heldLease, rows, listener));
+      rowDeleter.add(new ConfirmedRowDeleter.LaneDeletion(heldLease, rows, listener));
     }
-    if (confirmed.isDeleting() && reads.needsImmediateDeletion()) {
-      deletes.deleteWithoutDelay();
+    if (confirmed.isDeleting() && readPlanner.needsImmediateDeletion()) {
+      rowDeleter.deleteWithoutDelay();
     }
   }
 
@@ -423,7 +427,7 @@ public final class RelayLane implements ReadingLane, SendingLane {
     pendingQueueUpdates.add(
         same -> {
           queue.confirmedRows().endDeletion(rows, stillHoldsLease && failure == null);
-          reads.markRequestOutdated();
+          readPlanner.markRequestOutdated();
           if (!stillHoldsLease) {
             loseToOtherRelay(heldLease);
           }

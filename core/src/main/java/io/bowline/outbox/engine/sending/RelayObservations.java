@@ -2,7 +2,7 @@
 package io.bowline.outbox.engine.sending;
 
 import io.bowline.message.Message;
-import io.bowline.producer.engine.RelayProducer.Numbered;
+import io.bowline.producer.engine.RelayProducer.NumberedMessage;
 import io.bowline.telemetry.Messaging;
 import io.bowline.telemetry.Telemetry;
 import io.bowline.telemetry.engine.ObservationTimers;
@@ -53,7 +53,7 @@ final class RelayObservations {
   }
 
   /** Passes messages of one topic to the producer's batch path, with timers but without traces. */
-  <T> List<T> observeBatch(List<Numbered> messages, Supplier<List<T>> send) {
+  <T> List<T> observeBatch(List<NumberedMessage> messages, Supplier<List<T>> send) {
     ObservationTimers timers = telemetry.timers();
     return timers == null || messages.isEmpty()
         ? send.get()
@@ -62,7 +62,7 @@ final class RelayObservations {
 
   private static <T> T runTimed(
       ObservationTimers timers, String topic, Supplier<T> send, ToIntFunction<T> countMessages) {
-    ObservationTimers.Sample sample = timers.forName(OBSERVATION_NAME).start(topic);
+    ObservationTimers.TimerSample sample = timers.forName(OBSERVATION_NAME).start(topic);
     int passed = 1;
     try {
       T result = send.get();

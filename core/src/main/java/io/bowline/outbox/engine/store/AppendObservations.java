@@ -32,7 +32,7 @@ public final class AppendObservations {
   private final List<Consumer<@Nullable Throwable>> stopCallbacks = new ArrayList<>();
 
   /** The observed action, which stores messages in an outbox. */
-  public interface Append<T, E extends Exception> {
+  public interface AppendAction<T, E extends Exception> {
     T store(List<Message> messages) throws E;
   }
 
@@ -40,7 +40,7 @@ public final class AppendObservations {
 
   /** Runs an append, with trace headers on its messages if there is a registry. */
   public static <T, E extends Exception> T observeAppend(
-      Telemetry telemetry, List<Message> messages, Append<T, E> append) throws E {
+      Telemetry telemetry, List<Message> messages, AppendAction<T, E> append) throws E {
     ObservationRegistry registry = telemetry.observations().orElse(Watched.AGENT_FALLBACK_REGISTRY);
     if (registry == null) {
       return append.store(messages);
@@ -63,9 +63,10 @@ public final class AppendObservations {
     }
   }
 
-  private List<Message> startTimers(ObservationTimers.Named timers, List<Message> messages) {
+  private List<Message> startTimers(
+      ObservationTimers.OperationTimers timers, List<Message> messages) {
     for (Message message : messages) {
-      ObservationTimers.Sample sample = timers.start(message.topic());
+      ObservationTimers.TimerSample sample = timers.start(message.topic());
       if (sample != null) {
         stopCallbacks.add(sample::stop);
       }

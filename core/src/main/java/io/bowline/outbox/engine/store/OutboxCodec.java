@@ -3,10 +3,10 @@ package io.bowline.outbox.engine.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.bowline.engine.KeyBytes;
+import io.bowline.engine.BinaryKeyCodec;
 import io.bowline.message.Message;
 import io.bowline.message.RawMessage;
-import io.bowline.message.engine.HeaderBytes;
+import io.bowline.message.engine.BinaryHeaderCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -42,7 +42,7 @@ public final class OutboxCodec {
         given
             .raw()
             .flatMap(RawMessage::key)
-            .filter(key -> !HeaderBytes.isText(key))
+            .filter(key -> !BinaryHeaderCodec.isText(key))
             .map(given::binaryKey)
             .orElse(given);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(message.body().length + 256);
@@ -73,7 +73,7 @@ public final class OutboxCodec {
     Set<String> seen = new HashSet<>();
     Set<String> beyondText = new HashSet<>();
     for (RawMessage.Header header : raw.headers()) {
-      if (!seen.add(header.name()) || header.bytes().filter(HeaderBytes::isText).isEmpty()) {
+      if (!seen.add(header.name()) || header.bytes().filter(BinaryHeaderCodec::isText).isEmpty()) {
         beyondText.add(header.name());
       }
     }
@@ -130,7 +130,7 @@ public final class OutboxCodec {
       if (!keyed) {
         return whole;
       }
-      byte[] binary = KeyBytes.parseBinaryKey(key, all).orElse(null);
+      byte[] binary = BinaryKeyCodec.parseBinaryKey(key, all).orElse(null);
       return binary == null ? whole.key(key) : whole.binaryKey(binary);
     } catch (IOException e) {
       throw new IllegalStateException("A message in an outbox is incomplete", e);

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.outbox.engine.store;
 
-import io.bowline.engine.CurrentCall;
-import io.bowline.engine.NameDigest;
-import io.bowline.engine.UserText;
+import io.bowline.engine.HandlerCallContext;
+import io.bowline.engine.LogSafeText;
+import io.bowline.engine.RowKeyDigest;
 import io.bowline.id.MessageIds;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.message.Lanes;
 import io.bowline.message.Message;
-import io.bowline.message.engine.MessageInterceptors;
+import io.bowline.message.engine.MessageInterceptorChain;
 import io.bowline.message.engine.TextCodec;
 import java.time.Duration;
 
@@ -32,16 +32,16 @@ public final class OutboxMessages {
    *     its id or key cannot be stored unchanged
    */
   public static Message prepareForStorage(
-      String outboxName, MessageInterceptors interceptors, Message given) {
+      String outboxName, MessageInterceptorChain interceptors, Message given) {
     Message message = interceptors.apply(given);
     String id = message.id().orElseGet(() -> ID_GENERATOR.next(ID_GENERATION_TIMEOUT));
     requireNoUnpairedSurrogate(outboxName, "id", id);
     message.key().ifPresent(key -> requireNoUnpairedSurrogate(outboxName, "key", key));
-    if (CurrentCall.wouldSkipAsDuplicate(
+    if (HandlerCallContext.wouldSkipAsDuplicate(
         message.topic(), id, message.headers(), message.tag().orElse(null))) {
       throw new IllegalArgumentException(
           "Message %s is not added to outbox %s: it has the id of the message of %s that is being handled, so this consumer would skip it as a duplicate. Give it a new id, as in Message.copyOf(message, topic).id(UUID.randomUUID().toString()). If the consumer has an idHeader, change that header"
-              .formatted(UserText.truncateAndEscape(id, 200), outboxName, message.topic()));
+              .formatted(LogSafeText.truncateAndEscape(id, 200), outboxName, message.topic()));
     }
     return message.id().isPresent() ? message : message.id(id);
   }
@@ -66,11 +66,11 @@ public final class OutboxMessages {
     return message
         .key()
         .map(key -> keyDigest(topic, key))
-        .orElseGet(() -> NameDigest.of("id", topic, message.id().orElseThrow()));
+        .orElseGet(() -> RowKeyDigest.of("id", topic, message.id().orElseThrow()));
   }
 
   /** Identifies a key in its topic. */
   public static byte[] keyDigest(String topic, String key) {
-    return NameDigest.of("key", topic, key);
+    return RowKeyDigest.of("key", topic, key);
   }
 }

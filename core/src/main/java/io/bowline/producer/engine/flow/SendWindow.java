@@ -17,9 +17,9 @@ import java.util.function.LongUnaryOperator;
  * reserve for lanes that hold little. The first topic in it gets at most half of what is left, the
  * second a third, and so on: so even dozens of topics that get no confirms leave room for others.
  *
- * <p>Both counts are one {@link Load}, so that entering and leaving need no lock while there is
- * room. Different threads enter and leave: each side has its own counter, and a thread that finds
- * no room subtracts what has left. Thread-safe.
+ * <p>Both counts are one {@link PackedMessageLoad}, so that entering and leaving need no lock while
+ * there is room. Different threads enter and leave: each side has its own counter, and a thread
+ * that finds no room subtracts what has left. Thread-safe.
  */
 public final class SendWindow {
   /** The reserve is the window divided by this number. */
@@ -51,8 +51,8 @@ public final class SendWindow {
   private static final int WAITING_THREADS_INDEX = 48;
 
   /**
-   * Three counts: the {@link Load} that has entered, whose sign says whether the window is closed;
-   * the part of it that has left; and the number of waiting threads.
+   * Three counts: the {@link PackedMessageLoad} that has entered, whose sign says whether the
+   * window is closed; the part of it that has left; and the number of waiting threads.
    */
   private final AtomicLongArray counts = new AtomicLongArray(64);
 
@@ -63,7 +63,7 @@ public final class SendWindow {
   private final Condition roomOrClosed = lock.newCondition();
 
   /** The result of asking for room. */
-  public enum Entry {
+  public enum EntryResult {
     ENTERED,
     /**
      * The message was admitted to the part of the window that is reserved for lanes with few sends.
@@ -84,8 +84,8 @@ public final class SendWindow {
   }
 
   /** A send as the window sees it: its size, and the lane that it counts against. */
-  public interface Entrant {
-    WindowShare share();
+  public interface SizedSend {
+    LaneWindowUsage laneWindowUsage();
 
     /** The bytes of the message's body. */
     int size();
@@ -133,17 +133,18 @@ public final class SendWindow {
   }
 
   /** Enters if there is room now. One message larger than the limit of bytes may enter alone. */
-  public Entry tryEnter(WindowShare share, int bodyBytes) {
-    long load = Load.ofOneMessage(bodyBytes);
+  public EntryResult tryEnter(LaneWindowUsage share, int bodyBytes) {
+    long load = PackedMessageLoad.ofOneMessage(bodyBytes);
     long held = counts.get(ENTERED_LOAD_INDEX);
-    if (held >= 0 && Load.bytes(held) % LIMIT_REFRESH_BYTES + bodyBytes >= LIMIT_REFRESH_BYTES) {
+    if (held >= 0
+        && PackedMessageLoad.bytes(held) % LIMIT_REFRESH_BYTES + bodyBytes >= LIMIT_REFRESH_BYTES) {
       refreshByteLimit();
     }
     while (held >= 0
         && fitsWithin(held, bodyBytes, messagesOutsideReserve, bytesOutsideReserve())) {
       if (counts.compareAndSet(ENTERED_LOAD_INDEX, held, held + load)) {
         share.heldLoad.add(load);
-        return Entry.ENTERED;
+        return EntryResult.ENTERED;
       }
       held = counts.get(ENTERED_LOAD_INDEX);
     }
@@ -153,7 +154,7 @@ public final class SendWindow {
   /**
    * Enters the first of these in one step, as many as fit outside the reserve; returns how many.
    */
-  public int enterAsManyAsFit(List<? extends Entrant> entrants) {
+  public int enterAsManyAsFit(List<? extends SizedSend> entrants) {
     int count;
     refreshByteLimit();
     lock.lock();
@@ -168,14 +169,14 @@ public final class SendWindow {
           if (!fitsWithin(after, size, messagesOutsideReserve, bytesOutsideReserve())) {
             break;
           }
-          after += Load.ofOneMessage(size);
+          after += PackedMessageLoad.ofOneMessage(size);
         }
       } while (count > 0 && !counts.compareAndSet(ENTERED_LOAD_INDEX, held, after));
     } finally {
       lock.unlock();
     }
-    for (Entrant one : entrants.subList(0, count)) {
-      one.share().heldLoad.add(Load.ofOneMessage(one.size()));
+    for (SizedSend one : entrants.subList(0, count)) {
+      one.laneWindowUsage().heldLoad.add(PackedMessageLoad.ofOneMessage(one.size()));
     }
     return count;
   }
@@ -184,17 +185,17 @@ public final class SendWindow {
    * Tries to take a place in the window after subtracting the sends that have ended. It refuses
    * only if the window had no room at one moment after that.
    */
-  private Entry tryEnterWithExactCount(WindowShare share, int size) {
-    long load = Load.ofOneMessage(size);
+  private EntryResult tryEnterWithExactCount(LaneWindowUsage share, int size) {
+    long load = PackedMessageLoad.ofOneMessage(size);
     refreshByteLimit();
     lock.lock();
     try {
       while (true) {
         long held = counts.addAndGet(ENTERED_LOAD_INDEX, -counts.getAndSet(RELEASED_LOAD_INDEX, 0));
-        Entry entry = decideEntry(held, share, size);
+        EntryResult entry = decideEntry(held, share, size);
         if (entry.hasEntered() && counts.compareAndSet(ENTERED_LOAD_INDEX, held, held + load)) {
           share.heldLoad.add(load);
-          if (entry == Entry.RESERVED && share.topicLoadInReserve.getAndAdd(load) == 0) {
+          if (entry == EntryResult.RESERVED && share.topicLoadInReserve.getAndAdd(load) == 0) {
             topicCountInReserve.incrementAndGet();
           }
           return entry;
@@ -209,36 +210,37 @@ public final class SendWindow {
     }
   }
 
-  private Entry decideEntry(long windowLoad, WindowShare share, int size) {
+  private EntryResult decideEntry(long windowLoad, LaneWindowUsage share, int size) {
     if (windowLoad < 0) {
-      return Entry.CLOSED;
+      return EntryResult.CLOSED;
     }
     if (fitsWithin(windowLoad, size, messagesOutsideReserve, bytesOutsideReserve())) {
-      return Entry.ENTERED;
+      return EntryResult.ENTERED;
     }
     long total = effectiveMaxBytes;
     if (!fitsWithin(windowLoad, size, maxMessages, total)) {
-      return Entry.FULL;
+      return EntryResult.FULL;
     }
     boolean byMessages =
-        Load.messages(windowLoad) < messagesOutsideReserve
-            || mayUseReserve(share, Load::messages, maxMessages, windowLoad, size);
+        PackedMessageLoad.messages(windowLoad) < messagesOutsideReserve
+            || mayUseReserve(share, PackedMessageLoad::messages, maxMessages, windowLoad, size);
     boolean byBytes =
-        Load.bytes(windowLoad) + size <= bytesOutsideReserve()
-            || mayUseReserve(share, Load::bytes, total, windowLoad, size);
-    return byMessages && byBytes ? Entry.RESERVED : Entry.SHARE_FULL;
+        PackedMessageLoad.bytes(windowLoad) + size <= bytesOutsideReserve()
+            || mayUseReserve(share, PackedMessageLoad::bytes, total, windowLoad, size);
+    return byMessages && byBytes ? EntryResult.RESERVED : EntryResult.SHARE_FULL;
   }
 
   private static boolean fitsWithin(long windowLoad, int size, int messageLimit, long byteLimit) {
-    long messages = Load.messages(windowLoad);
-    return messages == 0 || (messages < messageLimit && Load.bytes(windowLoad) + size <= byteLimit);
+    long messages = PackedMessageLoad.messages(windowLoad);
+    return messages == 0
+        || (messages < messageLimit && PackedMessageLoad.bytes(windowLoad) + size <= byteLimit);
   }
 
   /** Whether a lane may use the reserve, judged by one unit: messages or bytes. */
   private boolean mayUseReserve(
-      WindowShare share, LongUnaryOperator unit, long limit, long windowLoad, int size) {
+      LaneWindowUsage share, LongUnaryOperator unit, long limit, long windowLoad, int size) {
     long free = limit - unit.applyAsLong(windowLoad);
-    long wanted = unit.applyAsLong(Load.ofOneMessage(size));
+    long wanted = unit.applyAsLong(PackedMessageLoad.ofOneMessage(size));
     long ofTopic = unit.applyAsLong(share.topicLoadInReserve.get());
     return unit.applyAsLong(share.heldLoad.get())
             <= Math.min(limit / share.topicLaneCount, free) / 2
@@ -247,13 +249,14 @@ public final class SendWindow {
   }
 
   /** Enters, and waits at most this long for room. */
-  public Entry enter(WindowShare share, int size, Duration timeout) throws InterruptedException {
+  public EntryResult enter(LaneWindowUsage share, int size, Duration timeout)
+      throws InterruptedException {
     long left = SteadyClock.nanos(timeout);
     lock.lockInterruptibly();
     try {
       // Before checking for room: a leaving thread reads in the opposite order.
       counts.incrementAndGet(WAITING_THREADS_INDEX);
-      Entry entry = tryEnter(share, size);
+      EntryResult entry = tryEnter(share, size);
       while (entry.isFull() && left > 0) {
         long slept = Math.min(left, ROOM_CHECK_INTERVAL_NANOS);
         left -= slept - roomOrClosed.awaitNanos(slept); // negative if this thread woke late
@@ -270,10 +273,10 @@ public final class SendWindow {
    * Frees a place. Waiting threads are woken when an eighth of the window is free, and check by
    * themselves too: waking a thread for each place would cost more than the rest of a send.
    *
-   * @param usedReserve whether it entered as {@link Entry#RESERVED}
+   * @param usedReserve whether it entered as {@link EntryResult#RESERVED}
    */
-  public void leave(WindowShare share, int size, boolean usedReserve) {
-    long load = Load.ofOneMessage(size);
+  public void leave(LaneWindowUsage share, int size, boolean usedReserve) {
+    long load = PackedMessageLoad.ofOneMessage(size);
     share.heldLoad.subtract(load);
     if (usedReserve && share.topicLoadInReserve.addAndGet(-load) == 0) {
       topicCountInReserve.decrementAndGet();
@@ -282,8 +285,8 @@ public final class SendWindow {
     if (counts.get(WAITING_THREADS_INDEX) > 0) {
       long now = inFlightLoad();
       if (now <= 0
-          || (Load.messages(now) <= wakeThresholdMessages
-              && Load.bytes(now) <= wakeThresholdBytes())) {
+          || (PackedMessageLoad.messages(now) <= wakeThresholdMessages
+              && PackedMessageLoad.bytes(now) <= wakeThresholdBytes())) {
         wakeWaitingThreads();
       }
     }
@@ -318,17 +321,18 @@ public final class SendWindow {
   }
 
   public int messages() {
-    return (int) Load.messages(inFlightLoad());
+    return (int) PackedMessageLoad.messages(inFlightLoad());
   }
 
   public long bytes() {
-    return Load.bytes(inFlightLoad());
+    return PackedMessageLoad.bytes(inFlightLoad());
   }
 
   /** Estimates the heap memory of the sends in the window, including their objects. */
   public long heapBytes() {
     long load = Math.max(0, inFlightLoad());
-    return Load.bytes(load) + Load.messages(load) * MemoryBudget.MESSAGE_OVERHEAD_BYTES;
+    return PackedMessageLoad.bytes(load)
+        + PackedMessageLoad.messages(load) * MemoryBudget.MESSAGE_OVERHEAD_BYTES;
   }
 
   /**

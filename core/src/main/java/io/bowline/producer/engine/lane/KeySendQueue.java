@@ -24,7 +24,7 @@ final class KeySendQueue {
   private static final AtomicIntegerFieldUpdater<KeySendQueue> UNHANDLED_FAILURES =
       AtomicIntegerFieldUpdater.newUpdater(KeySendQueue.class, "unhandledFailures");
 
-  private final KeyOptions options;
+  private final KeySendSettings options;
 
   /**
    * The messages that wait for their first attempt, linked by {@link LaneSend#nextInQueue}; bounded
@@ -37,7 +37,7 @@ final class KeySendQueue {
   /** The messages that failed and wait for a retry. */
   private @Nullable Deque<LaneSend> failedSends;
 
-  private @Nullable Deque<Voided> voidedRanges;
+  private @Nullable Deque<VoidedRange> voidedRanges;
   private int inFlightCount;
   private volatile int unhandledFailures;
   private long backoffNanos;
@@ -55,13 +55,13 @@ final class KeySendQueue {
    */
   private long flagAsFirstUntilConfirmOf = 1;
 
-  /** Whether the key was used since {@link KeySendQueues} last checked. */
+  /** Whether the key was used since {@link KeySendQueueCache} last checked. */
   boolean recentlyUsed;
 
   /** Whether the lane counts this queue as waiting for results. */
   boolean isCountedAsWaiting;
 
-  /** Whether this key has an entry in the {@link WaitQueue} of its lane. */
+  /** Whether this key has an entry in the {@link LaneSendWaitQueue} of its lane. */
   boolean inWaitQueue;
 
   /** Whether a message failed until its deadline, and none was confirmed since. */
@@ -73,10 +73,10 @@ final class KeySendQueue {
   /** How many messages in a row have waited for the outcome of the one before. */
   int consecutiveWaitingSends;
 
-  private record Voided(long from, long to) {}
+  private record VoidedRange(long from, long to) {}
 
   /** A queue whose numbers continue after {@code lastNumber}. */
-  KeySendQueue(long lastNumber, KeyOptions options) {
+  KeySendQueue(long lastNumber, KeySendSettings options) {
     this.lastNumber = lastNumber;
     this.options = options;
   }
@@ -189,7 +189,7 @@ final class KeySendQueue {
   /** Gives up a message that counted as in flight but was never sent. */
   void discardUnsent(LaneSend send) {
     decrementInFlight();
-    if (options.storeAssignsNumbers() && !send.isResend && send.placeInRun == null) {
+    if (options.storeAssignsNumbers() && !send.isResend && send.pipelinePosition == null) {
       continueWithStoredNumber(send.keySequence);
       voidNumber(send.keySequence);
     }
@@ -211,7 +211,7 @@ final class KeySendQueue {
   KeyNumber nextNumber() {
     lastNumber++;
     boolean first = highestConfirmed < flagAsFirstUntilConfirmOf;
-    Voided oldest = voidedRanges == null ? null : voidedRanges.peek();
+    VoidedRange oldest = voidedRanges == null ? null : voidedRanges.peek();
     return oldest == null
         ? new KeyNumber(lastNumber, 0, first)
         : new KeyNumber(lastNumber, oldest.to - oldest.from + 1, oldest.to, first);
@@ -301,12 +301,12 @@ final class KeySendQueue {
   }
 
   /** Forgets the voided numbers that a confirmed message has named. */
-  private void removeAnnouncedVoids(Deque<Voided> ranges, KeyNumber number) {
-    Voided oldest = ranges.peek();
+  private void removeAnnouncedVoids(Deque<VoidedRange> ranges, KeyNumber number) {
+    VoidedRange oldest = ranges.peek();
     if (oldest != null && oldest.from == number.firstVoided()) {
       ranges.poll();
       if (oldest.to > number.lastVoided()) {
-        ranges.push(new Voided(number.lastVoided() + 1, oldest.to));
+        ranges.push(new VoidedRange(number.lastVoided() + 1, oldest.to));
       }
     }
     if (ranges.isEmpty()) {
@@ -322,7 +322,7 @@ final class KeySendQueue {
     if (send.isResend) {
       return; // its number was sent before and may have arrived
     }
-    if (options.storeAssignsNumbers() && send.placeInRun != null) {
+    if (options.storeAssignsNumbers() && send.pipelinePosition != null) {
       lastNumber = Math.min(lastNumber, send.keySequence - 1); // the relay resends from this number
     } else if (outcome == Outcome.REJECTED && !options.storeAssignsNumbers()) {
       takeBackNumber(send.keySequence);
@@ -348,12 +348,12 @@ final class KeySendQueue {
     if (voidedRanges == null) {
       voidedRanges = new ArrayDeque<>(2);
     }
-    Voided before = voidedRanges.peekLast();
+    VoidedRange before = voidedRanges.peekLast();
     if (before != null && before.to == number - 1) {
       voidedRanges.pollLast();
-      voidedRanges.add(new Voided(before.from, number));
+      voidedRanges.add(new VoidedRange(before.from, number));
     } else {
-      voidedRanges.add(new Voided(number, number));
+      voidedRanges.add(new VoidedRange(number, number));
     }
     if (voidedRanges.size() > MAX_VOIDED_RANGES) {
       voidedRanges.poll();

@@ -5,10 +5,10 @@ import io.bowline.message.LaneNumber;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.flow.ProducerFlow;
-import io.bowline.producer.engine.flow.WindowShare;
+import io.bowline.producer.engine.flow.LaneWindowUsage;
+import io.bowline.producer.engine.flow.ProducerInFlightLimiter;
 import io.bowline.producer.engine.send.PendingSend;
-import io.bowline.producer.engine.send.SendAttempts;
+import io.bowline.producer.engine.send.SendAttemptTracker;
 import io.bowline.producer.engine.send.SendBatch;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -82,16 +82,16 @@ public final class LaneSend extends PendingSend implements SendCallback {
    * If the number of lanes changes before it is accepted, it is written again under the lock of the
    * first lane.
    */
-  private @Nullable Lane lane;
+  private @Nullable OwningLane lane;
 
   /** The routing that chose {@link #lane}; written together with that field. */
-  private @Nullable Route routing;
+  private @Nullable LaneRouting routing;
 
   /** Whether the lane was chosen by the bytes of a binary key, and not by the key's text. */
   boolean hasBinaryKey;
 
   /** Chooses the lanes of messages for one number of lanes of their topic. */
-  interface Route {
+  interface LaneRouting {
     /** Whether the producer uses another number of lanes by now. */
     boolean isReplaced();
 
@@ -100,7 +100,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
   }
 
   /** The lane of a send. It receives the results of attempts on the client's thread. */
-  public interface Lane {
+  public interface OwningLane {
     void offer(LaneSend send);
 
     void offer(List<LaneSend> sends);
@@ -109,7 +109,8 @@ public final class LaneSend extends PendingSend implements SendCallback {
 
     void attemptFailed(LaneSend send, int attempt, TransportException failure);
 
-    long expireAttemptIfOverdue(LaneSend send, ProducerFlow.Progress progress, long nowNanos);
+    long expireAttemptIfOverdue(
+        LaneSend send, ProducerInFlightLimiter.ConfirmProgress progress, long nowNanos);
 
     void expireWaitingSends(long nowNanos);
 
@@ -117,7 +118,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
 
     Outcome outcomeAtClose(LaneSend send);
 
-    void transferSend(LaneSend send, Lane targetLane);
+    void transferSend(LaneSend send, OwningLane targetLane);
   }
 
   /** The state of a message in the queue of its key; after a closing it may be outdated. */
@@ -132,31 +133,31 @@ public final class LaneSend extends PendingSend implements SendCallback {
     OVER
   }
 
-  public LaneSend(Message message, String id, SendAttempts attempts, long startNanos) {
+  public LaneSend(Message message, String id, SendAttemptTracker attempts, long startNanos) {
     this(message, id, attempts, startNanos, null);
   }
 
   public LaneSend(
       Message message,
       String id,
-      SendAttempts attempts,
+      SendAttemptTracker attempts,
       long startNanos,
       @Nullable SendBatch batch) {
     super(message, id, attempts, startNanos, batch);
   }
 
-  void assignLane(Route route, Lane chosenLane, WindowShare laneShare) {
+  void assignLane(LaneRouting route, OwningLane chosenLane, LaneWindowUsage laneShare) {
     routing = route;
     lane = chosenLane;
-    share = laneShare;
+    laneWindowUsage = laneShare;
   }
 
   /** Moves this send to another lane. It still counts in the window share of its first lane. */
-  void changeLane(Lane newLane) {
+  void changeLane(OwningLane newLane) {
     lane = newLane;
   }
 
-  Route routing() {
+  LaneRouting routing() {
     return Objects.requireNonNull(routing);
   }
 
@@ -165,7 +166,7 @@ public final class LaneSend extends PendingSend implements SendCallback {
     return routing().isReplaced();
   }
 
-  public Lane lane() {
+  public OwningLane lane() {
     return Objects.requireNonNull(lane);
   }
 
@@ -200,6 +201,6 @@ public final class LaneSend extends PendingSend implements SendCallback {
 
   @Override
   public boolean isInRun() {
-    return placeInRun != null;
+    return pipelinePosition != null;
   }
 }

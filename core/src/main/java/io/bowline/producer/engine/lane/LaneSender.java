@@ -5,12 +5,12 @@ import io.bowline.engine.NumberUsedException;
 import io.bowline.message.StampText;
 import io.bowline.message.engine.Digest;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.flow.LaneFlow;
-import io.bowline.producer.engine.flow.ProducerFlow;
-import io.bowline.producer.engine.flow.WindowShare;
+import io.bowline.producer.engine.flow.LaneInFlightLimiter;
+import io.bowline.producer.engine.flow.LaneWindowUsage;
+import io.bowline.producer.engine.flow.ProducerInFlightLimiter;
 import io.bowline.producer.engine.lane.LaneSend.State;
-import io.bowline.producer.engine.send.SendAttempts.Next;
-import io.bowline.producer.engine.send.SendAttempts.Reason;
+import io.bowline.producer.engine.send.SendAttemptTracker.GiveUpReason;
+import io.bowline.producer.engine.send.SendAttemptTracker.RetryDecision;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -23,9 +23,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends the messages of one lane. It assigns their numbers and hands them over under one lock, so
  * that numbers and sends have the same order. The {@link KeySendQueue} of a key decides which of
- * its messages may go, and the {@link LaneFlow} and the {@link LanePause} decide when; meanwhile
- * they wait in a {@link WaitQueue}, without a number before their first attempt. {@link SendExpiry}
- * decides when their time is over. Thread-safe.
+ * its messages may go, and the {@link LaneInFlightLimiter} and the {@link LaneCircuitBreaker}
+ * decide when; meanwhile they wait in a {@link LaneSendWaitQueue}, without a number before their
+ * first attempt. {@link SendExpiryCheck} decides when their time is over. Thread-safe.
  *
  * <p>A confirm arrives on a thread of the broker's client, which must not wait for the lock. So it
  * takes one of three ways:
@@ -47,24 +47,24 @@ import org.jspecify.annotations.Nullable;
  * they wait, and then reads whether a confirm is recorded. Both use volatile access, so at least
  * one of the two sees the other's write, and applies the confirm.
  */
-final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
+final class LaneSender implements LaneSend.OwningLane, UnconfirmedSequenceTracker.ConfirmApplier {
   private final LaneId laneId;
   private final SendDispatcher dispatcher;
-  private final KeySendQueues keyQueues;
-  private final LaneChain chain;
-  private final SendExpiry expiry;
+  private final KeySendQueueCache keyQueues;
+  private final LaneSequenceAssigner sequenceAssigner;
+  private final SendExpiryCheck expiry;
   private final Digest digests;
   private final StampText stampBuffer = new StampText();
-  private final LaneLock lock = new LaneLock();
-  private final WaitQueue waitQueue = new WaitQueue();
-  private final LanePause circuitBreaker = new LanePause();
+  private final SpinningLaneLock lock = new SpinningLaneLock();
+  private final LaneSendWaitQueue waitQueue = new LaneSendWaitQueue();
+  private final LaneCircuitBreaker circuitBreaker = new LaneCircuitBreaker();
 
   /** Keeps the order of the whole lane; null if only the messages of one key keep their order. */
-  private final @Nullable LaneOrder laneOrder;
+  private final @Nullable OrderedLaneQueue laneOrder;
 
-  final LaneFlow flow;
-  final WindowShare share;
-  final LaneWatermarks watermarks;
+  final LaneInFlightLimiter inFlightLimiter;
+  final LaneWindowUsage windowUsage;
+  final LaneWatermarkSender watermarks;
 
   /** Confirms that the progress thread has yet to apply. */
   private final AtomicInteger deferredConfirmCount = new AtomicInteger();
@@ -78,10 +78,11 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   private long arrivalCount;
 
   /**
-   * The routing whose messages this lane accepts. Others go back to their {@link TopicRoute}. Null
-   * while that holds all messages, during a change of the number of lanes.
+   * The routing whose messages this lane accepts. Others go back to their {@link
+   * ProducerTopicState}. Null while that holds all messages, during a change of the number of
+   * lanes.
    */
-  private LaneSend.@Nullable Route routing;
+  private LaneSend.@Nullable LaneRouting routing;
 
   /** Whether the wait queue must be checked again. */
   private boolean waitQueueChanged;
@@ -89,25 +90,31 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** The last failure since the last confirm, other than a refusal. */
   private volatile @Nullable TransportException lastFailure;
 
-  LaneSender(LaneId laneId, SendDispatcher dispatcher, KeySendQueues keyQueues, WindowShare share) {
-    this.share = share;
-    this.flow = dispatcher.flow.createLaneFlow(share, this::runLockedThenSendWaiting);
-    this.expiry = new SendExpiry(dispatcher.timeLimits, flow);
+  LaneSender(
+      LaneId laneId,
+      SendDispatcher dispatcher,
+      KeySendQueueCache keyQueues,
+      LaneWindowUsage windowUsage) {
+    this.windowUsage = windowUsage;
+    this.inFlightLimiter =
+        dispatcher.inFlightLimiter.createLaneLimiter(windowUsage, this::runLockedThenSendWaiting);
+    this.expiry = new SendExpiryCheck(dispatcher.timeLimits, inFlightLimiter);
     this.laneId = laneId;
     this.dispatcher = dispatcher;
     this.keyQueues = keyQueues;
-    this.laneOrder = dispatcher.ordersLanes ? new LaneOrder(keyQueues.arePipelined()) : null;
-    this.chain = new LaneChain(laneId.lane(), dispatcher.stamping.instance.previousEpoch());
+    this.laneOrder = dispatcher.ordersLanes ? new OrderedLaneQueue(keyQueues.arePipelined()) : null;
+    this.sequenceAssigner =
+        new LaneSequenceAssigner(laneId.lane(), dispatcher.stamper.instance.previousEpoch());
     this.digests = new Digest(laneId.topic());
-    this.watermarks = new LaneWatermarks(laneId, this, chain, dispatcher);
+    this.watermarks = new LaneWatermarkSender(laneId, this, sequenceAssigner, dispatcher);
   }
 
   /** From now on, accepts only the messages of this routing, or none. */
-  void setRouting(LaneSend.@Nullable Route acceptedRouting) {
+  void setRouting(LaneSend.@Nullable LaneRouting acceptedRouting) {
     runLocked(() -> routing = acceptedRouting);
   }
 
-  void updateKeyQueuesLocked(Consumer<KeySendQueues> action) {
+  void updateKeyQueuesLocked(Consumer<KeySendQueueCache> action) {
     runLocked(() -> action.accept(keyQueues));
   }
 
@@ -126,7 +133,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   @Override
-  public void transferSend(LaneSend send, LaneSend.Lane targetLane) {
+  public void transferSend(LaneSend send, LaneSend.OwningLane targetLane) {
     runLocked(() -> send.changeLane(targetLane));
   }
 
@@ -149,13 +156,13 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   void releaseLock() {
     if (lock.getHoldCount() == 1) {
       admitInOrder();
-      while (publishWaitingKeyCount() && chain.hasUnappliedConfirms()) {
+      while (publishWaitingKeyCount() && sequenceAssigner.hasUnappliedConfirms()) {
         applyConfirms();
         admitInOrder();
       }
       if (waitQueueChanged) {
         waitQueueChanged = false;
-        flow.wake();
+        inFlightLimiter.wake();
       }
     }
     lock.unlock();
@@ -179,8 +186,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   private void applyConfirms() {
-    if (chain.hasUnappliedConfirms()) {
-      chain.applyConfirms(this);
+    if (sequenceAssigner.hasUnappliedConfirms()) {
+      sequenceAssigner.applyConfirms(this);
     }
   }
 
@@ -197,7 +204,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   @Override
   public void applyConfirmToSend(LaneSend send) {
-    chain.clearAnnouncedVoidsAndStart(send);
+    sequenceAssigner.clearAnnouncedVoidsAndStart(send);
     recordStored(send, send.queue);
     if (send.queue != null) {
       scheduleRetryOrSendNext(send.queue, dispatcher.clock.nanos());
@@ -222,7 +229,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** Accepts messages that were all routed by the same number of lanes. */
   @Override
   public void offer(List<LaneSend> sends) {
-    LaneSend.Route by = sends.get(0).routing();
+    LaneSend.LaneRouting by = sends.get(0).routing();
     for (LaneSend send : sends) {
       send.digest = digests.of(send.message.body());
     }
@@ -263,7 +270,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /** Ends, resumes or admits one message; false if all have to wait. */
-  private boolean admitNext(LaneOrder order, long nowNanos) {
+  private boolean admitNext(OrderedLaneQueue order, long nowNanos) {
     LaneSend late = order.removeFirstIfExpired(send -> expiry.isExpiredOrCancelled(send, nowNanos));
     if (late != null) {
       failExpiredOrCancelledSend(late);
@@ -298,10 +305,12 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       queue.hasBinaryKey = true;
     }
     if (send.isCancelled()) {
-      rejectSend(send, Reason.CANCELLED.explanation, null);
+      rejectSend(send, GiveUpReason.CANCELLED.explanation, null);
     } else if (queue != null && queue.isNumberTooLow(send)) {
       rejectSend(
-          send, Reason.NUMBER_WENT_BACK.explanation, new NumberUsedException(send.keySequence));
+          send,
+          GiveUpReason.NUMBER_WENT_BACK.explanation,
+          new NumberUsedException(send.keySequence));
     } else if (!canHandOverDirectly()) {
       if (queue == null) {
         addToWaitQueue(send);
@@ -321,7 +330,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   /** Whether a message may be handed over without waiting in the wait queue. */
   private boolean canHandOverDirectly() {
-    return waitQueue.isEmpty() && !circuitBreaker.isPaused() && flow.canHandOver();
+    return waitQueue.isEmpty() && !circuitBreaker.isPaused() && inFlightLimiter.canHandOver();
   }
 
   /**
@@ -329,12 +338,12 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * to succeed. Needs no lock.
    */
   boolean isPaused() {
-    return circuitBreaker.isPaused() && !share.isEmpty();
+    return circuitBreaker.isPaused() && !windowUsage.isEmpty();
   }
 
   private void addToWaitQueue(LaneSend send) {
     waitQueue.add(send);
-    flow.recordMessagesWaiting();
+    inFlightLimiter.recordMessagesWaiting();
     waitQueueChanged = true;
   }
 
@@ -353,7 +362,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     while (!waitQueue.isEmpty()
         && (circuitBreaker.isPaused()
             ? circuitBreaker.mayProbe(waitQueue.hasUntried())
-            : flow.checkRoomOrRequestPermit())) {
+            : inFlightLimiter.checkRoomOrRequestPermit())) {
       LaneSend entry =
           circuitBreaker.isPaused() ? waitQueue.removeLeastTried() : waitQueue.removeOldest();
       long now = dispatcher.clock.nanos();
@@ -369,7 +378,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       }
     }
     waitQueueChanged = false;
-    flow.onResumeEnded(!waitQueue.isEmpty());
+    inFlightLimiter.onResumeEnded(!waitQueue.isEmpty());
   }
 
   /** Starts the messages of a key as far as its order allows, or puts it into the wait queue. */
@@ -404,12 +413,13 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   }
 
   /**
-   * Ends a message that {@link SendExpiry#isExpiredOrCancelled}; its key counts it as in flight.
+   * Ends a message that {@link SendExpiryCheck#isExpiredOrCancelled}; its key counts it as in
+   * flight.
    */
   private void failExpiredOrCancelledSend(LaneSend send) {
     KeySendQueue queue = send.queue;
     if (send.state == State.FAILED) {
-      Reason reason = send.isCancelled() ? Reason.CANCELLED : Reason.DEADLINE;
+      GiveUpReason reason = send.isCancelled() ? GiveUpReason.CANCELLED : GiveUpReason.DEADLINE;
       giveUp(send, send.attempts.outcomeIfGivenUp(), reason, lastFailure);
       if (queue != null) {
         queue.decrementInFlight();
@@ -420,10 +430,10 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       queue.discardUnsent(send);
     }
     if (send.isCancelled()) {
-      rejectSend(send, Reason.CANCELLED.explanation, null);
+      rejectSend(send, GiveUpReason.CANCELLED.explanation, null);
       return;
     }
-    Reason reason = expiry.explainUnsent(send, circuitBreaker.isPaused());
+    GiveUpReason reason = expiry.explainUnsent(send, circuitBreaker.isPaused());
     rejectSend(
         send,
         reason.explanation + " (lane " + laneId.lane() + ")",
@@ -443,9 +453,9 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     if (send.queue != null) {
       send.queue.assignNumber(send);
     }
-    send.stampedLaneNumber = chain.assignNumber(send);
+    send.stampedLaneNumber = sequenceAssigner.assignNumber(send);
     send.publishLaneNumber(send.stampedLaneNumber);
-    send.outgoing = dispatcher.stamping.stampMessage(send, laneId, stampBuffer);
+    send.outgoing = dispatcher.stamper.stampMessage(send, laneId, stampBuffer);
     handOverToTransport(send, nowNanos);
   }
 
@@ -459,15 +469,15 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     send.state = State.IN_FLIGHT;
     send.attemptStartNanos = nowNanos;
     send.lastProgressNanos = nowNanos;
-    flow.onAttemptStarted(send.bodyBytes);
+    inFlightLimiter.onAttemptStarted(send.bodyBytes);
     send.countAgainstLaneLimit(attempt);
     circuitBreaker.recordAttempt(send, attempt);
     if (laneOrder != null) {
       laneOrder.recordAttempt(send);
     }
-    dispatcher.handOver(
+    dispatcher.passToTransport(
         Objects.requireNonNull(send.outgoing, "not stamped"),
-        attempt == 1 ? send : new LaterAttempt(send, attempt));
+        attempt == 1 ? send : new RetryAttemptCallback(send, attempt));
   }
 
   /**
@@ -497,12 +507,12 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    */
   @Override
   public void attemptConfirmed(LaneSend send, int attempt, Receipt receipt) {
-    flow.noteConfirm();
+    inFlightLimiter.noteConfirm();
     int counted = send.releaseFromLaneLimit();
     if (counted == attempt) {
-      flow.onAttemptConfirmed(send.bodyBytes, send.attemptStartNanos);
+      inFlightLimiter.onAttemptConfirmed(send.bodyBytes, send.attemptStartNanos);
     } else if (counted != 0) {
-      flow.onAttemptEndedWithoutConfirm(send.bodyBytes);
+      inFlightLimiter.onAttemptEndedWithoutConfirm(send.bodyBytes);
     }
     if (!tryApplyConfirm(send, attempt, receipt)) {
       deferredConfirmCount.incrementAndGet();
@@ -519,7 +529,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
     if (laneOrder == null
         && attempt == 1
         && !circuitBreaker.hasFailedSinceConfirm()
-        && chain.tryConfirmInOrder(send)) {
+        && sequenceAssigner.tryConfirmInOrder(send)) {
       dispatcher.outcomes.endAsConfirmed(send, receipt);
       if (publishedWaitingKeyCount > 0 && !lock.isHeldByCurrentThread()) {
         applyConfirmsSoon();
@@ -562,8 +572,8 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
 
   private void applyConfirm(LaneSend send, Receipt receipt, @Nullable KeySendQueue queue) {
     clearLaneFailures();
-    if (!chain.isConfirmApplied(send)) {
-      chain.recordConfirm(send);
+    if (!sequenceAssigner.isConfirmApplied(send)) {
+      sequenceAssigner.recordConfirm(send);
       recordStored(send, queue);
     }
     dispatcher.outcomes.endAsConfirmed(send, receipt);
@@ -580,7 +590,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** Returns a message's share of the lane's in-flight limit, if it still has one. */
   private void releaseFromLaneLimit(LaneSend send) {
     if (send.releaseFromLaneLimit() != 0) {
-      flow.onAttemptEndedWithoutConfirm(send.bodyBytes);
+      inFlightLimiter.onAttemptEndedWithoutConfirm(send.bodyBytes);
     }
   }
 
@@ -589,7 +599,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       lastFailure = null;
     }
     if (circuitBreaker.recordConfirm()) {
-      flow.resetToSmallestLimit();
+      inFlightLimiter.resetToSmallestLimit();
       waitQueueChanged = true;
     }
   }
@@ -654,23 +664,24 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   /** Handles a failed attempt. It changes nothing if the attempt was given up as overdue before. */
   private void handleFailedAttempt(LaneSend send, int attempt, TransportException failure) {
     if (send.state != State.IN_FLIGHT
-        || chain.isConfirmApplied(send)
+        || sequenceAssigner.isConfirmApplied(send)
         || attempt != send.attempts.count()) {
       return;
     }
     long now = dispatcher.clock.nanos();
     KeySendQueue queue = send.queue;
-    Next next = send.attempts.decideAfterFailure(failure.verdict(), now, dispatcher.random);
-    recordLaneFailure(send, failure, next instanceof Next.TryAgain);
+    RetryDecision next =
+        send.attempts.decideAfterFailure(failure.verdict(), now, dispatcher.random);
+    recordLaneFailure(send, failure, next instanceof RetryDecision.TryAgain);
     if (laneOrder != null) {
-      laneOrder.recordResult(send, next instanceof Next.TryAgain);
+      laneOrder.recordResult(send, next instanceof RetryDecision.TryAgain);
     }
     if (queue != null) {
       queue.decrementInFlight();
     }
-    if (next instanceof Next.TryAgain later) {
+    if (next instanceof RetryDecision.TryAgain later) {
       send.state = State.FAILED;
-      chain.recordFailure(send);
+      sequenceAssigner.recordFailure(send);
 
       dispatcher.reportRetry(send, failure);
       if (queue == null) {
@@ -678,7 +689,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       } else {
         queue.addFailed(send, later.delayNanos());
       }
-    } else if (next instanceof Next.GiveUp over) {
+    } else if (next instanceof RetryDecision.GiveUp over) {
       giveUp(send, over.outcome(), over.reason(), failure);
     }
     if (queue != null) {
@@ -693,7 +704,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
       return;
     }
     lastFailure = failure;
-    flow.onAttemptFailed(send.bodyBytes);
+    inFlightLimiter.onAttemptFailed(send.bodyBytes);
     releaseFromLaneLimit(send);
     if (circuitBreaker.recordFailure(send, willBeRetried)) {
       int backOff = circuitBreaker.backoffGeneration();
@@ -733,14 +744,15 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
    * @return the nanoseconds until the deadline ends its attempt, or the largest value
    */
   @Override
-  public long expireAttemptIfOverdue(LaneSend send, ProducerFlow.Progress progress, long nowNanos) {
+  public long expireAttemptIfOverdue(
+      LaneSend send, ProducerInFlightLimiter.ConfirmProgress progress, long nowNanos) {
     acquireLock();
     try {
       if (send.lane() != this) {
         return Long.MAX_VALUE; // the send was rerouted: the next check finds it
       }
       if (send.state == State.IN_FLIGHT) {
-        Reason expired = expiry.updateProgressAndCheckExpiry(send, progress, nowNanos);
+        GiveUpReason expired = expiry.updateProgressAndCheckExpiry(send, progress, nowNanos);
         if (expired == null) {
           return expiry.nanosUntilDeadline(send, nowNanos);
         }
@@ -749,7 +761,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
             send.attempts.count(),
             new TransportException(Verdict.UNKNOWN, expired.explanation));
       } else if (send.state == State.FAILED && !send.attempts.hasTimeForRetry(nowNanos)) {
-        giveUp(send, send.attempts.outcomeIfGivenUp(), Reason.DEADLINE, lastFailure);
+        giveUp(send, send.attempts.outcomeIfGivenUp(), GiveUpReason.DEADLINE, lastFailure);
         KeySendQueue queue = send.queue;
         if (queue != null) {
           queue.removeFailed(send);
@@ -767,7 +779,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   public void expireWaitingSends(long nowNanos) {
     acquireLock();
     try {
-      flow.updateAndGetLastConfirmNanos(nowNanos);
+      inFlightLimiter.updateAndGetLastConfirmNanos(nowNanos);
       for (LaneSend entry :
           waitQueue.remove(
               send -> send.state == State.OVER || expiry.isExpiredOrCancelled(send, nowNanos))) {
@@ -778,7 +790,7 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
         }
       }
       waitQueueChanged |= !waitQueue.isEmpty();
-      flow.onResumeEnded(!waitQueue.isEmpty());
+      inFlightLimiter.onResumeEnded(!waitQueue.isEmpty());
     } finally {
       releaseLock();
     }
@@ -789,22 +801,22 @@ final class LaneSender implements LaneSend.Lane, UnconfirmedNumbers.Settling {
   public long decayInFlightLimit(long periods) {
     acquireLock();
     try {
-      return flow.decayUnusedLimit(periods);
+      return inFlightLimiter.decayUnusedLimit(periods);
     } finally {
       releaseLock();
     }
   }
 
   private void giveUp(
-      LaneSend send, Outcome outcome, Reason reason, @Nullable TransportException failure) {
+      LaneSend send, Outcome outcome, GiveUpReason reason, @Nullable TransportException failure) {
     send.state = State.OVER;
     dispatcher.outcomes.endAsFailed(
         send, () -> send.createFailure(outcome, reason.explanation, failure));
     KeySendQueue queue = send.queue;
-    chain.releaseNumber(send, outcome);
+    sequenceAssigner.releaseNumber(send, outcome);
     if (queue != null) {
       queue.releaseNumber(send, outcome);
-      queue.failedUntilDeadline |= reason == Reason.DEADLINE;
+      queue.failedUntilDeadline |= reason == GiveUpReason.DEADLINE;
     }
   }
 

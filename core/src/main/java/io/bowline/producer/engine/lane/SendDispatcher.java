@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.lane;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.OncePerMinute;
-import io.bowline.engine.UserText;
 import io.bowline.machine.TracingAgent;
 import io.bowline.message.Watermark;
-import io.bowline.producer.engine.flow.ProducerFlow;
+import io.bowline.producer.engine.flow.ProducerInFlightLimiter;
 import io.bowline.producer.engine.send.ProducerSettings;
-import io.bowline.producer.engine.send.SendOutcomes;
+import io.bowline.producer.engine.send.SendCompleter;
 import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
@@ -42,13 +42,13 @@ final class SendDispatcher {
 
   private static final long BUSY_KEY_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  final Stamping stamping;
-  final SendOutcomes<LaneSend> outcomes;
+  final MessageStamper stamper;
+  final SendCompleter<LaneSend> outcomes;
   final SendThreads threads;
   final SteadyClock clock;
-  final SendTimes timeLimits;
+  final SendTimeLimits timeLimits;
   final boolean ordersLanes;
-  final ProducerFlow flow;
+  final ProducerInFlightLimiter inFlightLimiter;
 
   /** The source of jitter for back-offs; thread-safe. */
   final RandomGenerator random;
@@ -63,22 +63,24 @@ final class SendDispatcher {
   SendDispatcher(
       Connected broker,
       ProducerSettings settings,
-      Stamping stamping,
-      SendOutcomes<LaneSend> outcomes,
+      MessageStamper stamper,
+      SendCompleter<LaneSend> outcomes,
       SendThreads threads,
       Consumer<String> onNotStored) {
     this.transport = broker.transport();
     this.clock = broker.machine().clock();
     this.random = broker.machine().random();
-    this.stamping = stamping;
+    this.stamper = stamper;
     this.outcomes = outcomes;
     this.threads = threads;
     this.onNotStored = onNotStored;
     this.retry = settings.retry();
     this.ordersLanes = settings.orderPerLane();
-    this.timeLimits = SendTimes.of(settings);
+    this.timeLimits = SendTimeLimits.of(settings);
     long timeout = SteadyClock.nanos(settings.confirmTimeout());
-    this.flow = new ProducerFlow(settings.window(), timeout, clock, threads::runOnProgressThread);
+    this.inFlightLimiter =
+        new ProducerInFlightLimiter(
+            settings.window(), timeout, clock, threads::runOnProgressThread);
   }
 
   /**
@@ -88,18 +90,18 @@ final class SendDispatcher {
    */
   CompletableFuture<Void> sendWatermark(
       LaneId laneId, Watermark watermark, Consumer<Boolean> onResult) {
-    MarkResult result = new MarkResult(laneId, onResult);
-    handOver(stamping.buildWatermark(laneId, watermark), result);
+    WatermarkCallback result = new WatermarkCallback(laneId, onResult);
+    passToTransport(stamper.buildWatermark(laneId, watermark), result);
     return result.completion;
   }
 
   /** Receives the result of a watermark. */
-  private final class MarkResult implements SendCallback {
+  private final class WatermarkCallback implements SendCallback {
     private final LaneId laneId;
     private final Consumer<Boolean> onResult;
     private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
-    MarkResult(LaneId laneId, Consumer<Boolean> onResult) {
+    WatermarkCallback(LaneId laneId, Consumer<Boolean> onResult) {
       this.laneId = laneId;
       this.onResult = onResult;
     }
@@ -132,7 +134,7 @@ final class SendDispatcher {
   }
 
   /** Hands a message to the transport; called under the lock of its lane. */
-  void handOver(Outgoing outgoing, SendCallback result) {
+  void passToTransport(Outgoing outgoing, SendCallback result) {
     TracingAgent.Scope scope = TracingAgent.suppress(); // the thread may be another sender's
     try {
       transport.handOver(outgoing, result);
@@ -147,7 +149,7 @@ final class SendDispatcher {
     outcomes.countRetry(send);
     log.debug(
         "Message {} is sent again after try {}",
-        UserText.escape(send.id),
+        LogSafeText.escape(send.id),
         send.attempts.count(),
         failure);
   }
@@ -180,7 +182,7 @@ final class SendDispatcher {
           "{} to topic {}, number {} of its key, was confirmed after later ones of the key:"
               + " consumers may see it behind them. Order.STRICT keeps them apart, unless the topic"
               + " was created again",
-          id.isEmpty() ? "A message" : "Message " + UserText.escape(id),
+          id.isEmpty() ? "A message" : "Message " + LogSafeText.escape(id),
           topic,
           keyNumber);
     }

@@ -3,7 +3,7 @@ package io.bowline.producer.engine.lane;
 
 import io.bowline.engine.OncePerMinute;
 import io.bowline.producer.engine.send.ProducerInstance;
-import io.bowline.producer.engine.send.ProducerSettings.SentTo;
+import io.bowline.producer.engine.send.ProducerSettings.SentLogSettings;
 import io.bowline.producer.engine.send.SendThreads;
 import io.bowline.report.SentMark;
 import io.bowline.report.SentMark.SentChain;
@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
 final class SentLogWriter {
   private static final Logger log = LoggerFactory.getLogger(SentLogWriter.class);
 
-  private final SentTo logSettings;
+  private final SentLogSettings logSettings;
   private final ProducerInstance instance;
-  private final TopicLanes topics;
+  private final ProducerTopicRegistry topics;
   private final SendThreads threads;
   private final SteadyClock clock;
   private final OncePerMinute warningThrottle = new OncePerMinute();
@@ -34,10 +34,10 @@ final class SentLogWriter {
   /** The last number recorded for each lane; guarded by this. */
   private final Map<LaneId, Long> lastLoggedNumberByLane = new HashMap<>();
 
-  SentLogWriter(SentTo logSettings, TopicLanes topics) {
+  SentLogWriter(SentLogSettings logSettings, ProducerTopicRegistry topics) {
     this.logSettings = logSettings;
     this.topics = topics;
-    instance = topics.dispatcher.stamping.instance;
+    instance = topics.dispatcher.stamper.instance;
     threads = topics.dispatcher.threads;
     clock = topics.dispatcher.clock;
   }

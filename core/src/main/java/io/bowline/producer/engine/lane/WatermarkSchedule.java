@@ -19,7 +19,7 @@ final class WatermarkSchedule {
   private long handedOverAtNanos;
 
   /** Whether to hand over this watermark now; if so, it is in flight. */
-  boolean beginIfDue(LaneNumber watermark, Pace pace, long nowNanos) {
+  boolean beginIfDue(LaneNumber watermark, WatermarkIntervals pace, long nowNanos) {
     boolean waits = inFlight && nowNanos - handedOverAtNanos < pace.overdueAfterNanos;
     boolean progress =
         watermark.promised() != lastAnnouncedNumber
@@ -57,7 +57,7 @@ final class WatermarkSchedule {
    * @param intervalNanos between two checks of a lane
    * @param overdueAfterNanos how long the broker has for its answer
    */
-  record Pace(long intervalNanos, long overdueAfterNanos) {
+  record WatermarkIntervals(long intervalNanos, long overdueAfterNanos) {
     /** The longest from one watermark of a lane to the next, in milliseconds, at least 1. */
     long maxIntervalMillis() {
       return Math.max(1, INTERVALS_BETWEEN_IDLE_WATERMARKS * intervalNanos / 1_000_000);

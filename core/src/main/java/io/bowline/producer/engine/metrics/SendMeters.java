@@ -23,7 +23,7 @@ public final class SendMeters implements AutoCloseable {
   /** The tag of all further topics. */
   static final String OTHER_TOPICS_TAG = "(other)";
 
-  private final Map<String, TopicMeters> metersByTopic = new ConcurrentHashMap<>();
+  private final Map<String, TopicSendMeters> metersByTopic = new ConcurrentHashMap<>();
   private final Tags tags;
   private final MeterSet meters;
   private final Timer windowWaitTimer;
@@ -91,21 +91,21 @@ public final class SendMeters implements AutoCloseable {
   }
 
   /** The metrics of a topic. */
-  public TopicMeters metersOfTopic(String topic) {
+  public TopicSendMeters metersOfTopic(String topic) {
     if (!isEnabled()) {
-      return TopicMeters.NONE;
+      return TopicSendMeters.NONE;
     }
-    TopicMeters known = metersByTopic.get(topic);
+    TopicSendMeters known = metersByTopic.get(topic);
     return known == null ? registerTopic(topic) : known;
   }
 
-  private synchronized TopicMeters registerTopic(String topic) {
+  private synchronized TopicSendMeters registerTopic(String topic) {
     String name =
         metersByTopic.containsKey(topic) || metersByTopic.size() < MAX_TAGGED_TOPICS
             ? topic
             : OTHER_TOPICS_TAG;
     return metersByTopic.computeIfAbsent(
-        name, first -> new TopicMeters(meters, tags.and("topic", first)));
+        name, first -> new TopicSendMeters(meters, tags.and("topic", first)));
   }
 
   /** Removes the meters from the registry. */

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.producer.engine.send;
 
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
 import io.bowline.producer.SendException;
 import io.bowline.producer.SendResult;
+import io.bowline.producer.engine.flow.LaneWindowUsage;
 import io.bowline.producer.engine.flow.SendWindow;
-import io.bowline.producer.engine.flow.WindowShare;
 import io.bowline.producer.engine.metrics.SendObservation;
 import io.bowline.transport.Receipt;
 import java.util.Objects;
@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A message between {@code send} and the completion of its future. Thread-safe, except where noted.
  */
-public class PendingSend implements SendWindow.Entrant {
+public class PendingSend implements SendWindow.SizedSend {
   private static final AtomicIntegerFieldUpdater<PendingSend> COMPLETING_UPDATER =
       AtomicIntegerFieldUpdater.newUpdater(PendingSend.class, "completing");
 
   public final Message message;
   public final @Nullable String key;
   public final String id;
-  public final SendAttempts attempts;
+  public final SendAttemptTracker attempts;
 
   /**
    * The bytes of the message's body. They are kept here because reading them from the message would
@@ -39,7 +39,7 @@ public class PendingSend implements SendWindow.Entrant {
    * The message's position among several messages of one key that a relay has in flight together;
    * null if it is sent alone. Written before it enters the window.
    */
-  public @Nullable RunPlace placeInRun;
+  public @Nullable KeyPipelinePosition pipelinePosition;
 
   /**
    * The flag that a relay sets to withdraw this send; null without a relay. Assigned before the
@@ -65,12 +65,12 @@ public class PendingSend implements SendWindow.Entrant {
    * What this send's lane uses of the window; null until the lane is known. Like the next field, it
    * is written before the send becomes unresolved.
    */
-  protected @Nullable WindowShare share;
+  protected @Nullable LaneWindowUsage laneWindowUsage;
 
   /** Whether this send's place is in the reserve of the window. */
   public boolean usesWindowReserve;
 
-  /** Whether this send is in flight. Written by {@link UnresolvedSends}, as is the next field. */
+  /** Whether this send is in flight. Written by {@link UnresolvedSendSet}, as is the next field. */
   public volatile boolean unresolved;
 
   int indexInUnresolvedSends;
@@ -90,7 +90,7 @@ public class PendingSend implements SendWindow.Entrant {
   public PendingSend(
       Message message,
       String id,
-      SendAttempts attempts,
+      SendAttemptTracker attempts,
       long startNanos,
       @Nullable SendBatch batch) {
     this.batch = batch;
@@ -105,8 +105,8 @@ public class PendingSend implements SendWindow.Entrant {
 
   /** The window usage of the lane against which this send counts. */
   @Override
-  public WindowShare share() {
-    return Objects.requireNonNull(share);
+  public LaneWindowUsage laneWindowUsage() {
+    return Objects.requireNonNull(laneWindowUsage);
   }
 
   @Override
@@ -213,10 +213,10 @@ public class PendingSend implements SendWindow.Entrant {
         id,
         attempts.count(),
         "Sending "
-            + (id.isEmpty() ? "a message without id" : "message " + UserText.escape(id))
+            + (id.isEmpty() ? "a message without id" : "message " + LogSafeText.escape(id))
             + " to topic "
             + message.topic()
-            + (key == null ? "" : " with key " + UserText.escape(key))
+            + (key == null ? "" : " with key " + LogSafeText.escape(key))
             + " ended "
             + outcome
             + " after "
@@ -247,12 +247,12 @@ public class PendingSend implements SendWindow.Entrant {
    * message of its key that was sent together with it will not be confirmed.
    */
   public boolean isCancelled() {
-    return isWithdrawn() || (placeInRun != null && placeInRun.isCancelled());
+    return isWithdrawn() || (pipelinePosition != null && pipelinePosition.isCancelled());
   }
 
-  public void cancelLaterSendsOfRun() {
-    if (placeInRun != null) {
-      placeInRun.cancelLaterSendsOfRun();
+  public void cancelLaterPipelinedSends() {
+    if (pipelinePosition != null) {
+      pipelinePosition.cancelLaterSends();
     }
   }
 }

@@ -3,7 +3,7 @@ package io.bowline.producer.engine.send;
 
 import io.bowline.id.MessageIds;
 import io.bowline.producer.Order;
-import io.bowline.producer.engine.flow.Window;
+import io.bowline.producer.engine.flow.SendWindowLimits;
 import io.bowline.report.SentLog;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
@@ -31,17 +31,17 @@ public record ProducerSettings(
     boolean deadlineSetByUser,
     Duration confirmTimeout,
     Duration maxBlock,
-    Window window,
+    SendWindowLimits window,
     boolean windowBytesSetByUser,
     Order order,
     boolean orderPerLane,
     Duration watermarkInterval,
-    @Nullable SentTo sentLogSettings,
+    @Nullable SentLogSettings sentLogSettings,
     @Nullable KeySequences sequences,
     boolean messagesComeNumbered) {
 
   /** A log of what was sent, and how often it is written. */
-  public record SentTo(SentLog log, Duration writeInterval) {}
+  public record SentLogSettings(SentLog log, Duration writeInterval) {}
 
   /**
    * An attempt that starts within this many nanoseconds after the message was accepted has the

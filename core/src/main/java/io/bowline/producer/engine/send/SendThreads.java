@@ -38,7 +38,7 @@ public final class SendThreads {
   private final ThreadPoolExecutor lookupExecutor;
   private final ExecutorService firstLookupExecutor;
   private final ScheduledExecutorService timer;
-  private final Set<Waiting> scheduledRetries = ConcurrentHashMap.newKeySet();
+  private final Set<ScheduledRetry> scheduledRetries = ConcurrentHashMap.newKeySet();
   private volatile @Nullable Thread callbackThread;
 
   public SendThreads(Machine machine, String source) {
@@ -92,7 +92,7 @@ public final class SendThreads {
 
   /** Runs a retry after this delay, or earlier by {@link #runRetriesNow}. */
   public void scheduleRetry(long delayNanos, Runnable task) {
-    Waiting one = new Waiting(task);
+    ScheduledRetry one = new ScheduledRetry(task);
     scheduledRetries.add(one);
     runAfter(delayNanos, one);
   }
@@ -103,10 +103,10 @@ public final class SendThreads {
   }
 
   /** A retry that runs once, by its timer or by {@link #runRetriesNow}. */
-  private final class Waiting implements Runnable {
+  private final class ScheduledRetry implements Runnable {
     private final Runnable task;
 
-    Waiting(Runnable task) {
+    ScheduledRetry(Runnable task) {
       this.task = task;
     }
 

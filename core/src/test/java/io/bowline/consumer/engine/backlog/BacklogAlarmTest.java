@@ -46,7 +46,7 @@ final class BacklogAlarmTest {
         WorkSum busy = new WorkSum(check, 10 * check, 500 * check, 1_000 * check, 0);
         alarm.onMeasurement(
             view(3_000 * check),
-            new HeldBacklog.Seen(Map.of(), 1, 600 * check, busy),
+            new InMemoryBacklogSampler.BacklogSnapshot(Map.of(), 1, 600 * check, busy),
             TimeUnit.SECONDS.toNanos(30 * check));
       }
     } finally {

@@ -9,7 +9,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.bowline.backlog.BacklogView;
-import io.bowline.consumer.engine.backlog.BacklogMonitor.Question;
+import io.bowline.consumer.engine.backlog.BacklogMonitor.BacklogQuery;
 import io.bowline.machine.Machine;
 import io.bowline.transport.Await;
 import io.bowline.transport.Backlog;
@@ -37,7 +37,8 @@ class BacklogMonitorTest {
   private volatile boolean answers = true;
   private final BacklogMonitor watch =
       new BacklogMonitor(
-          new Question("Consumer billing of orders", "billing", this::answer, Duration.ofMillis(1)),
+          new BacklogQuery(
+              "Consumer billing of orders", "billing", this::answer, Duration.ofMillis(1)),
           Machine.REAL,
           null,
           null);

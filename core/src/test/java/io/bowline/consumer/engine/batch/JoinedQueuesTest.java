@@ -6,20 +6,20 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.Postponed;
-import io.bowline.consumer.engine.admission.Gate;
+import io.bowline.consumer.engine.admission.CallAdmissionGate;
 import io.bowline.consumer.engine.handling.Diversion;
-import io.bowline.consumer.engine.handling.Diversions;
-import io.bowline.consumer.engine.handling.HandlerThreads;
-import io.bowline.consumer.engine.handling.QueueSteps;
+import io.bowline.consumer.engine.handling.DiversionChain;
+import io.bowline.consumer.engine.handling.HandlerThreadPool;
+import io.bowline.consumer.engine.handling.KeyQueueOperations;
 import io.bowline.consumer.engine.held.Arrivals;
-import io.bowline.consumer.engine.held.Call;
-import io.bowline.consumer.engine.held.EarlierDeliveries;
-import io.bowline.consumer.engine.held.Ending;
+import io.bowline.consumer.engine.held.AssignedLaneState;
+import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.KeyScheduler;
-import io.bowline.consumer.engine.held.LaneMessages;
-import io.bowline.consumer.engine.held.ReadyKeys;
+import io.bowline.consumer.engine.held.ProcessingOutcome;
+import io.bowline.consumer.engine.held.ReadyKeyDispatcher;
+import io.bowline.consumer.engine.held.RedeliveryTracker;
 import io.bowline.machine.Machine;
 import io.bowline.transport.Await;
 import java.time.Duration;
@@ -37,10 +37,13 @@ class JoinedQueuesTest {
   private final Exception postponed = new Postponed("the database is read-only");
 
   private final KeyScheduler scheduler = new KeyScheduler(1);
-  private final LaneMessages lane = new LaneMessages(0);
-  private final HandlerThreads threads = new HandlerThreads(Machine.REAL, "test", 1, Thread::new);
-  private final QueueSteps steps = new QueueSteps(scheduler, new ReadyKeys(100, false), threads);
-  private final Gate gate = new Gate("test", null, null, null, () -> 0, (wait, task) -> {});
+  private final AssignedLaneState lane = new AssignedLaneState(0);
+  private final HandlerThreadPool threads =
+      new HandlerThreadPool(Machine.REAL, "test", 1, Thread::new);
+  private final KeyQueueOperations steps =
+      new KeyQueueOperations(scheduler, new ReadyKeyDispatcher(100, false), threads);
+  private final CallAdmissionGate gate =
+      new CallAdmissionGate("test", null, null, null, () -> 0, (wait, task) -> {});
   private Predicate<InFlightMessage> diverted = message -> false;
   private Duration backOff = Duration.ofHours(1);
   private final Diversion diversion =
@@ -55,13 +58,13 @@ class JoinedQueuesTest {
           throw new AssertionError("a batch diverts nothing itself");
         }
       };
-  private final Batching batches =
-      new BatchesAcrossKeys(
+  private final HandlerCallBatcher batches =
+      new MultiKeyBatcher(
           4,
           steps,
-          new Diversions(List.of(diversion)),
+          new DiversionChain(List.of(diversion)),
           gate,
-          new EarlierDeliveries(),
+          new RedeliveryTracker(),
           n -> backOff);
 
   @AfterEach
@@ -77,19 +80,19 @@ class JoinedQueuesTest {
     return messages;
   }
 
-  private Call unfilled() {
+  private HandlerInvocation unfilled() {
     KeyQueue queue = Objects.requireNonNull(steps.readyKeys().take(false));
     steps.readyKeys().onQueueRunEnded(queue.usesFailingKeySlot);
-    return new Call(queue, Objects.requireNonNull(scheduler.front(queue)));
+    return new HandlerInvocation(queue, Objects.requireNonNull(scheduler.front(queue)));
   }
 
-  private Call next() {
-    Call call = unfilled();
+  private HandlerInvocation next() {
+    HandlerInvocation call = unfilled();
     batches.fillBatch(call);
     return call;
   }
 
-  private static String keys(Call call) {
+  private static String keys(HandlerInvocation call) {
     return call.messages().stream().map(one -> one.delivery.key()).collect(Collectors.joining());
   }
 
@@ -102,10 +105,10 @@ class JoinedQueuesTest {
     return calls;
   }
 
-  private void fail(Call call, Exception failure, boolean counts) {
+  private void fail(HandlerInvocation call, Exception failure, boolean counts) {
     assertTrue(call.firstMessage.tryBeginWork());
     assertTrue(batches.tryHandleFailure(call, failure, counts));
-    steps.releaseJoinedQueues(call);
+    steps.releaseOtherQueuesInBatch(call);
     assertEquals(0, lane.runningCount());
   }
 
@@ -149,10 +152,10 @@ class JoinedQueuesTest {
   @Test
   void aFinishedMessageJoinsNoBatch() {
     List<InFlightMessage> messages = arrive("abccd");
-    messages.get(1).finish(Ending.STORED);
-    messages.get(2).finish(Ending.STORED);
+    messages.get(1).finish(ProcessingOutcome.STORED);
+    messages.get(2).finish(ProcessingOutcome.STORED);
 
-    Call call = next();
+    HandlerInvocation call = next();
 
     assertEquals(List.of(messages.get(0), messages.get(3), messages.get(4)), call.messages());
   }
@@ -160,7 +163,7 @@ class JoinedQueuesTest {
   @Test
   void aMessageOfALaterAssignmentJoinsNoBatchOfAnEarlierOne() {
     arrive("ab");
-    scheduler.add(Arrivals.of(new LaneMessages(0), "b", 0));
+    scheduler.add(Arrivals.of(new AssignedLaneState(0), "b", 0));
 
     assertEquals(List.of("ab"), calls());
   }
@@ -192,15 +195,15 @@ class JoinedQueuesTest {
     arrive("f");
 
     assertEquals(List.of("fbcd"), calls());
-    assertEquals(2, lane.keyCountAtGate.get());
+    assertEquals(2, lane.keysAwaitingAdmission.get());
   }
 
   @Test
   void duringAnOutageAFewMessagesAreTriedAloneAndTheOthersWaitForASuccess() {
     beginOutage();
     List<InFlightMessage> messages = arrive("abcdefgh");
-    Call first = next();
-    Call second = next();
+    HandlerInvocation first = next();
+    HandlerInvocation second = next();
 
     fail(first, postponed, true);
     fail(second, postponed, true);
@@ -209,7 +212,7 @@ class JoinedQueuesTest {
 
     batches.onCallSucceeded();
     assertFalse(messages.get(1).attempts.blocksKey());
-    Call released = next();
+    HandlerInvocation released = next();
     assertEquals("bcef", keys(released));
     assertEquals(List.of("gh"), calls());
 
@@ -237,7 +240,7 @@ class JoinedQueuesTest {
   void aPostponedBatchOfARevokedLaneWaitsForNoBackOff() {
     beginOutage();
     arrive("abcd");
-    Call call = next();
+    HandlerInvocation call = next();
     lane.close();
 
     assertTrue(batches.tryHandleFailure(call, postponed, true));

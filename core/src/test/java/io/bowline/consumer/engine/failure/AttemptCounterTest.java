@@ -8,8 +8,8 @@ import io.bowline.consumer.MemoryAttempts;
 import io.bowline.consumer.engine.handling.AttemptNotRecorded;
 import io.bowline.consumer.engine.handling.ClaimBusy;
 import io.bowline.consumer.engine.held.Arrivals;
-import io.bowline.consumer.engine.held.Call;
-import io.bowline.consumer.engine.held.LaneMessages;
+import io.bowline.consumer.engine.held.AssignedLaneState;
+import io.bowline.consumer.engine.held.HandlerInvocation;
 import io.bowline.retry.Retry;
 import java.time.Duration;
 import java.util.Map;
@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 /** What is forgiven: {@link ConsumerAttemptsTest} has the rest. */
 class AttemptCounterTest {
   private final MemoryAttempts store = new MemoryAttempts();
-  private final Call call = Arrivals.call(Arrivals.stamped(new LaneMessages(0), "m"));
+  private final HandlerInvocation call =
+      Arrivals.call(Arrivals.stamped(new AssignedLaneState(0), "m"));
   private final AttemptCounter attempts = new AttemptCounter(store, Retry.attempts(3), "billing");
 
   @Test

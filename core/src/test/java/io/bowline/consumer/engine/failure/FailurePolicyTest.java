@@ -6,14 +6,14 @@ import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.consumer.Unprocessable;
-import io.bowline.consumer.engine.failure.Disposition.DeadLetter;
-import io.bowline.consumer.engine.failure.Disposition.Hold;
-import io.bowline.consumer.engine.failure.Disposition.Park;
-import io.bowline.consumer.engine.failure.Disposition.TryAgain;
-import io.bowline.consumer.engine.handling.FailureClasses;
+import io.bowline.consumer.engine.failure.FailureDisposition.DeadLetter;
+import io.bowline.consumer.engine.failure.FailureDisposition.Park;
+import io.bowline.consumer.engine.failure.FailureDisposition.RetryIndefinitely;
+import io.bowline.consumer.engine.failure.FailureDisposition.TryAgain;
+import io.bowline.consumer.engine.handling.HandlerFailureClassifier;
 import io.bowline.consumer.engine.held.Arrivals;
+import io.bowline.consumer.engine.held.AssignedLaneState;
 import io.bowline.consumer.engine.held.InFlightMessage;
-import io.bowline.consumer.engine.held.LaneMessages;
 import io.bowline.message.Received;
 import io.bowline.message.Received.Origin;
 import io.bowline.message.Undecodable;
@@ -26,8 +26,9 @@ class FailurePolicyTest {
   private final Retry retry = Retry.attempts(3).backoff(ofMillis(100), ofSeconds(30)).jitter(0);
   private final Random random = new Random(1);
   private final FailurePolicy withDeadLetters =
-      new FailurePolicy(retry, FailureClasses.DEFAULT, true);
-  private final FailurePolicy without = new FailurePolicy(retry, FailureClasses.DEFAULT, false);
+      new FailurePolicy(retry, HandlerFailureClassifier.DEFAULT, true);
+  private final FailurePolicy without =
+      new FailurePolicy(retry, HandlerFailureClassifier.DEFAULT, false);
 
   @Test
   void aFailureIsTriedAgainUpToTheLimit() {
@@ -50,7 +51,8 @@ class FailurePolicyTest {
   void anUnprocessableMessageIsNotRetried() {
     Unprocessable failure = new Unprocessable("no such bean");
     assertEquals(new DeadLetter(), withDeadLetters.dispositionAfterFailures(1, failure, random));
-    assertEquals(new Hold(ofSeconds(30)), without.dispositionAfterFailures(1, failure, random));
+    assertEquals(
+        new RetryIndefinitely(ofSeconds(30)), without.dispositionAfterFailures(1, failure, random));
   }
 
   @Test
@@ -58,15 +60,18 @@ class FailurePolicyTest {
     Received message = Received.of(new Origin("t", 0, "1", "t/0/1"), null, Map.of(), new byte[0]);
     Undecodable failure = new Undecodable(message, "no bean");
     assertEquals(new DeadLetter(), withDeadLetters.dispositionAfterFailures(1, failure, random));
-    assertEquals(new Hold(ofSeconds(30)), without.dispositionAfterFailures(1, failure, random));
+    assertEquals(
+        new RetryIndefinitely(ofSeconds(30)), without.dispositionAfterFailures(1, failure, random));
   }
 
   @Test
   void withoutDeadLettersItIsHeldForEver() {
     assertEquals(
-        new Hold(ofSeconds(30)), without.dispositionAfterFailures(3, new Exception(), random));
+        new RetryIndefinitely(ofSeconds(30)),
+        without.dispositionAfterFailures(3, new Exception(), random));
     assertEquals(
-        new Hold(ofSeconds(30)), without.dispositionAfterFailures(9_999, new Exception(), random));
+        new RetryIndefinitely(ofSeconds(30)),
+        without.dispositionAfterFailures(9_999, new Exception(), random));
   }
 
   @Test
@@ -77,12 +82,13 @@ class FailurePolicyTest {
 
   @Test
   void aKeyIsParkedOnlyInPlaceOfADeadLetter() {
-    InFlightMessage message = Arrivals.of(new LaneMessages(0), "a", 0);
+    InFlightMessage message = Arrivals.of(new AssignedLaneState(0), "a", 0);
     Unprocessable fatal = new Unprocessable("no such bean");
     assertEquals(new Park(), withDeadLetters.chooseDisposition(message, fatal, true, true, random));
     assertEquals(
         new DeadLetter(), withDeadLetters.chooseDisposition(message, fatal, true, false, random));
     assertEquals(
-        new Hold(ofSeconds(30)), without.chooseDisposition(message, fatal, true, true, random));
+        new RetryIndefinitely(ofSeconds(30)),
+        without.chooseDisposition(message, fatal, true, true, random));
   }
 }

@@ -8,7 +8,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.Numbers;
 import io.bowline.gap.Gap;
 import io.bowline.gap.Gap.State;
-import io.bowline.gap.engine.ArrivalKind;
+import io.bowline.gap.engine.SequenceCheckResult;
 import io.bowline.message.Stamp;
 import io.bowline.message.StampCodec;
 import io.bowline.message.engine.Digest;
@@ -119,24 +119,24 @@ class GapMetersTest {
 
   @Test
   void noMoreGapsAreShownThanIsBoundAndAllAreCounted() {
-    GapView view = new GapView(Clock.fixed(NOW.plusSeconds(90), ZoneOffset.UTC));
+    OpenGapView view = new OpenGapView(Clock.fixed(NOW.plusSeconds(90), ZoneOffset.UTC));
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 1, 0);
     List<Gap> many = new ArrayList<>();
-    for (int i = 0; i <= GapView.MAX_LISTED_GAPS; i++) {
+    for (int i = 0; i <= OpenGapView.MAX_LISTED_GAPS; i++) {
       many.add(new Gap(chain, 3L * i + 1, 3L * i + 2, List.of(), NOW.plusSeconds(i), State.GAP));
     }
     view.setSequenceGaps(many);
-    assertEquals(many.subList(0, GapView.MAX_LISTED_GAPS), view.gaps());
+    assertEquals(many.subList(0, OpenGapView.MAX_LISTED_GAPS), view.gaps());
     assertEquals(2.0 * many.size(), view.missingMessageCount());
     assertEquals(90, view.oldestGapAgeSeconds());
   }
 
   @Test
   void noMoreDismissalsWaitThanIsBound() {
-    GapView view = new GapView(Clock.systemUTC());
+    OpenGapView view = new OpenGapView(Clock.systemUTC());
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 1, 0);
     Gap gap = new Gap(chain, 1, 1, List.of(), NOW, State.GAP);
-    for (int i = 0; i < GapView.MAX_PENDING_DISMISSALS; i++) {
+    for (int i = 0; i < OpenGapView.MAX_PENDING_DISMISSALS; i++) {
       assertTrue(!view.requestDismissal(gap, "r").isDone());
     }
     assertTrue(view.requestDismissal(gap, "r").isCompletedExceptionally());
@@ -150,8 +150,8 @@ class GapMetersTest {
   void withoutARegistryNothingIsKept() {
     GapMeters none = new GapMeters(new MeterSet(null), Tags.empty());
     none.countGarbledStamp();
-    none.countArrival(ArrivalKind.DUPLICATE);
-    none.registerGauges(new GapView(Clock.systemUTC()));
+    none.countSequenceAnomaly(SequenceCheckResult.DUPLICATE);
+    none.registerGauges(new OpenGapView(Clock.systemUTC()));
     Gap.Chain chain = new Gap.Chain("orders", "billing", "shop", 1, 0);
     none.countGap(new Gap(chain, 1, 1, List.of(), NOW, State.GAP));
     assertEquals(List.of(), registry.getMeters());

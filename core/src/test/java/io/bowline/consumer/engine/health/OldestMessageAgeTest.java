@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.consumer.engine.held.Arrivals;
-import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.id.UuidV7Ids;
 import io.bowline.retry.SteadyClock;
@@ -24,7 +24,7 @@ class OldestMessageAgeTest {
 
   private final AtomicLong nanos = new AtomicLong();
   private final OldestMessageAge age = new OldestMessageAge(new SteadyClock(NOW, nanos::get));
-  private final HeldMessages held = new HeldMessages();
+  private final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
 
   private static String idOf(Instant time) {
     return new UuidV7Ids(Clock.fixed(time, ZoneOffset.UTC), new Random(1)).next();

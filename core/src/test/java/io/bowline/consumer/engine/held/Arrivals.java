@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
 public final class Arrivals {
   private Arrivals() {}
 
-  public static InFlightMessage of(LaneMessages lane, @Nullable String key, int bytes) {
+  public static InFlightMessage of(AssignedLaneState lane, @Nullable String key, int bytes) {
     return of(lane, key, bytes, finished -> {});
   }
 
   public static InFlightMessage of(
-      LaneMessages lane, @Nullable String key, Consumer<InFlightMessage> finished) {
+      AssignedLaneState lane, @Nullable String key, Consumer<InFlightMessage> finished) {
     return of(lane, key, 0, finished);
   }
 
   /** One with this message id in its stamp. */
-  public static InFlightMessage stamped(LaneMessages lane, String id) {
+  public static InFlightMessage stamped(AssignedLaneState lane, String id) {
     Map<String, String> headers =
         Map.of(StampCodec.HEADER, StampCodec.write(new Stamp(id, "shop", 1, null)));
     Written delivery = new Written(lane.lane, null, headers, new byte[0], "0");
@@ -34,7 +34,7 @@ public final class Arrivals {
   }
 
   private static InFlightMessage of(
-      LaneMessages lane, @Nullable String key, int bytes, Consumer<InFlightMessage> finished) {
+      AssignedLaneState lane, @Nullable String key, int bytes, Consumer<InFlightMessage> finished) {
     Written delivery = new Written(lane.lane, key, Map.of(), new byte[bytes], "0");
     Origin origin = new Origin("orders", lane.lane, "0", "id");
     Received message = Received.of(origin, key, delivery.headers(), delivery.body());
@@ -42,7 +42,7 @@ public final class Arrivals {
   }
 
   /** A call with this message alone, in a queue of its own. */
-  public static Call call(InFlightMessage message) {
-    return new Call(new KeyQueue(null, message.lane), message);
+  public static HandlerInvocation call(InFlightMessage message) {
+    return new HandlerInvocation(new KeyQueue(null, message.lane), message);
   }
 }

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class KeyQueueTest {
-  private final LaneMessages lane = new LaneMessages(0);
+  private final AssignedLaneState lane = new AssignedLaneState(0);
   private final KeyQueue queue = new KeyQueue(null, lane);
 
   @Test

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class KeySchedulerTest {
   private final KeyScheduler scheduler = new KeyScheduler(1);
-  private final LaneMessages lane = new LaneMessages(0);
+  private final AssignedLaneState lane = new AssignedLaneState(0);
 
   @Test
   void oneKeyIsOneLineInTheOrderOfArrival() {
@@ -54,7 +54,7 @@ class KeySchedulerTest {
     KeyQueue queue = scheduler.add(running).orElseThrow();
     scheduler.add(Arrivals.of(lane, "a", 0));
     lane.close();
-    InFlightMessage fresh = Arrivals.of(new LaneMessages(0), "a", 0);
+    InFlightMessage fresh = Arrivals.of(new AssignedLaneState(0), "a", 0);
     assertEquals(Optional.empty(), scheduler.add(fresh));
     assertSame(running, scheduler.front(queue));
     scheduler.removeFront(queue);
@@ -214,7 +214,7 @@ class KeySchedulerTest {
     KeyQueue queue = scheduler.add(Arrivals.of(lane, "a", 0)).orElseThrow();
     int pause = scheduler.pause(queue).orElseThrow();
     lane.close();
-    assertSame(queue, scheduler.add(Arrivals.of(new LaneMessages(0), "a", 0)).orElseThrow());
+    assertSame(queue, scheduler.add(Arrivals.of(new AssignedLaneState(0), "a", 0)).orElseThrow());
     assertFalse(scheduler.resume(queue, pause));
     assertEquals(OptionalInt.empty(), scheduler.pause(queue));
   }
@@ -238,7 +238,7 @@ class KeySchedulerTest {
   void aBatchIsTheFrontOfItsKeyWithinTheLimitsAndFromOneLane() {
     InFlightMessage first = Arrivals.of(lane, "a", 0);
     InFlightMessage second = Arrivals.of(lane, "a", 0);
-    InFlightMessage ofOtherLane = Arrivals.of(new LaneMessages(1), "a", 0);
+    InFlightMessage ofOtherLane = Arrivals.of(new AssignedLaneState(1), "a", 0);
     List<KeyQueue> idle =
         scheduler.add(List.of(first, second, ofOtherLane, Arrivals.of(lane, "a", 0)));
     first.sizeBytes = 10;
@@ -269,7 +269,7 @@ class KeySchedulerTest {
   void aMessageThatFinishedInABatchIsNotHandledAgain() {
     InFlightMessage[] works = works(3);
     KeyQueue queue = queue(works);
-    works[1].finish(Ending.HANDLED);
+    works[1].finish(ProcessingOutcome.HANDLED);
     assertSame(works[2], scheduler.advanceToNextMessage(queue));
   }
 

@@ -27,7 +27,7 @@ final class SchedulerModel {
   private final String name;
   private final StringBuilder trace = new StringBuilder();
   private final KeyScheduler scheduler = new KeyScheduler(1);
-  private final HeldMessages held = new HeldMessages();
+  private final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
   private final Lane[] lanes = new Lane[LANES];
   private final Map<InFlightMessage, Sent> works = new HashMap<>();
   private final List<KeyQueue> runnable = new ArrayList<>();
@@ -85,7 +85,7 @@ final class SchedulerModel {
     must(held.messageCount() == 0, "nothing is held");
     must(runnable.isEmpty() && busy.isEmpty() && pauses.isEmpty(), "no queue is left over");
     for (String key : effects.keySet()) {
-      boolean idle = scheduler.add(Arrivals.of(new LaneMessages(0), key, 0)).isPresent();
+      boolean idle = scheduler.add(Arrivals.of(new AssignedLaneState(0), key, 0)).isPresent();
       must(idle, "key " + key + " is idle");
     }
   }
@@ -248,7 +248,7 @@ final class SchedulerModel {
     }
     int number = List.of(lanes).indexOf(lane);
     trace.append(inOrder ? "gives away " : "loses ").append(number).append('\n');
-    List<LaneMessages> leaving = held.removeLanes(Set.of(number));
+    List<AssignedLaneState> leaving = held.removeLanes(Set.of(number));
     if (inOrder) {
       for (Busy at : List.copyOf(busy)) {
         if (leaving.contains(at.inFlight.lane) && random.nextBoolean()) {

@@ -4,14 +4,14 @@ package io.bowline.consumer.engine.stored;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.consumer.TroubledRetryStore;
-import io.bowline.consumer.engine.admission.Gate;
-import io.bowline.consumer.engine.handling.HandlerThreads;
-import io.bowline.consumer.engine.handling.QueueSteps;
-import io.bowline.consumer.engine.held.HeldMessages;
+import io.bowline.consumer.engine.admission.CallAdmissionGate;
+import io.bowline.consumer.engine.handling.HandlerThreadPool;
+import io.bowline.consumer.engine.handling.KeyQueueOperations;
+import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
 import io.bowline.consumer.engine.held.InFlightMessage;
 import io.bowline.consumer.engine.held.KeyQueue;
 import io.bowline.consumer.engine.held.KeyScheduler;
-import io.bowline.consumer.engine.held.ReadyKeys;
+import io.bowline.consumer.engine.held.ReadyKeyDispatcher;
 import io.bowline.machine.Machine;
 import io.bowline.retry.SteadyClock;
 import io.bowline.retrystore.RetryQueues;
@@ -23,7 +23,7 @@ import io.bowline.retrystore.RetryQueues.Wait;
 import io.bowline.retrystore.StoredKeys;
 import io.bowline.retrystore.StoredMessage;
 import io.bowline.retrystore.StoredMessage.Content;
-import io.bowline.retrystore.engine.Envelope;
+import io.bowline.retrystore.engine.RetryEnvelopeCodec;
 import io.bowline.transport.ManualMachine;
 import io.bowline.transport.ScriptedSubscription.Written;
 import io.bowline.transport.ScriptedTransport;
@@ -48,12 +48,12 @@ final class SteppedMember implements AutoCloseable {
   final TroubledRetryStore store = new TroubledRetryStore();
   final RetryQueues otherMember = store.intact.queues("orders", "billing");
   final ManualMachine machine = new ManualMachine();
-  final HeldMessages held = new HeldMessages();
-  final QueueSteps steps =
-      new QueueSteps(
+  final ConsumerMessageBuffer held = new ConsumerMessageBuffer();
+  final KeyQueueOperations steps =
+      new KeyQueueOperations(
           new KeyScheduler(1),
-          new ReadyKeys(100, false),
-          new HandlerThreads(Machine.REAL, "test", 1, Thread::new));
+          new ReadyKeyDispatcher(100, false),
+          new HandlerThreadPool(Machine.REAL, "test", 1, Thread::new));
 
   /** The texts of the messages that may be acknowledged to the broker. */
   final List<String> finished = new CopyOnWriteArrayList<>();
@@ -61,27 +61,28 @@ final class SteppedMember implements AutoCloseable {
   /** The texts of the stored messages that were counted as processed. */
   final List<String> counted = new CopyOnWriteArrayList<>();
 
-  final StoreParts parts;
-  final KnownLanes lanes;
+  final RetryStoreComponents parts;
+  final RetryKeyCacheLoader lanes;
 
   /** The store has room for 3 keys, 1 of them parked, and 5 messages; 2 keys are leased at once. */
   SteppedMember() {
-    StoreSettings settings = new StoreSettings(store, Duration.ZERO, 3, 5, 1, HOUR);
+    RetryStoreSettings settings = new RetryStoreSettings(store, Duration.ZERO, 3, 5, 1, HOUR);
     SteadyClock clock = machine.clock();
     parts =
-        new StoreParts(
+        new RetryStoreComponents(
             "billing",
             settings,
             store.queues("orders", "billing"),
-            new StoreState("test", settings, store.keys("orders", "billing"), clock),
+            new RetryStoreMonitor("test", settings, store.keys("orders", "billing"), clock),
             () -> new Limits(2, 3, 1 << 20),
             new ScriptedTransport(),
-            new Gate("test", null, null, null, clock::nanos, steps.threads()::runAfter),
+            new CallAdmissionGate(
+                "test", null, null, null, clock::nanos, steps.threads()::runAfter),
             machine,
             clock,
             removed -> counted.add(removed.message.text()),
             failure -> {});
-    lanes = new KnownLanes(parts.queues(), parts.state(), clock);
+    lanes = new RetryKeyCacheLoader(parts.queues(), parts.state(), clock);
   }
 
   /** Lets time pass for the member and for the store. */
@@ -113,7 +114,7 @@ final class SteppedMember implements AutoCloseable {
     Written delivery = delivery(0, text);
     return new Content(
         delivery.asReceived().id(),
-        Envelope.of(delivery, value -> new byte[0]),
+        RetryEnvelopeCodec.encode(delivery, value -> new byte[0]),
         delivery.body(),
         0,
         0);

@@ -2,16 +2,16 @@
 package io.bowline.outbox.engine.lane;
 
 import io.bowline.message.Message;
-import io.bowline.move.engine.Placement;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.outbox.EmptyOutbox;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.Pending;
 import io.bowline.outbox.SeekableOutboxStore;
 import io.bowline.outbox.Standing;
-import io.bowline.outbox.engine.sending.OrderKey;
-import io.bowline.outbox.engine.sending.Rows;
+import io.bowline.outbox.engine.sending.OutboxRowAccessors;
+import io.bowline.outbox.engine.sending.RowOrderingKey;
 import io.bowline.sequence.SequenceKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -42,25 +42,26 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
 
   /** Has the placement of one topic. */
   public static final class Placements implements PlacementStore {
-    private List<Placement> all = List.of();
+    private List<TopicBrokerPlacement> all = List.of();
 
     @Override
-    public List<Placement> read(Placement.Owner owner) {
+    public List<TopicBrokerPlacement> read(TopicBrokerPlacement.GroupOrOutbox owner) {
       return all;
     }
 
     @Override
-    public List<Placement> readAll() {
+    public List<TopicBrokerPlacement> readAll() {
       return all;
     }
 
     @Override
-    public boolean compareAndSet(@Nullable Placement expected, Placement next) {
+    public boolean compareAndSet(
+        @Nullable TopicBrokerPlacement expected, TopicBrokerPlacement next) {
       all = List.of(next);
       return true;
     }
 
-    public void set(Placement.State state) {
+    public void set(TopicBrokerPlacement.MoveState state) {
       all = List.of(all.get(0).withState(state, null));
     }
   }
@@ -102,7 +103,7 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
   }
 
   public List<String> texts() {
-    return rows.stream().map(Rows::messageId).toList();
+    return rows.stream().map(OutboxRowAccessors::messageId).toList();
   }
 
   public void leaseTo(String relay) {
@@ -201,8 +202,8 @@ public final class OneLaneOutbox extends EmptyOutbox implements SeekableOutboxSt
   @Override
   public boolean park(LaneLease holder, OutboxRow first, String reason) {
     if (holder.equals(lease)) {
-      parked.add(Rows.messageId(first));
-      rows.removeIf(row -> OrderKey.of(row).equals(OrderKey.of(first)));
+      parked.add(OutboxRowAccessors.messageId(first));
+      rows.removeIf(row -> RowOrderingKey.of(row).equals(RowOrderingKey.of(first)));
     }
     return holder.equals(lease);
   }

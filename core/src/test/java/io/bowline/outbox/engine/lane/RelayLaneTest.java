@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.outbox.engine.lane.RowAttempts.RowAttempt;
-import io.bowline.outbox.engine.reading.LaneReader;
-import io.bowline.outbox.engine.reading.Request;
-import io.bowline.outbox.engine.sending.Destination;
+import io.bowline.outbox.engine.lane.RowSendDispatcher.RowSendAttempt;
+import io.bowline.outbox.engine.reading.OutboxBatchReader;
+import io.bowline.outbox.engine.reading.OutboxReadRequest;
 import io.bowline.outbox.engine.sending.NoNumber;
-import io.bowline.outbox.engine.sending.Sending;
+import io.bowline.outbox.engine.sending.RelayDestination;
+import io.bowline.outbox.engine.sending.StartedRowSend;
 import io.bowline.transport.ScriptedTransport.Sent;
 import java.time.Duration;
 import java.util.List;
@@ -205,7 +205,7 @@ final class RelayLaneTest {
   void aRowThatIsNotWantedCancelsTheRestOfItsRun() {
     outbox.append("a1", "a2");
     relay.renew();
-    List<RowAttempt> run = relay.attemptsOfARun();
+    List<RowSendAttempt> run = relay.attemptsOfARun();
     relay.advance(SteppedRelay.LEASE);
     assertFalse(run.get(0).shouldStillSend());
     relay.renew();
@@ -218,8 +218,8 @@ final class RelayLaneTest {
   void aRowThatFailsBeforeTheProducerHasItCancelsTheRestOfItsRun() {
     outbox.append("a1", "a2");
     relay.renew();
-    List<RowAttempt> run = relay.attemptsOfARun();
-    run.get(0).watchResult(Sending.failed(new NoNumber()));
+    List<RowSendAttempt> run = relay.attemptsOfARun();
+    run.get(0).watchResult(StartedRowSend.failed(new NoNumber()));
 
     assertFalse(run.get(1).shouldStillSend());
     assertTrue(
@@ -322,7 +322,7 @@ final class RelayLaneTest {
   }
 
   private void stall() {
-    relay.advance(Duration.ofNanos(Destination.STALLED_AFTER_NANOS + 1));
+    relay.advance(Duration.ofNanos(RelayDestination.STALLED_AFTER_NANOS + 1));
     relay.renew();
     assertEquals(
         1,
@@ -342,7 +342,7 @@ final class RelayLaneTest {
     stall();
     readPastFromTheStart();
     outbox.append("b1");
-    LaneReader reader = relay.reader(outbox, List.of(relay.lane));
+    OutboxBatchReader reader = relay.reader(outbox, List.of(relay.lane));
     relay.advance(MOMENT);
     assertTrue(reader.readAndDeliverRows(Assertions::fail).hasRows());
     relay.run();
@@ -411,7 +411,7 @@ final class RelayLaneTest {
     readPast();
     Sent passed = relay.next("b1");
     outbox.append("c1");
-    Request request = Objects.requireNonNull(relay.lane.pendingRequest());
+    OutboxReadRequest request = Objects.requireNonNull(relay.lane.pendingRequest());
     relay.advance(MOMENT);
     relay.confirm(passed);
     assertFalse(outbox.texts().contains("b1"));

@@ -3,10 +3,10 @@ package io.bowline.outbox.engine.lane;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.bowline.outbox.engine.deleting.ConfirmedNumbers;
-import io.bowline.outbox.engine.sending.RowSender;
-import io.bowline.outbox.engine.sending.Sending;
-import io.bowline.outbox.engine.store.StoreAdapter;
+import io.bowline.outbox.engine.deleting.SentLaneNumberRecorder;
+import io.bowline.outbox.engine.sending.OutboxRowSender;
+import io.bowline.outbox.engine.sending.StartedRowSend;
+import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.engine.RelayProducer;
 import java.lang.reflect.Proxy;
@@ -23,14 +23,14 @@ final class RowSenderTest {
     relay.outbox.append("a1", "a2");
     relay.renew();
     ProducerBuilder builder = new ProducerBuilder(relay.broker.connected(), "trades");
-    RowSender sender =
-        new RowSender(
+    OutboxRowSender sender =
+        new OutboxRowSender(
             relay.outbox,
             builder,
             throwing(),
-            new ConfirmedNumbers(new StoreAdapter(relay.outbox), () -> 0));
+            new SentLaneNumberRecorder(new RelayStoreAdapter(relay.outbox), () -> 0));
 
-    List<Sending> results = sender.sendWithoutBlocking(List.copyOf(relay.attemptsOfARun()));
+    List<StartedRowSend> results = sender.sendWithoutBlocking(List.copyOf(relay.attemptsOfARun()));
 
     assertEquals(
         List.of(true, true),

@@ -4,31 +4,31 @@ package io.bowline.outbox.engine.lane;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.message.Message;
-import io.bowline.move.engine.RelayHold;
+import io.bowline.move.engine.RelayBrokerChangeHold;
 import io.bowline.outbox.LaneLease;
 import io.bowline.outbox.LanePages;
 import io.bowline.outbox.LaneRead;
 import io.bowline.outbox.LaneSeek;
 import io.bowline.outbox.OutboxRow;
 import io.bowline.outbox.OutboxStore;
-import io.bowline.outbox.engine.deleting.BatchedDeletes;
-import io.bowline.outbox.engine.deleting.ConfirmedNumbers;
-import io.bowline.outbox.engine.lane.RowAttempts.RowAttempt;
-import io.bowline.outbox.engine.leases.RelayLeases;
-import io.bowline.outbox.engine.reading.LaneReader;
-import io.bowline.outbox.engine.reading.ReadPace;
-import io.bowline.outbox.engine.reading.Request;
-import io.bowline.outbox.engine.reading.Request.Answer;
-import io.bowline.outbox.engine.sending.BrokerContact;
-import io.bowline.outbox.engine.sending.Destination;
-import io.bowline.outbox.engine.sending.Destinations;
-import io.bowline.outbox.engine.sending.RowSender;
+import io.bowline.outbox.engine.deleting.ConfirmedRowDeleter;
+import io.bowline.outbox.engine.deleting.SentLaneNumberRecorder;
+import io.bowline.outbox.engine.lane.RowSendDispatcher.RowSendAttempt;
+import io.bowline.outbox.engine.leases.RelayLeaseCoordinator;
+import io.bowline.outbox.engine.reading.OutboxBatchReader;
+import io.bowline.outbox.engine.reading.OutboxReadRequest;
+import io.bowline.outbox.engine.reading.OutboxReadRequest.ReadResult;
+import io.bowline.outbox.engine.reading.OutboxReadScheduler;
+import io.bowline.outbox.engine.sending.OutboxRowSender;
+import io.bowline.outbox.engine.sending.RelayBrokerReachability;
+import io.bowline.outbox.engine.sending.RelayDestination;
+import io.bowline.outbox.engine.sending.RelayDestinationRegistry;
 import io.bowline.outbox.engine.sending.TestDestinations;
 import io.bowline.outbox.engine.store.RelayStore;
-import io.bowline.outbox.engine.store.StoreAdapter;
+import io.bowline.outbox.engine.store.RelayStoreAdapter;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.engine.RelayProducer;
-import io.bowline.producer.engine.send.RunPlace;
+import io.bowline.producer.engine.send.KeyPipelinePosition;
 import io.bowline.retry.Retry;
 import io.bowline.retry.SteadyClock;
 import io.bowline.transport.Await;
@@ -59,22 +59,22 @@ public final class SteppedRelay implements AutoCloseable {
       new ScriptedTransport().topic("orders", 1).identified().refusesInOrder();
   public final OneLaneOutbox outbox = new OneLaneOutbox();
   public final RelayLane lane;
-  public final RelayHold hold;
+  public final RelayBrokerChangeHold hold;
 
   private final AtomicLong nanos = new AtomicLong();
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final Queue<Runnable> handOvers = new ConcurrentLinkedQueue<>();
   private final RelayProducer producer;
-  private final RelayStore store = new StoreAdapter(outbox);
-  private final ReadPace pace = new ReadPace(Duration.ZERO, 0);
-  private final LeaseTerm term = new LeaseTerm(nanos::get);
-  private final RelayLog log = new RelayLog(outbox.name(), nanos::get);
-  private final RelayMemory memory;
-  private final Destinations destinations;
-  private final RowAttempts attempts;
-  private final BatchedDeletes deletes;
-  public final BrokerContact contact;
-  public final RelayLeases leases;
+  private final RelayStore store = new RelayStoreAdapter(outbox);
+  private final OutboxReadScheduler pace = new OutboxReadScheduler(Duration.ZERO, 0);
+  private final RelayLeaseValidity term = new RelayLeaseValidity(nanos::get);
+  private final RelayWarningLog log = new RelayWarningLog(outbox.name(), nanos::get);
+  private final RelayMemoryLimit memory;
+  private final RelayDestinationRegistry destinations;
+  private final RowSendDispatcher attempts;
+  private final ConfirmedRowDeleter deletes;
+  public final RelayBrokerReachability contact;
+  public final RelayLeaseCoordinator leases;
 
   public SteppedRelay() {
     this(false);
@@ -86,11 +86,11 @@ public final class SteppedRelay implements AutoCloseable {
     ProducerBuilder builder = new ProducerBuilder(connected, "trades");
     Retry retry = Retry.forever();
     producer = builder.openForRelay(retry, numbered);
-    hold = new RelayHold(connected, Optional.of(outbox.placements), outbox.name());
-    ConfirmedNumbers numbers = new ConfirmedNumbers(store, nanos::get);
-    RowSender sender = new RowSender(outbox, builder, producer, numbers);
+    hold = new RelayBrokerChangeHold(connected, Optional.of(outbox.placements), outbox.name());
+    SentLaneNumberRecorder numbers = new SentLaneNumberRecorder(store, nanos::get);
+    OutboxRowSender sender = new OutboxRowSender(outbox, builder, producer, numbers);
     destinations =
-        new Destinations(
+        new RelayDestinationRegistry(
             builder::lanesOf,
             retry,
             new SplittableRandom(1),
@@ -98,14 +98,14 @@ public final class SteppedRelay implements AutoCloseable {
             sender::sendWithoutBlocking,
             this::lookedUp,
             nanos::get);
-    memory = new RelayMemory(producer);
-    contact = new BrokerContact(connected, handOvers::add, LEASE, 0);
-    attempts = new RowAttempts(sender, destinations, contact, log, nanos::get);
-    deletes = new BatchedDeletes(numbers, tasks::add, nanos::get, pace::recordDeletion);
+    memory = new RelayMemoryLimit(producer);
+    contact = new RelayBrokerReachability(connected, handOvers::add, LEASE, 0);
+    attempts = new RowSendDispatcher(sender, destinations, contact, log, nanos::get);
+    deletes = new ConfirmedRowDeleter(numbers, tasks::add, nanos::get, pace::recordDeletion);
     lane = createLane(0);
     SteadyClock clock = new SteadyClock(Instant.EPOCH, nanos::get);
     leases =
-        new RelayLeases(
+        new RelayLeaseCoordinator(
             "relay",
             store,
             LEASE,
@@ -133,8 +133,8 @@ public final class SteppedRelay implements AutoCloseable {
         deletes,
         meters,
         log,
-        new LaneThreads(tasks::add, handOvers::add),
-        new LaneThreads(tasks::add, handOvers::add),
+        new RelayLaneExecutors(tasks::add, handOvers::add),
+        new RelayLaneExecutors(tasks::add, handOvers::add),
         nanos::get,
         () -> {});
   }
@@ -187,15 +187,15 @@ public final class SteppedRelay implements AutoCloseable {
         Objects.requireNonNull(lane.pendingRequest(), "the lane asks for no rows"), most);
   }
 
-  Runnable beginRead(Request request, int most) {
+  Runnable beginRead(OutboxReadRequest request, int most) {
     LaneSeek seek = request.seek();
     LaneRead read = new LaneRead(seek.lease(), seek.read().known(), 0, 1_000);
     LanePages pages =
         outbox.readFrom(
             List.of(new LaneSeek(read, seek.from(), seek.except(), seek.sum())), Long.MAX_VALUE);
     List<OutboxRow> rows = pages.rows().getOrDefault(seek.lease(), List.of());
-    Answer answer =
-        new Answer(
+    ReadResult answer =
+        new ReadResult(
             rows.stream().limit(most).toList(),
             rows.size() > most,
             pages.sums().get(seek.lease()),
@@ -218,9 +218,9 @@ public final class SteppedRelay implements AutoCloseable {
     return further;
   }
 
-  public LaneReader reader(OutboxStore store, List<RelayLane> lanes) {
-    return new LaneReader(
-        new StoreAdapter(store), lanes, pace, memory::isFull, Runnable::run, nanos::get);
+  public OutboxBatchReader reader(OutboxStore store, List<RelayLane> lanes) {
+    return new OutboxBatchReader(
+        new RelayStoreAdapter(store), lanes, pace, memory::isFull, Runnable::run, nanos::get);
   }
 
   public void useUpMemory() {
@@ -228,12 +228,13 @@ public final class SteppedRelay implements AutoCloseable {
   }
 
   /** All rows of the outbox as one run, which the lane does not know. */
-  List<RowAttempt> attemptsOfARun() {
+  List<RowSendAttempt> attemptsOfARun() {
     LaneLease lease = Objects.requireNonNull(lane.lease());
-    Destination destination = TestDestinations.one();
-    Iterator<RunPlace> places = RunPlace.ofRun(outbox.rows().size()).iterator();
+    RelayDestination destination = TestDestinations.one();
+    Iterator<KeyPipelinePosition> places =
+        KeyPipelinePosition.createPositions(outbox.rows().size()).iterator();
     return outbox.rows().stream()
-        .map(row -> attempts.new RowAttempt(lane, lease, row, places.next(), destination))
+        .map(row -> attempts.new RowSendAttempt(lane, lease, row, places.next(), destination))
         .toList();
   }
 
@@ -275,7 +276,7 @@ public final class SteppedRelay implements AutoCloseable {
   /** A message that the producer takes now would come after any that the relay has passed to it. */
   void assertNothingWasSent() throws InterruptedException {
     Message marker = Message.to("orders").text("marker");
-    var sending = producer.send(new RelayProducer.Numbered(marker, 0, false, null));
+    var sending = producer.send(new RelayProducer.NumberedMessage(marker, 0, false, null));
     next("marker").confirm();
     sending.result().join();
   }

@@ -15,14 +15,19 @@ public final class TestDestinations {
 
   private TestDestinations() {}
 
-  public static Destination one() {
-    return new Destination(
-        "t", 0, 1, RETRY, new SplittableRandom(1), new HandOvers(Runnable::run, rows -> List.of()));
+  public static RelayDestination one() {
+    return new RelayDestination(
+        "t",
+        0,
+        1,
+        RETRY,
+        new SplittableRandom(1),
+        new DestinationSendQueue(Runnable::run, rows -> List.of()));
   }
 
   /** Of topics with one lane. */
-  public static Destinations all() {
-    return new Destinations(
+  public static RelayDestinationRegistry all() {
+    return new RelayDestinationRegistry(
         topic -> 1,
         RETRY,
         new SplittableRandom(1),
@@ -32,13 +37,13 @@ public final class TestDestinations {
         () -> 0);
   }
 
-  public static OrderKey key(String name) {
-    return new OrderKey("t", name, 0);
+  public static RowOrderingKey key(String name) {
+    return new RowOrderingKey("t", name, 0);
   }
 
   /** A queue all of whose rows have the same destination. */
-  public static LaneQueue queue() {
-    Destination all = one();
-    return new LaneQueue(row -> all);
+  public static OutboxLaneQueue queue() {
+    RelayDestination all = one();
+    return new OutboxLaneQueue(row -> all);
   }
 }

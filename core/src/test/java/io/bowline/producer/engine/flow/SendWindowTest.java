@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.producer.engine.flow.SendWindow.Entry;
+import io.bowline.producer.engine.flow.SendWindow.EntryResult;
 import io.bowline.transport.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,11 +24,11 @@ import org.junit.jupiter.api.Test;
 
 class SendWindowTest {
   private final SendWindow window = new SendWindow(2, () -> 106); // 100 without reserve
-  private final WindowShare lane = WindowShare.ofFirstLane();
+  private final LaneWindowUsage lane = LaneWindowUsage.ofFirstLane();
 
   /** Asks for room on another thread, and returns once that waits. */
-  private FutureTask<Entry> waiting(int size) {
-    FutureTask<Entry> asked = new FutureTask<>(() -> window.enter(lane, size, Await.limit()));
+  private FutureTask<EntryResult> waiting(int size) {
+    FutureTask<EntryResult> asked = new FutureTask<>(() -> window.enter(lane, size, Await.limit()));
     Thread thread = new Thread(asked);
     thread.setDaemon(true);
     thread.start();
@@ -38,18 +38,18 @@ class SendWindowTest {
 
   @Test
   void messagesAreCounted() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(lane, 1, ZERO));
-    assertEquals(Entry.ENTERED, window.enter(lane, 1, ZERO));
-    assertEquals(Entry.FULL, window.enter(lane, 0, ZERO));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 1, ZERO));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 1, ZERO));
+    assertEquals(EntryResult.FULL, window.enter(lane, 0, ZERO));
     window.leave(lane, 1, false);
-    assertEquals(Entry.ENTERED, window.enter(lane, 0, ZERO));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 0, ZERO));
   }
 
   @Test
   void bytesAreCounted() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(lane, 60, ZERO));
-    assertEquals(Entry.SHARE_FULL, window.enter(lane, 41, ofMillis(1)));
-    assertEquals(Entry.ENTERED, window.enter(lane, 40, ZERO));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 60, ZERO));
+    assertEquals(EntryResult.SHARE_FULL, window.enter(lane, 41, ofMillis(1)));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 40, ZERO));
   }
 
   @Test
@@ -61,54 +61,54 @@ class SendWindowTest {
       assertTrue(shared.bytes() <= 1 << 20, () -> shared.bytes() + " bytes");
     }
     limit.set(2 << 20);
-    assertEquals(Entry.ENTERED, shared.tryEnter(lane, 10_000));
+    assertEquals(EntryResult.ENTERED, shared.tryEnter(lane, 10_000));
   }
 
   @Test
   void aLimitThatFallsBelowWhatAStalledTopicHoldsLeavesAReserveForOthers() {
     AtomicLong limit = new AtomicLong(8 << 20);
     SendWindow shared = new SendWindow(10_000, limit::get);
-    WindowShare healthy = WindowShare.ofFirstLane();
-    assertEquals(Entry.ENTERED, shared.tryEnter(lane, 7 << 20));
+    LaneWindowUsage healthy = LaneWindowUsage.ofFirstLane();
+    assertEquals(EntryResult.ENTERED, shared.tryEnter(lane, 7 << 20));
     limit.set(1 << 20);
     assertFalse(shared.tryEnter(lane, 1 << 20).hasEntered());
     for (int i = 0; i < 100; i++) {
       assertFalse(shared.tryEnter(lane, 1_000).hasEntered());
-      assertEquals(Entry.RESERVED, shared.tryEnter(healthy, 1_000));
+      assertEquals(EntryResult.RESERVED, shared.tryEnter(healthy, 1_000));
       shared.leave(healthy, 1_000, true);
     }
   }
 
   @Test
   void oneLargerThanAllBytesPassesAlone() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(lane, 1, ZERO));
-    assertEquals(Entry.FULL, window.enter(lane, 1_000, ZERO));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 1, ZERO));
+    assertEquals(EntryResult.FULL, window.enter(lane, 1_000, ZERO));
     window.leave(lane, 1, false);
-    assertEquals(Entry.ENTERED, window.enter(lane, 1_000, ZERO));
-    assertEquals(Entry.FULL, window.enter(lane, 0, ZERO));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 1_000, ZERO));
+    assertEquals(EntryResult.FULL, window.enter(lane, 0, ZERO));
     window.leave(lane, 1_000, false);
-    assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 100, ZERO));
   }
 
   @Test
   void aWaitingCallerEntersWhenThereIsRoom() throws InterruptedException, ExecutionException {
-    assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
-    FutureTask<Entry> asked = waiting(100);
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 100, ZERO));
+    FutureTask<EntryResult> asked = waiting(100);
     window.leave(lane, 100, false);
-    assertEquals(Entry.ENTERED, asked.get());
+    assertEquals(EntryResult.ENTERED, asked.get());
   }
 
   @Test
   void theWaitIsBounded() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 100, ZERO));
     long start = System.nanoTime();
-    assertEquals(Entry.SHARE_FULL, window.enter(lane, 1, ofMillis(50)));
+    assertEquals(EntryResult.SHARE_FULL, window.enter(lane, 1, ofMillis(50)));
     assertTrue(System.nanoTime() - start >= 50_000_000);
   }
 
   @Test
   void aVeryLongWaitDoesNotOverflow() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(lane, 1, ofSeconds(Long.MAX_VALUE)));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 1, ofSeconds(Long.MAX_VALUE)));
     assertFalse(window.awaitEmpty(ofSeconds(Long.MIN_VALUE)));
     window.leave(lane, 1, false);
     assertTrue(window.awaitEmpty(ofSeconds(Long.MAX_VALUE)));
@@ -116,18 +116,18 @@ class SendWindowTest {
 
   @Test
   void closingWakesWaitingCallersAndAdmitsNone() throws InterruptedException, ExecutionException {
-    assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
-    FutureTask<Entry> asked = waiting(100);
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 100, ZERO));
+    FutureTask<EntryResult> asked = waiting(100);
     window.close();
-    assertEquals(Entry.CLOSED, asked.get());
+    assertEquals(EntryResult.CLOSED, asked.get());
     window.leave(lane, 100, false);
-    assertEquals(Entry.CLOSED, window.enter(lane, 1, Await.limit()));
+    assertEquals(EntryResult.CLOSED, window.enter(lane, 1, Await.limit()));
   }
 
   @Test
   void heldMessagesAndBytesAreReported() {
-    assertEquals(Entry.ENTERED, window.tryEnter(lane, 60));
-    assertEquals(Entry.ENTERED, window.tryEnter(lane, 10));
+    assertEquals(EntryResult.ENTERED, window.tryEnter(lane, 60));
+    assertEquals(EntryResult.ENTERED, window.tryEnter(lane, 10));
     assertEquals(2, window.messages());
     assertEquals(70, window.bytes());
     window.close();
@@ -138,12 +138,13 @@ class SendWindowTest {
 
   @Test
   void bothBoundsHoldAtTheirLargest() {
-    SendWindow wide = new SendWindow(Window.MAX_MESSAGES, () -> Window.MAX_BYTES);
+    SendWindow wide =
+        new SendWindow(SendWindowLimits.MAX_MESSAGES, () -> SendWindowLimits.MAX_BYTES);
     int body = Integer.MAX_VALUE;
     long bodies = fill(wide, body);
-    assertEquals(Window.MAX_BYTES / body, bodies);
-    assertEquals(Window.MAX_MESSAGES - bodies, fill(wide, 0));
-    assertEquals(Window.MAX_MESSAGES, wide.messages());
+    assertEquals(SendWindowLimits.MAX_BYTES / body, bodies);
+    assertEquals(SendWindowLimits.MAX_MESSAGES - bodies, fill(wide, 0));
+    assertEquals(SendWindowLimits.MAX_MESSAGES, wide.messages());
     assertEquals(bodies * body, wide.bytes());
   }
 
@@ -151,23 +152,23 @@ class SendWindowTest {
   private static long fill(SendWindow window, int size) {
     long all = 0;
     for (long more = 1; more > 0; all += more) {
-      more = fill(window, size, WindowShare.ofFirstLane());
+      more = fill(window, size, LaneWindowUsage.ofFirstLane());
     }
     return all;
   }
 
-  private static WindowShare[] topicOf(int lanes) {
-    WindowShare first = WindowShare.ofFirstLane();
+  private static LaneWindowUsage[] topicOf(int lanes) {
+    LaneWindowUsage first = LaneWindowUsage.ofFirstLane();
     first.setTopicLaneCount(lanes);
-    return IntStream.range(0, lanes).mapToObj(first::ofLane).toArray(WindowShare[]::new);
+    return IntStream.range(0, lanes).mapToObj(first::ofLane).toArray(LaneWindowUsage[]::new);
   }
 
   /** Enters for these lanes in rotation, until none finds room; returns how often. */
-  private static long fill(SendWindow window, int size, WindowShare... lanes) {
+  private static long fill(SendWindow window, int size, LaneWindowUsage... lanes) {
     long entered = 0;
     for (long before = -1; entered > before; ) {
       before = entered;
-      for (WindowShare each : lanes) {
+      for (LaneWindowUsage each : lanes) {
         entered += window.tryEnter(each, size).hasEntered() ? 1 : 0;
       }
     }
@@ -177,7 +178,7 @@ class SendWindowTest {
   @Test
   void aThirdOfTheLanesOfATopicLeavesRoomForTheOthers() {
     SendWindow usual = new SendWindow(10_000, () -> 16 << 20);
-    WindowShare[] lanes = topicOf(64);
+    LaneWindowUsage[] lanes = topicOf(64);
     assertEquals(9_375, fill(usual, 1, Arrays.copyOfRange(lanes, 0, 21)));
     assertEquals(312, fill(usual, 1, Arrays.copyOfRange(lanes, 21, 64)));
   }
@@ -196,14 +197,14 @@ class SendWindowTest {
     for (int i = 0; i < 40; i++) {
       fill(usual, 1, topicOf(8));
     }
-    assertEquals(Entry.RESERVED, usual.tryEnter(lane, 1));
+    assertEquals(EntryResult.RESERVED, usual.tryEnter(lane, 1));
   }
 
   @Test
   void aTopicThatHasLeftTheReserveNoLongerReducesThePartOfOthers() {
     SendWindow usual = new SendWindow(10_000, () -> 16 << 20);
     fill(usual, 1, topicOf(16));
-    assertEquals(Entry.RESERVED, usual.tryEnter(lane, 1));
+    assertEquals(EntryResult.RESERVED, usual.tryEnter(lane, 1));
     usual.leave(lane, 1, true);
     assertEquals(312, fill(usual, 1, topicOf(16)));
   }
@@ -212,16 +213,16 @@ class SendWindowTest {
   void largeMessagesForManyLanesOfATopicLeaveRoomForAnotherTopic() {
     SendWindow usual = new SendWindow(10_000, () -> 16 << 20);
     assertEquals(31, fill(usual, 1 << 19, topicOf(64)));
-    assertEquals(Entry.RESERVED, usual.tryEnter(lane, 1 << 19));
+    assertEquals(EntryResult.RESERVED, usual.tryEnter(lane, 1 << 19));
   }
 
   @Test
   void leavingTheReserveMakesRoomInIt() {
     SendWindow small = new SendWindow(32, () -> 1_000);
-    assertEquals(30, fill(small, 1, WindowShare.ofFirstLane()));
+    assertEquals(30, fill(small, 1, LaneWindowUsage.ofFirstLane()));
     for (int i = 0; i < 3; i++) {
-      assertEquals(Entry.RESERVED, small.tryEnter(lane, 1));
-      assertEquals(Entry.SHARE_FULL, small.tryEnter(lane, 1));
+      assertEquals(EntryResult.RESERVED, small.tryEnter(lane, 1));
+      assertEquals(EntryResult.SHARE_FULL, small.tryEnter(lane, 1));
       small.leave(lane, 1, true);
     }
   }
@@ -252,7 +253,7 @@ class SendWindowTest {
   private int turnedAway(SendWindow from, int times) {
     int full = 0;
     for (int i = 0; i < times; i++) {
-      if (from.tryEnter(lane, 1) == Entry.ENTERED) {
+      if (from.tryEnter(lane, 1) == EntryResult.ENTERED) {
         from.leave(lane, 1, false);
       } else {
         full++;
@@ -265,10 +266,10 @@ class SendWindowTest {
     int entered = 0;
     for (int i = 0; i < times; i++) {
       try {
-        Entry entry = narrow.enter(lane, i % 700, Await.limit());
+        EntryResult entry = narrow.enter(lane, i % 700, Await.limit());
         if (entry.hasEntered()) {
           entered++;
-          narrow.leave(lane, i % 700, entry == Entry.RESERVED);
+          narrow.leave(lane, i % 700, entry == EntryResult.RESERVED);
         }
       } catch (InterruptedException e) {
         throw new AssertionError(e);
@@ -280,7 +281,7 @@ class SendWindowTest {
   @Test
   void emptinessIsAwaited() throws InterruptedException {
     assertTrue(window.awaitEmpty(ZERO));
-    assertEquals(Entry.ENTERED, window.enter(lane, 1, ZERO));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 1, ZERO));
     assertFalse(window.awaitEmpty(Duration.ofMillis(1)));
     CompletableFuture<Void> left = CompletableFuture.runAsync(() -> window.leave(lane, 1, false));
     assertTrue(window.awaitEmpty(Await.limit()));
@@ -289,7 +290,7 @@ class SendWindowTest {
 
   @Test
   void anInterruptEndsTheWait() throws InterruptedException {
-    assertEquals(Entry.ENTERED, window.enter(lane, 100, ZERO));
+    assertEquals(EntryResult.ENTERED, window.enter(lane, 100, ZERO));
     Thread.currentThread().interrupt();
     assertThrows(InterruptedException.class, () -> window.enter(lane, 1, Await.limit()));
   }

@@ -9,15 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.send.RunPlace;
-import io.bowline.producer.engine.send.SendAttempts;
+import io.bowline.producer.engine.send.KeyPipelinePosition;
+import io.bowline.producer.engine.send.SendAttemptTracker;
 import io.bowline.retry.Retry;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The queue of a key whose numbers a store hands out. */
 class AssignedNumbersTest {
-  private final KeyOptions rules = new KeyOptions(1, true);
+  private final KeySendSettings rules = new KeySendSettings(1, true);
   private final KeySendQueue stored = new KeySendQueue(0, rules);
   private boolean inFlight;
 
@@ -97,14 +97,14 @@ class AssignedNumbersTest {
 
   private LaneSend numbered(long drawn) {
     LaneSend send =
-        new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+        new LaneSend(Message.to("t").key("k"), "id", new SendAttemptTracker(Retry.forever(), 0), 0);
     send.keySequence = drawn;
     return send;
   }
 
   @Test
   void aKeyThatWasForgottenGoesOnExactly() {
-    KeySendQueues queues = new KeySendQueues(new KeyMemory(() -> 1), rules);
+    KeySendQueueCache queues = new KeySendQueueCache(new KeyStateMemoryLimiter(() -> 1), rules);
     KeyNumber first = queues.getOrCreate("a").continueWithStoredNumber(70);
     assertFalse(queues.getOrCreate("a").recordConfirm(first));
     for (String other : List.of("b", "c", "d")) {
@@ -120,7 +120,7 @@ class AssignedNumbersTest {
   void theNumberOfAFailedRowOfARunComesAgainAndNoEarlierOne() {
     confirmed(1);
     LaneSend failed = admitted(2);
-    failed.placeInRun = RunPlace.ofRun(2).get(0);
+    failed.pipelinePosition = KeyPipelinePosition.createPositions(2).get(0);
     stored.assignNumber(failed);
     stored.decrementInFlight();
     stored.releaseNumber(failed, Outcome.REJECTED);

@@ -4,13 +4,13 @@ package io.bowline.producer.engine.lane;
 import io.bowline.message.LaneNumber;
 import io.bowline.message.Message;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.send.SendAttempts;
+import io.bowline.producer.engine.send.SendAttemptTracker;
 import io.bowline.retry.Retry;
 import org.jspecify.annotations.Nullable;
 
 /** The numbers that a producer gives the messages of one lane, for tests of those who read them. */
 public final class ChainWriter {
-  private final LaneChain chain;
+  private final LaneSequenceAssigner chain;
 
   /** A message that was numbered. */
   public static final class Written {
@@ -23,13 +23,13 @@ public final class ChainWriter {
 
   /** A new chain. */
   public ChainWriter(int lane, long previousEpoch) {
-    chain = new LaneChain(lane, previousEpoch);
+    chain = new LaneSequenceAssigner(lane, previousEpoch);
   }
 
   /** A message is handed over. */
   public Written begin() {
     LaneSend send =
-        new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+        new LaneSend(Message.to("t").key("k"), "id", new SendAttemptTracker(Retry.forever(), 0), 0);
     send.stampedLaneNumber = chain.assignNumber(send);
     return new Written(send);
   }

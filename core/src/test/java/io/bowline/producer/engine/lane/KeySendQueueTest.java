@@ -12,7 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.send.SendAttempts;
+import io.bowline.producer.engine.send.SendAttemptTracker;
 import io.bowline.retry.Retry;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 class KeySendQueueTest {
-  private final KeySendQueue queue = new KeySendQueue(0, new KeyOptions(1, false));
+  private final KeySendQueue queue = new KeySendQueue(0, new KeySendSettings(1, false));
   private boolean inFlight;
   private final KeySendQueue pipelined =
-      new KeySendQueue(0, new KeyOptions(Integer.MAX_VALUE, false));
+      new KeySendQueue(0, new KeySendSettings(Integer.MAX_VALUE, false));
 
   private KeyNumber confirmed() {
     KeyNumber number = queue.nextNumber();
@@ -33,7 +33,7 @@ class KeySendQueueTest {
 
   private LaneSend send(KeySendQueue queue) {
     LaneSend send =
-        new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+        new LaneSend(Message.to("t").key("k"), "id", new SendAttemptTracker(Retry.forever(), 0), 0);
     inFlight = queue.startOrEnqueue(send);
     return send;
   }
@@ -229,11 +229,12 @@ class KeySendQueueTest {
 
   @Nested
   class NumbersThatWereSentBefore {
-    private final KeySendQueue drawn = new KeySendQueue(0, new KeyOptions(1, true));
+    private final KeySendQueue drawn = new KeySendQueue(0, new KeySendSettings(1, true));
 
     private LaneSend numbered(long number, boolean again) {
       LaneSend send =
-          new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+          new LaneSend(
+              Message.to("t").key("k"), "id", new SendAttemptTracker(Retry.forever(), 0), 0);
       send.keySequence = number;
       send.isResend = again;
       return send;

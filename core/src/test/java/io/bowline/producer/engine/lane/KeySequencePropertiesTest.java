@@ -9,7 +9,7 @@ import io.bowline.Seed;
 import io.bowline.message.Message;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.producer.Outcome;
-import io.bowline.producer.engine.send.SendAttempts;
+import io.bowline.producer.engine.send.SendAttemptTracker;
 import io.bowline.retry.Retry;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ class KeySequencePropertiesTest {
   private static final int HISTORIES = LONG ? 200_000 : 2_000;
   private static final int STEPS = 40;
   private static final long SEED = Seed.value();
-  private static final KeyOptions RULES = new KeyOptions(1, true);
+  private static final KeySendSettings RULES = new KeySendSettings(1, true);
 
   /** Reads the numbers of one producer, as a consumer does. */
   private static final class Reader {
@@ -94,7 +94,7 @@ class KeySequencePropertiesTest {
 
   private LaneSend admitted(KeySendQueue queue) {
     LaneSend send =
-        new LaneSend(Message.to("t").key("k"), "id", new SendAttempts(Retry.forever(), 0), 0);
+        new LaneSend(Message.to("t").key("k"), "id", new SendAttemptTracker(Retry.forever(), 0), 0);
     send.keySequence = drawn;
     assertFalse(queue.isNumberTooLow(send));
     assertTrue(queue.startOrEnqueue(send));

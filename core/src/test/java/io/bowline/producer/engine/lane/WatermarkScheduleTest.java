@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.LaneNumber;
 import io.bowline.message.LaneNumber.Range;
-import io.bowline.producer.engine.lane.WatermarkSchedule.Pace;
+import io.bowline.producer.engine.lane.WatermarkSchedule.WatermarkIntervals;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class WatermarkScheduleTest {
-  private static final Pace PACE = new Pace(10_000_000, 50_000_000);
+  private static final WatermarkIntervals PACE = new WatermarkIntervals(10_000_000, 50_000_000);
   private final WatermarkSchedule marks = new WatermarkSchedule();
   private long now = 1_000;
 
@@ -40,7 +40,7 @@ class WatermarkScheduleTest {
     now++;
     assertTrue(begins(2));
     assertEquals(30, PACE.maxIntervalMillis());
-    assertEquals(1, new Pace(10, 10).maxIntervalMillis());
+    assertEquals(1, new WatermarkIntervals(10, 10).maxIntervalMillis());
   }
 
   @Test

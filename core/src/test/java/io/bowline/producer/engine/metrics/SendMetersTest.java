@@ -29,7 +29,7 @@ final class SendMetersTest {
 
   @Test
   void eachOutcomeIsCountedWithItsTime() {
-    TopicMeters orders = meters.metersOfTopic("orders");
+    TopicSendMeters orders = meters.metersOfTopic("orders");
     Map.of(Outcome.CONFIRMED, 3, Outcome.REJECTED, 2, Outcome.UNKNOWN, 1)
         .forEach(
             (outcome, times) -> {
@@ -127,7 +127,7 @@ final class SendMetersTest {
     none.registerInFlightGauges(() -> 1, () -> 1);
     none.registerWindowGauges(1, () -> 1);
     none.recordWindowWait(1);
-    assertSame(TopicMeters.NONE, none.metersOfTopic("orders"));
+    assertSame(TopicSendMeters.NONE, none.metersOfTopic("orders"));
     none.metersOfTopic("orders").recordSend(Outcome.CONFIRMED, 1);
     none.metersOfTopic("orders").countRetry();
     none.metersOfTopic("orders").countReordering();

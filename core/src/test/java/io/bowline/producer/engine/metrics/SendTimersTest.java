@@ -52,8 +52,8 @@ final class SendTimersTest {
     return registry;
   }
 
-  private static SendObservations sends(ObservationRegistry registry) {
-    return new SendObservations(Telemetry.NONE.observations(registry), SHOP);
+  private static SendObservationFactory sends(ObservationRegistry registry) {
+    return new SendObservationFactory(Telemetry.NONE.observations(registry), SHOP);
   }
 
   /** Sends with each outcome, and one that has none yet. */
@@ -76,12 +76,12 @@ final class SendTimersTest {
   void theMetersAreThoseOfRealObservations(boolean timesActive) {
     IgnoredMeters[] ignored = timesActive ? new IgnoredMeters[0] : IgnoredMeters.values();
     SimpleMeterRegistry expected = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
-    SendObservations real = sends(metering(expected, ignored));
+    SendObservationFactory real = sends(metering(expected, ignored));
     send(topic -> Objects.requireNonNull(real.beginObservation(Message.to(topic).id("id-1"))));
     String recorded = expected.getMetersAsString();
 
     SimpleMeterRegistry actual = new SimpleMeterRegistry(SimpleConfig.DEFAULT, clock);
-    SendObservations timed = sends(metering(actual, ignored));
+    SendObservationFactory timed = sends(metering(actual, ignored));
     send(topic -> Objects.requireNonNull(timed.startTimersOnly(Message.to(topic))));
 
     assertFalse(timed.usesObservationRegistry());
@@ -100,7 +100,7 @@ final class SendTimersTest {
             config -> config.observationConvention(convention));
     for (Consumer<ObservationConfig> addition : additions) {
       ObservationRegistry registry = metering(new SimpleMeterRegistry());
-      SendObservations earlier = sends(registry);
+      SendObservationFactory earlier = sends(registry);
       assertFalse(earlier.usesObservationRegistry());
       addition.accept(registry.observationConfig());
       assertTrue(earlier.usesObservationRegistry());
@@ -111,7 +111,7 @@ final class SendTimersTest {
   @Test
   void metersThatWereRemovedAreRegisteredAgain() {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    SendObservations timed = sends(metering(meters));
+    SendObservationFactory timed = sends(metering(meters));
     Objects.requireNonNull(timed.startTimersOnly(Message.to("orders"))).onConfirmed(RECEIPT);
     meters.clear();
     Objects.requireNonNull(timed.startTimersOnly(Message.to("orders"))).onConfirmed(RECEIPT);
@@ -131,7 +131,7 @@ final class SendTimersTest {
   @Test
   void aFailingMeterRegistryDoesNotAffectASend() {
     SimpleMeterRegistry meters = new SimpleMeterRegistry();
-    SendObservations timed = sends(metering(meters));
+    SendObservationFactory timed = sends(metering(meters));
     SendObservation begun = Objects.requireNonNull(timed.startTimersOnly(Message.to("orders")));
     meters
         .config()

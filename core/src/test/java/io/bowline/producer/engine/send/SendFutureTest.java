@@ -28,7 +28,8 @@ final class SendFutureTest {
   private static final Receipt RECEIPT = new Receipt("id", "orders", 0, "17");
 
   private final PendingSend send =
-      new PendingSend(Message.to("orders"), "id", new SendAttempts(Retry.attempts(1), 1), 0, null);
+      new PendingSend(
+          Message.to("orders"), "id", new SendAttemptTracker(Retry.attempts(1), 1), 0, null);
   private final SendFuture future = send.future();
 
   @Test

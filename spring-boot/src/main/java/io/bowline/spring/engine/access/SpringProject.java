@@ -62,8 +62,8 @@ public enum SpringProject {
     return found.size() == 1 ? Optional.of(found.get(0)) : Optional.empty();
   }
 
-  public BootProperties properties(Environment environment) {
-    return new BootProperties(environment, "spring." + brokerKind);
+  public BootPropertyReader properties(Environment environment) {
+    return new BootPropertyReader(environment, "spring." + brokerKind);
   }
 
   public boolean isForBrokerKind(String broker) {

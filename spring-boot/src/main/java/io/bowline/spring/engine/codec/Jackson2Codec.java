@@ -18,7 +18,7 @@ import io.bowline.message.Codec;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import io.bowline.message.engine.DeclaredEvent;
-import io.bowline.message.engine.EventFields;
+import io.bowline.message.engine.EventFieldMapping;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Type;
@@ -40,14 +40,14 @@ public final class Jackson2Codec implements Codec<Object> {
   private final ObjectMapper mapper;
   private final JavaType type;
   private final ObjectReader reader;
-  private final Jackson2EventCheck eventCheck;
+  private final Jackson2EventDataLossCheck eventCheck;
 
   public Jackson2Codec(ObjectMapper mapper, Type type, Environment environment) {
     this.type = mapper.constructType(type);
     this.mapper =
         Jackson2TimeUnitCheck.copyWithChecks(
-            mapper, Jackson2EventCheck.newDataLossCheckModule(this.type.getRawClass()));
-    this.eventCheck = new Jackson2EventCheck(mapper);
+            mapper, Jackson2EventDataLossCheck.newDataLossCheckModule(this.type.getRawClass()));
+    this.eventCheck = new Jackson2EventDataLossCheck(mapper);
     ObjectReader usual = this.mapper.readerFor(this.type);
     // A declared event fails on a missing number, as with Jackson 3. Other classes have always
     // got 0 for one.
@@ -85,7 +85,7 @@ public final class Jackson2Codec implements Codec<Object> {
   /** The application's mapper; if it has none, one as Boot would create it. */
   public static ObjectMapper findOrCreateMapper(
       ListableBeanFactory beans, Environment environment) {
-    return ApplicationMappers.chooseMapper(
+    return JacksonMapperSelector.chooseMapper(
             beans.getBeanProvider(ObjectMapper.class),
             mapper -> JsonFactory.FORMAT_NAME_JSON.equals(mapper.getFactory().getFormatName()))
         .orElseGet(() -> createMapper(beans, environment));
@@ -99,9 +99,9 @@ public final class Jackson2Codec implements Codec<Object> {
             .disable(SerializationFeature.WRITE_DATES_AS_TIMESTAMPS)
             .disable(SerializationFeature.WRITE_DURATIONS_AS_TIMESTAMPS);
     if (ClassUtils.isPresent(BOOT_3_SETTINGS_CLASS, Jackson2Codec.class.getClassLoader())) {
-      Jackson2Settings.apply(environment, mapper);
+      Jackson2MapperConfigurer.apply(environment, mapper);
     } else {
-      ApplicationMappers.requireNoJacksonProperties(environment);
+      JacksonMapperSelector.requireNoJacksonProperties(environment);
     }
     return mapper.build();
   }
@@ -129,7 +129,7 @@ public final class Jackson2Codec implements Codec<Object> {
           "A value of %s cannot be written as JSON: %s"
               .formatted(type.toCanonical(), undefined.getOriginalMessage()));
     } catch (JsonProcessingException failure) {
-      if (failure.getCause() instanceof EventFields.Unwritable refused) {
+      if (failure.getCause() instanceof EventFieldMapping.Unwritable refused) {
         throw refused;
       }
       throw new IllegalArgumentException(

@@ -15,7 +15,7 @@ import com.fasterxml.jackson.databind.deser.ContextualKeyDeserializer;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import io.bowline.engine.EpochNumbers;
+import io.bowline.engine.WrongTimeUnitDetector;
 import java.io.IOException;
 import java.time.DateTimeException;
 import java.util.Optional;
@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Refuses values and keys of maps that are {@linkplain EpochNumbers times in a wrong unit}. */
+/**
+ * Refuses values and keys of maps that are {@linkplain WrongTimeUnitDetector times in a wrong
+ * unit}.
+ */
 final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
   private static final long serialVersionUID = 1;
   private static final Logger log = LoggerFactory.getLogger(Jackson2TimeUnitCheck.class);
@@ -61,7 +64,9 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
   @Override
   public JsonDeserializer<?> modifyDeserializer(
       DeserializationConfig config, BeanDescription type, JsonDeserializer<?> deserializer) {
-    return EpochNumbers.isTimeType(type.getBeanClass()) ? new Values(deserializer) : deserializer;
+    return WrongTimeUnitDetector.isTimeType(type.getBeanClass())
+        ? new UnitCheckingDeserializer(deserializer)
+        : deserializer;
   }
 
   /**
@@ -71,7 +76,7 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
   @Override
   public KeyDeserializer modifyKeyDeserializer(
       DeserializationConfig config, JavaType type, KeyDeserializer deserializer) {
-    if (!EpochNumbers.isTimeType(type.getRawClass())
+    if (!WrongTimeUnitDetector.isTimeType(type.getRawClass())
         || deserializer instanceof ContextualKeyDeserializer) {
       return deserializer;
     }
@@ -87,23 +92,23 @@ final class Jackson2TimeUnitCheck extends BeanDeserializerModifier {
 
   private static @Nullable Object requireRightUnit(
       JsonParser parser, String text, @Nullable Object time) throws WrongUnit {
-    Optional<String> problem = EpochNumbers.findUnitError(text, time);
+    Optional<String> problem = WrongTimeUnitDetector.findUnitError(text, time);
     if (problem.isPresent()) {
       throw new WrongUnit(parser, problem.get());
     }
     return time;
   }
 
-  private static final class Values extends DelegatingDeserializer {
+  private static final class UnitCheckingDeserializer extends DelegatingDeserializer {
     private static final long serialVersionUID = 1;
 
-    Values(JsonDeserializer<?> timeDeserializer) {
+    UnitCheckingDeserializer(JsonDeserializer<?> timeDeserializer) {
       super(timeDeserializer);
     }
 
     @Override
     protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> contextual) {
-      return new Values(contextual);
+      return new UnitCheckingDeserializer(contextual);
     }
 
     @Override

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.codec;
 
-import io.bowline.spring.engine.access.BootProperties;
+import io.bowline.spring.engine.access.BootPropertyReader;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -28,10 +28,10 @@ public record SerializerProperties(
   static final String PREFIX = "bowline.values";
 
   /** Matches if {@code bowline.values} names a serializer or a deserializer. */
-  public static final class Named implements Condition {
+  public static final class OnSerializerConfigured implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      BootProperties set = new BootProperties(context.getEnvironment(), PREFIX);
+      BootPropertyReader set = new BootPropertyReader(context.getEnvironment(), PREFIX);
       return set.readText("serializer").or(() -> set.readText("deserializer")).isPresent();
     }
   }

@@ -30,7 +30,7 @@ public final class BrokerConnection extends PhasedLifecycle
   private final String brokerKind;
   private final Runnable connectAction;
   private final Runnable disconnectAction;
-  final ShutdownTime shutdownTime;
+  final ShutdownTimeBudget shutdownTime;
   private volatile @Nullable LateStart<AutoCloseable> backgroundConnectAttempts;
   private volatile boolean brokerReached;
 
@@ -46,7 +46,7 @@ public final class BrokerConnection extends PhasedLifecycle
       String brokerKind,
       Runnable connectAction,
       Runnable disconnectAction,
-      ShutdownTime shutdownTime) {
+      ShutdownTimeBudget shutdownTime) {
     super(LIFECYCLE_PHASE);
     this.shutdownTime = shutdownTime;
     this.broker = broker;

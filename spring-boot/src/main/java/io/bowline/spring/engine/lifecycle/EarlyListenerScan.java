@@ -6,10 +6,10 @@ package io.bowline.spring.engine.lifecycle;
  * groups: RabbitMQ stores a message only for the groups that exist by then.
  */
 public final class EarlyListenerScan extends PhasedLifecycle {
-  private final ServiceTopics topics;
+  private final ServiceTopicCreator topics;
   private final Runnable scan;
 
-  public EarlyListenerScan(ServiceTopics topics, Runnable scan) {
+  public EarlyListenerScan(ServiceTopicCreator topics, Runnable scan) {
     super(SharedProducer.LIFECYCLE_PHASE - 1);
     this.topics = topics;
     this.scan = scan;

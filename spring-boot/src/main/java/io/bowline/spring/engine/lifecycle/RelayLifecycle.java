@@ -27,19 +27,19 @@ public final class RelayLifecycle extends PhasedLifecycle {
   private static final Logger log = LoggerFactory.getLogger(RelayLifecycle.class);
 
   private final String outboxLabel;
-  private final Brokers brokers;
+  private final ApplicationBrokerRegistry brokers;
   private final Function<Bowline, OutboxRelayBuilder> builderFactory;
 
   private final Runnable requireTables;
-  private final Optional<BacklogCheck> backlogCheck;
+  private final Optional<OutboxBacklogMonitor> backlogCheck;
   private volatile Optional<LateStart<OutboxRelay>> relay = Optional.empty();
 
   public RelayLifecycle(
       String outboxLabel,
-      Brokers brokers,
+      ApplicationBrokerRegistry brokers,
       Function<Bowline, OutboxRelayBuilder> builderFactory,
       Runnable requireTables,
-      Optional<BacklogCheck> backlogCheck) {
+      Optional<OutboxBacklogMonitor> backlogCheck) {
     super(LIFECYCLE_PHASE);
     this.outboxLabel = outboxLabel;
     this.brokers = brokers;
@@ -65,7 +65,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
   }
 
   /** The check that runs instead of the relay, if the relay is turned off. */
-  public Optional<BacklogCheck> backlogCheck() {
+  public Optional<OutboxBacklogMonitor> backlogCheck() {
     return backlogCheck;
   }
 
@@ -93,7 +93,7 @@ public final class RelayLifecycle extends PhasedLifecycle {
 
   /** Closes the relay, which may go on sending for this long. */
   public void closeWithin(Duration timeout) {
-    backlogCheck.ifPresent(BacklogCheck::stop);
+    backlogCheck.ifPresent(OutboxBacklogMonitor::stop);
     Optional<LateStart<OutboxRelay>> ending = relay;
     relay = Optional.empty();
     ending.ifPresent(one -> closeRelay(one, timeout));

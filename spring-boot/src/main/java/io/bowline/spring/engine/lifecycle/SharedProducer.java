@@ -36,7 +36,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
 
   private static final Logger log = LoggerFactory.getLogger(SharedProducer.class);
 
-  private final Brokers brokers;
+  private final ApplicationBrokerRegistry brokers;
   private final Consumer<ProducerBuilder> applySettings;
   private final ObjectProvider<MessageInterceptor> interceptors;
   private final Supplier<String> source;
@@ -55,7 +55,7 @@ public final class SharedProducer extends PhasedLifecycle implements AutoCloseab
    * @param senderIsInjected whether a bean has the sender, so that missing settings end the start
    */
   public SharedProducer(
-      Brokers brokers,
+      ApplicationBrokerRegistry brokers,
       Consumer<ProducerBuilder> applySettings,
       ObjectProvider<MessageInterceptor> interceptors,
       Supplier<String> source,

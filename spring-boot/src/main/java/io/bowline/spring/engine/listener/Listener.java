@@ -5,11 +5,11 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.consumer.TypeRoutes;
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
 import io.bowline.message.Received;
 import io.bowline.message.engine.DeclaredEvent;
 import io.bowline.spring.BowlineListener;
-import io.bowline.spring.engine.event.ReceivedEvents;
+import io.bowline.spring.engine.event.ReceivedEventTracker;
 import java.lang.reflect.Type;
 import java.sql.Connection;
 import java.util.ArrayList;
@@ -53,12 +53,12 @@ public final class Listener {
   private static final int MAX_LOGGED_SKIPPED_TYPES = 100;
 
   private final ListenerSettings settings;
-  private final List<Member> listenerMethods;
-  private final TypeRoutes<Call> callsByMessageType;
-  private final Optional<LoneMethodTypes> singleMethodTypeFilter;
+  private final List<ResolvedMethod> listenerMethods;
+  private final TypeRoutes<MethodInvoker> callsByMessageType;
+  private final Optional<SingleMethodTypeFilter> singleMethodTypeFilter;
 
   /** What is called for a message, or for several if the method takes a list. */
-  interface Call {
+  interface MethodInvoker {
     CompletionStage<?> invoke(List<Received> messages, @Nullable Connection connection)
         throws Exception;
   }
@@ -68,25 +68,25 @@ public final class Listener {
    *
    * @param annotatedTypeNames those that its annotation names
    */
-  private record Member(
+  private record ResolvedMethod(
       ListenerMethod method,
       ListenerSettings settings,
-      ListenerArguments arguments,
+      ListenerArgumentResolver arguments,
       List<String> annotatedTypeNames,
       Optional<Predicate<Received>> filter)
-      implements Call {
+      implements MethodInvoker {
     @Override
     public CompletionStage<?> invoke(List<Received> messages, @Nullable Connection connection)
         throws Exception {
       @Nullable Object[] values = arguments.resolveAll(messages, connection);
       List<Object> received = new ArrayList<>();
-      for (Object value : ReceivedEvents.payloadsOfArgument(Arrays.asList(values)).toList()) {
+      for (Object value : ReceivedEventTracker.payloadsOfArgument(Arrays.asList(values)).toList()) {
         // From another topic or broker, publishing forwards an event, and need not be a loop.
         boolean loops =
             settings.annotationValues().brokerBeanName().isEmpty()
                 && arguments.isEventDeclaredForTopic(messages.get(0).topic(), value);
         if (loops) {
-          ReceivedEvents.remember(value);
+          ReceivedEventTracker.remember(value);
         }
         if (loops || arguments.declaredEvent().isPresent()) {
           received.add(value);
@@ -94,15 +94,15 @@ public final class Listener {
       }
       return received.isEmpty()
           ? method.invoke(values)
-          : ReceivedEvents.callWithReceivedEvents(received, () -> method.invoke(values));
+          : ReceivedEventTracker.callWithReceivedEvents(received, () -> method.invoke(values));
     }
   }
 
   /** What is needed to turn methods into listeners. */
   public record Factory(
-      ListenerTexts placeholderResolver,
+      ListenerPlaceholderResolver placeholderResolver,
       ListenerProperties properties,
-      Supplier<ListenerArguments.Sources> argumentSources) {
+      Supplier<ListenerArgumentResolver.ArgumentSources> argumentSources) {
     /**
      * The listeners of these methods.
      *
@@ -110,16 +110,16 @@ public final class Listener {
      *     wrong one
      */
     public List<Listener> createListeners(List<ListenerMethod> methods) {
-      Map<List<Object>, List<Member>> sharing = new LinkedHashMap<>();
+      Map<List<Object>, List<ResolvedMethod>> sharing = new LinkedHashMap<>();
       for (ListenerMethod method : methods) {
-        Member member = createMember(method);
+        ResolvedMethod member = resolveMethod(method);
         sharing
             .computeIfAbsent(
                 member.settings.annotationValues().subscriptionKey(), any -> new ArrayList<>())
             .add(member);
       }
       List<Listener> listeners = new ArrayList<>();
-      for (List<Member> members : sharing.values()) {
+      for (List<ResolvedMethod> members : sharing.values()) {
         members.forEach(one -> requireSameFilters(one, members.get(0)));
         if (members.stream().allMatch(one -> takesSameMessages(one, members.get(0)))) {
           rejectOrWarnOfCompetingMethods(members);
@@ -131,12 +131,14 @@ public final class Listener {
       return listeners;
     }
 
-    private Member createMember(ListenerMethod method) {
-      ListenerArguments arguments = new ListenerArguments(method, argumentSources.get());
+    private ResolvedMethod resolveMethod(ListenerMethod method) {
+      ListenerArgumentResolver arguments =
+          new ListenerArgumentResolver(method, argumentSources.get());
       Optional<String> eventTopic = arguments.eventTopic();
       ListenerSettings settings =
           new ListenerSettings(
-              ListenerSettings.Declared.of(method, placeholderResolver, eventTopic), properties);
+              ListenerSettings.AnnotationValues.of(method, placeholderResolver, eventTopic),
+              properties);
       if (!settings.hasInbox() && method.takesConnection()) {
         throw method.declarationError("it has a Connection, which only inbox = true provides");
       }
@@ -150,12 +152,12 @@ public final class Listener {
               .map(type -> placeholderResolver.resolveAnnotationValue(method, type))
               .toList();
       arguments.declaredEvent().ifPresent(event -> requireTypesComeFromEvent(method, event, types));
-      return new Member(
+      return new ResolvedMethod(
           method,
           settings,
           arguments,
           types,
-          ListenerFilter.of(
+          ListenerFilterResolver.of(
               method,
               settings.annotationValues().filterBeanName(),
               placeholderResolver.beans(),
@@ -181,7 +183,7 @@ public final class Listener {
    * Methods of one group need the same filter and tags, since a consumer acknowledges filtered
    * messages for the whole group.
    */
-  private static void requireSameFilters(Member member, Member first) {
+  private static void requireSameFilters(ResolvedMethod member, ResolvedMethod first) {
     if (!member
         .settings
         .annotationValues()
@@ -199,7 +201,7 @@ public final class Listener {
   }
 
   /** Whether two methods take the same messages: then they are two members of their group. */
-  private static boolean takesSameMessages(Member one, Member other) {
+  private static boolean takesSameMessages(ResolvedMethod one, ResolvedMethod other) {
     return one.annotatedTypeNames.equals(other.annotatedTypeNames)
         && Objects.equals(one.arguments.valueType(), other.arguments.valueType());
   }
@@ -208,10 +210,10 @@ public final class Listener {
    * Different methods that take the same messages each get only some. That is intended for several
    * beans of one class, and for a method that is started in the place of another.
    */
-  private static void rejectOrWarnOfCompetingMethods(List<Member> methodsForSameMessages) {
-    List<Member> running =
+  private static void rejectOrWarnOfCompetingMethods(List<ResolvedMethod> methodsForSameMessages) {
+    List<ResolvedMethod> running =
         methodsForSameMessages.stream().filter(one -> one.settings.isAutoStartup()).toList();
-    for (Member member : running) {
+    for (ResolvedMethod member : running) {
       ListenerMethod first = running.get(0).method;
       if (member.method.beanClass() != first.beanClass()
           || !member.method.declaredMethod().equals(first.declaredMethod())) {
@@ -226,17 +228,19 @@ public final class Listener {
     }
   }
 
-  private Listener(List<Member> listenerMethods) {
-    Member first = listenerMethods.get(0);
+  private Listener(List<ResolvedMethod> listenerMethods) {
+    ResolvedMethod first = listenerMethods.get(0);
     this.listenerMethods = listenerMethods;
     this.settings = first.settings;
     boolean takesAll = listenerMethods.size() == 1 && first.annotatedTypeNames.isEmpty();
     this.callsByMessageType =
-        takesAll ? TypeRoutes.<Call>empty().otherwise(first) : buildRoutes(listenerMethods);
+        takesAll
+            ? TypeRoutes.<MethodInvoker>empty().otherwise(first)
+            : buildRoutes(listenerMethods);
     Type value = first.arguments.valueType();
     this.singleMethodTypeFilter =
         takesAll && value != null
-            ? LoneMethodTypes.of(
+            ? SingleMethodTypeFilter.of(
                 first.method,
                 settings,
                 ResolvableType.forType(value).toClass(),
@@ -250,21 +254,21 @@ public final class Listener {
     }
   }
 
-  private static TypeRoutes<Call> buildRoutes(List<Member> members) {
-    Member first = members.get(0);
+  private static TypeRoutes<MethodInvoker> buildRoutes(List<ResolvedMethod> members) {
+    ResolvedMethod first = members.get(0);
     Consumer<Received> skipped = newSkipLogger(members);
-    Call skip =
+    MethodInvoker skip =
         (messages, connection) -> {
           skipped.accept(messages.get(0));
           return COMPLETED_STAGE;
         };
-    TypeRoutes<Call> routes = TypeRoutes.empty();
+    TypeRoutes<MethodInvoker> routes = TypeRoutes.empty();
     routes = first.settings.skipsUnknownTypes() ? routes.otherwise(skip) : routes;
-    Map<String, Member> taken = new HashMap<>();
-    for (Member member : members) {
+    Map<String, ResolvedMethod> taken = new HashMap<>();
+    for (ResolvedMethod member : members) {
       requireSharableConsumer(member, first);
       for (String type : acceptedTypeNamesOf(member)) {
-        Member other = taken.put(type, member);
+        ResolvedMethod other = taken.put(type, member);
         if (other != null) {
           throw member.method.declarationError(
               "%s of group %s also takes the type %s: give each method its own %s"
@@ -284,7 +288,7 @@ public final class Listener {
    * Creates the callback that logs messages that are skipped for their type. It warns only for
    * classes without {@code @BowlineEvent}, whose type names change with a renaming.
    */
-  private static Consumer<Received> newSkipLogger(List<Member> members) {
+  private static Consumer<Received> newSkipLogger(List<ResolvedMethod> members) {
     boolean declared = members.stream().noneMatch(one -> one.arguments.possibleEvents().isEmpty());
     Set<String> logged = ConcurrentHashMap.newKeySet();
     return message -> {
@@ -297,7 +301,7 @@ public final class Listener {
                     + " (unknown-types=skip). If one should, add that name to {}. Logged once for"
                     + " each type",
                 members.get(0).settings.annotationValues().group(),
-                UserText.escape(message.id()),
+                LogSafeText.escape(message.id()),
                 message.topic(),
                 type,
                 declared ? "the formerTypes of its event" : "its types");
@@ -305,8 +309,8 @@ public final class Listener {
     };
   }
 
-  private static void requireSharableConsumer(Member member, Member first) {
-    ListenerSettings.Declared declared = member.settings.annotationValues();
+  private static void requireSharableConsumer(ResolvedMethod member, ResolvedMethod first) {
+    ListenerSettings.AnnotationValues declared = member.settings.annotationValues();
     if (member.arguments.takesBatches()) {
       throw member.method.declarationError(
           "the messages of group %s are dispatched by type, and a list could have several types: take one message, or use one method for all"
@@ -319,7 +323,7 @@ public final class Listener {
     }
   }
 
-  private static Set<String> acceptedTypeNamesOf(Member member) {
+  private static Set<String> acceptedTypeNamesOf(ResolvedMethod member) {
     Set<String> names = new LinkedHashSet<>(member.annotatedTypeNames);
     member
         .arguments
@@ -333,7 +337,7 @@ public final class Listener {
             "other methods of group %s read the same topic, and its parameters name no type of message: add types = \"name\", or types = \"*\" for all others"
                 .formatted(member.settings.annotationValues().group()));
       }
-      names.addAll(ListenerValues.classesByTypeName(type).keySet());
+      names.addAll(ListenerValueDecoderFactory.classesByTypeName(type).keySet());
     }
     return names;
   }
@@ -343,7 +347,7 @@ public final class Listener {
   }
 
   public List<ListenerMethod> methods() {
-    return listenerMethods.stream().map(Member::method).toList();
+    return listenerMethods.stream().map(ResolvedMethod::method).toList();
   }
 
   /** By method, the topic that the class of its value declares. */
@@ -444,7 +448,7 @@ public final class Listener {
       dispatchByType(selected, connection).toCompletableFuture().get();
     } catch (Exception thrown) {
       throw takesBatches()
-          ? BatchFailures.translate(
+          ? BatchFailureTranslator.translate(
               thrown,
               selected,
               settings.hasInbox() || listenerMethods.get(0).method.isTransactional())

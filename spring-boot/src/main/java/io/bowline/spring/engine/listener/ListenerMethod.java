@@ -84,7 +84,7 @@ public final class ListenerMethod {
   }
 
   private void requireSupportedReturnType() {
-    if (isSuspendFunction() && !SuspendCall.returnsUnit(declaredMethod)) {
+    if (isSuspendFunction() && !KotlinSuspendCall.returnsUnit(declaredMethod)) {
       throw declarationError(
           "it returns a value, which would be lost: give the suspend fun a body in braces, and no"
               + " return type");
@@ -180,7 +180,7 @@ public final class ListenerMethod {
   /** Calls the method, and returns a future that completes when its work is done. */
   CompletionStage<?> invoke(@Nullable Object[] arguments) throws Exception {
     if (isSuspendFunction()) {
-      return SuspendCall.start(this, arguments);
+      return KotlinSuspendCall.start(this, arguments);
     }
     Object result = invokeDirectly(arguments);
     if (!isAsynchronous()) {
@@ -189,14 +189,14 @@ public final class ListenerMethod {
     if (result == null) {
       throw new IllegalStateException(this + " returned null, so it is not known when it is done");
     }
-    return result instanceof CompletionStage<?> stage ? stage : Reactor.subscribe(result);
+    return result instanceof CompletionStage<?> stage ? stage : MonoAdapter.subscribe(result);
   }
 
   /**
    * Adapts the reactive result of a listener method. This class is loaded only if the application
    * has Reactor.
    */
-  private static final class Reactor {
+  private static final class MonoAdapter {
     static CompletionStage<?> subscribe(Object mono) {
       return ((Mono<?>) mono).toFuture();
     }

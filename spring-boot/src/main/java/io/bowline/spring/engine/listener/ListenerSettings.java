@@ -6,7 +6,7 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.retry.Retry;
 import io.bowline.spring.BowlineListener;
 import io.bowline.spring.engine.access.SpringProject;
-import io.bowline.spring.engine.ported.AmqpRejections;
+import io.bowline.spring.engine.ported.SpringAmqpRejectionPolicy;
 import io.bowline.transport.TagFilter;
 import java.time.Duration;
 import java.time.OffsetDateTime;
@@ -27,10 +27,10 @@ public final class ListenerSettings {
   /** The highest {@code messages-per-transaction}. */
   private static final int MAX_MESSAGES_PER_TRANSACTION = 1_000;
 
-  private final Declared annotationValues;
+  private final AnnotationValues annotationValues;
   private final ListenerProperties.@Nullable Settings perListenerProperties;
   private final ListenerProperties.Settings allListenersProperties;
-  private final ListenerRetryStore retryStore;
+  private final ListenerRetryStoreSettings retryStore;
 
   /** The Spring project that the service was ported from; null unless it is ported. */
   private final @Nullable SpringProject portedFrom;
@@ -42,7 +42,7 @@ public final class ListenerSettings {
    * @param deadLetters empty if not said
    * @param concurrency 0 if not said
    */
-  record Declared(
+  record AnnotationValues(
       String id,
       String brokerBeanName,
       ListenerTopics topics,
@@ -54,7 +54,8 @@ public final class ListenerSettings {
       boolean inbox,
       boolean orderPerLane) {
 
-    static Declared of(ListenerMethod method, ListenerTexts texts, Optional<String> eventTopic) {
+    static AnnotationValues of(
+        ListenerMethod method, ListenerPlaceholderResolver texts, Optional<String> eventTopic) {
       BowlineListener listener = method.annotation();
       ListenerTopics topics = ListenerTopics.of(method, texts, eventTopic);
       String usual =
@@ -70,7 +71,7 @@ public final class ListenerSettings {
         throw method.declarationError("its concurrency is negative, or its batch is less than 1");
       }
       String id = texts.resolveAnnotationValue(method, listener.id());
-      return new Declared(
+      return new AnnotationValues(
           id.isEmpty() ? group : id,
           texts.resolveAnnotationValue(method, listener.broker()),
           topics,
@@ -91,15 +92,15 @@ public final class ListenerSettings {
     }
   }
 
-  ListenerSettings(Declared annotationValues, ListenerProperties properties) {
+  ListenerSettings(AnnotationValues annotationValues, ListenerProperties properties) {
     this.annotationValues = annotationValues;
     this.perListenerProperties = properties.settingsForListener(annotationValues.id);
     this.allListenersProperties = properties.listener();
     this.portedFrom = properties.ported() ? properties.portedFrom() : null;
-    this.retryStore = new ListenerRetryStore(annotationValues.id, properties);
+    this.retryStore = new ListenerRetryStoreSettings(annotationValues.id, properties);
   }
 
-  Declared annotationValues() {
+  AnnotationValues annotationValues() {
     return annotationValues;
   }
 
@@ -235,7 +236,7 @@ public final class ListenerSettings {
         .equals(Optional.of(ListenerProperties.UnknownTypes.SKIP));
   }
 
-  ListenerRetryStore retryStore() {
+  ListenerRetryStoreSettings retryStore() {
     return retryStore;
   }
 
@@ -343,7 +344,7 @@ public final class ListenerSettings {
       builder.parkKey();
     }
     if (portedFrom == SpringProject.RABBITMQ) {
-      AmqpRejections.applyTo(
+      SpringAmqpRejectionPolicy.applyTo(
           builder,
           resolveSetting(one -> one.retry().attempts()).isPresent(),
           resolveExceptionClasses(one -> one.fatal()));

@@ -20,7 +20,7 @@ record ListenerTopics(List<String> names, List<String> queues, String pattern) {
    * @param eventTopic the topic that the class of the method's value declares
    */
   static ListenerTopics of(
-      ListenerMethod method, ListenerTexts texts, Optional<String> eventTopic) {
+      ListenerMethod method, ListenerPlaceholderResolver texts, Optional<String> eventTopic) {
     BowlineListener listener = method.annotation();
     String topic = texts.resolveAnnotationValue(method, listener.topic());
     List<String> topics = texts.resolveAnnotationValues(method, listener.topics());

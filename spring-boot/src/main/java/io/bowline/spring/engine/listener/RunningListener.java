@@ -2,8 +2,8 @@
 package io.bowline.spring.engine.listener;
 
 import io.bowline.consumer.ReliableConsumer;
-import io.bowline.engine.AtOnce;
 import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.ParallelTasks;
 import io.bowline.machine.TracingAgent;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,8 +25,8 @@ public final class RunningListener implements AutoCloseable {
   private static final Duration TOPIC_LISTING_INTERVAL = Duration.ofSeconds(30);
 
   private final Listener listener;
-  private final Topics topics;
-  private final ListenerInboxes.@Nullable Inbox inbox;
+  private final TopicConsumerFactory consumerFactory;
+  private final ListenerInboxFactory.@Nullable Inbox inbox;
   private final Duration closeTimeout;
   private final Map<String, ReliableConsumer> consumersByTopic = new ConcurrentSkipListMap<>();
   private final Semaphore topicRefreshSignal = new Semaphore(0);
@@ -36,7 +36,7 @@ public final class RunningListener implements AutoCloseable {
   private boolean paused;
 
   /** Lists the topics of a listener, and starts a consumer for one of them. */
-  interface Topics {
+  interface TopicConsumerFactory {
     List<String> listTopics();
 
     /** Starts a consumer; a topic is new if it appeared after the listener's start. */
@@ -45,20 +45,20 @@ public final class RunningListener implements AutoCloseable {
 
   private RunningListener(
       Listener listener,
-      Topics topics,
-      ListenerInboxes.@Nullable Inbox inbox,
+      TopicConsumerFactory consumerFactory,
+      ListenerInboxFactory.@Nullable Inbox inbox,
       Duration closeTimeout) {
     this.closeTimeout = closeTimeout;
     this.listener = listener;
-    this.topics = topics;
+    this.consumerFactory = consumerFactory;
     this.inbox = inbox;
   }
 
   /** Starts all consumers or none, and takes over the inbox. */
   static RunningListener start(
       Listener listener,
-      Topics topics,
-      ListenerInboxes.@Nullable Inbox inbox,
+      TopicConsumerFactory topics,
+      ListenerInboxFactory.@Nullable Inbox inbox,
       Duration closeTimeout) {
     RunningListener running = new RunningListener(listener, topics, inbox, closeTimeout);
     try {
@@ -84,7 +84,7 @@ public final class RunningListener implements AutoCloseable {
    */
   private synchronized void startConsumerIfAbsent(String topic, boolean appearedAfterStart) {
     if (!closed && !paused && !consumersByTopic.containsKey(topic)) {
-      consumersByTopic.put(topic, topics.startConsumer(topic, appearedAfterStart));
+      consumersByTopic.put(topic, consumerFactory.startConsumer(topic, appearedAfterStart));
     }
   }
 
@@ -111,7 +111,7 @@ public final class RunningListener implements AutoCloseable {
         "list its topics",
         failed,
         () -> {
-          List<String> listed = topics.listTopics();
+          List<String> listed = consumerFactory.listTopics();
           listed.forEach(
               topic ->
                   runRecordingFailure(
@@ -175,7 +175,7 @@ public final class RunningListener implements AutoCloseable {
   }
 
   private void closeConsumers(List<String> topicNames) {
-    AtOnce.closeConcurrently(
+    ParallelTasks.closeConcurrently(
         topicNames,
         topic ->
             Optional.ofNullable(consumersByTopic.remove(topic))

@@ -19,7 +19,7 @@ public record SingleDatabaseInbox(
     BatchHandler batchHandler,
     int messagesPerTransaction,
     Runnable closeAction)
-    implements ListenerInboxes.Inbox {
+    implements ListenerInboxFactory.Inbox {
   @Override
   public ReliableConsumer startConsumer(ConsumerBuilder builder) {
     if (listener.settings().sharesTransactions()) {

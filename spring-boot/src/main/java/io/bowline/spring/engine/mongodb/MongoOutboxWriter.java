@@ -11,12 +11,13 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Writes to an outbox in MongoDB with the session of Spring's transaction. */
-public record MongoOutboxWriter(MongoOutbox outbox, SpringMongo database) implements OutboxWriter {
+public record MongoOutboxWriter(MongoOutbox outbox, SpringMongoDatabase database)
+    implements OutboxWriter {
   /**
    * Wakes the relay after the commit. Equal callbacks are registered only once in a transaction.
    */
   private record WakeAfterCommit(MongoOutbox outbox)
-      implements TransactionSynchronization, Appended {
+      implements TransactionSynchronization, AppendCallbackMarker {
     @Override
     public void afterCommit() {
       outbox.wake();

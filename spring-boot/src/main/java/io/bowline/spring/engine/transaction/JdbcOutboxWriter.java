@@ -23,11 +23,11 @@ public final class JdbcOutboxWriter implements OutboxWriter {
 
   private final JdbcOutbox outbox;
   private final DataSource database;
-  private final SpringConnections connections;
+  private final SpringTransactionConnections connections;
   private final boolean immediateAppends;
 
-  private interface Change<T> {
-    T apply(Connection connection, AppendedMessages appended) throws SQLException;
+  private interface OutboxOperation<T> {
+    T apply(Connection connection, OutboxWriteVerifier appended) throws SQLException;
   }
 
   public JdbcOutboxWriter(JdbcOutbox outbox, DataSource database) {
@@ -47,9 +47,10 @@ public final class JdbcOutboxWriter implements OutboxWriter {
       boolean immediateAppends) {
     this.immediateAppends = immediateAppends;
     this.outbox = outbox;
-    this.database = SpringConnections.unwrapProxy(database);
+    this.database = SpringTransactionConnections.unwrapProxy(database);
     this.connections =
-        new SpringConnections(database, () -> JtaSources.hasActiveJtaTransaction(manager));
+        new SpringTransactionConnections(
+            database, () -> JtaDataSourceSupport.hasActiveJtaTransaction(manager));
   }
 
   @Override
@@ -59,7 +60,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
 
   @Override
   public void appendPublishedEvent(Message event) {
-    if (LateAppends.isInsideOtherTransaction(database)) {
+    if (TransactionAppendState.isInsideOtherTransaction(database)) {
       String reason =
           "An event for topic %s is not published, since the current transaction is not one of the database of outbox %s. It would be sent or dropped with the enclosing transaction. Publish it there, or append it to the TransactionalOutbox of the database that it belongs to"
               .formatted(event.topic(), outbox.name());
@@ -79,7 +80,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     return changeInTransaction(
         "Appending to",
         (connection, appended) -> {
-          LateAppends.current()
+          TransactionAppendState.current()
               .ifPresent(late -> late.deferIfApplicable(database, connection, isPublishedEvent));
           List<String> ids = outbox.append(connection, messages);
           if (!ids.isEmpty()) {
@@ -130,22 +131,23 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   public void preventCommit(RuntimeException cause) {
     Connection connection = connections.acquireTransactionConnection();
     try {
-      AppendedMessages.ofCurrentTransaction(outbox, connection)
+      OutboxWriteVerifier.ofCurrentTransaction(outbox, connection)
           .recordFailure(new SQLDataException("Its message was refused", cause));
     } finally {
       connections.release(connection);
     }
   }
 
-  private <T> T changeInTransaction(String operation, Change<T> change) {
-    Optional<LateAppends> late = LateAppends.current();
-    Optional<TakeoverGuard> guard =
-        TakeoverGuard.bindToJpaTransaction(
-            database, late.map(LateAppends::hasImmediateAppends).orElse(immediateAppends));
+  private <T> T changeInTransaction(String operation, OutboxOperation<T> change) {
+    Optional<TransactionAppendState> late = TransactionAppendState.current();
+    Optional<JpaConnectionTakeoverGuard> guard =
+        JpaConnectionTakeoverGuard.bindToJpaTransaction(
+            database,
+            late.map(TransactionAppendState::hasImmediateAppends).orElse(immediateAppends));
     Connection connection = connections.acquireTransactionConnection();
-    AppendedMessages appended = AppendedMessages.ofCurrentTransaction(outbox, connection);
+    OutboxWriteVerifier appended = OutboxWriteVerifier.ofCurrentTransaction(outbox, connection);
     guard.ifPresent(bound -> bound.guardAppends(appended));
-    TakeoverGuard.recordAppendIfTakenOver(database);
+    JpaConnectionTakeoverGuard.recordAppendIfTakenOver(database);
 
     try {
       return change.apply(connection, appended);
@@ -155,7 +157,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     } catch (SQLException failure) {
       appended.recordFailure(failure);
       String task = operation + " outbox " + outbox.name();
-      throw AppendedMessages.translateException(
+      throw OutboxWriteVerifier.translateException(
           isDeadlock(failure) ? task + DEADLOCK_ADVICE : task, failure);
     } finally {
       connections.release(connection);

@@ -28,7 +28,7 @@ final class JpaSessions {
         .forEach(
             entities -> {
               if (HAS_HIBERNATE) {
-                Hibernate.enforceOptimisticLocks(entities);
+                HibernateSessions.enforceOptimisticLocks(entities);
               }
               entities.clear();
             });
@@ -51,7 +51,7 @@ final class JpaSessions {
   /** Whether a session has changes that it has not written; assumed for providers but Hibernate. */
   static boolean hasUnflushedChanges() {
     return currentEntityManagers().stream()
-        .anyMatch(entities -> !HAS_HIBERNATE || Hibernate.isDirty(entities));
+        .anyMatch(entities -> !HAS_HIBERNATE || HibernateSessions.isDirty(entities));
   }
 
   private static List<EntityManager> currentEntityManagers() {
@@ -65,7 +65,7 @@ final class JpaSessions {
    * Holds the code that uses Hibernate's classes. It is loaded only if the application has
    * Hibernate.
    */
-  private static final class Hibernate {
+  private static final class HibernateSessions {
     static boolean isDirty(EntityManager entities) {
       return !(entities.getDelegate() instanceof Session session) || session.isDirty();
     }

@@ -11,7 +11,7 @@ import java.util.List;
  */
 public interface OutboxWriter {
   /** Marks the callback that a transaction gets when it appends. */
-  interface Appended {}
+  interface AppendCallbackMarker {}
 
   /** The name of the outbox. */
   String name();

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.engine.Causes;
+import io.bowline.engine.CauseChain;
 import io.bowline.message.Received;
 import io.bowline.message.Undecodable;
 import io.bowline.spring.BowlineAutoConfiguration;
@@ -86,7 +86,7 @@ final class SerializerPropertiesTest {
   }
 
   private static void says(String text, Throwable failure) {
-    List<Throwable> causes = Causes.of(failure);
+    List<Throwable> causes = CauseChain.of(failure);
     assertTrue(causes.toString().contains(text), causes::toString);
   }
 }

@@ -9,8 +9,8 @@ import io.bowline.spring.BootSettings;
 import io.bowline.spring.BowlineAutoConfiguration;
 import io.bowline.spring.BrokerAwayTest;
 import io.bowline.spring.ConnectionLog;
-import io.bowline.spring.engine.access.ServiceConnectionsTest;
-import io.bowline.spring.engine.access.ServiceConnectionsTest.SecuredKafka;
+import io.bowline.spring.engine.access.ServiceConnectionFinderTest;
+import io.bowline.spring.engine.access.ServiceConnectionFinderTest.SecuredKafka;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalKafka;
 import io.bowline.testkit.servers.LocalKafkaListener;
@@ -103,7 +103,8 @@ final class SpringKafkaTlsIT {
     List<String> hosts = List.of(kafka.hostOf(LocalKafkaListener.MUTUAL_TLS));
     connects(
         service.withBean(
-            SecuredKafka.class, () -> new SecuredKafka(hosts, ServiceConnectionsTest.bundle())));
+            SecuredKafka.class,
+            () -> new SecuredKafka(hosts, ServiceConnectionFinderTest.bundle())));
   }
 
   @Test

@@ -40,8 +40,8 @@ public final class FaultProxy implements AutoCloseable {
   private volatile InetSocketAddress target;
   private final ServerSocket listener;
   private final Thread acceptor;
-  private final ProxyState faultsAndCounters = new ProxyState();
-  private final Set<ProxyLink> openLinks = ConcurrentHashMap.newKeySet();
+  private final FaultProxyState faultsAndCounters = new FaultProxyState();
+  private final Set<ProxiedConnection> openConnections = ConcurrentHashMap.newKeySet();
 
   private FaultProxy(int port, InetSocketAddress target) {
     this.target = target;
@@ -98,12 +98,13 @@ public final class FaultProxy implements AutoCloseable {
   }
 
   private void onAccepted(Socket client) {
-    if (faultsAndCounters.isRefusingConnections() || openLinks.size() >= MOST_CONNECTIONS) {
-      ProxyLink.closeWithReset(client);
+    if (faultsAndCounters.isRefusingConnections() || openConnections.size() >= MOST_CONNECTIONS) {
+      ProxiedConnection.closeWithReset(client);
       return;
     }
-    ProxyLink link = new ProxyLink(client, target, faultsAndCounters, openLinks::remove);
-    openLinks.add(link);
+    ProxiedConnection link =
+        new ProxiedConnection(client, target, faultsAndCounters, openConnections::remove);
+    openConnections.add(link);
     link.start();
     if (listener.isClosed()) { // a concurrent close may have missed this connection
       link.cut();
@@ -120,8 +121,8 @@ public final class FaultProxy implements AutoCloseable {
    * new connections.
    */
   public int cutAll() {
-    List<ProxyLink> present = List.copyOf(openLinks);
-    present.forEach(ProxyLink::cut);
+    List<ProxiedConnection> present = List.copyOf(openConnections);
+    present.forEach(ProxiedConnection::cut);
     faultsAndCounters.stopDroppingAnswers();
     return present.size();
   }
@@ -140,8 +141,8 @@ public final class FaultProxy implements AutoCloseable {
    * connections.
    */
   public int cutAfterRequests() {
-    List<ProxyLink> present = List.copyOf(openLinks);
-    present.forEach(ProxyLink::resetClientAndHalfCloseServer);
+    List<ProxiedConnection> present = List.copyOf(openConnections);
+    present.forEach(ProxiedConnection::resetClientAndHalfCloseServer);
     faultsAndCounters.stopDroppingAnswers();
     return present.size();
   }
@@ -176,14 +177,14 @@ public final class FaultProxy implements AutoCloseable {
    * themselves.
    */
   public void freezePresent() {
-    openLinks.forEach(ProxyLink::freeze);
+    openConnections.forEach(ProxiedConnection::freeze);
   }
 
   /**
    * Ends {@link #freeze} and {@link #freezePresent}, and forwards the data sent in the meantime.
    */
   public void thaw() {
-    openLinks.forEach(ProxyLink::thaw);
+    openConnections.forEach(ProxiedConnection::thaw);
     faultsAndCounters.thaw();
   }
 
@@ -192,8 +193,9 @@ public final class FaultProxy implements AutoCloseable {
    * number.
    */
   public int cutFrozen() {
-    List<ProxyLink> frozen = openLinks.stream().filter(ProxyLink::isFrozen).toList();
-    frozen.forEach(ProxyLink::cut);
+    List<ProxiedConnection> frozen =
+        openConnections.stream().filter(ProxiedConnection::isFrozen).toList();
+    frozen.forEach(ProxiedConnection::cut);
     return frozen.size();
   }
 
@@ -232,7 +234,7 @@ public final class FaultProxy implements AutoCloseable {
 
   /** The number of open connections. */
   public int open() {
-    return openLinks.size();
+    return openConnections.size();
   }
 
   /** The number of bytes forwarded to the server. */

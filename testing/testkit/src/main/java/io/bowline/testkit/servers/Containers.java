@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import io.bowline.testkit.engine.containers.ContainersDatabases;
-import io.bowline.testkit.engine.containers.ContainersEngine;
-import io.bowline.testkit.engine.containers.ContainersImages;
-import io.bowline.testkit.engine.containers.ContainersRecipes;
-import io.bowline.testkit.engine.containers.ContainersServer;
+import io.bowline.testkit.engine.containers.BrokerContainerFactory;
+import io.bowline.testkit.engine.containers.DatabaseContainerFactory;
+import io.bowline.testkit.engine.containers.DockerContainerServer;
+import io.bowline.testkit.engine.containers.DockerEngineProbe;
+import io.bowline.testkit.engine.containers.DockerImagePuller;
 import java.util.Optional;
 import java.util.function.BiFunction;
 
@@ -13,7 +13,7 @@ import java.util.function.BiFunction;
  * Starts real brokers and databases in containers, by Testcontainers. Each method starts a new one,
  * which the caller closes. The result is empty if no Docker engine answers or Testcontainers is not
  * on the class path. It is also empty, after a line on standard output, if the image is missing and
- * cannot be pulled within {@value ContainersImages#PULL_TIMEOUT_SECONDS} s, or if the server does
+ * cannot be pulled within {@value DockerImagePuller#PULL_TIMEOUT_SECONDS} s, or if the server does
  * not start.
  *
  * <p>Images are configured by the system properties {@code bowline.kafka.image} and likewise for
@@ -29,7 +29,7 @@ public final class Containers {
   /** A Kafka node, both controller and broker, that does not create topics automatically. */
   public static Optional<BrokerServer> kafka() {
     return tryStartContainer(
-        "kafka", "apache/kafka:4.4.0", (image, host) -> ContainersRecipes.kafka(image, host));
+        "kafka", "apache/kafka:4.4.0", (image, host) -> BrokerContainerFactory.kafka(image, host));
   }
 
   /** A RabbitMQ node with the management plugin; the address contains the management API too. */
@@ -37,7 +37,7 @@ public final class Containers {
     return tryStartContainer(
         "rabbitmq",
         "rabbitmq:4-management",
-        (image, host) -> ContainersRecipes.rabbitmq(image, host));
+        (image, host) -> BrokerContainerFactory.rabbitmq(image, host));
   }
 
   /** RocketMQ's name server, broker and proxy in one container. */
@@ -45,37 +45,39 @@ public final class Containers {
     return tryStartContainer(
         "rocketmq",
         "apache/rocketmq:5.5.1",
-        (image, host) -> ContainersRecipes.rocketmq(image, host));
+        (image, host) -> BrokerContainerFactory.rocketmq(image, host));
   }
 
   /** PostgreSQL with user {@code postgres} and no password. */
   public static Optional<BrokerServer> postgres() {
     return tryStartContainer(
-        "postgres", "postgres:18", (image, host) -> ContainersDatabases.postgres(image, host));
+        "postgres", "postgres:18", (image, host) -> DatabaseContainerFactory.postgres(image, host));
   }
 
   /** MariaDB with an empty database {@code bowline}, user {@code root} and no password. */
   public static Optional<BrokerServer> mariaDb() {
     return tryStartContainer(
-        "mariadb", "mariadb:11.8", (image, host) -> ContainersDatabases.mariaDb(image, host));
+        "mariadb", "mariadb:11.8", (image, host) -> DatabaseContainerFactory.mariaDb(image, host));
   }
 
   /** Redis without eviction, which writes each command to its file before it answers. */
   public static Optional<BrokerServer> redis() {
     return tryStartContainer(
-        "redis", "redis:8", (image, host) -> ContainersDatabases.redis(image, host));
+        "redis", "redis:8", (image, host) -> DatabaseContainerFactory.redis(image, host));
   }
 
   /** MongoDB as a replica set of one node. */
   public static Optional<BrokerServer> mongoDb() {
     return tryStartContainer(
-        "mongodb", "mongo:8", (image, host) -> ContainersDatabases.mongoDb(image, host));
+        "mongodb", "mongo:8", (image, host) -> DatabaseContainerFactory.mongoDb(image, host));
   }
 
   /** A single ZooKeeper server, with sessions from 1 s. */
   public static Optional<BrokerServer> zooKeeper() {
     return tryStartContainer(
-        "zookeeper", "zookeeper:3.9", (image, host) -> ContainersDatabases.zooKeeper(image, host));
+        "zookeeper",
+        "zookeeper:3.9",
+        (image, host) -> DatabaseContainerFactory.zooKeeper(image, host));
   }
 
   /**
@@ -83,14 +85,16 @@ public final class Containers {
    * Testcontainers' classes from being loaded before they are needed.
    */
   private static Optional<BrokerServer> tryStartContainer(
-      String name, String defaultImage, BiFunction<String, String, ContainersServer> recipe) {
+      String name,
+      String defaultImage,
+      BiFunction<String, String, DockerContainerServer> containerFactory) {
     String image = System.getProperty("bowline." + name + ".image", defaultImage);
-    if (!hasTestcontainers() || !ContainersEngine.isReachable()) {
+    if (!hasTestcontainers() || !DockerEngineProbe.isReachable()) {
       return Optional.empty();
     }
     try {
-      String host = ContainersImages.ensureImageAndGetHost(image);
-      ContainersServer server = recipe.apply(image, host);
+      String host = DockerImagePuller.ensureImageAndGetHost(image);
+      DockerContainerServer server = containerFactory.apply(image, host);
       server.createAndStart();
       return Optional.of(server);
     } catch (RuntimeException e) {

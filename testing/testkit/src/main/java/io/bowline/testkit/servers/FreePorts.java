@@ -69,11 +69,11 @@ public final class FreePorts {
 
   private static boolean tryLockPort(int port) {
     try {
-      return Locks.FILE.tryLock(port, 1, false) != null;
+      return PortLockFile.FILE.tryLock(port, 1, false) != null;
     } catch (OverlappingFileLockException ours) {
       return false;
     } catch (IOException e) {
-      throw new UncheckedIOException("Cannot lock port " + port + " in " + Locks.PATH, e);
+      throw new UncheckedIOException("Cannot lock port " + port + " in " + PortLockFile.PATH, e);
     }
   }
 
@@ -81,7 +81,7 @@ public final class FreePorts {
    * The lock file, which stays open for the life of the JVM: the system frees the locks when the
    * JVM ends, however it ends.
    */
-  private static final class Locks {
+  private static final class PortLockFile {
     static final Path PATH =
         Path.of(
             System.getProperty("java.io.tmpdir"),

@@ -61,7 +61,7 @@ public final class ListeningSockets {
             .filter(
                 each ->
                     open.contains(each.descriptorLinkTarget()) || each.address().getPort() == port)
-            .map(Listening::address)
+            .map(ListeningSocket::address)
             .toList();
     assertTrue(
         listening.stream().anyMatch(each -> each.getPort() == port),
@@ -77,10 +77,10 @@ public final class ListeningSockets {
    *
    * @param descriptorLinkTarget its name among the open files of a process
    */
-  record Listening(InetSocketAddress address, String descriptorLinkTarget) {}
+  record ListeningSocket(InetSocketAddress address, String descriptorLinkTarget) {}
 
-  private static List<Listening> readListeningSockets() {
-    List<Listening> all = new ArrayList<>();
+  private static List<ListeningSocket> readListeningSockets() {
+    List<ListeningSocket> all = new ArrayList<>();
     for (Path table : List.of(SOCKET_TABLES.resolve("tcp"), SOCKET_TABLES.resolve("tcp6"))) {
       try {
         all.addAll(Files.exists(table) ? parseProcNetTable(Files.readAllLines(table)) : List.of());
@@ -92,11 +92,12 @@ public final class ListeningSockets {
   }
 
   /** The listening sockets in the lines of a table; proc_net(5) describes the columns. */
-  static List<Listening> parseProcNetTable(List<String> table) {
+  static List<ListeningSocket> parseProcNetTable(List<String> table) {
     return table.stream()
         .map(line -> line.strip().split("\\s+", -1))
         .filter(columns -> columns[3].equals(TCP_STATE_LISTEN))
-        .map(columns -> new Listening(parseAddress(columns[1]), "socket:[" + columns[9] + "]"))
+        .map(
+            columns -> new ListeningSocket(parseAddress(columns[1]), "socket:[" + columns[9] + "]"))
         .toList();
   }
 

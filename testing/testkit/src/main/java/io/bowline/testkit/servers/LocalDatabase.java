@@ -2,9 +2,9 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.DatabaseReadinessProbe;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import java.util.List;
@@ -16,8 +16,8 @@ import java.util.function.IntFunction;
  * only one test at a time may use its methods.
  */
 final class LocalDatabase extends LocalServer {
-  private final Recipe recipe;
-  private final ServerFolder folder;
+  private final LaunchSpec launchSpec;
+  private final ServerWorkspace folder;
   private final ServerProcess server;
   private final int port;
   private final FaultProxy proxy;
@@ -30,13 +30,14 @@ final class LocalDatabase extends LocalServer {
    * @param command starts the server
    * @param probe checks whether it serves clients on a port
    */
-  record Recipe(String version, String addressFormat, List<String> command, DatabaseProbe probe) {}
+  record LaunchSpec(
+      String version, String addressFormat, List<String> command, DatabaseReadinessProbe probe) {}
 
-  private LocalDatabase(ServerFolder folder, int port, Recipe recipe) {
+  private LocalDatabase(ServerWorkspace folder, int port, LaunchSpec launchSpec) {
     this.folder = folder;
     this.port = port;
-    this.recipe = recipe;
-    server = folder.newProcess("server", recipe.command, ServerFolder.MINIMAL_ENVIRONMENT);
+    this.launchSpec = launchSpec;
+    server = folder.newProcess("server", launchSpec.command, ServerWorkspace.MINIMAL_ENVIRONMENT);
     proxy = FaultProxy.to("127.0.0.1", port);
   }
 
@@ -45,7 +46,7 @@ final class LocalDatabase extends LocalServer {
    *
    * @param prepareForPort fills the folder for a server on the given port
    */
-  static LocalDatabase startIn(ServerFolder folder, IntFunction<Recipe> prepareForPort) {
+  static LocalDatabase startIn(ServerWorkspace folder, IntFunction<LaunchSpec> prepareForPort) {
     try {
       int port = FreePorts.take(1).get(0);
       return startOrCloseOnFailure(
@@ -58,23 +59,23 @@ final class LocalDatabase extends LocalServer {
 
   @Override
   public String address() {
-    return recipe.addressFormat.formatted(port);
+    return launchSpec.addressFormat.formatted(port);
   }
 
   @Override
   public Optional<Proxied> proxied() {
-    return Optional.of(new Proxied(recipe.addressFormat.formatted(proxy.port()), proxy));
+    return Optional.of(new Proxied(launchSpec.addressFormat.formatted(proxy.port()), proxy));
   }
 
   @Override
   public String origin() {
-    return "local process, " + recipe.version;
+    return "local process, " + launchSpec.version;
   }
 
   @Override
   public void start() {
     server.start();
-    server.awaitReady(() -> recipe.probe.isReady("127.0.0.1", port), Patience.limit());
+    server.awaitReady(() -> launchSpec.probe.isReady("127.0.0.1", port), Patience.limit());
   }
 
   @Override
@@ -88,7 +89,7 @@ final class LocalDatabase extends LocalServer {
     return server;
   }
 
-  ServerFolder folder() {
+  ServerWorkspace folder() {
     return folder;
   }
 }

@@ -3,10 +3,10 @@ package io.bowline.testkit.servers;
 
 import io.bowline.engine.Internal;
 import io.bowline.testkit.engine.servers.LocalKafkaNode;
-import io.bowline.testkit.engine.servers.LocalKafkaNode.Listener;
+import io.bowline.testkit.engine.servers.LocalKafkaNode.ListenerConfig;
 import io.bowline.testkit.engine.servers.ServerClasspath;
-import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import java.util.ArrayList;
@@ -36,17 +36,17 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
     int controller = ports.get(1);
     int behindProxy = ports.get(2);
     int proxied = ports.get(3);
-    List<Listener> listeners = new ArrayList<>();
-    listeners.add(Listener.plaintext("PLAINTEXT", port));
-    listeners.add(Listener.plaintext("CONTROLLER", controller));
+    List<ListenerConfig> listeners = new ArrayList<>();
+    listeners.add(ListenerConfig.plaintext("PLAINTEXT", port));
+    listeners.add(ListenerConfig.plaintext("CONTROLLER", controller));
     // Kafka answers a client with the address that this listener advertises: the proxy's.
-    listeners.add(new Listener("PROXIED", "PLAINTEXT", behindProxy, proxied));
+    listeners.add(new ListenerConfig("PROXIED", "PLAINTEXT", behindProxy, proxied));
     Map<String, String> settings = new LinkedHashMap<>(LocalKafkaNode.internalTopicSettings(1));
     if (secured) {
       for (LocalKafkaListener listener : LocalKafkaListener.values()) {
         int at = FreePorts.take(1).get(0);
         securedPorts.put(listener, at);
-        listeners.add(new Listener(listener.listenerName(), listener.protocol(), at, at));
+        listeners.add(new ListenerConfig(listener.listenerName(), listener.protocol(), at, at));
         settings.putAll(listener.settings());
       }
       settings.putAll(LocalKafkaListener.ACCESS_CONTROL_SETTINGS);
@@ -142,7 +142,7 @@ public final class LocalKafka extends LocalServer implements BrokerServer {
     return node.process();
   }
 
-  ServerFolder folder() {
+  ServerWorkspace folder() {
     return node.folder();
   }
 }

@@ -2,7 +2,7 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.engine.servers.LocalKafkaNode;
-import io.bowline.testkit.engine.servers.LocalKafkaNode.Listener;
+import io.bowline.testkit.engine.servers.LocalKafkaNode.ListenerConfig;
 import io.bowline.testkit.faults.FaultProxy;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,15 +41,15 @@ public final class LocalKafkaCluster implements AutoCloseable {
     settings.put("replica.lag.time.max.ms", "3000");
     settings.putAll(extraSettings);
     for (int i = 0; i < NODES; i++) {
-      List<Listener> listeners =
+      List<ListenerConfig> listeners =
           new ArrayList<>(
               List.of(
-                  Listener.plaintext("PLAINTEXT", clientPorts.get(i)),
-                  Listener.plaintext("CONTROLLER", controllers.get(i))));
+                  ListenerConfig.plaintext("PLAINTEXT", clientPorts.get(i)),
+                  ListenerConfig.plaintext("CONTROLLER", controllers.get(i))));
       if (proxied) {
         int behind = FreePorts.take(1).get(0);
         proxies.add(FaultProxy.to("127.0.0.1", behind));
-        listeners.add(new Listener("PROXIED", "PLAINTEXT", behind, proxies.get(i).port()));
+        listeners.add(new ListenerConfig("PROXIED", "PLAINTEXT", behind, proxies.get(i).port()));
       }
       Map<String, String> own = new LinkedHashMap<>(settings);
       own.put("broker.rack", i < NODES - 1 ? "left" : "right");

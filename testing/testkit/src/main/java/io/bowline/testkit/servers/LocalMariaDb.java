@@ -2,10 +2,10 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.MissingServer;
-import io.bowline.testkit.engine.servers.ServerFolder;
-import io.bowline.testkit.engine.servers.ServerRoot;
+import io.bowline.testkit.engine.servers.DatabaseReadinessProbe;
+import io.bowline.testkit.engine.servers.MissingServerPolicy;
+import io.bowline.testkit.engine.servers.ServerFileSystemRoot;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -35,36 +35,39 @@ public final class LocalMariaDb {
   }
 
   static LocalDatabase startDatabase(String... settings) {
-    Optional<ServerRoot> mySql = ServerRoot.fromEnvironment("mysql");
+    Optional<ServerFileSystemRoot> mySql = ServerFileSystemRoot.fromEnvironment("mysql");
     if (mySql.isPresent()) {
       return LocalMySql.startDatabase(mySql.get(), settings);
     }
-    ServerRoot root = ServerRoot.fromEnvironment("mariadb").orElse(ServerRoot.HOST_FILE_SYSTEM);
-    if (root.equals(ServerRoot.HOST_FILE_SYSTEM) && !Files.isExecutable(SERVER_EXECUTABLE)) {
-      throw MissingServer.failOrSkipException("MariaDB", "scripts/databases");
+    ServerFileSystemRoot root =
+        ServerFileSystemRoot.fromEnvironment("mariadb")
+            .orElse(ServerFileSystemRoot.HOST_FILE_SYSTEM);
+    if (root.equals(ServerFileSystemRoot.HOST_FILE_SYSTEM)
+        && !Files.isExecutable(SERVER_EXECUTABLE)) {
+      throw MissingServerPolicy.failOrSkipException("MariaDB", "scripts/databases");
     }
-    ServerFolder folder = root.newFolder("mariadb");
+    ServerWorkspace folder = root.newFolder("mariadb");
     return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, root, settings));
   }
 
-  private static LocalDatabase.Recipe prepareFolder(
-      ServerFolder folder, int port, ServerRoot root, String... settings) {
+  private static LocalDatabase.LaunchSpec prepareFolder(
+      ServerWorkspace folder, int port, ServerFileSystemRoot root, String... settings) {
     Path inside = root.toPathInsideChroot(folder.path());
     folder.runAndGetOutput(
         "install", root.withChrootIfNeeded(dataFolderInitCommand(inside)), Patience.limit());
     folder.write("init.sql", "CREATE DATABASE IF NOT EXISTS bowline;\n");
-    return new LocalDatabase.Recipe(
+    return new LocalDatabase.LaunchSpec(
         "MariaDB " + readVersion(folder, root),
         "jdbc:mariadb://127.0.0.1:%d/bowline?user=root&sslMode=disable",
         root.withChrootIfNeeded(serverCommand(inside, port, settings)),
-        DatabaseProbe.MARIADB);
+        DatabaseReadinessProbe.MARIADB);
   }
 
   /**
    * Runs the server with {@code --version}, and takes the number from a line such as {@code
    * mariadbd Ver 10.11.19-MariaDB-0+deb12u1 for …}.
    */
-  private static String readVersion(ServerFolder folder, ServerRoot root) {
+  private static String readVersion(ServerWorkspace folder, ServerFileSystemRoot root) {
     String said =
         folder.runAndGetOutput(
             "version",

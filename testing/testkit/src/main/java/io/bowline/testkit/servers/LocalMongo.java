@@ -2,10 +2,10 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.MissingServer;
-import io.bowline.testkit.engine.servers.MongoCommands;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.MissingServerPolicy;
+import io.bowline.testkit.engine.servers.MongoAdminCommands;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -30,7 +30,7 @@ import java.util.stream.Stream;
 public final class LocalMongo implements BrokerServer {
   private static final String REPLICA_SET_NAME = "bowline";
 
-  private final ServerFolder folder = ServerFolder.create("mongodb");
+  private final ServerWorkspace folder = ServerWorkspace.create("mongodb");
   private final List<String> nodeAddresses = new ArrayList<>();
   private final List<ServerProcess> nodes = new ArrayList<>();
   private final boolean isReplicaSet;
@@ -97,7 +97,8 @@ public final class LocalMongo implements BrokerServer {
   private void startNodes(int count) {
     Path program =
         findExecutable()
-            .orElseThrow(() -> MissingServer.failOrSkipException("MongoDB", "scripts/mongodb"));
+            .orElseThrow(
+                () -> MissingServerPolicy.failOrSkipException("MongoDB", "scripts/mongodb"));
     version =
         folder
             .runAndGetOutput("version", List.of(program.toString(), "--version"), Patience.limit())
@@ -106,12 +107,14 @@ public final class LocalMongo implements BrokerServer {
       nodeAddresses.add("127.0.0.1:" + port);
       nodes.add(
           folder.newProcess(
-              "node-" + port, prepareNodeCommand(program, port), ServerFolder.MINIMAL_ENVIRONMENT));
+              "node-" + port,
+              prepareNodeCommand(program, port),
+              ServerWorkspace.MINIMAL_ENVIRONMENT));
     }
     nodes.forEach(ServerProcess::start);
     for (int i = 0; i < count; i++) {
       String member = nodeAddresses.get(i);
-      nodes.get(i).awaitReady(() -> MongoCommands.isReachable(member), Patience.limit());
+      nodes.get(i).awaitReady(() -> MongoAdminCommands.isReachable(member), Patience.limit());
     }
     if (isReplicaSet) {
       nodes.get(0).awaitReady(this::tryInitiateReplicaSet, Patience.limit());
@@ -120,8 +123,8 @@ public final class LocalMongo implements BrokerServer {
   }
 
   private boolean tryInitiateReplicaSet() {
-    MongoCommands.initiateReplicaSet(nodeAddresses.get(0), REPLICA_SET_NAME, nodeAddresses);
-    return nodeAddresses.stream().allMatch(MongoCommands::isPrimaryOrSecondary);
+    MongoAdminCommands.initiateReplicaSet(nodeAddresses.get(0), REPLICA_SET_NAME, nodeAddresses);
+    return nodeAddresses.stream().allMatch(MongoAdminCommands::isPrimaryOrSecondary);
   }
 
   private List<String> prepareNodeCommand(Path program, int port) {
@@ -157,7 +160,9 @@ public final class LocalMongo implements BrokerServer {
           found.set(
               IntStream.range(0, nodes.size())
                   .filter(
-                      i -> nodes.get(i).isAlive() && MongoCommands.isPrimary(nodeAddresses.get(i)))
+                      i ->
+                          nodes.get(i).isAlive()
+                              && MongoAdminCommands.isPrimary(nodeAddresses.get(i)))
                   .findFirst()
                   .orElse(-1));
           return found.get() >= 0;
@@ -197,7 +202,7 @@ public final class LocalMongo implements BrokerServer {
     nodes
         .get(faultedNodeIndex)
         .awaitReady(
-            () -> MongoCommands.isPrimaryOrSecondary(nodeAddresses.get(faultedNodeIndex)),
+            () -> MongoAdminCommands.isPrimaryOrSecondary(nodeAddresses.get(faultedNodeIndex)),
             Patience.limit());
     awaitPrimaryIndex();
   }

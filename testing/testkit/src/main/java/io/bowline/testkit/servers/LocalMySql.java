@@ -2,9 +2,9 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.ServerFolder;
-import io.bowline.testkit.engine.servers.ServerRoot;
+import io.bowline.testkit.engine.servers.DatabaseReadinessProbe;
+import io.bowline.testkit.engine.servers.ServerFileSystemRoot;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,13 +23,13 @@ final class LocalMySql {
 
   private LocalMySql() {}
 
-  static LocalDatabase startDatabase(ServerRoot root, String... settings) {
-    ServerFolder folder = root.newFolder("mysql");
+  static LocalDatabase startDatabase(ServerFileSystemRoot root, String... settings) {
+    ServerWorkspace folder = root.newFolder("mysql");
     return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, root, settings));
   }
 
-  private static LocalDatabase.Recipe prepareFolder(
-      ServerFolder folder, int port, ServerRoot root, String... settings) {
+  private static LocalDatabase.LaunchSpec prepareFolder(
+      ServerWorkspace folder, int port, ServerFileSystemRoot root, String... settings) {
     String inside = root.toPathInsideChroot(folder.path()).toString();
     folder.runAndGetOutput(
         "install",
@@ -56,12 +56,12 @@ final class LocalMySql {
             "version",
             root.withChrootIfNeeded(List.of(SERVER_EXECUTABLE, "--version")),
             Patience.limit());
-    return new LocalDatabase.Recipe(
+    return new LocalDatabase.LaunchSpec(
         "MySQL " + said.replaceFirst("(?s).*Ver\\s+([\\d.]+).*", "$1"),
         "jdbc:mysql://127.0.0.1:%d/bowline?user=root&sslMode=DISABLED"
             + "&allowPublicKeyRetrieval=true",
         root.withChrootIfNeeded(serverCommand(inside, port, settings)),
-        DatabaseProbe.MARIADB);
+        DatabaseReadinessProbe.MARIADB);
   }
 
   private static List<String> serverCommand(String folder, int port, String... settings) {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.MissingServer;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.DatabaseReadinessProbe;
+import io.bowline.testkit.engine.servers.MissingServerPolicy;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -48,14 +48,14 @@ public final class LocalPgBouncer {
   public static BrokerServer startNew(BrokerServer postgres, String... settings) {
     int target = LocalPostgres.endpoint(postgres).getPort();
     if (!Files.isExecutable(PROGRAM)) {
-      throw MissingServer.failOrSkipException("PgBouncer", "scripts/databases");
+      throw MissingServerPolicy.failOrSkipException("PgBouncer", "scripts/databases");
     }
-    ServerFolder folder = ServerFolder.create("pgbouncer");
+    ServerWorkspace folder = ServerWorkspace.create("pgbouncer");
     return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, target, settings));
   }
 
-  private static LocalDatabase.Recipe prepareFolder(
-      ServerFolder folder, int port, int postgresPort, String... settings) {
+  private static LocalDatabase.LaunchSpec prepareFolder(
+      ServerWorkspace folder, int port, int postgresPort, String... settings) {
     // PgBouncer refuses root.
     String user = LocalPostgres.isRunningAsRoot() ? "user = postgres\n" : "";
     Path file =
@@ -65,10 +65,10 @@ public final class LocalPgBouncer {
                 + user
                 + String.join("\n", settings)
                 + "\n");
-    return new LocalDatabase.Recipe(
+    return new LocalDatabase.LaunchSpec(
         "PgBouncer in transaction mode",
         "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres&prepareThreshold=0",
         List.of(PROGRAM.toString(), file.toString()),
-        DatabaseProbe.POSTGRES);
+        DatabaseReadinessProbe.POSTGRES);
   }
 }

@@ -2,9 +2,9 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.MissingServer;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.DatabaseReadinessProbe;
+import io.bowline.testkit.engine.servers.MissingServerPolicy;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -46,7 +46,7 @@ public final class LocalPostgres {
   /** Starts a server whose data folder is filled by this command. */
   static LocalDatabase startDatabase(
       Function<Path, List<String>> dataFolderInitCommand, String... settings) {
-    ServerFolder folder = ServerFolder.create("postgres");
+    ServerWorkspace folder = ServerWorkspace.create("postgres");
     return LocalDatabase.startIn(
         folder, port -> prepareFolder(folder, port, dataFolderInitCommand, settings));
   }
@@ -57,7 +57,8 @@ public final class LocalPostgres {
       return Path.of(chosen).toAbsolutePath();
     }
     return findNewestInstallation()
-        .orElseThrow(() -> MissingServer.failOrSkipException("PostgreSQL", "scripts/databases"));
+        .orElseThrow(
+            () -> MissingServerPolicy.failOrSkipException("PostgreSQL", "scripts/databases"));
   }
 
   /**
@@ -73,8 +74,8 @@ public final class LocalPostgres {
     return URI.create(server.address().substring("jdbc:".length()));
   }
 
-  private static LocalDatabase.Recipe prepareFolder(
-      ServerFolder folder,
+  private static LocalDatabase.LaunchSpec prepareFolder(
+      ServerWorkspace folder,
       int port,
       Function<Path, List<String>> dataFolderInitCommand,
       String... settings) {
@@ -82,11 +83,11 @@ public final class LocalPostgres {
     Path data = createDataFolder(folder);
     folder.runAndGetOutput(
         "initdb", asServerUser(dataFolderInitCommand.apply(data)), Patience.limit());
-    return new LocalDatabase.Recipe(
+    return new LocalDatabase.LaunchSpec(
         "PostgreSQL " + installed.getFileName(),
         "jdbc:postgresql://127.0.0.1:%d/postgres?user=postgres",
         asServerUser(serverCommand(installed, data, port, settings)),
-        DatabaseProbe.POSTGRES);
+        DatabaseReadinessProbe.POSTGRES);
   }
 
   /** Finds the installation folder of the newest PostgreSQL version on this machine. */
@@ -112,7 +113,7 @@ public final class LocalPostgres {
    * A data folder that belongs to the user who runs the server; that user can also access its
    * parent.
    */
-  private static Path createDataFolder(ServerFolder folder) {
+  private static Path createDataFolder(ServerWorkspace folder) {
     Path data = folder.path().resolve("data");
     try {
       Files.createDirectory(

@@ -2,7 +2,7 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.faults.FaultProxy;
 import java.net.URI;
 import java.nio.file.Path;
@@ -77,7 +77,7 @@ public final class LocalPostgresReplica implements AutoCloseable {
    * @throws IllegalStateException if it is promoted already, or not running
    */
   public void promote() {
-    ServerFolder folder = server.folder();
+    ServerWorkspace folder = server.folder();
     List<String> command =
         List.of(
             executablePath("pg_ctl"),

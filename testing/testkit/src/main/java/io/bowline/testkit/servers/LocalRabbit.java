@@ -3,9 +3,9 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.LocalRabbitInstallation;
-import io.bowline.testkit.engine.servers.RabbitHealth;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.RabbitHealthProbe;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.faults.FaultProxy;
 import java.net.URI;
 import java.util.Optional;
@@ -19,9 +19,9 @@ import java.util.Optional;
 public final class LocalRabbit extends LocalServer implements BrokerServer {
   private final String version;
   private final LocalRabbitNode node;
-  private final ServerFolder folder;
+  private final ServerWorkspace folder;
   private final ServerProcess server;
-  private final RabbitHealth health;
+  private final RabbitHealthProbe health;
   private final FaultProxy proxy;
   private final boolean hasTlsListener;
 
@@ -31,7 +31,7 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
     folder = installation.root().newFolder("rabbitmq");
     node = new LocalRabbitNode(installation.root(), folder, setup);
     server = node.server();
-    health = new RabbitHealth(node.managementUri(), node.amqpPort());
+    health = new RabbitHealthProbe(node.managementUri(), node.amqpPort());
     proxy = FaultProxy.to("127.0.0.1", node.amqpPort());
   }
 
@@ -142,7 +142,7 @@ public final class LocalRabbit extends LocalServer implements BrokerServer {
     return health.isServing();
   }
 
-  ServerFolder folder() {
+  ServerWorkspace folder() {
     return folder;
   }
 }

@@ -3,8 +3,8 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.LocalRabbitInstallation;
-import io.bowline.testkit.engine.servers.RabbitHealth;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.RabbitHealthProbe;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -21,29 +21,29 @@ public final class LocalRabbitCluster implements AutoCloseable {
   /** The number of nodes; their ids start at 1. */
   public static final int NODES = 3;
 
-  private final List<ServerFolder> folders = new ArrayList<>();
+  private final List<ServerWorkspace> folders = new ArrayList<>();
   private final List<LocalRabbitNode> nodes = new ArrayList<>();
-  private final List<RabbitHealth> nodeHealthChecks = new ArrayList<>();
+  private final List<RabbitHealthProbe> nodeHealthChecks = new ArrayList<>();
   private final String version;
 
   private LocalRabbitCluster(LocalRabbitInstallation installation) {
     version = installation.version();
     int epmd = FreePorts.take(1).get(0);
-    List<LocalRabbitNode.Peer> peers =
+    List<LocalRabbitNode.ErlangIdentity> peers =
         IntStream.rangeClosed(1, NODES)
-            .mapToObj(id -> new LocalRabbitNode.Peer("bowline" + id, epmd))
+            .mapToObj(id -> new LocalRabbitNode.ErlangIdentity("bowline" + id, epmd))
             .toList();
     LocalRabbitSetup setup = clusterSetup(peers);
-    for (LocalRabbitNode.Peer peer : peers) {
-      ServerFolder folder = installation.root().newFolder("rabbitmq");
+    for (LocalRabbitNode.ErlangIdentity peer : peers) {
+      ServerWorkspace folder = installation.root().newFolder("rabbitmq");
       folders.add(folder);
       LocalRabbitNode node = new LocalRabbitNode(installation.root(), folder, setup, peer);
       nodes.add(node);
-      nodeHealthChecks.add(new RabbitHealth(node.managementUri(), node.amqpPort()));
+      nodeHealthChecks.add(new RabbitHealthProbe(node.managementUri(), node.amqpPort()));
     }
   }
 
-  private static LocalRabbitSetup clusterSetup(List<LocalRabbitNode.Peer> peers) {
+  private static LocalRabbitSetup clusterSetup(List<LocalRabbitNode.ErlangIdentity> peers) {
     LocalRabbitSetup setup =
         LocalRabbitSetup.plain()
             .setting("cluster_partition_handling = pause_minority")
@@ -107,7 +107,7 @@ public final class LocalRabbitCluster implements AutoCloseable {
 
   /** Waits until a started node serves clients and is connected to the other two. */
   public void awaitReady(int nodeId) {
-    RabbitHealth one = nodeHealthChecks.get(nodeId - 1);
+    RabbitHealthProbe one = nodeHealthChecks.get(nodeId - 1);
     nodeById(nodeId)
         .server()
         .awaitReady(() -> one.isServing() && one.countRunningNodes() == NODES, Patience.limit());

@@ -2,9 +2,9 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerFileSystemRoot;
 import io.bowline.testkit.engine.servers.ServerProcess;
-import io.bowline.testkit.engine.servers.ServerRoot;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -53,12 +53,12 @@ final class LocalRabbitNode {
       ssl_options.keyfile = %4$s
       """;
 
-  private final ServerRoot root;
-  private final ServerFolder folder;
+  private final ServerFileSystemRoot root;
+  private final ServerWorkspace folder;
   private final int amqpPort;
   private final int managementPort;
   private final int erlangDistributionPort;
-  private final Peer erlangIdentity;
+  private final ErlangIdentity erlangIdentity;
   private final int tlsPort;
   private final ServerProcess server;
   private final ServerProcess erlangPortMapper;
@@ -67,7 +67,7 @@ final class LocalRabbitNode {
    * The name of a RabbitMQ node and the port of its Erlang port mapper (epmd). The nodes of a
    * cluster have different names and share one epmd.
    */
-  record Peer(String name, int epmdPort) {
+  record ErlangIdentity(String name, int epmdPort) {
     /** The Erlang name of the node. */
     String erlangNodeName() {
       return name + "@localhost";
@@ -75,12 +75,15 @@ final class LocalRabbitNode {
   }
 
   /** Prepares a node that is not part of a cluster. */
-  LocalRabbitNode(ServerRoot root, ServerFolder folder, LocalRabbitSetup setup) {
-    this(root, folder, setup, new Peer("bowline", FreePorts.take(1).get(0)));
+  LocalRabbitNode(ServerFileSystemRoot root, ServerWorkspace folder, LocalRabbitSetup setup) {
+    this(root, folder, setup, new ErlangIdentity("bowline", FreePorts.take(1).get(0)));
   }
 
   LocalRabbitNode(
-      ServerRoot root, ServerFolder folder, LocalRabbitSetup setup, Peer erlangIdentity) {
+      ServerFileSystemRoot root,
+      ServerWorkspace folder,
+      LocalRabbitSetup setup,
+      ErlangIdentity erlangIdentity) {
     this.root = root;
     this.folder = folder;
     this.erlangIdentity = erlangIdentity;

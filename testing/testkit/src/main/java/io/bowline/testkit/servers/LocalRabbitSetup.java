@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.tls.TestCertificates;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -96,7 +96,7 @@ public final class LocalRabbitSetup {
   }
 
   /** Copies the files to the folder of the configuration, where the node can read them. */
-  void copyTlsFiles(ServerFolder folder) {
+  void copyTlsFiles(ServerWorkspace folder) {
     tlsFilesByName.forEach(
         (name, file) -> {
           try {

@@ -2,9 +2,9 @@
 package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.DatabaseProbe;
-import io.bowline.testkit.engine.servers.MissingServer;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.DatabaseReadinessProbe;
+import io.bowline.testkit.engine.servers.MissingServerPolicy;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -66,26 +66,26 @@ public final class LocalRedis {
   private static LocalDatabase startProcess(
       String productName,
       String addressFormat,
-      BiFunction<ServerFolder, Integer, List<String>> command) {
+      BiFunction<ServerWorkspace, Integer, List<String>> command) {
     if (!Files.isExecutable(SERVER_EXECUTABLE)) {
-      throw MissingServer.failOrSkipException("Redis", "scripts/databases");
+      throw MissingServerPolicy.failOrSkipException("Redis", "scripts/databases");
     }
-    ServerFolder folder = ServerFolder.create("redis");
+    ServerWorkspace folder = ServerWorkspace.create("redis");
     return LocalDatabase.startIn(
         folder,
         port ->
-            new LocalDatabase.Recipe(
+            new LocalDatabase.LaunchSpec(
                 productName + " " + readVersion(folder),
                 addressFormat,
                 command.apply(folder, port),
-                DatabaseProbe.REDIS));
+                DatabaseReadinessProbe.REDIS));
   }
 
   /**
    * Runs the server with {@code --version}, and takes the number from a line such as {@code Redis
    * server v=7.0.15 sha=…}.
    */
-  private static String readVersion(ServerFolder folder) {
+  private static String readVersion(ServerWorkspace folder) {
     String said =
         folder.runAndGetOutput(
             "version", List.of(SERVER_EXECUTABLE.toString(), "--version"), Patience.limit());
@@ -106,7 +106,7 @@ public final class LocalRedis {
    * its own file, since it writes its state there.
    */
   private static List<String> prepareSentinelCommand(
-      ServerFolder folder,
+      ServerWorkspace folder,
       int port,
       String masterName,
       int masterPort,

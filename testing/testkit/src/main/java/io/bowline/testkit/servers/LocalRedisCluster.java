@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import static io.bowline.testkit.servers.RedisNodes.port;
-import static io.bowline.testkit.servers.RedisNodes.repeatUntilAnswerHas;
-import static io.bowline.testkit.servers.RedisNodes.sendCommand;
+import static io.bowline.testkit.servers.RedisNodeLauncher.port;
+import static io.bowline.testkit.servers.RedisNodeLauncher.repeatUntilAnswerHas;
+import static io.bowline.testkit.servers.RedisNodeLauncher.sendCommand;
 
 import io.bowline.testkit.Patience;
 import java.time.Duration;
@@ -26,7 +26,7 @@ public final class LocalRedisCluster implements AutoCloseable {
 
   private static final int HASH_SLOT_COUNT = 16_384;
 
-  private final RedisNodes processes = new RedisNodes();
+  private final RedisNodeLauncher processes = new RedisNodeLauncher();
 
   /**
    * All nodes of the cluster: first the primary of each shard, then the replicas in the same order.
@@ -89,7 +89,7 @@ public final class LocalRedisCluster implements AutoCloseable {
 
   /** The address of all nodes for Bowline: {@code redis://127.0.0.1:<port>,127.0.0.1:<port>,…}. */
   public String address() {
-    return "redis://" + RedisNodes.formatHostsAndPorts(primariesThenReplicas);
+    return "redis://" + RedisNodeLauncher.formatHostsAndPorts(primariesThenReplicas);
   }
 
   /** The node that a shard has as its primary at the start, or since the last {@link #promote}. */
@@ -104,7 +104,7 @@ public final class LocalRedisCluster implements AutoCloseable {
 
   /** Waits until the replica of a shard has all that its primary has confirmed so far. */
   public void awaitReplicated(int shard) {
-    RedisNodes.awaitReplicated(primary(shard), replica(shard));
+    RedisNodeLauncher.awaitReplicated(primary(shard), replica(shard));
   }
 
   /** Makes the replica of a shard its primary at once, whether or not the old primary runs. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import static io.bowline.testkit.servers.RedisNodes.port;
-import static io.bowline.testkit.servers.RedisNodes.repeatUntilAnswerHas;
+import static io.bowline.testkit.servers.RedisNodeLauncher.port;
+import static io.bowline.testkit.servers.RedisNodeLauncher.repeatUntilAnswerHas;
 
 import io.bowline.testkit.Patience;
 import java.time.Duration;
@@ -20,7 +20,7 @@ public final class LocalRedisSentinels implements AutoCloseable {
   private static final int SENTINEL_COUNT = 3;
   private static final String MASTER_NAME = "bowline";
 
-  private final RedisNodes processes = new RedisNodes();
+  private final RedisNodeLauncher processes = new RedisNodeLauncher();
   private final List<BrokerServer> primaryAndReplica = new ArrayList<>();
   private final List<BrokerServer> sentinels = new ArrayList<>();
 
@@ -53,7 +53,10 @@ public final class LocalRedisSentinels implements AutoCloseable {
 
   /** The address for Bowline: {@code redis-sentinel://127.0.0.1:<port>,…#bowline}. */
   public String address() {
-    return "redis-sentinel://" + RedisNodes.formatHostsAndPorts(sentinels) + "#" + MASTER_NAME;
+    return "redis-sentinel://"
+        + RedisNodeLauncher.formatHostsAndPorts(sentinels)
+        + "#"
+        + MASTER_NAME;
   }
 
   /** The server that is the primary at the start, or since the last {@link #promote}. */
@@ -73,7 +76,7 @@ public final class LocalRedisSentinels implements AutoCloseable {
 
   /** Waits until the replica has all that the primary has confirmed so far. */
   public void awaitReplicated() {
-    RedisNodes.awaitReplicated(primary(), replica());
+    RedisNodeLauncher.awaitReplicated(primary(), replica());
   }
 
   /** Fails over as an operator does, and waits until all sentinels name the new primary. */

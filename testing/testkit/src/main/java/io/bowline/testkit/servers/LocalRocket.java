@@ -3,8 +3,8 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.ServerClasspath;
-import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.faults.FaultProxy;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -135,16 +135,16 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
 
   private final String version;
   private final LocalRocketSetup setup;
-  private final Ports ports;
-  private final ServerFolder folder;
+  private final ReservedPorts ports;
+  private final ServerWorkspace folder;
   private final ServerProcess server;
   private @Nullable Proxied proxied;
 
-  private LocalRocket(ServerClasspath classpath, ServerFolder folder, LocalRocketSetup setup) {
+  private LocalRocket(ServerClasspath classpath, ServerWorkspace folder, LocalRocketSetup setup) {
     this.folder = folder;
     this.setup = setup;
     version = classpath.version("rocketmq-broker");
-    ports = Ports.reserve();
+    ports = ReservedPorts.reserve();
     List<String> options = new ArrayList<>(jvmOptions(folder));
     options.add(setup.tlsModeJvmOption());
     if (setup.hasController()) {
@@ -163,14 +163,14 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
   }
 
   /** Returns the JVM options of a RocketMQ process that keeps its files in this folder. */
-  static List<String> jvmOptions(ServerFolder folder) {
+  static List<String> jvmOptions(ServerWorkspace folder) {
     List<String> options = new ArrayList<>(JVM_OPTIONS);
     options.add("-Duser.home=" + folder.path());
     options.add("-Djava.io.tmpdir=" + folder.path()); // a killed broker leaves files there
     return options;
   }
 
-  static Map<String, String> environment(ServerFolder folder) {
+  static Map<String, String> environment(ServerWorkspace folder) {
     return Map.of("LC_ALL", "C.UTF-8", "ROCKETMQ_HOME", folder.path().toString());
   }
 
@@ -204,7 +204,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
   public static LocalRocket startNew(LocalRocketSetup setup) {
     ServerClasspath classpath = ServerClasspath.of("rocketmq");
     return startOrCloseOnFailure(
-        new LocalRocket(classpath, ServerFolder.create("rocketmq"), setup), LocalRocket::start);
+        new LocalRocket(classpath, ServerWorkspace.create("rocketmq"), setup), LocalRocket::start);
   }
 
   /**
@@ -289,7 +289,7 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
     return server;
   }
 
-  ServerFolder folder() {
+  ServerWorkspace folder() {
     return folder;
   }
 
@@ -297,13 +297,13 @@ public final class LocalRocket extends LocalServer implements BrokerServer {
    * The ports of one RocketMQ. One more is reserved, since a broker also listens two ports below
    * its own.
    */
-  private record Ports(
+  private record ReservedPorts(
       int namesrv, int broker, int replication, int grpc, int remoting, int controller) {
 
-    static Ports reserve() {
+    static ReservedPorts reserve() {
       List<Integer> others = FreePorts.take(5);
       int broker = FreePorts.takeWithLower(2);
-      return new Ports(
+      return new ReservedPorts(
           others.get(0), broker, others.get(1), others.get(2), others.get(3), others.get(4));
     }
   }

@@ -3,8 +3,8 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.ServerClasspath;
-import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import io.bowline.testkit.servers.BrokerServer.Proxied;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,7 +28,7 @@ public final class LocalRocketCluster implements BrokerServer {
       LocalRocketSetup.plain().separateProxy().broker("waitTimeMillsInSendQueue", "5000");
 
   private final LocalRocket firstMaster;
-  private final ServerFolder folder = ServerFolder.create("rocketmq-master");
+  private final ServerWorkspace folder = ServerWorkspace.create("rocketmq-master");
   private final String secondMasterConfig;
   private final ServerProcess secondMaster;
   private final ServerProcess proxy;
@@ -43,7 +43,7 @@ public final class LocalRocketCluster implements BrokerServer {
   }
 
   private static ServerProcess newMasterOrProxyProcess(
-      ServerFolder home, String kind, String configFileName) {
+      ServerWorkspace home, String kind, String configFileName) {
     List<String> options = new ArrayList<>(LocalRocket.jvmOptions(home));
     options.add(SETUP.tlsModeJvmOption());
     return home.newProcess(

@@ -3,8 +3,8 @@ package io.bowline.testkit.servers;
 
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.engine.servers.ServerClasspath;
-import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
@@ -17,10 +17,10 @@ import java.util.function.Function;
 public final class LocalRocketReplica implements AutoCloseable {
   private static final String MAIN_CLASS = "io.bowline.servers.rocketmq.BrokerOnly";
 
-  private final ServerFolder folder;
+  private final ServerWorkspace folder;
   private final ServerProcess server;
 
-  private LocalRocketReplica(ServerFolder folder, String config) {
+  private LocalRocketReplica(ServerWorkspace folder, String config) {
     this.folder = folder;
     folder.write("broker.conf", config);
     List<String> arguments = List.of("-c", "broker.conf");
@@ -57,7 +57,7 @@ public final class LocalRocketReplica implements AutoCloseable {
   }
 
   private static LocalRocketReplica startWithConfig(Function<Path, String> configForFolder) {
-    ServerFolder folder = ServerFolder.create("rocketmq-replica");
+    ServerWorkspace folder = ServerWorkspace.create("rocketmq-replica");
     return LocalServer.startOrCloseOnFailure(
         new LocalRocketReplica(folder, configForFolder.apply(folder.path())),
         LocalRocketReplica::start);

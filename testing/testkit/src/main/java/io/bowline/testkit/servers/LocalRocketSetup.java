@@ -18,7 +18,7 @@ public final class LocalRocketSetup {
    * Options for how RocketMQ is deployed: with its proxy in cluster mode, with a controller, or
    * with the proxy in a separate process.
    */
-  private enum Part {
+  private enum DeploymentOption {
     CLUSTER,
     CONTROLLER,
     SEPARATE_PROXY
@@ -29,13 +29,13 @@ public final class LocalRocketSetup {
 
   private final Map<String, String> brokerSettings;
   private final Map<String, String> proxySettings;
-  private final Set<Part> deploymentOptions;
+  private final Set<DeploymentOption> deploymentOptions;
   private final List<String> superUserNameAndPassword;
 
   private LocalRocketSetup(
       Map<String, String> brokerSettings,
       Map<String, String> proxySettings,
-      Set<Part> deploymentOptions,
+      Set<DeploymentOption> deploymentOptions,
       List<String> superUserNameAndPassword) {
     this.brokerSettings = brokerSettings;
     this.proxySettings = proxySettings;
@@ -82,7 +82,7 @@ public final class LocalRocketSetup {
    * has no rights when it starts.
    */
   public LocalRocketSetup cluster() {
-    return withDeploymentOption(Part.CLUSTER);
+    return withDeploymentOption(DeploymentOption.CLUSTER);
   }
 
   /**
@@ -90,16 +90,16 @@ public final class LocalRocketSetup {
    * LocalRocket#controller} needs this, and a {@link LocalRocketReplica} can then become master.
    */
   public LocalRocketSetup controller() {
-    return withDeploymentOption(Part.CONTROLLER);
+    return withDeploymentOption(DeploymentOption.CONTROLLER);
   }
 
   /** Leaves the start of the proxy to a {@link LocalRocketCluster}. */
   LocalRocketSetup separateProxy() {
-    return cluster().withDeploymentOption(Part.SEPARATE_PROXY);
+    return cluster().withDeploymentOption(DeploymentOption.SEPARATE_PROXY);
   }
 
-  private LocalRocketSetup withDeploymentOption(Part part) {
-    Set<Part> all = EnumSet.of(part);
+  private LocalRocketSetup withDeploymentOption(DeploymentOption option) {
+    Set<DeploymentOption> all = EnumSet.of(option);
     all.addAll(deploymentOptions);
     return new LocalRocketSetup(
         brokerSettings, proxySettings, Set.copyOf(all), superUserNameAndPassword);
@@ -160,11 +160,11 @@ public final class LocalRocketSetup {
   }
 
   boolean isProxyInClusterMode() {
-    return deploymentOptions.contains(Part.CLUSTER);
+    return deploymentOptions.contains(DeploymentOption.CLUSTER);
   }
 
   boolean hasController() {
-    return deploymentOptions.contains(Part.CONTROLLER);
+    return deploymentOptions.contains(DeploymentOption.CONTROLLER);
   }
 
   String formatBrokerSettings() {
@@ -184,7 +184,7 @@ public final class LocalRocketSetup {
   /** The launcher's arguments after the broker's address. */
   List<String> launcherArguments() {
     String inside = isProxyInClusterMode() ? "cluster" : "local";
-    String mode = deploymentOptions.contains(Part.SEPARATE_PROXY) ? "none" : inside;
+    String mode = deploymentOptions.contains(DeploymentOption.SEPARATE_PROXY) ? "none" : inside;
     return superUserNameAndPassword.isEmpty()
         ? List.of(mode)
         : List.of(mode, superUserNameAndPassword.get(0), superUserNameAndPassword.get(1));

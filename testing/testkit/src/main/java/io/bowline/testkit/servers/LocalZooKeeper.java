@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.DatabaseReadinessProbe;
 import io.bowline.testkit.engine.servers.ServerClasspath;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.util.List;
 
 /**
@@ -42,19 +42,19 @@ public final class LocalZooKeeper {
 
   static LocalDatabase startDatabase() {
     ServerClasspath classpath = ServerClasspath.of("zookeeper");
-    ServerFolder folder = ServerFolder.create("zookeeper");
+    ServerWorkspace folder = ServerWorkspace.create("zookeeper");
     return LocalDatabase.startIn(folder, port -> prepareFolder(folder, port, classpath));
   }
 
-  private static LocalDatabase.Recipe prepareFolder(
-      ServerFolder folder, int port, ServerClasspath classpath) {
+  private static LocalDatabase.LaunchSpec prepareFolder(
+      ServerWorkspace folder, int port, ServerClasspath classpath) {
     String data = folder.path().resolve("data").toString();
     String settings =
         folder.write("zoo.cfg", CONFIG_FILE_TEMPLATE.formatted(port, data)).toString();
-    return new LocalDatabase.Recipe(
+    return new LocalDatabase.LaunchSpec(
         "ZooKeeper " + classpath.version("zookeeper"),
         "zookeeper://127.0.0.1:%d",
         classpath.javaCommand(folder, JVM_OPTIONS, MAIN_CLASS, List.of(settings)).get(),
-        DatabaseProbe.ZOOKEEPER);
+        DatabaseReadinessProbe.ZOOKEEPER);
   }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.servers;
 
-import io.bowline.testkit.engine.servers.SharedServer;
+import io.bowline.testkit.engine.servers.SharedServerProvider;
 
 /**
  * Real brokers and databases, one of each kind, shared by all tests of this JVM and ended with it.
@@ -18,23 +18,24 @@ import io.bowline.testkit.engine.servers.SharedServer;
  */
 public final class Servers {
 
-  private static final SharedServer KAFKA =
-      new SharedServer("kafka", Containers::kafka, LocalKafka::startNew);
-  private static final SharedServer RABBITMQ =
-      new SharedServer("rabbitmq", Containers::rabbitmq, LocalRabbit::startNewest);
-  private static final SharedServer ROCKETMQ =
-      new SharedServer("rocketmq", Containers::rocketmq, LocalRocket::startNew);
-  private static final SharedServer POSTGRES =
-      new SharedServer(
+  private static final SharedServerProvider KAFKA =
+      new SharedServerProvider("kafka", Containers::kafka, LocalKafka::startNew);
+  private static final SharedServerProvider RABBITMQ =
+      new SharedServerProvider("rabbitmq", Containers::rabbitmq, LocalRabbit::startNewest);
+  private static final SharedServerProvider ROCKETMQ =
+      new SharedServerProvider("rocketmq", Containers::rocketmq, LocalRocket::startNew);
+  private static final SharedServerProvider POSTGRES =
+      new SharedServerProvider(
           "postgres", "jdbc:postgresql://", Containers::postgres, LocalPostgres::startNew);
-  private static final SharedServer MARIADB =
-      new SharedServer("mariadb", "jdbc:mariadb://", Containers::mariaDb, LocalMariaDb::startNew);
-  private static final SharedServer REDIS =
-      new SharedServer("redis", Containers::redis, LocalRedis::startNew);
-  private static final SharedServer ZOOKEEPER =
-      new SharedServer("zookeeper", Containers::zooKeeper, LocalZooKeeper::startNew);
-  private static final SharedServer MONGODB =
-      new SharedServer("mongodb", Containers::mongoDb, LocalMongo::startNew);
+  private static final SharedServerProvider MARIADB =
+      new SharedServerProvider(
+          "mariadb", "jdbc:mariadb://", Containers::mariaDb, LocalMariaDb::startNew);
+  private static final SharedServerProvider REDIS =
+      new SharedServerProvider("redis", Containers::redis, LocalRedis::startNew);
+  private static final SharedServerProvider ZOOKEEPER =
+      new SharedServerProvider("zookeeper", Containers::zooKeeper, LocalZooKeeper::startNew);
+  private static final SharedServerProvider MONGODB =
+      new SharedServerProvider("mongodb", Containers::mongoDb, LocalMongo::startNew);
 
   private Servers() {}
 

@@ -22,13 +22,13 @@ final class SimulatedBroker {
   static final String TOPIC = "orders";
   static final String DEAD_LETTER_TOPIC = "orders.dead";
 
-  private final VirtualTime time;
+  private final VirtualTimeScheduler time;
   private final SimulatedMachine machine;
-  private final Ledger ledger;
+  private final SimulationLedger ledger;
   private final BrokerFlaw flaw;
-  private final Map<String, List<Lane>> lanesByTopic = new TreeMap<>();
+  private final Map<String, List<LaneState>> lanesByTopic = new TreeMap<>();
   private final List<SimulatedSubscription> members = new ArrayList<>();
-  private IsolationFlaw isolationFlaw = IsolationFlaw.NONE;
+  private SimulatedTransportFlaw transportFlaw = SimulatedTransportFlaw.NONE;
   private long maxUnsettledBytesPerMember = Long.MAX_VALUE;
   private boolean down;
 
@@ -39,18 +39,18 @@ final class SimulatedBroker {
   private @Nullable Growth latestLaneGrowth;
 
   /** One lane, and the messages that the group has not accepted. */
-  static final class Lane {
+  static final class LaneState {
     final int number;
-    final Map<Long, Kept> unacceptedByOffset = new LinkedHashMap<>();
+    final Map<Long, StoredRecord> unacceptedByOffset = new LinkedHashMap<>();
     long nextOffset;
 
-    Lane(int number) {
+    LaneState(int number) {
       this.number = number;
     }
   }
 
   /** A stored message. */
-  static final class Kept {
+  static final class StoredRecord {
     final long offset;
     final Outgoing message;
     int deliveryCount;
@@ -59,9 +59,9 @@ final class SimulatedBroker {
      * The member to which this message is currently delivered and not yet acknowledged; null if
      * there is none.
      */
-    @Nullable SimulatedSubscription holder;
+    @Nullable SimulatedSubscription deliveredTo;
 
-    Kept(long offset, Outgoing message) {
+    StoredRecord(long offset, Outgoing message) {
       this.offset = offset;
       this.message = message;
     }
@@ -77,7 +77,11 @@ final class SimulatedBroker {
     }
   }
 
-  SimulatedBroker(VirtualTime time, SimulatedMachine machine, Ledger ledger, BrokerFlaw flaw) {
+  SimulatedBroker(
+      VirtualTimeScheduler time,
+      SimulatedMachine machine,
+      SimulationLedger ledger,
+      BrokerFlaw flaw) {
     this.time = time;
     this.machine = machine;
     this.ledger = ledger;
@@ -85,15 +89,15 @@ final class SimulatedBroker {
   }
 
   void createTopic(String topic, int lanes) {
-    List<Lane> made = new ArrayList<>();
+    List<LaneState> made = new ArrayList<>();
     for (int lane = 0; lane < lanes; lane++) {
-      made.add(new Lane(lane));
+      made.add(new LaneState(lane));
     }
     lanesByTopic.put(topic, made);
   }
 
-  List<Lane> lanes(String topic) {
-    List<Lane> lanes = lanesByTopic.get(topic);
+  List<LaneState> lanes(String topic) {
+    List<LaneState> lanes = lanesByTopic.get(topic);
     if (lanes == null) {
       throw new IllegalArgumentException("No topic " + topic + " in the simulation");
     }
@@ -107,9 +111,9 @@ final class SimulatedBroker {
   /** Stores the state of a growth, and adds the lanes that are missing. */
   void advanceGrowth(Growth next) {
     latestLaneGrowth = next;
-    List<Lane> lanes = lanes(TOPIC);
+    List<LaneState> lanes = lanes(TOPIC);
     while (lanes.size() < next.to()) {
-      lanes.add(new Lane(lanes.size()));
+      lanes.add(new LaneState(lanes.size()));
     }
   }
 
@@ -117,7 +121,7 @@ final class SimulatedBroker {
    * Returns the fence in this record, if the group must still wait at it. A fence blocks a new lane
    * until the earlier messages of the lane from which its keys came are acknowledged.
    */
-  Optional<Fence> fenceAwaitingParentLane(Kept storedMessage) {
+  Optional<Fence> fenceAwaitingParentLane(StoredRecord storedMessage) {
     return Optional.ofNullable(storedMessage.message.headers().get(Watermark.HEADER))
         .flatMap(mark -> Fence.read(mark, storedMessage.message.lane()))
         .filter(
@@ -131,12 +135,12 @@ final class SimulatedBroker {
   }
 
   /** Makes the simulated transports show this deliberate fault from now on. */
-  void setIsolationFlaw(IsolationFlaw newFlaw) {
-    isolationFlaw = newFlaw;
+  void setTransportFlaw(SimulatedTransportFlaw newFlaw) {
+    transportFlaw = newFlaw;
   }
 
-  boolean hasFlaw(IsolationFlaw candidate) {
-    return isolationFlaw == candidate;
+  boolean hasFlaw(SimulatedTransportFlaw candidate) {
+    return transportFlaw == candidate;
   }
 
   SimulatedMachine machine() {
@@ -153,7 +157,7 @@ final class SimulatedBroker {
    * @param isSendAnswered whether its attempt has an answer already
    */
   void store(Outgoing message, boolean isSendAnswered) {
-    Lane lane = lanes(message.topic()).get(message.lane());
+    LaneState lane = lanes(message.topic()).get(message.lane());
     long offset = lane.nextOffset++;
     ledger.recordStored(message, isSendAnswered);
     ledger.logEvent(
@@ -162,7 +166,7 @@ final class SimulatedBroker {
       boolean lost =
           losesMessages || (flaw == BrokerFlaw.LOSES_WHAT_IT_STORED && time.chance(0.03));
       if (!lost) {
-        lane.unacceptedByOffset.put(offset, new Kept(offset, message));
+        lane.unacceptedByOffset.put(offset, new StoredRecord(offset, message));
       }
     }
   }
@@ -171,7 +175,7 @@ final class SimulatedBroker {
    * Removes a message that the group has acknowledged, and has the ledger check that it was
    * processed.
    */
-  void onAccepted(Lane lane, Kept storedMessage, SimulatedMachine memberMachine) {
+  void onAccepted(LaneState lane, StoredRecord storedMessage, SimulatedMachine memberMachine) {
     lane.unacceptedByOffset.remove(storedMessage.offset);
     // Watermarks reach no handler, so the ledger does not check that they were processed.
     if (!storedMessage.message.headers().containsKey(Watermark.HEADER)) {
@@ -226,14 +230,14 @@ final class SimulatedBroker {
   void dropMember(SimulatedSubscription member) {
     if (members.remove(member)) {
       ledger.logEvent("broker", "drops " + member);
-      lanes(TOPIC).forEach(lane -> releaseHeldMessages(lane, member));
+      lanes(TOPIC).forEach(lane -> requeueUnacknowledged(lane, member));
     }
   }
 
-  void releaseHeldMessages(Lane lane, SimulatedSubscription member) {
-    for (Kept kept : lane.unacceptedByOffset.values()) {
-      if (kept.holder == member) {
-        kept.holder = null;
+  void requeueUnacknowledged(LaneState lane, SimulatedSubscription member) {
+    for (StoredRecord kept : lane.unacceptedByOffset.values()) {
+      if (kept.deliveredTo == member) {
+        kept.deliveredTo = null;
       }
     }
   }

@@ -44,7 +44,7 @@ final class SimulatedConsumer {
   }
 
   private void joinWithRetries(SimulatedMachine process, SimulatedTransport client) {
-    Handling handling = new Handling(process);
+    FlakyHandler handling = new FlakyHandler(process);
     while (consumer == null) {
       try {
         consumer = consumerBuilder(process, client).start(handling::handle);
@@ -70,12 +70,12 @@ final class SimulatedConsumer {
   }
 
   /** The handler of one process: sometimes slow, sometimes failing, before or after its effect. */
-  private final class Handling {
+  private final class FlakyHandler {
     private final SimulatedMachine process;
     private final Set<String> keysInProgress = new HashSet<>();
     private int runningHandlers;
 
-    Handling(SimulatedMachine process) {
+    FlakyHandler(SimulatedMachine process) {
       this.process = process;
     }
 
@@ -97,7 +97,7 @@ final class SimulatedConsumer {
     }
 
     private void simulateWork(Received message) {
-      VirtualTime time = system.time;
+      VirtualTimeScheduler time = system.time;
       system.ledger.logEvent(
           process.name, "begins " + message.id() + ", attempt " + message.attempt());
       if (time.chance(0.6)) {

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.simulation;
 
-import io.bowline.testkit.simulation.SimulatedBroker.Kept;
+import io.bowline.testkit.simulation.SimulatedBroker.StoredRecord;
 import io.bowline.transport.Delivery;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A delivery in the simulation. */
 final class SimulatedDelivery implements Delivery {
-  final Kept storedMessage;
+  final StoredRecord storedMessage;
   private final int attempt;
   private final int sizeInBytes;
   boolean settled;
 
-  SimulatedDelivery(Kept storedMessage, int attempt, int sizeInBytes) {
+  SimulatedDelivery(StoredRecord storedMessage, int attempt, int sizeInBytes) {
     this.storedMessage = storedMessage;
     this.attempt = attempt;
     this.sizeInBytes = sizeInBytes;

@@ -26,11 +26,11 @@ final class SimulatedMachine implements Machine {
   private static final Duration FOR_EVER = Duration.ofDays(365);
 
   final String name;
-  private final VirtualTime time;
+  private final VirtualTimeScheduler time;
   private final Consumer<Throwable> failureListener;
   boolean alive = true;
 
-  SimulatedMachine(String name, VirtualTime time, Consumer<Throwable> failureListener) {
+  SimulatedMachine(String name, VirtualTimeScheduler time, Consumer<Throwable> failureListener) {
     this.name = name;
     this.time = time;
     this.failureListener = failureListener;
@@ -51,7 +51,7 @@ final class SimulatedMachine implements Machine {
     }
   }
 
-  VirtualTime time() {
+  VirtualTimeScheduler time() {
     return time;
   }
 
@@ -78,7 +78,7 @@ final class SimulatedMachine implements Machine {
   @Override
   public ThreadPoolExecutor pool(
       int threads, ThreadFactory factory, RejectedExecutionHandler afterShutdownPolicy) {
-    return new SimulatedPool(this, threads, afterShutdownPolicy);
+    return new SimulatedThreadPool(this, threads, afterShutdownPolicy);
   }
 
   @Override

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedProducer {
   private final String name;
   private final SimulatedSystem system;
-  private final Keys keys;
+  private final RandomKeyGenerator keyGenerator;
   private final int windowMessages;
   private final Duration extraSendDeadline;
   private int messagesLeft;
@@ -40,7 +40,7 @@ final class SimulatedProducer {
     this.name = name;
     this.system = system;
     this.messagesLeft = messages;
-    this.keys = new Keys(system.time);
+    this.keyGenerator = new RandomKeyGenerator(system.time);
     this.windowMessages = 4 + system.time.random().nextInt(60);
     this.extraSendDeadline = system.time.randomDurationUpTo(10_000);
   }
@@ -129,10 +129,10 @@ final class SimulatedProducer {
 
   private Message nextMessage(String processName) {
     messagesLeft--;
-    String key = system.time.chance(0.1) ? null : keys.next();
+    String key = system.time.chance(0.1) ? null : keyGenerator.next();
     int number = key == null ? 0 : lastNumberByKey.merge(key, 1, Integer::sum);
     String id = processName + "-" + ++sentByCurrentProcess;
-    system.ledger.recordSent(id, new Ledger.Sent(processName, key, number));
+    system.ledger.recordSent(id, new SimulationLedger.SentMessage(processName, key, number));
     Message message = Message.to(SimulatedBroker.TOPIC).id(id).text("work");
     return key == null ? message : message.key(key);
   }

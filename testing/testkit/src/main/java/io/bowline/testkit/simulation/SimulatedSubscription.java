@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.simulation;
 
-import io.bowline.testkit.simulation.SimulatedBroker.Kept;
-import io.bowline.testkit.simulation.SimulatedBroker.Lane;
+import io.bowline.testkit.simulation.SimulatedBroker.LaneState;
+import io.bowline.testkit.simulation.SimulatedBroker.StoredRecord;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.LanePausing;
@@ -75,10 +75,11 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     flushAccepts();
     rebalanceAndNotifyListener();
     IntUnaryOperator kept =
-        broker.hasFlaw(IsolationFlaw.IGNORES_THE_ROOM_OF_A_LANE)
+        broker.hasFlaw(SimulatedTransportFlaw.IGNORES_THE_ROOM_OF_A_LANE)
             ? lane -> maxDeliveries
             : capacityOfLane;
-    boolean hangs = broker.hasFlaw(IsolationFlaw.POLLS_LONG_WHILE_UNSETTLED) && unsettledCount > 0;
+    boolean hangs =
+        broker.hasFlaw(SimulatedTransportFlaw.POLLS_LONG_WHILE_UNSETTLED) && unsettledCount > 0;
     machine
         .time()
         .await(
@@ -99,8 +100,8 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   }
 
   private boolean hasDeliverable(int lane) {
-    for (Kept kept : brokerLane(lane).unacceptedByOffset.values()) {
-      if (kept.holder == null) {
+    for (StoredRecord kept : brokerLane(lane).unacceptedByOffset.values()) {
+      if (kept.deliveredTo == null) {
         return kept.offset < firstOffsetBeyondMaxSpan(lane)
             && broker.fenceAwaitingParentLane(kept).isEmpty();
       }
@@ -114,7 +115,7 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     return offsets.hasNext() ? offsets.next() + spec.maxSpan() : Long.MAX_VALUE;
   }
 
-  private Lane brokerLane(int number) {
+  private LaneState brokerLane(int number) {
     return broker.lanes(spec.topic()).get(number);
   }
 
@@ -122,7 +123,7 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   private List<Delivery> takeRoundRobin(int maxDeliveries, IntUnaryOperator capacityOfLane) {
     int extra = broker.flaw() == BrokerFlaw.HANDS_OUT_TOO_MANY ? spec.maxUnsettled() : 0;
     int lanes = laneCount();
-    Deque<Deque<Kept>> turns = new ArrayDeque<>();
+    Deque<Deque<StoredRecord>> turns = new ArrayDeque<>();
     for (int i = 0; i < lanes; i++) {
       int lane = (nextRoundRobinLane + i) % lanes;
       if (assignedLanes.contains(lane)) {
@@ -131,13 +132,13 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     }
     List<Delivery> taken = new ArrayList<>();
     while (!turns.isEmpty() && taken.size() - extra < maxDeliveries) {
-      Deque<Kept> next = turns.remove();
-      Kept kept = next.poll();
+      Deque<StoredRecord> next = turns.remove();
+      StoredRecord kept = next.poll();
       if (kept != null) {
-        kept.holder = this;
+        kept.deliveredTo = this;
         kept.deliveryCount++;
         int size =
-            broker.hasFlaw(IsolationFlaw.COUNTS_ONLY_BODIES)
+            broker.hasFlaw(SimulatedTransportFlaw.COUNTS_ONLY_BODIES)
                 ? kept.message.body().length
                 : kept.sizeInBytes();
         taken.add(new SimulatedDelivery(kept, kept.deliveryCount, size));
@@ -162,8 +163,8 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     IntSummaryStatistics sizes =
         assignedLanes.stream()
             .flatMap(lane -> brokerLane(lane).unacceptedByOffset.values().stream())
-            .filter(kept -> kept.holder == this)
-            .mapToInt(Kept::sizeInBytes)
+            .filter(kept -> kept.deliveredTo == this)
+            .mapToInt(StoredRecord::sizeInBytes)
             .summaryStatistics();
     long bytes = sizes.getSum() - (long) assignedLanes.size() * sizes.getMax();
     broker.recordViolationIfAbove(
@@ -171,17 +172,17 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   }
 
   /** The next messages of a lane that no member holds. */
-  private Deque<Kept> availableMessages(int lane, long maxMessages) {
-    Collection<Kept> waiting = brokerLane(lane).unacceptedByOffset.values();
+  private Deque<StoredRecord> availableMessages(int lane, long maxMessages) {
+    Collection<StoredRecord> waiting = brokerLane(lane).unacceptedByOffset.values();
     if (broker.flaw() == BrokerFlaw.HANDS_OUT_OF_ORDER) {
-      List<Kept> reversed = new ArrayList<>(waiting);
+      List<StoredRecord> reversed = new ArrayList<>(waiting);
       Collections.reverse(reversed);
       waiting = reversed;
     }
     long end = firstOffsetBeyondMaxSpan(lane);
     return new ArrayDeque<>(
         waiting.stream()
-            .filter(kept -> kept.holder == null && kept.offset < end)
+            .filter(kept -> kept.deliveredTo == null && kept.offset < end)
             .takeWhile(kept -> broker.fenceAwaitingParentLane(kept).isEmpty())
             .limit(maxMessages)
             .toList());
@@ -207,7 +208,7 @@ final class SimulatedSubscription implements Subscription, LanePausing {
       releaseLanes(leaving);
     }
     Set<Integer> fresh = new TreeSet<>();
-    for (Lane lane : broker.lanes(spec.topic())) {
+    for (LaneState lane : broker.lanes(spec.topic())) {
       if (!assignedLanes.contains(lane.number) && broker.canTakeLane(this, lane.number)) {
         fresh.add(lane.number);
       }
@@ -230,10 +231,10 @@ final class SimulatedSubscription implements Subscription, LanePausing {
 
   private void releaseLanes(Set<Integer> revokedLanes) {
     for (int number : revokedLanes) {
-      for (Kept kept : brokerLane(number).unacceptedByOffset.values()) {
-        unsettledCount -= kept.holder == this ? 1 : 0;
+      for (StoredRecord kept : brokerLane(number).unacceptedByOffset.values()) {
+        unsettledCount -= kept.deliveredTo == this ? 1 : 0;
       }
-      broker.releaseHeldMessages(brokerLane(number), this);
+      broker.requeueUnacknowledged(brokerLane(number), this);
       assignedLanes.remove(number);
     }
   }
@@ -242,7 +243,7 @@ final class SimulatedSubscription implements Subscription, LanePausing {
     return !closed
         && broker.isMember(this)
         && assignedLanes.contains(delivery.lane())
-        && delivery.storedMessage.holder == this
+        && delivery.storedMessage.deliveredTo == this
         && delivery.storedMessage.deliveryCount == delivery.attempt()
         && !delivery.settled;
   }
@@ -284,7 +285,7 @@ final class SimulatedSubscription implements Subscription, LanePausing {
   public Optional<String> laneLimit(int lane) {
     boolean reached =
         brokerLane(lane).nextOffset > firstOffsetBeyondMaxSpan(lane) && !hasDeliverable(lane);
-    return reached && !broker.hasFlaw(IsolationFlaw.HIDES_THE_LIMIT_OF_A_LANE)
+    return reached && !broker.hasFlaw(SimulatedTransportFlaw.HIDES_THE_LIMIT_OF_A_LANE)
         ? Optional.of("its span of " + spec.maxSpan() + " messages is used up")
         : Optional.empty();
   }

@@ -29,9 +29,9 @@ final class SimulatedSystem {
       TransportConfig.of(BrokerAddress.parse("memory://simulation"))
           .confirmTimeout(Duration.ofSeconds(2));
 
-  final VirtualTime time;
-  final Ledger ledger;
-  final FaultRates faultRates;
+  final VirtualTimeScheduler time;
+  final SimulationLedger ledger;
+  final SimulatedFaultRates faultRates;
   final SimulatedBroker broker;
   final Simulation settings;
 
@@ -45,9 +45,9 @@ final class SimulatedSystem {
 
   SimulatedSystem(Simulation settings) {
     this.settings = settings;
-    time = new VirtualTime(settings.seed());
-    ledger = new Ledger(time);
-    faultRates = new FaultRates(time);
+    time = new VirtualTimeScheduler(settings.seed());
+    ledger = new SimulationLedger(time);
+    faultRates = new SimulatedFaultRates(time);
     simulatorMachine = newMachine("the simulation");
     broker = new SimulatedBroker(time, simulatorMachine, ledger, settings.flaw());
     broker.createTopic(SimulatedBroker.TOPIC, LANES);
@@ -80,14 +80,14 @@ final class SimulatedSystem {
   }
 
   SimulationResult run() {
-    return run(IsolationFlaw.NONE);
+    return run(SimulatedTransportFlaw.NONE);
   }
 
   /**
    * Runs the simulation, and gives the transport this deliberate fault during the final scenario (a
    * failing key or a slow broker).
    */
-  SimulationResult run(IsolationFlaw flaw) {
+  SimulationResult run(SimulatedTransportFlaw flaw) {
     producers.forEach(one -> schedule(time.randomDurationUpTo(100), one::start));
     consumers.forEach(one -> schedule(time.randomDurationUpTo(100), one::start));
     schedule(time.randomDurationUpTo(500), this::injectFaultAndScheduleNext);
@@ -101,8 +101,8 @@ final class SimulatedSystem {
     consumers.forEach(SimulatedConsumer::close);
     expectEventually(this::areAllClientsClosed, "all are closed");
     if (!ledger.hasViolations()) {
-      broker.setIsolationFlaw(flaw);
-      runRandomClosingScenario();
+      broker.setTransportFlaw(flaw);
+      runRandomFinalScenario();
     }
     return checkGuaranteesAndStop();
   }
@@ -114,7 +114,7 @@ final class SimulatedSystem {
     return ledger.toResult(settings.seed());
   }
 
-  private void runRandomClosingScenario() {
+  private void runRandomFinalScenario() {
     // All remaining processes are ended here. Some may still run, since a crash during a
     // restart starts two processes, of which only the later one was closed.
     for (SimulatedMachine machine : machines) {
@@ -124,8 +124,8 @@ final class SimulatedSystem {
       }
     }
     switch (time.random().nextInt(3)) {
-      case 0 -> new FailingKey(this).runEpisode();
-      case 1 -> new SlowBroker(this).runEpisode();
+      case 0 -> new FailingKeyScenario(this).runScenario();
+      case 1 -> new SlowBrokerScenario(this).runScenario();
       default -> {}
     }
   }

@@ -20,7 +20,7 @@ final class SimulatedTimer extends AbstractExecutorService implements ScheduledE
   private boolean shutdown;
 
   /** A scheduled task. */
-  private static final class Scheduled extends CompletableFuture<Object>
+  private static final class ScheduledTaskFuture extends CompletableFuture<Object>
       implements ScheduledFuture<Object> {
     @Override
     public long getDelay(TimeUnit unit) {
@@ -39,12 +39,12 @@ final class SimulatedTimer extends AbstractExecutorService implements ScheduledE
 
   @Override
   public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
-    Scheduled scheduled = new Scheduled();
+    ScheduledTaskFuture scheduled = new ScheduledTaskFuture();
     scheduleOnce(scheduled, unit.toNanos(delay), task);
     return scheduled;
   }
 
-  private void scheduleOnce(Scheduled scheduled, long delayNanos, Runnable task) {
+  private void scheduleOnce(ScheduledTaskFuture scheduled, long delayNanos, Runnable task) {
     Runnable unlessOver =
         () -> {
           if (!shutdown && !scheduled.isCancelled()) {
@@ -73,13 +73,13 @@ final class SimulatedTimer extends AbstractExecutorService implements ScheduledE
   @Override
   public ScheduledFuture<?> scheduleWithFixedDelay(
       Runnable task, long initialDelay, long delay, TimeUnit unit) {
-    Scheduled scheduled = new Scheduled();
+    ScheduledTaskFuture scheduled = new ScheduledTaskFuture();
     scheduleRepeating(scheduled, unit.toNanos(initialDelay), unit.toNanos(delay), task);
     return scheduled;
   }
 
   private void scheduleRepeating(
-      Scheduled scheduled, long initialNanos, long periodNanos, Runnable task) {
+      ScheduledTaskFuture scheduled, long initialNanos, long periodNanos, Runnable task) {
     scheduleOnce(
         scheduled,
         initialNanos,

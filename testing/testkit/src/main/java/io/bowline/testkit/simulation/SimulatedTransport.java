@@ -27,26 +27,27 @@ import java.util.function.Predicate;
 final class SimulatedTransport implements Transport {
   private final SimulatedBroker broker;
   private final SimulatedMachine machine;
-  private final VirtualTime time;
-  private final FaultRates faultRates;
+  private final VirtualTimeScheduler time;
+  private final SimulatedFaultRates faultRates;
   private final Map<String, Long> lastArrivalNanosByLane = new HashMap<>();
-  private final List<Sending> inFlight = new ArrayList<>();
+  private final List<InFlightSend> inFlight = new ArrayList<>();
 
-  private boolean refusesSomeSends;
+  private boolean orderedRefusalsEnabled;
   private boolean cutOffFromBroker;
   private Predicate<Outgoing> immediateRefusalFilter = message -> false;
 
-  private static final class Sending {
+  private static final class InFlightSend {
     final Outgoing message;
     final CompletableFuture<Receipt> answer = new CompletableFuture<>();
     boolean hasReachedBroker;
 
-    Sending(Outgoing message) {
+    InFlightSend(Outgoing message) {
       this.message = message;
     }
   }
 
-  SimulatedTransport(SimulatedBroker broker, SimulatedMachine machine, FaultRates faultRates) {
+  SimulatedTransport(
+      SimulatedBroker broker, SimulatedMachine machine, SimulatedFaultRates faultRates) {
     this.broker = broker;
     this.machine = machine;
     this.time = machine.time();
@@ -68,7 +69,7 @@ final class SimulatedTransport implements Transport {
     if (immediateRefusalFilter.test(message)) {
       return CompletableFuture.failedFuture(TransportException.ofMessage("It is too large", null));
     }
-    Sending sending = new Sending(message);
+    InFlightSend sending = new InFlightSend(message);
     inFlight.add(sending);
     String lane = message.topic() + "/" + message.lane();
     long arrival =
@@ -82,7 +83,7 @@ final class SimulatedTransport implements Transport {
     return sending.answer;
   }
 
-  private void onArrivalAtBroker(Sending sending) {
+  private void onArrivalAtBroker(InFlightSend sending) {
     if (sending.answer.isDone()) {
       return; // the connection was cut meanwhile, which lost or stored the message
     }
@@ -99,7 +100,7 @@ final class SimulatedTransport implements Transport {
       return;
     }
     sending.hasReachedBroker = true;
-    applyFate(faultRates.randomSendFate(), sending);
+    applySendResult(faultRates.randomSendResult(), sending);
   }
 
   /**
@@ -108,7 +109,7 @@ final class SimulatedTransport implements Transport {
    * other reasons.
    */
   void enableOrderPreservingRefusals() {
-    refusesSomeSends = faultRates.sendsFailOnlyByDisconnect();
+    orderedRefusalsEnabled = faultRates.sendsFailOnlyByDisconnect();
   }
 
   /** Refuses these messages at once, as a client does with one that is too large. */
@@ -116,15 +117,15 @@ final class SimulatedTransport implements Transport {
     immediateRefusalFilter = messageFilter;
   }
 
-  private void refuseAndFailLaterSends(Sending sending) {
-    List<Sending> later =
+  private void refuseAndFailLaterSends(InFlightSend sending) {
+    List<InFlightSend> later =
         inFlight.stream()
             .filter(one -> !one.hasReachedBroker && one.message.lane() == sending.message.lane())
             .toList();
     later.forEach(one -> failNow(one, one == sending ? Verdict.REFUSED : Verdict.NOT_STORED));
   }
 
-  private void applyFate(FaultRates.Fate fate, Sending sending) {
+  private void applySendResult(SimulatedFaultRates.SimulatedSendResult fate, InFlightSend sending) {
     switch (fate) {
       case STORED -> {
         storeAtBroker(sending);
@@ -156,11 +157,11 @@ final class SimulatedTransport implements Transport {
     }
   }
 
-  private void storeAtBroker(Sending sending) {
+  private void storeAtBroker(InFlightSend sending) {
     broker.store(sending.message, sending.answer.isDone());
   }
 
-  private void confirmLater(Sending sending) {
+  private void confirmLater(InFlightSend sending) {
     Outgoing message = sending.message;
     String position =
         Long.toString(broker.lanes(message.topic()).get(message.lane()).nextOffset - 1);
@@ -174,18 +175,18 @@ final class SimulatedTransport implements Transport {
         });
   }
 
-  private void failLater(Sending sending, Verdict verdict, Duration delay) {
+  private void failLater(InFlightSend sending, Verdict verdict, Duration delay) {
     time.schedule(machine, delay, () -> failNow(sending, verdict));
   }
 
-  private void failNow(Sending sending, Verdict verdict) {
+  private void failNow(InFlightSend sending, Verdict verdict) {
     inFlight.remove(sending);
     sending.answer.completeExceptionally(new TransportException(verdict, "on purpose"));
   }
 
   /** Cuts the connection: the first part of the sends in flight is stored, without any answer. */
   void cutConnection() {
-    List<Sending> cut = List.copyOf(inFlight);
+    List<InFlightSend> cut = List.copyOf(inFlight);
     int stored = cut.isEmpty() ? 0 : time.random().nextInt(cut.size() + 1);
     for (int i = 0; i < cut.size(); i++) {
       if (i < stored && !cut.get(i).hasReachedBroker && !isBrokerUnreachable()) {
@@ -210,12 +211,12 @@ final class SimulatedTransport implements Transport {
 
   @Override
   public boolean keepsStrictOrder() {
-    return refusesSomeSends;
+    return orderedRefusalsEnabled;
   }
 
   @Override
   public boolean keepsOrderAfterRefusal() {
-    return refusesSomeSends;
+    return orderedRefusalsEnabled;
   }
 
   @Override
@@ -237,7 +238,7 @@ final class SimulatedTransport implements Transport {
   @Override
   public <C> Optional<C> capability(Class<C> type) {
     return type == Growable.class
-        ? broker.latestLaneGrowth().map(any -> type.cast(new SimulatedGrowth(broker, this)))
+        ? broker.latestLaneGrowth().map(any -> type.cast(new SimulatedLaneGrowth(broker, this)))
         : Optional.empty();
   }
 

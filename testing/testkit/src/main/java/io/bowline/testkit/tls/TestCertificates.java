@@ -25,8 +25,8 @@ public final class TestCertificates {
     this.password = password;
   }
 
-  private static final class OfThisJvm {
-    static final TestCertificates INSTANCE = CertificateFolders.createForThisJvm();
+  private static final class LazyHolder {
+    static final TestCertificates INSTANCE = TestCertificateCache.createForThisJvm();
   }
 
   /**
@@ -37,7 +37,7 @@ public final class TestCertificates {
    * @throws IllegalStateException if keytool fails, with its output
    */
   public static TestCertificates get() {
-    return OfThisJvm.INSTANCE;
+    return LazyHolder.INSTANCE;
   }
 
   /**

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.testkit.engine;
 
-import static io.bowline.testkit.engine.Mutations.tryParse;
+import static io.bowline.testkit.engine.InputFuzzer.tryParse;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -22,9 +22,9 @@ import io.bowline.message.Message;
 import io.bowline.message.Received;
 import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
-import io.bowline.message.engine.LetterFacts;
-import io.bowline.move.engine.PlacementCodec;
-import io.bowline.retrystore.engine.Envelope;
+import io.bowline.message.engine.DeadLetterHeaderReader;
+import io.bowline.move.engine.TopicBrokerPlacementCodec;
+import io.bowline.retrystore.engine.RetryEnvelopeCodec;
 import io.bowline.testkit.Seed;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.Fence;
@@ -44,7 +44,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** The parsers of core refuse an input as they declare, or return what can be used and saved. */
 @ExtendWith(Seed.class)
 class DamagedInputTest {
-  private final Mutations mutations = new Mutations(Seed.value(), 5_000);
+  private final InputFuzzer mutations = new InputFuzzer(Seed.value(), 5_000);
 
   private static Received received(Map<String, String> headers) {
     return Received.of(new Received.Origin("orders", 0, "1", "id"), "k", headers, new byte[1]);
@@ -88,7 +88,7 @@ class DamagedInputTest {
     mutations.checkTextVariants(
         "2026-12-29T15:12:32.847Z",
         text ->
-            LetterFacts.deadLetteredAt(received(Map.of(DeadLetterHeaders.AT, text)))
+            DeadLetterHeaderReader.deadLetteredAt(received(Map.of(DeadLetterHeaders.AT, text)))
                 .ifPresent(
                     at ->
                         assertEquals(
@@ -100,7 +100,9 @@ class DamagedInputTest {
         "1",
         text ->
             assertTrue(
-                LetterFacts.replayCount(received(Map.of(DeadLetterHeaders.REPLAYS, text))) >= 0));
+                DeadLetterHeaderReader.replayCount(
+                        received(Map.of(DeadLetterHeaders.REPLAYS, text)))
+                    >= 0));
   }
 
   @Test
@@ -123,11 +125,15 @@ class DamagedInputTest {
         "1;group=billing;topic=orders;state=SETTLED;lanes=8;letters=orders.dead;system=kafka;host=k%3A9092;namespace=;name=c1;id=c1",
         text ->
             tryParse(
-                    () -> PlacementCodec.read(text.getBytes(UTF_8)),
+                    () -> TopicBrokerPlacementCodec.read(text.getBytes(UTF_8)),
                     IllegalStateException.class,
                     IllegalArgumentException.class)
                 .ifPresent(
-                    read -> assertEquals(read, PlacementCodec.read(PlacementCodec.write(read)))));
+                    read ->
+                        assertEquals(
+                            read,
+                            TopicBrokerPlacementCodec.read(
+                                TopicBrokerPlacementCodec.write(read)))));
   }
 
   @Test
@@ -147,8 +153,8 @@ class DamagedInputTest {
   }
 
   private static byte[] rewritten(byte[] envelope) {
-    return Envelope.of(
-        Envelope.read(envelope, new byte[0], value -> value), value -> (byte[]) value);
+    return RetryEnvelopeCodec.encode(
+        RetryEnvelopeCodec.decode(envelope, new byte[0], value -> value), value -> (byte[]) value);
   }
 
   @Test
@@ -181,7 +187,12 @@ class DamagedInputTest {
   private ChainState withExtremes(ChainState state) {
     Absent absent =
         new Absent(
-            anyLong(), anyLong(), anyLong(), mutations.oneIn(2), mutations.oneIn(2), List.of());
+            anyLong(),
+            anyLong(),
+            anyLong(),
+            mutations.chanceOfOneIn(2),
+            mutations.chanceOfOneIn(2),
+            List.of());
     return new ChainState(
         state.source(),
         state.epoch(),
@@ -217,12 +228,13 @@ class DamagedInputTest {
                 + ";l=0;n="
                 + mutations.randomSmallOrExtremeNumber());
     for (String field : List.of("u", "o", "x", "w")) {
-      if (mutations.oneIn(7)) {
+      if (mutations.chanceOfOneIn(7)) {
         text.append(';').append(field).append('=').append(mutations.randomSmallOrExtremeNumber());
         text.append("xw".contains(field) ? "-" + mutations.randomSmallOrExtremeNumber() : "");
       }
     }
-    return text + (mutations.oneIn(5) ? ";t=5;a=" + mutations.randomSmallOrExtremeNumber() : "");
+    return text
+        + (mutations.chanceOfOneIn(5) ? ";t=5;a=" + mutations.randomSmallOrExtremeNumber() : "");
   }
 
   /** Processes the messages, with a restart from the saved state after every second one. */

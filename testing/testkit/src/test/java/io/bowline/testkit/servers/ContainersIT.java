@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.containers.ContainersEngine;
-import io.bowline.testkit.engine.servers.RabbitHealth;
+import io.bowline.testkit.engine.containers.DockerEngineProbe;
+import io.bowline.testkit.engine.servers.RabbitHealthProbe;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -57,7 +57,7 @@ class ContainersIT {
 
   @BeforeEach
   void startContainer() {
-    require(ContainersEngine.isReachable(), "no Docker engine answers here");
+    require(DockerEngineProbe.isReachable(), "no Docker engine answers here");
     started = broker.start();
     require(started.isPresent(), "the engine cannot run the image of " + broker);
   }
@@ -124,7 +124,7 @@ class ContainersIT {
     BrokerServer server = started.orElseThrow();
     String query = URI.create(server.address()).getQuery();
     URI management = URI.create(query.substring("management=".length()));
-    RabbitHealth health = new RabbitHealth(management, 5672);
+    RabbitHealthProbe health = new RabbitHealthProbe(management, 5672);
     assertTrue(health.isServing());
 
     server.pause();

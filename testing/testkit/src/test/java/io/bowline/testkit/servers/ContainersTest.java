@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.child.WithoutJars;
-import io.bowline.testkit.engine.containers.ContainersEngine;
-import io.bowline.testkit.engine.containers.ContainersPorts;
+import io.bowline.testkit.engine.child.ReducedClasspathRunner;
+import io.bowline.testkit.engine.containers.DockerEngineProbe;
+import io.bowline.testkit.engine.containers.FixedPortContainers;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -44,7 +44,9 @@ class ContainersTest {
     for (String host : List.of("localhost", "127.0.0.1")) {
       assertEquals(
           "127.0.0.1",
-          ContainersPorts.toPortBinding(host, Map.entry(20_000, 5672)).getBinding().getHostIp());
+          FixedPortContainers.toPortBinding(host, Map.entry(20_000, 5672))
+              .getBinding()
+              .getHostIp());
     }
   }
 
@@ -58,10 +60,11 @@ class ContainersTest {
   @Test
   void withoutTestcontainersThereIsNoContainer() throws Exception {
     assertEquals(
-        "Optional.empty", WithoutJars.run("testcontainers|docker-java", StartsRedis.class, ""));
+        "Optional.empty",
+        ReducedClasspathRunner.run("testcontainers|docker-java", StartsRedis.class, ""));
   }
 
   private static boolean answersInTime(URI engine) {
-    return assertTimeoutPreemptively(Patience.limit(), () -> ContainersEngine.isReachable(engine));
+    return assertTimeoutPreemptively(Patience.limit(), () -> DockerEngineProbe.isReachable(engine));
   }
 }

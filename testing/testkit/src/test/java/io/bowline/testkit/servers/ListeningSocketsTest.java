@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.testkit.faults.FaultProxy;
-import io.bowline.testkit.servers.ListeningSockets.Listening;
+import io.bowline.testkit.servers.ListeningSockets.ListeningSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteOrder;
@@ -31,10 +31,10 @@ class ListeningSocketsTest {
 
     assertEquals(
         List.of(
-            new Listening(new InetSocketAddress(loopback, 8080), "socket:[11]"),
-            new Listening(new InetSocketAddress("0.0.0.0", 8081), "socket:[12]"),
-            new Listening(new InetSocketAddress(loopback, 8082), "socket:[14]"),
-            new Listening(new InetSocketAddress("::", 8083), "socket:[15]")),
+            new ListeningSocket(new InetSocketAddress(loopback, 8080), "socket:[11]"),
+            new ListeningSocket(new InetSocketAddress("0.0.0.0", 8081), "socket:[12]"),
+            new ListeningSocket(new InetSocketAddress(loopback, 8082), "socket:[14]"),
+            new ListeningSocket(new InetSocketAddress("::", 8083), "socket:[15]")),
         ListeningSockets.parseProcNetTable(table.lines().toList()));
   }
 

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.testkit.engine.servers.DatabaseProbe;
+import io.bowline.testkit.engine.servers.DatabaseReadinessProbe;
 import java.net.URI;
 import java.nio.file.Files;
 import org.junit.jupiter.api.AfterEach;
@@ -19,14 +19,14 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 class LocalDatabasesIT {
   enum Database {
-    POSTGRES(DatabaseProbe.POSTGRES),
-    MARIADB(DatabaseProbe.MARIADB),
-    REDIS(DatabaseProbe.REDIS),
-    ZOOKEEPER(DatabaseProbe.ZOOKEEPER);
+    POSTGRES(DatabaseReadinessProbe.POSTGRES),
+    MARIADB(DatabaseReadinessProbe.MARIADB),
+    REDIS(DatabaseReadinessProbe.REDIS),
+    ZOOKEEPER(DatabaseReadinessProbe.ZOOKEEPER);
 
-    private final DatabaseProbe question;
+    private final DatabaseReadinessProbe question;
 
-    Database(DatabaseProbe question) {
+    Database(DatabaseReadinessProbe question) {
       this.question = question;
     }
 

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.ServerFolder;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.nio.file.Files;
@@ -97,7 +97,7 @@ class LocalServersIT {
   }
 
   private static void closedLeavesNothing(
-      BrokerServer server, ServerProcess process, ServerFolder folder) {
+      BrokerServer server, ServerProcess process, ServerWorkspace folder) {
     ProcessHandle running = ProcessHandle.of(process.pid()).orElseThrow();
     server.close();
     assertFalse(running.isAlive());

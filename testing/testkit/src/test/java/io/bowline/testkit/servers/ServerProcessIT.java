@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.testkit.Patience;
-import io.bowline.testkit.engine.servers.Folders;
-import io.bowline.testkit.engine.servers.ServerFolder;
+import io.bowline.testkit.engine.servers.FolderDeleter;
 import io.bowline.testkit.engine.servers.ServerProcess;
+import io.bowline.testkit.engine.servers.ServerWorkspace;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,7 +31,7 @@ class ServerProcessIT {
     Owner owner = Owner.start();
     owner.jvm().destroyForcibly().waitFor();
     owner.server().onExit().get(Patience.limit().toSeconds(), TimeUnit.SECONDS);
-    Folders.delete(owner.folder());
+    FolderDeleter.delete(owner.folder());
   }
 
   @Test
@@ -45,7 +45,7 @@ class ServerProcessIT {
 
   @Test
   void anEndBeforeReadyShowsTheLog() {
-    try (ServerFolder folder = ServerFolder.create("test")) {
+    try (ServerWorkspace folder = ServerWorkspace.create("test")) {
       ServerProcess process = sh(folder, "echo no such luck; exit 3");
       process.start();
       IllegalStateException e =
@@ -57,7 +57,7 @@ class ServerProcessIT {
 
   @Test
   void aProcessThatIsNotReadyInTimeIsKilled() {
-    try (ServerFolder folder = ServerFolder.create("test")) {
+    try (ServerWorkspace folder = ServerWorkspace.create("test")) {
       ServerProcess process = sh(folder, "exec tail -f /dev/null");
       process.start();
       assertThrows(
@@ -69,7 +69,7 @@ class ServerProcessIT {
   @Test
   @EnabledOnOs(OS.LINUX)
   void aSessionOfItsOwnIsLedByTheWatcher() {
-    try (ServerFolder folder = ServerFolder.create("test")) {
+    try (ServerWorkspace folder = ServerWorkspace.create("test")) {
       ServerProcess process = sh(folder, "exec cat /proc/self/stat");
       process.start();
       List<String> stat =
@@ -82,7 +82,7 @@ class ServerProcessIT {
 
   @Test
   void aProcessIsNotStartedTwice() {
-    try (ServerFolder folder = ServerFolder.create("test")) {
+    try (ServerWorkspace folder = ServerWorkspace.create("test")) {
       ServerProcess process = sh(folder, "exec tail -f /dev/null");
       process.start();
       assertThrows(IllegalStateException.class, process::start);
@@ -91,7 +91,7 @@ class ServerProcessIT {
 
   @Test
   void theLogIsOfTheLastRunOnly() {
-    try (ServerFolder folder = ServerFolder.create("test")) {
+    try (ServerWorkspace folder = ServerWorkspace.create("test")) {
       ServerProcess process =
           sh(folder, "test -e ran || echo first; >ran; echo READY; exec tail -f /dev/null");
       process.start();
@@ -104,7 +104,7 @@ class ServerProcessIT {
     }
   }
 
-  private static ServerProcess sh(ServerFolder folder, String script) {
+  private static ServerProcess sh(ServerWorkspace folder, String script) {
     return folder.newProcess(
         "test", List.of("/bin/sh", "-c", script), Map.of("PATH", "/usr/bin:/bin"));
   }

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** A relay whose threads are stuck in its store reports that. */
 final class BlockedRelayTest {
   private final SimulatedSystem system = new SimulatedSystem(Simulation.of(1));
-  private final VirtualTime time = system.time;
+  private final VirtualTimeScheduler time = system.time;
   private final SimulatedMachine machine = system.newMachine("relay");
   private final InMemoryOutboxStore outbox =
       new InMemoryOutboxStore("trades", system.newMachine("the database").clock());

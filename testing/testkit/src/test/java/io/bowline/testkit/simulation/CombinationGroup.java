@@ -67,8 +67,8 @@ final class CombinationGroup {
   private final AttemptStore attempts = new InMemoryAttemptStore();
   private final DedupeStore dedupe = new InMemoryDedupeStore();
   private final CombinationScenario scenario;
-  private final VirtualTime time;
-  private final Ledger ledger;
+  private final VirtualTimeScheduler time;
+  private final SimulationLedger ledger;
   private final Partner partner;
   private int starts;
 

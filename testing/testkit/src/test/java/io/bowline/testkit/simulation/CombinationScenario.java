@@ -25,7 +25,7 @@ import io.bowline.transport.Growable;
 import io.bowline.transport.Growth;
 import io.bowline.transport.Transport;
 import io.bowline.transport.TransportConfig;
-import io.bowline.transport.engine.Seals;
+import io.bowline.transport.engine.TopicGrowthMarkerWriter;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -53,15 +53,15 @@ final class CombinationScenario {
   /** How many messages the broker loses in the last episode. */
   private static final int LOST = 4;
 
-  final VirtualTime time;
+  final VirtualTimeScheduler time;
   final Set<Feature> features;
-  final Ledger ledger;
+  final SimulationLedger ledger;
   final SimulatedBroker broker;
   final Partner partner;
   private final long seed;
   private final List<SimulatedMachine> machines = new ArrayList<>();
   private final SentLog sentLog = new InMemorySentLog();
-  private final FaultRates network;
+  private final SimulatedFaultRates network;
   private final CombinationGroup group;
   private final SimulatedMachine shop;
   private final ReliableProducer producer;
@@ -69,11 +69,11 @@ final class CombinationScenario {
   CombinationScenario(long seed) {
     this.seed = seed;
     // The first numbers of neighbouring seeds are similar.
-    time = new VirtualTime(seed * 0x9E3779B97F4A7C15L);
+    time = new VirtualTimeScheduler(seed * 0x9E3779B97F4A7C15L);
     features = Feature.draw(time.random());
-    ledger = new Ledger(time);
+    ledger = new SimulationLedger(time);
     partner = new Partner(time, ledger);
-    network = new FaultRates(time);
+    network = new SimulatedFaultRates(time);
     network.endFaults();
     broker = new SimulatedBroker(time, machine("broker"), ledger, BrokerFlaw.NONE);
     broker.createTopic(SimulatedBroker.TOPIC, 2);
@@ -183,7 +183,7 @@ final class CombinationScenario {
   }
 
   private void pauses() {
-    ledger.recordEpisode("pauses");
+    ledger.recordScenarioStart("pauses");
     partner.hangsUntil = time.nowNanos() + ofMillis(600).toNanos();
     sendBurst(40, 30);
     pass(ofMillis(500));
@@ -199,7 +199,7 @@ final class CombinationScenario {
 
   /** Permits of the rate limit must not pile up meanwhile. */
   private void hangingCalls() {
-    ledger.recordEpisode("hanging calls");
+    ledger.recordScenarioStart("hanging calls");
     sendBurst(60, 60);
     pass(ofMillis(150));
     partner.hangsUntil = time.nowNanos() + ofSeconds(2).toNanos();
@@ -207,7 +207,7 @@ final class CombinationScenario {
 
   /** Every fourth key fails, and during a lull in the traffic only retries run. */
   private void failingKeys() {
-    ledger.recordEpisode("failing keys");
+    ledger.recordScenarioStart("failing keys");
     boolean postpones = time.chance(0.4);
     List<Job> failing = new ArrayList<>();
     List<Job> healthy = new ArrayList<>();
@@ -254,7 +254,7 @@ final class CombinationScenario {
   }
 
   private void outage() {
-    ledger.recordEpisode("outages");
+    ledger.recordScenarioStart("outages");
     boolean batches = has(Feature.BATCHES_ACROSS_KEYS);
     int messages = batches ? 200 : 20;
     partner.outage = failure(!has(Feature.CIRCUIT_BREAKER) || time.chance(0.5));
@@ -276,7 +276,7 @@ final class CombinationScenario {
   }
 
   private void badMessage() {
-    ledger.recordEpisode("bad messages");
+    ledger.recordScenarioStart("bad messages");
     Job bad = partner.newJob("bad");
     bad.failure =
         has(Feature.FATAL_CLASSES)
@@ -302,7 +302,7 @@ final class CombinationScenario {
     if (!has(Feature.DEAD_LETTERS) || (has(Feature.PARK_KEY) && has(Feature.RETRY_STORE))) {
       return; // the messages would wait, as in the episode of failing keys
     }
-    ledger.recordEpisode("runs of dead letters");
+    ledger.recordScenarioStart("runs of dead letters");
     for (int i = 0; i < 30; i++) {
       Job bad = partner.newJob("bad-" + i % 2);
       bad.failure = new Unprocessable("on purpose");
@@ -324,7 +324,7 @@ final class CombinationScenario {
 
   /** The broker loses a run of messages of several keys, whose next messages come one by one. */
   private void loss() {
-    ledger.recordEpisode("losses");
+    ledger.recordScenarioStart("losses");
     List<Gap> alarms = new ArrayList<>();
     group.alarms = alarms;
     List<String> keys =
@@ -354,7 +354,7 @@ final class CombinationScenario {
     if (has(Feature.BATCHES)) {
       return; // nothing passes a batch of one key
     }
-    ledger.recordEpisode("messages out of turn");
+    ledger.recordScenarioStart("messages out of turn");
     Job payment = partner.newJob("early");
     Job order = partner.newJob("early");
     payment.awaited = order;
@@ -366,7 +366,7 @@ final class CombinationScenario {
 
   /** Keys move to new lanes while their older messages fail, or wait for a later one. */
   private void growth() {
-    ledger.recordEpisode("growths");
+    ledger.recordScenarioStart("growths");
     List<Job> failing = new ArrayList<>();
     List<Job> later = new ArrayList<>();
     for (int i = 0; failing.size() < 2; i++) {
@@ -387,7 +387,7 @@ final class CombinationScenario {
       sendBurst(3, 3);
     }
     Growth growth = new Growth(2, 4, Growth.State.MOVING);
-    Growable growable = new SimulatedGrowth(broker, client(shop));
+    Growable growable = new SimulatedLaneGrowth(broker, client(shop));
     broker.advanceGrowth(growth);
     sendBurst(10, 10);
     pass(growable.settleTime());
@@ -396,7 +396,7 @@ final class CombinationScenario {
     runOn(
         shop,
         () ->
-            new Seals(growable, shop)
+            new TopicGrowthMarkerWriter(growable, shop)
                 .writeFinalSealsAndFences(SimulatedBroker.TOPIC, growth, ofMinutes(1)));
     broker.advanceGrowth(new Growth(2, 4, Growth.State.DONE));
     pass(time.randomDurationUpTo(2_000));
@@ -404,7 +404,7 @@ final class CombinationScenario {
   }
 
   private void changeOfMembers() {
-    ledger.recordEpisode("changes of members");
+    ledger.recordScenarioStart("changes of members");
     partner.allowsDuplicates = !has(Feature.DEDUPE);
     partner.outage = time.chance(0.5) ? failure(true) : null;
     sendBurst(40, 10);
@@ -426,7 +426,7 @@ final class CombinationScenario {
 
   /** A new member is cut off before it has claimed its lanes, and then all members are. */
   private void lostDatabase() {
-    ledger.recordEpisode("lost databases");
+    ledger.recordScenarioStart("lost databases");
     CombinationGroup.Member leaving = group.members.remove(0);
     runOn(leaving.machine, leaving.consumer()::close);
     group.start();

@@ -73,7 +73,7 @@ final class FaultyRetryStore {
 
   private final RetryQueues queues;
   private final RetryScenario scenario;
-  private final VirtualTime time;
+  private final VirtualTimeScheduler time;
   private final RetryLedger ledger;
   private final RetryBroker broker;
   private final Flaw flaw;

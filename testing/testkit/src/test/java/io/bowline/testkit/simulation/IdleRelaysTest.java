@@ -21,7 +21,7 @@ final class IdleRelaysTest {
   private static final Duration LEASE = Duration.ofSeconds(10);
 
   private final SimulatedSystem system = new SimulatedSystem(Simulation.of(1));
-  private final VirtualTime time = system.time;
+  private final VirtualTimeScheduler time = system.time;
   private final InMemoryOutboxStore outbox =
       new InMemoryOutboxStore("trades", system.newMachine("the database").clock());
   private final List<SimulatedMachine> machines = new ArrayList<>();

@@ -5,9 +5,9 @@ import io.bowline.consumer.BatchHandler;
 import io.bowline.consumer.Handler;
 import io.bowline.consumer.Postponed;
 import io.bowline.consumer.Unprocessable;
-import io.bowline.engine.CurrentCall;
 import io.bowline.engine.DeduplicatingHandler;
-import io.bowline.engine.NeededStore;
+import io.bowline.engine.HandlerCallContext;
+import io.bowline.engine.RequiredStore;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.Received;
 import io.bowline.message.Stamp;
@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
  * A member's inbox or version guard, as its consumer sees it. The real ones take their time from a
  * database, so they cannot run in virtual time. What they record is kept by the {@link Partner}.
  */
-final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, NeededStore {
+final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, RequiredStore {
   private final boolean guard;
   private final BatchHandler work;
   private final BooleanSupplier cutOff;
@@ -38,7 +38,7 @@ final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, N
 
   @Override
   public void handle(List<Received> messages) throws Exception {
-    CurrentCall.registerDeduplicatingHandler(this, this);
+    HandlerCallContext.registerDeduplicatingHandler(this, this);
     probe();
     if (guard) {
       requireNumberOfSender(messages.get(0));
@@ -65,7 +65,7 @@ final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, N
   }
 
   @Override
-  public NeededStore database() {
+  public RequiredStore database() {
     return this;
   }
 
@@ -82,7 +82,7 @@ final class ModelInbox implements Handler, BatchHandler, DeduplicatingHandler, N
   }
 
   @Override
-  public boolean couldOutageExplain(Standstill standstill) {
+  public boolean couldOutageExplainStall(StalledConsumerState standstill) {
     return true;
   }
 }

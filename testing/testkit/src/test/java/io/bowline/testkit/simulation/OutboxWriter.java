@@ -21,9 +21,9 @@ final class OutboxWriter {
   private static final int BURST = 25;
 
   private final SimulatedSystem system;
-  private final VirtualTime time;
+  private final VirtualTimeScheduler time;
   private final InMemoryOutboxStore outbox;
-  private final Keys keys;
+  private final RandomKeyGenerator keys;
 
   /** The ids of each key's messages, in order. */
   private final Map<String, List<String>> messages = new HashMap<>();
@@ -39,7 +39,7 @@ final class OutboxWriter {
     this.system = system;
     this.time = system.time;
     this.outbox = outbox;
-    this.keys = new Keys(time);
+    this.keys = new RandomKeyGenerator(time);
   }
 
   boolean isDone() {
@@ -70,7 +70,7 @@ final class OutboxWriter {
     String id = "m" + ++appended;
     List<String> ofKey = messages.computeIfAbsent(key, any -> new ArrayList<>());
     ofKey.add(id);
-    system.ledger.recordSent(id, new Ledger.Sent("the outbox", key, ofKey.size()));
+    system.ledger.recordSent(id, new SimulationLedger.SentMessage("the outbox", key, ofKey.size()));
     if (time.chance(0.04)) {
       unacceptable.add(id);
     }
@@ -84,7 +84,7 @@ final class OutboxWriter {
           outbox.appendAs(row, Message.to(SimulatedBroker.TOPIC).id(id).key(key).text("work"));
         };
     if (late) {
-      system.ledger.recordEpisode("late commits");
+      system.ledger.recordScenarioStart("late commits");
       system.schedule(time.randomDurationUpTo(3_000), commit);
     } else {
       commit.run();
@@ -94,7 +94,7 @@ final class OutboxWriter {
   /** As after a restore, the next row gets the id after the highest one that exists. */
   void rewindIds() {
     if (locked.isEmpty()) {
-      system.ledger.recordEpisode("restores");
+      system.ledger.recordScenarioStart("restores");
       lastRow = outbox.highestId();
     }
   }

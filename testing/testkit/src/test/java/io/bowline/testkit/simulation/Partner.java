@@ -56,8 +56,8 @@ final class Partner {
     }
   }
 
-  private final VirtualTime time;
-  private final Ledger ledger;
+  private final VirtualTimeScheduler time;
+  private final SimulationLedger ledger;
   private final Map<String, Job> jobs = new LinkedHashMap<>();
   private final Map<Integer, List<Job>> lanes = new HashMap<>();
 
@@ -76,14 +76,14 @@ final class Partner {
   int failedCalls;
   int successfulCalls;
 
-  Partner(VirtualTime time, Ledger ledger) {
+  Partner(VirtualTimeScheduler time, SimulationLedger ledger) {
     this.time = time;
     this.ledger = ledger;
   }
 
   Job newJob(@Nullable String key) {
     Job job = new Job("m" + jobs.size(), key, time.nowNanos());
-    ledger.recordSent(job.id, new Ledger.Sent("shop", key, jobs.size()));
+    ledger.recordSent(job.id, new SimulationLedger.SentMessage("shop", key, jobs.size()));
     jobs.put(job.id, job);
     return job;
   }

@@ -18,8 +18,8 @@ import java.util.function.UnaryOperator;
 final class PartnerScenario {
   record Result(int handled, int deadLetters, String health) {}
 
-  private final VirtualTime time;
-  private final Ledger ledger;
+  private final VirtualTimeScheduler time;
+  private final SimulationLedger ledger;
   private final SimulatedBroker broker;
   private final SimulatedMachine service;
   private final int orders;
@@ -28,15 +28,15 @@ final class PartnerScenario {
 
   PartnerScenario(long seed, int orders, int bodyBytes) {
     this.orders = orders;
-    time = new VirtualTime(seed);
-    ledger = new Ledger(time);
+    time = new VirtualTimeScheduler(seed);
+    ledger = new SimulationLedger(time);
     service = createMachine("service");
     broker = new SimulatedBroker(time, createMachine("broker"), ledger, BrokerFlaw.NONE);
     broker.createTopic(SimulatedBroker.TOPIC, 1);
     broker.createTopic(SimulatedBroker.DEAD_LETTER_TOPIC, 1);
     byte[] body = new byte[bodyBytes];
     for (int i = 0; i < orders; i++) {
-      ledger.recordSent("" + i, new Ledger.Sent("shop", "k" + i, i));
+      ledger.recordSent("" + i, new SimulationLedger.SentMessage("shop", "k" + i, i));
       broker.store(new Outgoing("" + i, SimulatedBroker.TOPIC, 0, "k" + i, Map.of(), body), false);
     }
     ledger.setMessageStoredListener(letter -> deadLetters += letter.key() == null ? 0 : 1);
@@ -54,7 +54,7 @@ final class PartnerScenario {
    */
   Result play(
       Duration longest, UnaryOperator<ConsumerBuilder> settings, Predicate<Duration> accepts) {
-    FaultRates network = new FaultRates(time);
+    SimulatedFaultRates network = new SimulatedFaultRates(time);
     network.endFaults();
     Connected connected =
         new Connected(

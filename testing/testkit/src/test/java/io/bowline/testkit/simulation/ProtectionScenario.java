@@ -104,10 +104,10 @@ final class ProtectionScenario {
 
   private final Traffic traffic;
   private final Protection protection;
-  private final VirtualTime time;
+  private final VirtualTimeScheduler time;
   private final SimulatedBroker broker;
-  private final Ledger ledger;
-  private final FaultRates network;
+  private final SimulationLedger ledger;
+  private final SimulatedFaultRates network;
   private final List<SimulatedMachine> machines = new ArrayList<>();
   private final Set<Integer> unfinished = new TreeSet<>();
   private final Set<Integer> goodButDead = new TreeSet<>();
@@ -120,10 +120,10 @@ final class ProtectionScenario {
   ProtectionScenario(long seed, Traffic traffic, Protection protection) {
     this.traffic = traffic;
     this.protection = protection;
-    time = new VirtualTime(seed);
-    network = new FaultRates(time);
+    time = new VirtualTimeScheduler(seed);
+    network = new SimulatedFaultRates(time);
     network.endFaults();
-    ledger = new Ledger(time);
+    ledger = new SimulationLedger(time);
     ledger.setMessageStoredListener(
         message -> {
           if (message.topic().equals(SimulatedBroker.DEAD_LETTER_TOPIC)) {
@@ -186,7 +186,7 @@ final class ProtectionScenario {
     ReliableProducer producer = new ProducerBuilder(connect(shop), "shop").open();
     for (int i = 0; i < traffic.messages; i++) {
       String key = "k" + i % traffic.keys;
-      ledger.recordSent("" + i, new Ledger.Sent("shop", key, i));
+      ledger.recordSent("" + i, new SimulationLedger.SentMessage("shop", key, i));
       var unused = producer.send(Message.to(SimulatedBroker.TOPIC).id("" + i).key(key));
       shop.sleepInVirtualTime(traffic.pause);
     }

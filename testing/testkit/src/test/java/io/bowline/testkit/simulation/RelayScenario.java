@@ -2,8 +2,8 @@
 package io.bowline.testkit.simulation;
 
 import io.bowline.message.Message;
-import io.bowline.move.engine.Placement;
 import io.bowline.move.engine.PlacementStore;
+import io.bowline.move.engine.TopicBrokerPlacement;
 import io.bowline.outbox.OutboxHealth;
 import io.bowline.outbox.OutboxRelay;
 import io.bowline.outbox.OutboxRow;
@@ -58,7 +58,7 @@ final class RelayScenario {
   private static final int MAX_CALLS_A_SECOND = 50;
 
   private final SimulatedSystem system;
-  private final VirtualTime time;
+  private final VirtualTimeScheduler time;
   private final InMemoryOutboxStore outbox;
   private final OutboxWriter writer;
   private final List<Instance> instances = new ArrayList<>();
@@ -127,7 +127,7 @@ final class RelayScenario {
     pass(Duration.ofSeconds(15)); // the last faults end, and the lanes are shared
     boolean fromBroker = time.chance(0.7);
     boolean all = fromBroker && time.chance(0.3);
-    system.ledger.recordEpisode(
+    system.ledger.recordScenarioStart(
         all
             ? "all relays isolated"
             : fromBroker ? "relays without broker" : "relays without store");
@@ -155,7 +155,7 @@ final class RelayScenario {
       String reasons = one.relay.health().reasons().toString();
       String reason = fromBroker ? "cannot reach its broker" : "does not renew";
       if (!fromBroker || one.relay.lanes() == 0) { // one that had nothing to send keeps its lanes
-        system.ledger.recordEpisode("isolations noticed");
+        system.ledger.recordScenarioStart("isolations noticed");
         require(reasons.contains(reason), "the health of an isolated relay says " + reasons);
       }
       isolate(one, fromBroker, false);
@@ -228,7 +228,7 @@ final class RelayScenario {
 
               @Override
               public void onStart(Observation.Context context) {
-                system.ledger.recordEpisode("checked sends");
+                system.ledger.recordScenarioStart("checked sends");
                 if (time.nowNanos() >= leasedUntil.getOrDefault(machine, 0L)) {
                   system.ledger.recordViolation(machine.name + " sends without a lease");
                 }
@@ -295,7 +295,7 @@ final class RelayScenario {
   }
 
   private void parked(Message message) {
-    system.ledger.recordEpisode("parked keys");
+    system.ledger.recordScenarioStart("parked keys");
     String id = message.id().orElseThrow();
     if (!stored.containsAll(writer.before(message))) {
       system.ledger.recordViolation(
@@ -313,8 +313,8 @@ final class RelayScenario {
 
   /** A move waits until no relay is registered, which frozen ones are not. It is then cancelled. */
   private void move() {
-    if (placements.change(Placement.State.MOVING)) {
-      system.ledger.recordEpisode("moves");
+    if (placements.change(TopicBrokerPlacement.MoveState.MOVING)) {
+      system.ledger.recordScenarioStart("moves");
       if (time.chance(0.7)) {
         instances.forEach(one -> freeze(one.machine, LEASE.plus(time.randomDurationUpTo(1_000))));
       }
@@ -332,7 +332,7 @@ final class RelayScenario {
         Duration.ofSeconds(3),
         () -> {
           moveGoesOn = false;
-          placements.change(Placement.State.SETTLED);
+          placements.change(TopicBrokerPlacement.MoveState.SETTLED);
         });
   }
 

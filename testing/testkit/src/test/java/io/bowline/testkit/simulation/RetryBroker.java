@@ -60,13 +60,13 @@ final class RetryBroker {
   }
 
   final Kind kind;
-  private final VirtualTime time;
+  private final VirtualTimeScheduler time;
   private final RetryLedger ledger;
   private final List<List<Kept>> lanes =
       Stream.<List<Kept>>generate(ArrayList::new).limit(LANES).toList();
   private final List<Member> members = new ArrayList<>();
 
-  RetryBroker(VirtualTime time, RetryLedger ledger) {
+  RetryBroker(VirtualTimeScheduler time, RetryLedger ledger) {
     this.time = time;
     this.ledger = ledger;
     this.kind = Kind.values()[time.random().nextInt(Kind.values().length)];

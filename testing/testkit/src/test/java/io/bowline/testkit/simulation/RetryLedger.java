@@ -100,7 +100,7 @@ final class RetryLedger {
     }
   }
 
-  private final Ledger log;
+  private final SimulationLedger log;
   private final List<Sent> sent = new ArrayList<>();
   private final List<Call> calls = new ArrayList<>();
   private final Map<String, Integer> counts = new TreeMap<>();
@@ -108,8 +108,8 @@ final class RetryLedger {
   /** The number of the message whose effect each key shows. */
   private final Map<String, Integer> states = new HashMap<>();
 
-  RetryLedger(VirtualTime time) {
-    log = new Ledger(time);
+  RetryLedger(VirtualTimeScheduler time) {
+    log = new SimulationLedger(time);
   }
 
   void note(Object who, String what) {

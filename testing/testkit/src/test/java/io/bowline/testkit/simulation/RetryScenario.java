@@ -50,7 +50,7 @@ final class RetryScenario {
   private static final TransportConfig CONFIG =
       TransportConfig.of(BrokerAddress.parse("memory://simulation"));
 
-  final VirtualTime time;
+  final VirtualTimeScheduler time;
   final RetryLedger ledger;
   final RetryBroker broker;
   final SimulatedMachine ground;
@@ -77,7 +77,7 @@ final class RetryScenario {
   RetryScenario(long seed, Flaw flaw) {
     this.seed = seed;
     // The first numbers of neighbouring seeds are similar.
-    time = new VirtualTime(seed * 0x9E3779B97F4A7C15L);
+    time = new VirtualTimeScheduler(seed * 0x9E3779B97F4A7C15L);
     ledger = new RetryLedger(time);
     ground = machine("the simulation");
     broker = new RetryBroker(time, ledger);

@@ -112,7 +112,7 @@ final class SimulationTest {
   }
 
   private static boolean hasOnlyCuts(long seed) {
-    return new FaultRates(new VirtualTime(seed)).sendsFailOnlyByDisconnect();
+    return new SimulatedFaultRates(new VirtualTimeScheduler(seed)).sendsFailOnlyByDisconnect();
   }
 
   @Test
@@ -157,7 +157,7 @@ final class SimulationTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void eachFlawOfIsolationIsSeen(IsolationFlaw flaw) {
+  void eachFlawOfIsolationIsSeen(SimulatedTransportFlaw flaw) {
     String wrong =
         switch (flaw) {
           case IGNORES_THE_ROOM_OF_A_LANE -> "the other lanes finish while a key fails";

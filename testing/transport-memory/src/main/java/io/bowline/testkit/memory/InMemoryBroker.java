@@ -61,8 +61,8 @@ public final class InMemoryBroker {
   private final String name;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition stateChanged = lock.newCondition();
-  private final Map<String, Topic> topics = new TreeMap<>();
-  private final Intake sendProcessor = new Intake(this);
+  private final Map<String, MemoryTopic> topics = new TreeMap<>();
+  private final MemorySendProcessor sendProcessor = new MemorySendProcessor(this);
   private long stateChangeCount;
   private boolean paused;
   private boolean killed;
@@ -194,7 +194,7 @@ public final class InMemoryBroker {
     return withLock(
         () ->
             requireTopic(topic).getOrCreateGroup(group).lanes.stream()
-                .mapToInt(GroupLane::unacceptedCount)
+                .mapToInt(GroupLaneQueue::unacceptedCount)
                 .sum());
   }
 
@@ -203,7 +203,7 @@ public final class InMemoryBroker {
     return address();
   }
 
-  Intake sendProcessor() {
+  MemorySendProcessor sendProcessor() {
     return sendProcessor;
   }
 
@@ -216,12 +216,12 @@ public final class InMemoryBroker {
     return killed;
   }
 
-  @Nullable Topic findTopic(String topic) {
+  @Nullable MemoryTopic findTopic(String topic) {
     return topics.get(topic);
   }
 
-  Topic requireTopic(String topic) {
-    Topic found = topics.get(topic);
+  MemoryTopic requireTopic(String topic) {
+    MemoryTopic found = topics.get(topic);
     if (found == null) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -239,10 +239,10 @@ public final class InMemoryBroker {
   }
 
   void createTopic(String topic, int lanes) {
-    topics.put(topic, new Topic(lanes));
+    topics.put(topic, new MemoryTopic(lanes));
   }
 
-  void removeMembers(Predicate<Membership> filter) {
+  void removeMembers(Predicate<MemoryGroupMember> filter) {
     topics
         .values()
         .forEach(topic -> topic.groups.values().forEach(group -> group.removeMembers(filter)));

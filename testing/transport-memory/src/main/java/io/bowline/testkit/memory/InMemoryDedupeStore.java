@@ -24,7 +24,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
 
   private static final Duration REPORTED_RETENTION = Duration.ofDays(365);
 
-  private final Map<DedupeKey, Row> rows;
+  private final Map<DedupeKey, DedupeRow> rows;
   private final Duration lease;
 
   /**
@@ -32,7 +32,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
    *
    * @param leaseEndNanos the end of the lease, by {@link System#nanoTime}
    */
-  private record Row(String claimToken, boolean done, long leaseEndNanos) {
+  private record DedupeRow(String claimToken, boolean done, long leaseEndNanos) {
     boolean isExpiredClaim() {
       return !done && leaseEndNanos - System.nanoTime() <= 0;
     }
@@ -43,7 +43,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
     this(new HashMap<>(), DEFAULT_LEASE);
   }
 
-  private InMemoryDedupeStore(Map<DedupeKey, Row> rows, Duration lease) {
+  private InMemoryDedupeStore(Map<DedupeKey, DedupeRow> rows, Duration lease) {
     this.rows = rows;
     this.lease = lease;
   }
@@ -68,8 +68,8 @@ public final class InMemoryDedupeStore implements DedupeStore {
     return "the store in memory";
   }
 
-  private Row newClaimRow(String token) {
-    return new Row(token, false, System.nanoTime() + lease.toNanos());
+  private DedupeRow newClaimRow(String token) {
+    return new DedupeRow(token, false, System.nanoTime() + lease.toNanos());
   }
 
   /**
@@ -80,7 +80,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
   @Override
   public Answer claim(DedupeKey message) {
     synchronized (rows) {
-      Row row = rows.get(message);
+      DedupeRow row = rows.get(message);
       if (row != null && !row.isExpiredClaim()) {
         return row.done
             ? new Answer.Done()
@@ -96,7 +96,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
     }
   }
 
-  private static boolean belongsToClaim(@Nullable Row row, Claim claim) {
+  private static boolean belongsToClaim(@Nullable DedupeRow row, Claim claim) {
     return row != null && row.claimToken.equals(claim.token());
   }
 
@@ -104,7 +104,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
   public void extend(List<Claim> claims) {
     synchronized (rows) {
       for (Claim claim : claims) {
-        Row row = rows.get(claim.message());
+        DedupeRow row = rows.get(claim.message());
         if (row != null && belongsToClaim(row, claim) && !row.done) {
           rows.put(claim.message(), newClaimRow(claim.token()));
         }
@@ -115,10 +115,10 @@ public final class InMemoryDedupeStore implements DedupeStore {
   @Override
   public boolean done(Claim claim) {
     synchronized (rows) {
-      Row row = rows.get(claim.message());
+      DedupeRow row = rows.get(claim.message());
       boolean ours = belongsToClaim(row, claim);
       if (ours || row == null) {
-        rows.put(claim.message(), new Row(claim.token(), true, 0));
+        rows.put(claim.message(), new DedupeRow(claim.token(), true, 0));
       }
       return ours;
     }
@@ -127,7 +127,7 @@ public final class InMemoryDedupeStore implements DedupeStore {
   @Override
   public void release(Claim claim) {
     synchronized (rows) {
-      Row row = rows.get(claim.message());
+      DedupeRow row = rows.get(claim.message());
       if (row != null && belongsToClaim(row, claim) && !row.done) {
         rows.remove(claim.message());
       }

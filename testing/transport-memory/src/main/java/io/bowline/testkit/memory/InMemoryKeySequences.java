@@ -16,9 +16,9 @@ public final class InMemoryKeySequences implements KeySequences {
   /** The maximum number of keys: 100,000. */
   public static final int MOST = 100_000;
 
-  private final Map<Counted, Long> lastNumberByKey = new HashMap<>();
+  private final Map<SourceAndKey, Long> lastNumberByKey = new HashMap<>();
 
-  private record Counted(String source, SequenceKey key) {}
+  private record SourceAndKey(String source, SequenceKey key) {}
 
   /** Creates an empty store. */
   public InMemoryKeySequences() {}
@@ -37,12 +37,12 @@ public final class InMemoryKeySequences implements KeySequences {
     }
     List<Long> numbers = new ArrayList<>();
     keys.forEach(
-        key -> numbers.add(lastNumberByKey.merge(new Counted(source, key), 1L, Long::sum)));
+        key -> numbers.add(lastNumberByKey.merge(new SourceAndKey(source, key), 1L, Long::sum)));
     return numbers;
   }
 
   /** The last number of a key; 0 if there is none. */
   public synchronized long last(String source, SequenceKey key) {
-    return lastNumberByKey.getOrDefault(new Counted(source, key), 0L);
+    return lastNumberByKey.getOrDefault(new SourceAndKey(source, key), 0L);
   }
 }

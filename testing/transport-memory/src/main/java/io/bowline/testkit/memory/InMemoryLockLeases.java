@@ -10,46 +10,46 @@ import java.util.Optional;
 
 /** Leases locks in memory, for tests in one JVM. Thread-safe. */
 public final class InMemoryLockLeases implements LockLeases {
-  private final Map<String, Row> locksByName = new HashMap<>();
+  private final Map<String, LockRow> locksByName = new HashMap<>();
 
   /**
    * A leased lock.
    *
    * @param freeAtNanos its expiry, in nanoseconds of the steady clock
    */
-  private record Row(String owner, long fencingToken, long freeAtNanos) {}
+  private record LockRow(String owner, long fencingToken, long freeAtNanos) {}
 
   /** Creates an empty store. */
   public InMemoryLockLeases() {}
 
   @Override
   public synchronized Optional<LockLease> take(String name, String owner, Duration leaseDuration) {
-    Row row = locksByName.get(name);
+    LockRow row = locksByName.get(name);
     if (row != null && row.freeAtNanos - System.nanoTime() > 0) {
       return Optional.empty();
     }
     long token = row == null ? 1 : row.fencingToken + 1;
-    locksByName.put(name, new Row(owner, token, System.nanoTime() + leaseDuration.toNanos()));
+    locksByName.put(name, new LockRow(owner, token, System.nanoTime() + leaseDuration.toNanos()));
     return Optional.of(new LockLease(name, owner, token));
   }
 
   @Override
   public synchronized boolean renew(LockLease lease, Duration leaseDuration) {
-    Row row = locksByName.get(lease.name());
+    LockRow row = locksByName.get(lease.name());
     if (row == null || !row.owner.equals(lease.owner())) {
       return false;
     }
     locksByName.put(
         lease.name(),
-        new Row(row.owner, row.fencingToken, System.nanoTime() + leaseDuration.toNanos()));
+        new LockRow(row.owner, row.fencingToken, System.nanoTime() + leaseDuration.toNanos()));
     return true;
   }
 
   @Override
   public synchronized void giveBack(LockLease lease) {
-    Row row = locksByName.get(lease.name());
+    LockRow row = locksByName.get(lease.name());
     if (row != null && row.owner.equals(lease.owner())) {
-      locksByName.put(lease.name(), new Row("", row.fencingToken, System.nanoTime()));
+      locksByName.put(lease.name(), new LockRow("", row.fencingToken, System.nanoTime()));
     }
   }
 }

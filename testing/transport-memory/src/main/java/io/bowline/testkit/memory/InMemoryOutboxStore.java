@@ -55,19 +55,19 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   private final String name;
   private final Clock clock;
   private final Object lock = new Object();
-  private final TreeMap<Long, Waiting> rowsById = new TreeMap<>();
+  private final TreeMap<Long, PendingRow> rowsById = new TreeMap<>();
   private final Map<String, Long> expiryNanosByRelay = new HashMap<>();
-  private final Map<Integer, Lent> leasesByLane = new HashMap<>();
+  private final Map<Integer, LeaseWithExpiry> leasesByLane = new HashMap<>();
   private final Map<String, Parked> parkedByToken = new LinkedHashMap<>();
   private final Set<Runnable> relayWakeCallbacks = ConcurrentHashMap.newKeySet();
 
   /** The scheduled messages by id, in the order of scheduling. */
-  private final Map<String, Planned> scheduledById = new LinkedHashMap<>();
+  private final Map<String, ScheduledEntry> scheduledById = new LinkedHashMap<>();
 
   private long lastAssignedRowId;
 
   /** A scheduled message, with times in milliseconds since 1970. */
-  private record Planned(Message message, long dueMillis, long scheduledAtMillis) {
+  private record ScheduledEntry(Message message, long dueMillis, long scheduledAtMillis) {
     Scheduled toScheduled() {
       return new Scheduled(
           message.id().orElseThrow(),
@@ -77,8 +77,8 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  private record Waiting(OutboxRow row, long appendedAtNanos, int lane, String keyDigest) {
-    Waiting(OutboxRow row, long appendedAtNanos) {
+  private record PendingRow(OutboxRow row, long appendedAtNanos, int lane, String keyDigest) {
+    PendingRow(OutboxRow row, long appendedAtNanos) {
       this(row, appendedAtNanos, laneOf(row.message()), keyDigestOf(row.message()));
     }
 
@@ -91,7 +91,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  private record Lent(LaneLease lease, long expiryNanos) {
+  private record LeaseWithExpiry(LaneLease lease, long expiryNanos) {
     boolean isExpired(long nowNanos) {
       return expiryNanos - nowNanos <= 0;
     }
@@ -110,7 +110,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     this.name = name;
     this.clock = Objects.requireNonNull(clock);
     for (int lane = 0; lane < LANE_COUNT; lane++) {
-      leasesByLane.put(lane, new Lent(new LaneLease(lane, "", 0), nowNanos()));
+      leasesByLane.put(lane, new LeaseWithExpiry(new LaneLease(lane, "", 0), nowNanos()));
     }
   }
 
@@ -137,7 +137,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   @Internal
   public void appendAs(long id, Message message) {
     synchronized (lock) {
-      if (rowsById.putIfAbsent(id, new Waiting(new OutboxRow(id, 0, message), nowNanos()))
+      if (rowsById.putIfAbsent(id, new PendingRow(new OutboxRow(id, 0, message), nowNanos()))
           != null) {
         throw new IllegalArgumentException("A message waits under id " + id);
       }
@@ -169,7 +169,8 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   private void addRow(Message message) {
     lastAssignedRowId++;
     rowsById.put(
-        lastAssignedRowId, new Waiting(new OutboxRow(lastAssignedRowId, 0, message), nowNanos()));
+        lastAssignedRowId,
+        new PendingRow(new OutboxRow(lastAssignedRowId, 0, message), nowNanos()));
   }
 
   /**
@@ -182,7 +183,8 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public void schedule(Message message, Instant due) {
     String id = Names.required("message id", message.id().orElse(""));
     ScheduledSends.checkSize(message.topic(), message.headers(), message.body());
-    Planned planned = new Planned(message, ScheduledSends.toDueEpochMillis(due), clock.millis());
+    ScheduledEntry planned =
+        new ScheduledEntry(message, ScheduledSends.toDueEpochMillis(due), clock.millis());
     synchronized (lock) {
       if (scheduledById.size() == MOST) {
         throw new IllegalStateException("%,d messages are scheduled in memory".formatted(MOST));
@@ -205,7 +207,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     long now = clock.millis();
     synchronized (lock) {
       return scheduledById.computeIfPresent(
-              id, (same, old) -> new Planned(old.message, millis, now))
+              id, (same, old) -> new ScheduledEntry(old.message, millis, now))
           != null;
     }
   }
@@ -225,7 +227,10 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   /** The scheduled messages that are due first, at most this many. */
   public List<Scheduled> scheduled(int maxMessages) {
     synchronized (lock) {
-      return messagesDueBy(Long.MAX_VALUE).limit(maxMessages).map(Planned::toScheduled).toList();
+      return messagesDueBy(Long.MAX_VALUE)
+          .limit(maxMessages)
+          .map(ScheduledEntry::toScheduled)
+          .toList();
     }
   }
 
@@ -233,10 +238,10 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
    * The scheduled messages that are due by this time, in the order in which they are moved into the
    * outbox.
    */
-  private Stream<Planned> messagesDueBy(long timeMillis) {
+  private Stream<ScheduledEntry> messagesDueBy(long timeMillis) {
     return scheduledById.values().stream()
         .filter(one -> one.dueMillis <= timeMillis)
-        .sorted(Comparator.comparingLong(Planned::dueMillis));
+        .sorted(Comparator.comparingLong(ScheduledEntry::dueMillis));
   }
 
   @Override
@@ -260,9 +265,9 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       long room =
           Math.min(
               MAX_BACKLOG_FOR_SCHEDULED_RELEASE - unparkedRows().count(), MOST - rowsById.size());
-      List<Planned> due =
+      List<ScheduledEntry> due =
           room > 0 ? messagesDueBy(now).limit(room).toList() : dueOfLowBacklogTopics(now);
-      for (Planned one : due) {
+      for (ScheduledEntry one : due) {
         addRow(one.message);
         scheduledById.remove(one.message.id().orElseThrow());
       }
@@ -270,12 +275,12 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  private Stream<Waiting> unparkedRows() {
+  private Stream<PendingRow> unparkedRows() {
     return rowsById.values().stream().filter(row -> !parkedByToken.containsKey(row.keyDigest()));
   }
 
   /** The due messages of the topics that do not fill the outbox. */
-  private List<Planned> dueOfLowBacklogTopics(long nowMillis) {
+  private List<ScheduledEntry> dueOfLowBacklogTopics(long nowMillis) {
     TopicBacklogs backlogs =
         TopicBacklogs.of(
             unparkedRows()
@@ -325,10 +330,10 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       expiryNanosByRelay.values().removeIf(end -> end - nowNanos() <= 0);
       List<LaneLease> mine = new ArrayList<>();
       int free = 0;
-      for (Map.Entry<Integer, Lent> one : leasesByLane.entrySet()) {
-        Lent lent = one.getValue();
+      for (Map.Entry<Integer, LeaseWithExpiry> one : leasesByLane.entrySet()) {
+        LeaseWithExpiry lent = one.getValue();
         if (lent.lease.relay().equals(relay)) {
-          one.setValue(new Lent(lent.lease, until));
+          one.setValue(new LeaseWithExpiry(lent.lease, until));
           mine.add(lent.lease);
         } else if (lent.isExpired(nowNanos())) {
           free++;
@@ -346,7 +351,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       List<LaneLease> leased =
           leasesByLane.values().stream()
               .filter(lent -> !lent.isExpired(now))
-              .map(Lent::lease)
+              .map(LeaseWithExpiry::lease)
               .toList();
       List<LaneLease> mine = leased.stream().filter(one -> one.relay().equals(relay)).toList();
       return expiryNanosByRelay.containsKey(relay)
@@ -359,11 +364,11 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public List<LaneLease> take(String relay, int maxLanes, Duration lease) {
     synchronized (lock) {
       List<LaneLease> taken = new ArrayList<>();
-      for (Map.Entry<Integer, Lent> one : leasesByLane.entrySet()) {
-        Lent lent = one.getValue();
+      for (Map.Entry<Integer, LeaseWithExpiry> one : leasesByLane.entrySet()) {
+        LeaseWithExpiry lent = one.getValue();
         if (taken.size() < maxLanes && lent.isExpired(nowNanos())) {
           LaneLease fresh = new LaneLease(one.getKey(), relay, lent.lease.epoch() + 1);
-          one.setValue(new Lent(fresh, nowNanos() + lease.toNanos()));
+          one.setValue(new LeaseWithExpiry(fresh, nowNanos() + lease.toNanos()));
           taken.add(fresh);
         }
       }
@@ -371,19 +376,22 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     }
   }
 
-  private boolean isHeld(LaneLease lease) {
-    return leasesByLane.getOrDefault(lease.lane(), new Lent(lease, 0)).lease.equals(lease);
+  private boolean isCurrentLease(LaneLease lease) {
+    return leasesByLane
+        .getOrDefault(lease.lane(), new LeaseWithExpiry(lease, 0))
+        .lease
+        .equals(lease);
   }
 
   private void releaseLane(LaneLease lease) {
     LaneLease unowned = new LaneLease(lease.lane(), "", lease.epoch());
-    leasesByLane.put(lease.lane(), new Lent(unowned, nowNanos()));
+    leasesByLane.put(lease.lane(), new LeaseWithExpiry(unowned, nowNanos()));
   }
 
   @Override
   public void giveBack(List<LaneLease> leases) {
     synchronized (lock) {
-      leases.stream().filter(this::isHeld).forEach(this::releaseLane);
+      leases.stream().filter(this::isCurrentLease).forEach(this::releaseLane);
     }
   }
 
@@ -391,7 +399,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   public void leave(String relay) {
     synchronized (lock) {
       expiryNanosByRelay.remove(relay);
-      List<LaneLease> all = leasesByLane.values().stream().map(Lent::lease).toList();
+      List<LaneLease> all = leasesByLane.values().stream().map(LeaseWithExpiry::lease).toList();
       all.stream().filter(lease -> lease.relay().equals(relay)).forEach(this::releaseLane);
     }
   }
@@ -401,7 +409,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     synchronized (lock) {
       return rowsById.values().stream()
           .filter(row -> !parkedByToken.containsKey(row.keyDigest()))
-          .map(Waiting::lane)
+          .map(PendingRow::lane)
           .distinct()
           .filter(lane -> relay.equals(ownerOfLane(lane)))
           .toList();
@@ -409,7 +417,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   private String ownerOfLane(int lane) {
-    Lent lent = leasesByLane.get(lane);
+    LeaseWithExpiry lent = leasesByLane.get(lane);
     return lent == null ? "" : lent.lease.relay();
   }
 
@@ -456,11 +464,11 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       LaneLease lease, Set<SequenceKey> excludedKeys, long afterRowId, int maxRows, long maxBytes) {
     synchronized (lock) {
       List<OutboxRow> read = new ArrayList<>();
-      if (!isHeld(lease)) {
+      if (!isCurrentLease(lease)) {
         return read;
       }
       long size = 0;
-      for (Waiting one : rowsById.tailMap(afterRowId, false).values()) {
+      for (PendingRow one : rowsById.tailMap(afterRowId, false).values()) {
         if (size >= maxBytes || read.size() >= maxRows) {
           break;
         }
@@ -478,7 +486,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   @Override
   public boolean finish(LaneLease lease, List<Long> confirmedRowIds) {
     synchronized (lock) {
-      boolean held = isHeld(lease);
+      boolean held = isCurrentLease(lease);
       if (held) {
         confirmedRowIds.forEach(rowsById::remove);
       }
@@ -503,17 +511,17 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   }
 
   private boolean rowHasMessage(long id, @Nullable String messageId) {
-    Waiting waiting = rowsById.get(id);
+    PendingRow waiting = rowsById.get(id);
     return waiting != null && waiting.row.message().id().equals(Optional.ofNullable(messageId));
   }
 
   @Override
   public boolean park(LaneLease lease, OutboxRow row, String reason) {
     synchronized (lock) {
-      boolean held = isHeld(lease);
+      boolean held = isCurrentLease(lease);
       if (held) {
         Message message = row.message();
-        String keyDigest = new Waiting(row, 0).keyDigest();
+        String keyDigest = new PendingRow(row, 0).keyDigest();
         String id = message.id().orElseThrow();
         parkedByToken.putIfAbsent(
             keyDigest,
@@ -547,7 +555,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
     synchronized (lock) {
       List<OutboxRow> first = new ArrayList<>();
       long size = 0;
-      for (Waiting one : rowsById.values()) {
+      for (PendingRow one : rowsById.values()) {
         if (one.keyDigest.equals(token) && first.size() < maxRows && size < maxBytes) {
           first.add(one.row);
           size += one.row.message().body().length;
@@ -560,7 +568,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
   @Override
   public boolean correct(String token, Message corrected, String operatorName) {
     String id = Names.required("message id", corrected.id().orElse(""));
-    return Waiting.keyDigestOf(corrected).equals(token)
+    return PendingRow.keyDigestOf(corrected).equals(token)
         && replaceOrDropAndUnpark(token, id, corrected, operatorName);
   }
 
@@ -574,7 +582,7 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
       String token, String id, @Nullable Message replacement, String operatorName) {
     synchronized (lock) {
       Parked key = parkedByToken.get(token);
-      Optional<Waiting> refused =
+      Optional<PendingRow> refused =
           rowsById.values().stream()
               .filter(
                   one ->
@@ -588,7 +596,8 @@ public final class InMemoryOutboxStore implements SeekableOutboxStore {
           (row, old) ->
               replacement == null
                   ? null
-                  : new Waiting(new OutboxRow(row, 0, replacement), refused.get().appendedAtNanos));
+                  : new PendingRow(
+                      new OutboxRow(row, 0, replacement), refused.get().appendedAtNanos));
       parkedByToken.remove(token);
     }
     String verb = replacement == null ? "dropped" : "corrected";

@@ -11,7 +11,7 @@ import java.util.Optional;
 
 /** Leases worker ids in memory, for tests in one JVM. Thread-safe. */
 public final class InMemoryWorkerLeases implements WorkerLeases {
-  private final Map<Integer, Row> leasesByWorker = new HashMap<>();
+  private final Map<Integer, WorkerLeaseRow> leasesByWorker = new HashMap<>();
 
   /**
    * A leased worker id.
@@ -19,7 +19,7 @@ public final class InMemoryWorkerLeases implements WorkerLeases {
    * @param freeAtNanos its expiry, in nanoseconds of the steady clock
    * @param lastUsedIdTimestamp the last time at which it may have been used
    */
-  private record Row(String owner, long freeAtNanos, long lastUsedIdTimestamp) {}
+  private record WorkerLeaseRow(String owner, long freeAtNanos, long lastUsedIdTimestamp) {}
 
   /** Creates an empty store. */
   public InMemoryWorkerLeases() {}
@@ -28,10 +28,11 @@ public final class InMemoryWorkerLeases implements WorkerLeases {
   public synchronized Optional<WorkerLease> take(
       WorkerRange range, String owner, LeaseTerms terms) {
     for (int worker = range.first(); worker <= range.last(); worker++) {
-      Row row = leasesByWorker.get(worker);
+      WorkerLeaseRow row = leasesByWorker.get(worker);
       if (row == null
           || (row.freeAtNanos - System.nanoTime() <= 0 && row.lastUsedIdTimestamp < terms.from())) {
-        leasesByWorker.put(worker, new Row(owner, coolDownEndNanos(terms), terms.upTo()));
+        leasesByWorker.put(
+            worker, new WorkerLeaseRow(owner, coolDownEndNanos(terms), terms.upTo()));
         return Optional.of(new WorkerLease(worker, owner));
       }
     }
@@ -43,7 +44,7 @@ public final class InMemoryWorkerLeases implements WorkerLeases {
   }
 
   private boolean isHeld(WorkerLease lease) {
-    Row row = leasesByWorker.get(lease.worker());
+    WorkerLeaseRow row = leasesByWorker.get(lease.worker());
     return row != null && row.owner.equals(lease.owner());
   }
 
@@ -55,7 +56,7 @@ public final class InMemoryWorkerLeases implements WorkerLeases {
     leasesByWorker.computeIfPresent(
         lease.worker(),
         (worker, row) ->
-            new Row(
+            new WorkerLeaseRow(
                 row.owner,
                 coolDownEndNanos(terms),
                 Math.max(row.lastUsedIdTimestamp, terms.upTo())));
@@ -66,7 +67,7 @@ public final class InMemoryWorkerLeases implements WorkerLeases {
   public synchronized void giveBack(WorkerLease lease, LeaseTerms terms) {
     if (isHeld(lease)) {
       long freeAt = System.nanoTime() + terms.coolDown().toNanos();
-      leasesByWorker.put(lease.worker(), new Row("", freeAt, terms.upTo()));
+      leasesByWorker.put(lease.worker(), new WorkerLeaseRow("", freeAt, terms.upTo()));
     }
   }
 }

@@ -17,19 +17,19 @@ final class MemoryDelivery implements Delivery {
   private final int attempt;
 
   /** The member that received this delivery; null if a cursor has read it. */
-  private final @Nullable Membership member;
+  private final @Nullable MemoryGroupMember member;
 
   private final byte[] body;
   boolean settled;
 
-  MemoryDelivery(StoredMessage stored, int attempt, @Nullable Membership member) {
+  MemoryDelivery(StoredMessage stored, int attempt, @Nullable MemoryGroupMember member) {
     this.stored = stored;
     this.attempt = attempt;
     this.member = member;
     this.body = stored.message().body().clone();
   }
 
-  @Nullable Membership member() {
+  @Nullable MemoryGroupMember member() {
     return member;
   }
 

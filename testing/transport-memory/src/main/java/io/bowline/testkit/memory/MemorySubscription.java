@@ -27,18 +27,18 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
 
   private final MemoryTransport transport;
   private final InMemoryBroker broker;
-  private final Group group;
+  private final MemoryConsumerGroup group;
   private final LaneListener listener;
   private final List<MemoryDelivery> unsentSettlements = new ArrayList<>();
   private final Set<Integer> assignedLanes = new TreeSet<>();
-  private Membership member;
+  private MemoryGroupMember member;
   private boolean closed;
 
   /** The lane at which the next poll begins. */
   private int firstLaneOfNextPoll;
 
   /** Joins the group. The caller holds the broker's lock. */
-  MemorySubscription(MemoryTransport transport, Group group, LaneListener listener) {
+  MemorySubscription(MemoryTransport transport, MemoryConsumerGroup group, LaneListener listener) {
     this.transport = transport;
     this.broker = transport.broker();
     this.group = group;
@@ -166,7 +166,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
     if (!broker.isReachable()) {
       return false;
     }
-    broker.changeAndSignal(() -> group.removeMembers(Membership::isExpired));
+    broker.changeAndSignal(() -> group.removeMembers(MemoryGroupMember::isExpired));
     if (!member.removed) {
       return false;
     }
@@ -211,7 +211,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   }
 
   private boolean isStillHeld(MemoryDelivery delivery) {
-    group.removeMembers(Membership::isExpired);
+    group.removeMembers(MemoryGroupMember::isExpired);
     return !member.removed && group.lanes.get(delivery.lane()).isStillHeldByMember(delivery);
   }
 
@@ -230,7 +230,7 @@ final class MemorySubscription implements Subscription, LanePausing, LossFacts {
   }
 
   private void applySettlement(MemoryDelivery accepted) {
-    GroupLane lane = group.lanes.get(accepted.lane());
+    GroupLaneQueue lane = group.lanes.get(accepted.lane());
     if (lane.isStillHeldByMember(accepted)) {
       lane.removeMessage(accepted.offset());
     }

@@ -50,7 +50,7 @@ final class MemoryTransport implements Transport, GroupStarting {
   private final TransportConfig config;
   private final Duration memberLease;
   private final Set<BrokerLimits> emulatedBrokerLimits;
-  private final LimitWarnings limitWarnings = new LimitWarnings();
+  private final BrokerLimitWarnings limitWarnings = new BrokerLimitWarnings();
   private final EnsuredGroups ensuredGroups = new EnsuredGroups();
   private final Map<Long, CompletableFuture<Receipt>> sendsInFlight = new ConcurrentHashMap<>();
   private final AtomicLong sendCounter = new AtomicLong();
@@ -66,7 +66,7 @@ final class MemoryTransport implements Transport, GroupStarting {
     String brokers = config.properties().get(LIMITS_PROPERTY);
     this.emulatedBrokerLimits = brokers == null ? Set.of() : BrokerLimits.parse(brokers);
     this.consumingConnection = new ConsumingConnection(config.events());
-    this.laneGrowthCapability = Optional.of(new MemoryGrowth(this, broker));
+    this.laneGrowthCapability = Optional.of(new MemoryLaneGrowth(this, broker));
   }
 
   static MemoryTransport open(InMemoryBroker broker, TransportConfig config) {
@@ -158,10 +158,10 @@ final class MemoryTransport implements Transport, GroupStarting {
 
   @Override
   public BrokerAdmin admin() {
-    return new Admin();
+    return new MemoryBrokerAdmin();
   }
 
-  private final class Admin implements BrokerAdmin {
+  private final class MemoryBrokerAdmin implements BrokerAdmin {
     @Override
     public Optional<Growable> growable() {
       return laneGrowthCapability;
@@ -191,7 +191,7 @@ final class MemoryTransport implements Transport, GroupStarting {
       return runWhenReachable(
           "Looking up the members of group " + group,
           () -> {
-            Group found = broker.requireTopic(topic).groups.get(group);
+            MemoryConsumerGroup found = broker.requireTopic(topic).groups.get(group);
             return Fact.of(found != null && found.hasMembers());
           });
     }
@@ -208,15 +208,15 @@ final class MemoryTransport implements Transport, GroupStarting {
       return runWhenReachable(
           "Reading the backlog of " + topic + " for group " + group,
           () -> {
-            Topic found = broker.requireTopic(topic);
+            MemoryTopic found = broker.requireTopic(topic);
             return Optional.ofNullable(found.groups.get(group))
-                .map(one -> new MemoryCursor(found.lanes, one));
+                .map(one -> new MemoryBacklogCursor(found.lanes, one));
           });
     }
   }
 
   private Backlog measureBacklog(String topic, String group) {
-    Group found = broker.requireTopic(topic).groups.get(group);
+    MemoryConsumerGroup found = broker.requireTopic(topic).groups.get(group);
     if (found == null) {
       throw new TransportException(
           Verdict.REFUSED,
@@ -230,7 +230,7 @@ final class MemoryTransport implements Transport, GroupStarting {
     checkNames(spec.topic(), "");
     spec.groups().forEach(group -> checkNames(spec.topic(), group));
     List<Part> parts = new ArrayList<>();
-    Topic found = broker.findTopic(spec.topic());
+    MemoryTopic found = broker.findTopic(spec.topic());
     String wanted = Plural.of(spec.lanes(), "lane");
     int lanes = found == null ? spec.lanes() : found.lanes.size();
     parts.add(
@@ -297,14 +297,14 @@ final class MemoryTransport implements Transport, GroupStarting {
     }
   }
 
-  LimitWarnings limitWarnings() {
+  BrokerLimitWarnings limitWarnings() {
     return limitWarnings;
   }
 
   /** Returns a group, creating it if necessary. The caller holds the broker's lock. */
-  private Group getOrCreateGroup(String topic, String name) {
+  private MemoryConsumerGroup getOrCreateGroup(String topic, String name) {
     checkNames(topic, name);
-    Topic found = broker.requireTopic(topic);
+    MemoryTopic found = broker.requireTopic(topic);
     // On RabbitMQ, the group of a replay is created before the first dead letter.
     if (deliversOnlyToExistingGroups() && !ReplayGroups.isReplayGroup(name)) {
       found.createGroupAt(name, Optional.empty());
@@ -338,8 +338,8 @@ final class MemoryTransport implements Transport, GroupStarting {
     return consumingConnection;
   }
 
-  Membership join(Group group) {
-    Membership member = new Membership(group, this, memberLease.toNanos());
+  MemoryGroupMember join(MemoryConsumerGroup group) {
+    MemoryGroupMember member = new MemoryGroupMember(group, this, memberLease.toNanos());
     group.join(member);
     return member;
   }

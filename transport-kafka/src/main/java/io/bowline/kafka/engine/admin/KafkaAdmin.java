@@ -4,11 +4,11 @@ package io.bowline.kafka.engine.admin;
 import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
 import io.bowline.kafka.engine.audit.KafkaAudit;
-import io.bowline.kafka.engine.connect.BatchedRequest.Pace;
-import io.bowline.kafka.engine.connect.KafkaAnswers;
-import io.bowline.kafka.engine.connect.Lookups;
-import io.bowline.kafka.engine.connect.SharedAdmin;
-import io.bowline.kafka.engine.receive.TopicWatch;
+import io.bowline.kafka.engine.connect.BatchedAdminLookups;
+import io.bowline.kafka.engine.connect.KafkaAdminCalls;
+import io.bowline.kafka.engine.connect.LookupBatcher.RequestPace;
+import io.bowline.kafka.engine.connect.SharedAdminClient;
+import io.bowline.kafka.engine.receive.SubscribedTopicMonitor;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
 import io.bowline.transport.BrokerAdmin;
@@ -20,7 +20,7 @@ import io.bowline.transport.TopicSpec;
 import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import io.bowline.transport.engine.ExpiringPositions;
+import io.bowline.transport.engine.ExpiredPositionRecovery;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -42,16 +42,16 @@ import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 
 /** Requests to a cluster other than sending and receiving. Thread-safe. */
-public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
-  private final SharedAdmin admin;
-  private final Lookups promptLookups;
+public final class KafkaAdmin implements BrokerAdmin, ExpiredPositionRecovery {
+  private final SharedAdminClient admin;
+  private final BatchedAdminLookups foregroundLookups;
 
-  private volatile Lookups backlogLookups;
+  private volatile BatchedAdminLookups backlogLookups;
 
   private final Duration requestTimeout;
   private final IntSupplier maxRequestBytes;
   private final KafkaAudit audit;
-  private final TopicProvision provision;
+  private final KafkaTopicProvisioner provision;
   private final Optional<Growable> growth;
   private final Supplier<Consumer<byte[], byte[]>> consumerFactory;
 
@@ -63,21 +63,21 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    * @param consumerFactory opens a consumer without a group
    */
   public KafkaAdmin(
-      SharedAdmin admin,
+      SharedAdminClient admin,
       Duration requestTimeout,
       IntSupplier maxRequestBytes,
-      Function<TopicProvision, Growable> growth,
+      Function<KafkaTopicProvisioner, Growable> growth,
       Supplier<Consumer<byte[], byte[]>> consumerFactory) {
     this.consumerFactory = consumerFactory;
     this.admin = admin;
-    this.promptLookups = new Lookups(admin, requestTimeout, Pace.PROMPT);
-    this.backlogLookups = promptLookups;
+    this.foregroundLookups = new BatchedAdminLookups(admin, requestTimeout, RequestPace.PROMPT);
+    this.backlogLookups = foregroundLookups;
     this.requestTimeout = requestTimeout;
     this.maxRequestBytes = maxRequestBytes;
     this.audit = new KafkaAudit(admin, requestTimeout, maxRequestBytes);
     this.provision =
-        new TopicProvision(
-            admin, promptLookups, requestTimeout, audit::readTopicSettings, Map.of());
+        new KafkaTopicProvisioner(
+            admin, foregroundLookups, requestTimeout, audit::readTopicSettings, Map.of());
     this.growth = Optional.of(growth.apply(provision));
   }
 
@@ -87,7 +87,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    */
   @Override
   public Provisioning ensure(TopicSpec topic, TopicStorage requested) {
-    TopicProvision withDeadLetters = provision.withDeadLettersOf(topic);
+    KafkaTopicProvisioner withDeadLetters = provision.withDeadLettersOf(topic);
     return new BrokerAdmin() {
       @Override
       public Provisioning provide(TopicSpec spec, Mode mode) {
@@ -131,7 +131,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
 
   private void awaitDeletion(Future<?> answer, String resource) {
     try {
-      KafkaAnswers.await(answer, requestTimeout, "Deleting " + resource + " on Kafka");
+      KafkaAdminCalls.await(answer, requestTimeout, "Deleting " + resource + " on Kafka");
     } catch (TransportException failed) {
       Throwable cause = failed.getCause();
       if (cause instanceof GroupNotEmptyException) {
@@ -151,7 +151,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   @Override
   public List<String> topics() {
     Set<String> names =
-        KafkaAnswers.await(
+        KafkaAdminCalls.await(
             admin.get().listTopics().names(), requestTimeout, "Listing topics on Kafka");
     return names.stream().sorted().toList();
   }
@@ -160,8 +160,8 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    * Moves backlog look-ups to the background client, since each consumer of the transport may ask
    * for its backlog at intervals.
    */
-  public void useForBacklogLookups(SharedAdmin background) {
-    backlogLookups = new Lookups(background, requestTimeout, Pace.BACKGROUND);
+  public void useForBacklogLookups(SharedAdminClient background) {
+    backlogLookups = new BatchedAdminLookups(background, requestTimeout, RequestPace.BACKGROUND);
   }
 
   /**
@@ -170,11 +170,11 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    */
   @Override
   public Backlog backlog(String topic, String group) {
-    Duration wait = requestTimeout.plus(Pace.BACKGROUND.maxInterval);
+    Duration wait = requestTimeout.plus(RequestPace.BACKGROUND.maxInterval);
     TopicDescription described =
-        KafkaAnswers.await(
+        KafkaAdminCalls.await(
             backlogLookups.topic(topic), wait, "Looking up topic " + topic + " on Kafka");
-    return new GroupBacklog(admin, backlogLookups, topic, group, wait).fetchBacklog(described);
+    return new KafkaBacklogQuery(admin, backlogLookups, topic, group, wait).fetchBacklog(described);
   }
 
   /**
@@ -183,13 +183,14 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    */
   @Override
   public Backlog backlogWithAge(String topic, String group) {
-    GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
+    KafkaBacklogQuery question =
+        new KafkaBacklogQuery(admin, foregroundLookups, topic, group, requestTimeout);
     TopicDescription described = describeTopic(topic);
     Backlog backlog = question.fetchBacklog(described);
     if (backlog.messages() == 0 || !backlog.heldBack().isEmpty()) {
       return backlog;
     }
-    try (KafkaCursor cursor = openCursor(question.fetchUnreadRanges(described))) {
+    try (KafkaBacklogCursor cursor = openCursor(question.fetchUnreadRanges(described))) {
       OptionalLong first = cursor.readOldestTimestamp();
       return first.isEmpty()
           ? backlog
@@ -204,55 +205,60 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
 
   @Override
   public Optional<BacklogCursor> browse(String topic, String group) {
-    GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
+    KafkaBacklogQuery question =
+        new KafkaBacklogQuery(admin, foregroundLookups, topic, group, requestTimeout);
     return Optional.of(openCursor(question.fetchUnreadRanges(describeTopic(topic))));
   }
 
   @Override
   public Optional<BacklogCursor> browse(String topic) {
-    GroupBacklog question =
-        new GroupBacklog(admin, promptLookups, topic, GroupBacklog.NO_GROUP, requestTimeout);
+    KafkaBacklogQuery question =
+        new KafkaBacklogQuery(
+            admin, foregroundLookups, topic, KafkaBacklogQuery.NO_GROUP, requestTimeout);
     return Optional.of(openCursor(question.fetchUnreadRanges(describeTopic(topic))));
   }
 
   @Override
   public String logId(String topic) {
-    return TopicWatch.commitMetadata(
+    return SubscribedTopicMonitor.commitMetadata(
         describeTopic(topic).topicId(),
-        KafkaAnswers.await(clusterId(), requestTimeout, "Looking up the cluster on Kafka"));
+        KafkaAdminCalls.await(clusterId(), requestTimeout, "Looking up the cluster on Kafka"));
   }
 
   @Override
   public BacklogCursor browseLastAcknowledged(String topic, String group, int maxPerLane) {
-    GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
-    List<KafkaCursor.Range> read =
+    KafkaBacklogQuery question =
+        new KafkaBacklogQuery(admin, foregroundLookups, topic, group, requestTimeout);
+    List<KafkaBacklogCursor.OffsetRange> read =
         question.fetchUnreadRanges(describeTopic(topic)).ranges().stream()
             .map(one -> one.lastReadRange(maxPerLane))
             .toList();
-    return openCursor(new KafkaCursor.Unread(topic, read, List.of()));
+    return openCursor(new KafkaBacklogCursor.UnreadRanges(topic, read, List.of()));
   }
 
   @Override
   public void advanceGroup(String topic, String group, Map<Integer, Long> positions) {
     String metadata = logId(topic);
-    GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
+    KafkaBacklogQuery question =
+        new KafkaBacklogQuery(admin, foregroundLookups, topic, group, requestTimeout);
     Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
-    for (KafkaCursor.Range range : question.fetchUnreadRanges(describeTopic(topic)).ranges()) {
+    for (KafkaBacklogCursor.OffsetRange range :
+        question.fetchUnreadRanges(describeTopic(topic)).ranges()) {
       long position = positions.getOrDefault(range.partition().partition(), 0L);
       if (position > range.firstUnread()) {
         commits.put(range.partition(), new OffsetAndMetadata(position, metadata));
       }
     }
     if (!commits.isEmpty()) {
-      KafkaAnswers.await(
+      KafkaAdminCalls.await(
           admin.get().alterConsumerGroupOffsets(group, commits).all(),
           requestTimeout,
           "Moving group " + group + " forward in topic " + topic + " on Kafka");
     }
   }
 
-  private KafkaCursor openCursor(KafkaCursor.Unread unread) {
-    return new KafkaCursor(consumerFactory.get(), unread, requestTimeout);
+  private KafkaBacklogCursor openCursor(KafkaBacklogCursor.UnreadRanges unread) {
+    return new KafkaBacklogCursor(consumerFactory.get(), unread, requestTimeout);
   }
 
   /** The groups with a commit for the topic, as far as the user may describe them. */
@@ -261,13 +267,13 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   public List<String> groups(String topic) {
     String tried = "Listing the groups of topic " + topic + " on Kafka";
     Map<String, ListConsumerGroupOffsetsSpec> all = new HashMap<>();
-    KafkaAnswers.await(admin.get().listConsumerGroups().all(), requestTimeout, tried)
+    KafkaAdminCalls.await(admin.get().listConsumerGroups().all(), requestTimeout, tried)
         .forEach(group -> all.put(group.groupId(), new ListConsumerGroupOffsetsSpec()));
-    all.remove(KafkaGrowth.growthRecordGroupOf(topic));
+    all.remove(KafkaTopicGrowth.growthRecordGroupOf(topic));
     if (all.isEmpty()) {
       return List.of();
     }
-    return KafkaAnswers.await(
+    return KafkaAdminCalls.await(
             admin.get().listConsumerGroupOffsets(all).all(), requestTimeout, tried)
         .entrySet()
         .stream()
@@ -281,14 +287,14 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   /** Whether the group exists, which on Kafka means that it has members or committed offsets. */
   @Override
   public boolean knowsGroup(String topic, String group) {
-    return new GroupBacklog(admin, promptLookups, topic, group, requestTimeout)
+    return new KafkaBacklogQuery(admin, foregroundLookups, topic, group, requestTimeout)
         .hasCommitsOrMembers();
   }
 
   @Override
   public Fact<Boolean> hasMembers(String topic, String group) {
     return Fact.of(
-        new GroupBacklog(admin, promptLookups, topic, group, requestTimeout).hasMembers());
+        new KafkaBacklogQuery(admin, foregroundLookups, topic, group, requestTimeout).hasMembers());
   }
 
   /**
@@ -297,7 +303,8 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
    */
   @Override
   public Fact<Boolean> unreadFor(String topic, String group, Duration age) {
-    GroupBacklog question = new GroupBacklog(admin, promptLookups, topic, group, requestTimeout);
+    KafkaBacklogQuery question =
+        new KafkaBacklogQuery(admin, foregroundLookups, topic, group, requestTimeout);
     return Fact.of(question.hasUnreadOlderThan(describeTopic(topic), age));
   }
 
@@ -318,7 +325,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
     Set<String> id = Set.of();
     try {
       String answer =
-          KafkaAnswers.await(clusterId(), requestTimeout, "Looking up the cluster on Kafka");
+          KafkaAdminCalls.await(clusterId(), requestTimeout, "Looking up the cluster on Kafka");
       id = answer == null || answer.isEmpty() ? id : Set.of(answer);
     } catch (TransportException failed) {
       if (failed.verdict() != Verdict.REFUSED) {
@@ -335,7 +342,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   @Override
   public Map<String, String> versions() {
     var level =
-        KafkaAnswers.await(
+        KafkaAdminCalls.await(
                 admin.get().describeFeatures().featureMetadata(),
                 requestTimeout,
                 "Reading the features of Kafka")
@@ -347,7 +354,7 @@ public final class KafkaAdmin implements BrokerAdmin, ExpiringPositions {
   }
 
   public Future<String> clusterId() {
-    return promptLookups.clusterId();
+    return foregroundLookups.clusterId();
   }
 
   /**

@@ -5,8 +5,8 @@ import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
-import io.bowline.kafka.engine.connect.KafkaAnswers;
-import io.bowline.kafka.engine.connect.KafkaSettings;
+import io.bowline.kafka.engine.connect.KafkaAdminCalls;
+import io.bowline.kafka.engine.connect.TopicOrBrokerConfig;
 import io.bowline.transport.TransportException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -62,22 +62,23 @@ public final class KafkaAudit {
    */
   public TopicAudit auditTopic(String topic) {
     Fact<TopicDescription> described =
-        KafkaAnswers.retryWhileTopicUnknown(TOPIC_PROPAGATION_TIME, () -> describeTopic(topic));
-    Fact<KafkaSettings> settings = readTopicSettings(topic);
+        KafkaAdminCalls.retryWhileTopicUnknown(TOPIC_PROPAGATION_TIME, () -> describeTopic(topic));
+    Fact<TopicOrBrokerConfig> settings = readTopicSettings(topic);
     Fact<Collection<Node>> nodes =
         awaitFact("the brokers", "DESCRIBE on the cluster", admin.get().describeCluster().nodes());
-    TopicFindings ofTopic = new TopicFindings(topic, described, settings);
+    KafkaTopicChecks ofTopic = new KafkaTopicChecks(topic, described, settings);
     List<Finding> findings = new ArrayList<>(ofTopic.checkAll(maxRequestBytes.getAsInt()));
     findings.addAll(
-        new ClusterFindings(readBrokerSettings(nodes), readFeatureLevels())
+        new KafkaClusterChecks(readBrokerSettings(nodes), readFeatureLevels())
             .checkAll(describeOffsetsTopic()));
     findings.add(ofTopic.checkRacks(nodes));
     Durability durability =
         described
             .value()
-            .flatMap(one -> settings.value().map(all -> TopicFindings.durability(one, all)))
+            .flatMap(one -> settings.value().map(all -> KafkaTopicChecks.durability(one, all)))
             .orElse(Durability.UNVERIFIED);
-    return new TopicAudit(topic, durability, settings.then(TopicFindings::retentionOf), findings);
+    return new TopicAudit(
+        topic, durability, settings.then(KafkaTopicChecks::retentionOf), findings);
   }
 
   private Fact<TopicDescription> describeTopic(String topic) {
@@ -102,7 +103,7 @@ public final class KafkaAudit {
   }
 
   /** The settings of one broker, since they should be the same on all. */
-  private Fact<KafkaSettings> readBrokerSettings(Fact<Collection<Node>> nodes) {
+  private Fact<TopicOrBrokerConfig> readBrokerSettings(Fact<Collection<Node>> nodes) {
     return nodes.then(
         all ->
             all.isEmpty()
@@ -111,12 +112,12 @@ public final class KafkaAudit {
   }
 
   /** The settings of a topic that exists. */
-  public Fact<KafkaSettings> readTopicSettings(String topic) {
-    return KafkaAnswers.retryWhileTopicUnknown(
+  public Fact<TopicOrBrokerConfig> readTopicSettings(String topic) {
+    return KafkaAdminCalls.retryWhileTopicUnknown(
         requestTimeout, () -> readSettings(ConfigResource.Type.TOPIC, topic));
   }
 
-  private Fact<KafkaSettings> readSettings(ConfigResource.Type type, String name) {
+  private Fact<TopicOrBrokerConfig> readSettings(ConfigResource.Type type, String name) {
     ConfigResource resource = new ConfigResource(type, name);
     String whose = type == ConfigResource.Type.TOPIC ? "topic " + name : "the cluster";
     Fact<Map<ConfigResource, Config>> answer =
@@ -124,7 +125,7 @@ public final class KafkaAudit {
             "the settings of " + whose,
             "DESCRIBE_CONFIGS on " + whose,
             admin.get().describeConfigs(List.of(resource)).all());
-    return answer.then(all -> Fact.of(new KafkaSettings(all.get(resource))));
+    return answer.then(all -> Fact.of(new TopicOrBrokerConfig(all.get(resource))));
   }
 
   private Fact<Map<String, Short>> readFeatureLevels() {
@@ -133,13 +134,13 @@ public final class KafkaAudit {
             "the features",
             "DESCRIBE on the cluster",
             admin.get().describeFeatures().featureMetadata());
-    return answer.then(all -> Fact.of(KafkaSettings.featureLevels(all)));
+    return answer.then(all -> Fact.of(TopicOrBrokerConfig.featureLevels(all)));
   }
 
   private <T> Fact<T> awaitFact(String subject, String permission, KafkaFuture<T> answer) {
     try {
       return Fact.of(
-          KafkaAnswers.await(
+          KafkaAdminCalls.await(
               answer, requestTimeout, "Reading " + subject + " for an audit of Kafka"));
     } catch (TransportException e) {
       if (e.getCause() instanceof AuthorizationException) {

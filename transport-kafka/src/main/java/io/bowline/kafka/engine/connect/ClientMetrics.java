@@ -26,13 +26,13 @@ public final class ClientMetrics {
   private final @Nullable Metric availableBufferBytes;
   private final @Nullable Metric totalBufferBytes;
   private final @Nullable Metric closedConnections;
-  private final Count closedConnectionCount = new Count();
-  private final Count retryCount = new Count();
-  private final Map<String, Count> retryCountsByTopic = new HashMap<>();
+  private final CounterTracker closedConnectionCount = new CounterTracker();
+  private final CounterTracker retryCount = new CounterTracker();
+  private final Map<String, CounterTracker> retryCountsByTopic = new HashMap<>();
   private boolean retriesChangedLastUpdate;
 
   /** The last value read from a counter of the client, and when a change was last noticed. */
-  private static final class Count {
+  private static final class CounterTracker {
     private double lastValue;
     private long changedAtNanos;
 
@@ -132,8 +132,8 @@ public final class ClientMetrics {
     return counts;
   }
 
-  private Count retryCountOf(String topic) {
-    return retryCountsByTopic.computeIfAbsent(topic, first -> new Count());
+  private CounterTracker retryCountOf(String topic) {
+    return retryCountsByTopic.computeIfAbsent(topic, first -> new CounterTracker());
   }
 
   /** Whether a login or TLS handshake of the client with these metrics has ever failed. */

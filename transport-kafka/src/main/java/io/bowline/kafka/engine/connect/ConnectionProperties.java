@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.connect;
 
-import io.bowline.engine.TypedText;
+import io.bowline.engine.SettingTextCleaner;
 import io.bowline.transport.BrokerAddress;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -57,7 +57,7 @@ final class ConnectionProperties {
    * always the bootstrap servers.
    */
   static Map<String, String> normalize(BrokerAddress address, Map<String, String> userProperties) {
-    Map<String, String> clean = TypedText.cleanValues(userProperties);
+    Map<String, String> clean = SettingTextCleaner.cleanValues(userProperties);
     clean.keySet().removeIf(name -> !name.matches("(security|sasl|ssl)\\..*"));
     clean.computeIfPresent(SECURITY_PROTOCOL, (name, value) -> value.toUpperCase(Locale.ROOT));
     clean.computeIfPresent(
@@ -87,7 +87,7 @@ final class ConnectionProperties {
    * lists share no host, since they may then name different clusters.
    */
   private static Set<String> mergeServers(BrokerAddress address, String bootstrapServers) {
-    Set<String> servers = new LinkedHashSet<>(address.hosts(SafeSettings.DEFAULT_PORT));
+    Set<String> servers = new LinkedHashSet<>(address.hosts(KafkaClientSettings.DEFAULT_PORT));
     if (bootstrapServers.isBlank()) {
       return servers;
     }
@@ -109,8 +109,10 @@ final class ConnectionProperties {
   private static List<String> parseServers(String property) {
     try {
       String hosts =
-          TypedText.cleanValue(property).replaceAll("\\w+://|,$", "").toLowerCase(Locale.ROOT);
-      return BrokerAddress.parse("kafka://" + hosts).hosts(SafeSettings.DEFAULT_PORT);
+          SettingTextCleaner.cleanValue(property)
+              .replaceAll("\\w+://|,$", "")
+              .toLowerCase(Locale.ROOT);
+      return BrokerAddress.parse("kafka://" + hosts).hosts(KafkaClientSettings.DEFAULT_PORT);
     } catch (IllegalArgumentException malformed) {
       throw new IllegalArgumentException(
           "property "

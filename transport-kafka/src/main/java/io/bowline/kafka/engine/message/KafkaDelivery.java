@@ -58,7 +58,7 @@ public final class KafkaDelivery implements Delivery {
   public @Nullable String key() {
     String known = key;
     if (known == null) {
-      known = KafkaRecords.decodeKey(record);
+      known = KafkaRecordConverter.decodeKey(record);
       key = known;
     }
     return known;
@@ -68,7 +68,7 @@ public final class KafkaDelivery implements Delivery {
   public Map<String, String> headers() {
     Map<String, String> known = headers;
     if (known == null) {
-      known = KafkaRecords.decodeHeaders(record);
+      known = KafkaRecordConverter.decodeHeaders(record);
       headers = known;
     }
     return known;
@@ -76,7 +76,7 @@ public final class KafkaDelivery implements Delivery {
 
   @Override
   public byte[] body() {
-    return KafkaRecords.body(record);
+    return KafkaRecordConverter.body(record);
   }
 
   @Override
@@ -110,7 +110,7 @@ public final class KafkaDelivery implements Delivery {
 
   @Override
   public RawMessage raw() {
-    return KafkaRecords.toRawMessage(record);
+    return KafkaRecordConverter.toRawMessage(record);
   }
 
   @Override

@@ -4,10 +4,10 @@ package io.bowline.kafka.engine.receive;
 import io.bowline.engine.Durations;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.OncePerMinute;
-import io.bowline.kafka.engine.connect.KafkaVerdicts;
-import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
-import io.bowline.kafka.engine.connect.ReadAhead;
-import io.bowline.kafka.engine.connect.Uninterrupted;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier.FailurePhase;
+import io.bowline.kafka.engine.connect.ReadAheadLimits;
+import io.bowline.kafka.engine.connect.UninterruptibleCalls;
 import io.bowline.kafka.engine.message.KafkaDelivery;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.DryRunning;
@@ -85,26 +85,26 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private Consumer<byte[], byte[]> consumer;
   private final SubscriptionSpec spec;
   private final Duration brokerTimeout;
-  private final TopicWatch topicWatch;
+  private final SubscribedTopicMonitor topicMonitor;
 
   /** The id of the topic whose offsets are committed. */
   private Uuid topicId;
 
   private final String topicAndGroup;
-  private final HeldLanes lanes;
-  private final ReadAhead readAhead;
-  private final MemoryBudget.Share readAheadBudget;
-  private final PolledValues polledValues = new PolledValues();
-  private final FetchedRecords fetchedRecords;
-  private final Fences fences;
-  private OffsetCommits commits;
-  private final StartPositions startPositions;
-  private final Rebalances rebalances;
-  private PausedLanes pausedLanes;
-  private final Compaction compaction;
-  private final ClockWatch clockWatch;
-  private final FailedPolls failedPolls;
-  private final ReadFailures readFailures;
+  private final AssignedLaneTracker lanes;
+  private final ReadAheadLimits readAhead;
+  private final MemoryBudget.MemoryQuota readAheadBudget;
+  private final ByteLimitingDeserializer valueDeserializer = new ByteLimitingDeserializer();
+  private final FetchedRecordBuffer fetchedRecords;
+  private final NewLaneFences fences;
+  private OffsetCommitter offsetCommitter;
+  private final StartPositionResolver startPositions;
+  private final LaneRebalanceListener rebalanceListener;
+  private LanePauser lanePauser;
+  private final CompactionDetector compactionDetector;
+  private final ClockSetBackDetector clockSetBackDetector;
+  private final PollFailureTracker pollFailures;
+  private final ReadFailureReporter readFailures;
   private final OncePerMinute warningThrottle = new OncePerMinute();
   private @Nullable TransportException fatalFailure;
   private boolean closed;
@@ -122,54 +122,55 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    *     topic that was created again
    * @param readAheadBudget for reading ahead; closed with this
    * @param brokerTimeout the longest wait for an answer of the broker
-   * @param topicWatch of the topic; closed with this
+   * @param topicMonitor of the topic; closed with this
    */
   public KafkaSubscription(
       Function<Deserializer<byte[]>, Consumer<byte[], byte[]>> clients,
       SubscriptionSpec spec,
-      ReadAhead readAhead,
-      MemoryBudget.Share readAheadBudget,
+      ReadAheadLimits readAhead,
+      MemoryBudget.MemoryQuota readAheadBudget,
       LaneListener listener,
       Duration brokerTimeout,
-      TopicWatch topicWatch,
-      Function<Set<Integer>, Map<Integer, LaneLookup>> lookups,
-      SilentLanes silentLanes,
-      Compaction compaction,
-      ClockWatch clockWatch,
-      IntFunction<CompletableFuture<Fences.Progress>> parentProgressLookup) {
+      SubscribedTopicMonitor topicMonitor,
+      Function<Set<Integer>, Map<Integer, LaneStartLookup>> lookups,
+      UnreadableLaneDetector silentLanes,
+      CompactionDetector compactionDetector,
+      ClockSetBackDetector clockSetBackDetector,
+      IntFunction<CompletableFuture<NewLaneFences.ParentLaneProgress>> parentProgressLookup) {
     this.readAheadBudget = readAheadBudget;
-    this.clientFactory = () -> clients.apply(polledValues);
-    this.compaction = compaction;
-    this.clockWatch = clockWatch;
+    this.clientFactory = () -> clients.apply(valueDeserializer);
+    this.compactionDetector = compactionDetector;
+    this.clockSetBackDetector = clockSetBackDetector;
     this.spec = spec;
     this.brokerTimeout = brokerTimeout;
-    this.topicWatch = topicWatch;
-    this.topicId = topicWatch.confirmedTopicId();
+    this.topicMonitor = topicMonitor;
+    this.topicId = topicMonitor.confirmedTopicId();
     topicAndGroup = "topic " + spec.topic() + " group " + spec.group();
-    lanes = new HeldLanes(spec.topic(), spec.maxSpan());
-    lanes.setCommitMetadata(topicWatch.commitMetadata(topicId));
+    lanes = new AssignedLaneTracker(spec.topic(), spec.maxSpan());
+    lanes.setCommitMetadata(topicMonitor.commitMetadata(topicId));
     this.readAhead = readAhead;
-    fences = new Fences(parentProgressLookup, topicAndGroup);
-    fetchedRecords = new FetchedRecords(lanes, readAhead, fences);
-    startPositions = new StartPositions(lookups, topicWatch, topicAndGroup);
-    failedPolls = new FailedPolls(spec.topic());
+    fences = new NewLaneFences(parentProgressLookup, topicAndGroup);
+    fetchedRecords = new FetchedRecordBuffer(lanes, readAhead, fences);
+    startPositions = new StartPositionResolver(lookups, topicMonitor, topicAndGroup);
+    pollFailures = new PollFailureTracker(spec.topic());
     readFailures =
-        new ReadFailures(topicWatch, startPositions, failedPolls, silentLanes, topicAndGroup);
-    rebalances = new Rebalances(this, listener, topicAndGroup);
+        new ReadFailureReporter(
+            topicMonitor, startPositions, pollFailures, silentLanes, topicAndGroup);
+    rebalanceListener = new LaneRebalanceListener(this, listener, topicAndGroup);
     attachClient(this.clientFactory.get());
   }
 
   private void attachClient(Consumer<byte[], byte[]> client) {
     consumer = client;
-    commits = new OffsetCommits(client, lanes, topicAndGroup, spec.commitInterval());
-    pausedLanes = new PausedLanes(client, lanes, fetchedRecords, readAhead);
+    offsetCommitter = new OffsetCommitter(client, lanes, topicAndGroup, spec.commitInterval());
+    lanePauser = new LanePauser(client, lanes, fetchedRecords, readAhead);
   }
 
   /** Joins the group, with the next poll. */
   public void start() {
-    consumer.subscribe(List.of(spec.topic()), rebalances);
+    consumer.subscribe(List.of(spec.topic()), rebalanceListener);
     readFailures.onJoinStarted(System.nanoTime());
-    compaction.resetAndReadPolicy(System.nanoTime());
+    compactionDetector.resetAndReadPolicy(System.nanoTime());
     readAheadBudget.trackUsage(
         () -> bufferedBytes, readAhead.maxResponseBytes() + readAhead.maxClientBufferBytes());
   }
@@ -177,8 +178,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   @Override
   public List<Delivery> poll(int max, Duration timeout) {
     List<Delivery> found = poll(max, lane -> max, timeout);
-    if (found.isEmpty() && !rebalances.isInProgress() && !Thread.currentThread().isInterrupted()) {
-      runOrEndSubscription(commits::commitAndWait);
+    if (found.isEmpty()
+        && !rebalanceListener.isInProgress()
+        && !Thread.currentThread().isInterrupted()) {
+      runOrEndSubscription(offsetCommitter::commitAndWait);
     }
     return found;
   }
@@ -192,13 +195,13 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       throw new IllegalStateException("The subscription to " + topicAndGroup + " is closed");
     }
     List<Delivery> found = new ArrayList<>();
-    if (rebalances.isInProgress()) {
+    if (rebalanceListener.isInProgress()) {
       return found;
     }
     long end = System.nanoTime() + timeout.toNanos();
     while (found.isEmpty() && !Thread.currentThread().isInterrupted()) {
-      runOrEndSubscription(clockWatch::requireNotSetBack);
-      runOrEndSubscription(() -> commits.commitIfDue(System.nanoTime()));
+      runOrEndSubscription(clockSetBackDetector::requireNotSetBack);
+      runOrEndSubscription(() -> offsetCommitter.commitIfDue(System.nanoTime()));
       fetchAndHandOut(max, capacityOfLane, end, found);
       if (end - System.nanoTime() <= 0) {
         break;
@@ -209,7 +212,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   @Override
   public int laneCount() {
-    return Math.max(readAhead.laneCount(), topicWatch.laneCount());
+    return Math.max(readAhead.laneCount(), topicMonitor.laneCount());
   }
 
   @Override
@@ -250,8 +253,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   }
 
   private void handleTopicRecreation() {
-    topicWatch.checkIfDue();
-    Uuid id = topicWatch.confirmedTopicId();
+    topicMonitor.checkIfDue();
+    Uuid id = topicMonitor.confirmedTopicId();
     if (id.equals(topicId)) {
       return;
     }
@@ -259,7 +262,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       replaceClient();
     }
     topicId = id;
-    lanes.setCommitMetadata(topicWatch.commitMetadata(id));
+    lanes.setCommitMetadata(topicMonitor.commitMetadata(id));
   }
 
   /**
@@ -273,7 +276,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     Set<Integer> gone = assignedLanes();
     dropLanes(gone);
     lanes.forgetAll();
-    rebalances.reportTopicDeleted(gone);
+    rebalanceListener.reportTopicDeleted(gone);
     try {
       closeClient(LEAVE_GROUP_TIMEOUT);
     } catch (RuntimeException e) {
@@ -286,7 +289,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   private void fetchAndHandOut(
       int max, IntUnaryOperator capacityOfLane, long deadlineNanos, List<Delivery> output) {
     long now = System.nanoTime();
-    long wait = Math.max(0, Math.min(deadlineNanos - now, commits.nanosUntilDue(now)));
+    long wait = Math.max(0, Math.min(deadlineNanos - now, offsetCommitter.nanosUntilDue(now)));
     fences.pollParentLaneProgress(now);
     readAhead.resize(readAheadBudget.currentLimitBytes(), fetchedRecords.isDrainingSlowly(now));
     if (max > 0 && fetchedRecords.countReady(capacityOfLane) > 0) {
@@ -306,7 +309,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     bufferedBytes =
         stored == 0
             ? 0
-            : stored + readAhead.maxResponseBytes() + pausedLanes.estimateRetainedBytes();
+            : stored + readAhead.maxResponseBytes() + lanePauser.estimateRetainedBytes();
   }
 
   /**
@@ -358,13 +361,13 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       startPositions.resolveStarts(now, fetchedRecords::hasRecords).forEach(this::seekToStart);
       long longest =
           startPositions.hasLanesAwaitingPosition() ? SHORT_POLL_TIMEOUT_NANOS : MAX_POLL_NANOS;
-      pausedLanes.pauseAndResumeLanes(
+      lanePauser.pauseAndResumeLanes(
           startPositions::isAwaitingPosition,
           lane ->
               fetchedRecords.isFull(lane, now)
                   || !shouldFetchLane.test(lane)
-                  || failedPolls.isBackingOff(lane, now));
-      polledValues.reset(readAhead.maxPollBytes());
+                  || pollFailures.isBackingOff(lane, now));
+      valueDeserializer.reset(readAhead.maxPollBytes());
       // The timeout is rounded up: the client does not wait for a part of a millisecond, so the
       // caller would spin.
       storeRecords(
@@ -377,7 +380,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     } catch (RuntimeException e) {
       onPollFailure(e, waitNanos);
     } catch (Error e) {
-      if (!FailedPolls.isCodecFailure(e)) {
+      if (!PollFailureTracker.isCodecFailure(e)) {
         throw e;
       }
       onPollFailure(e, waitNanos);
@@ -386,14 +389,14 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   private void storeRecords(ConsumerRecords<byte[], byte[]> records) {
     long now = System.nanoTime();
-    pausedLanes.onPolled(records);
+    lanePauser.onPolled(records);
     Set<Integer> cut = new HashSet<>();
     for (TopicPartition partition : records.partitions()) {
       int lane = partition.partition();
       if (isFetching(lane)) {
         List<ConsumerRecord<byte[], byte[]>> polled = records.records(partition);
         List<ConsumerRecord<byte[], byte[]>> complete =
-            polledValues.recordsBeforeFirstOmitted(polled);
+            valueDeserializer.recordsBeforeFirstOmitted(polled);
         if (!complete.isEmpty()) {
           fetchedRecords.add(lane, complete);
         }
@@ -403,7 +406,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
         readFailures.onLaneAdvanced(lane, now);
       }
     }
-    ReadPositions.afterPoll(records, consumer)
+    ConsumerPositionReader.afterPoll(records, consumer)
         .forEach(
             (partition, next) -> {
               int lane = partition.partition();
@@ -412,7 +415,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
                   fetchedRecords.setNextFetchPosition(lane, next);
                   readFailures.onLaneAdvanced(lane, now);
                 }
-                compaction.onFetched(lane, records.records(partition).size(), next.offset(), now);
+                compactionDetector.onFetched(
+                    lane, records.records(partition).size(), next.offset(), now);
               }
             });
     cut.forEach(this::rewindToDroppedRecords);
@@ -429,8 +433,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    * ones are fetched again.
    */
   private void rewindToDroppedRecords(int lane) {
-    pausedLanes.seekToNextFetchPosition(lane);
-    compaction.setPosition(lane, fetchedRecords.nextFetchPosition(lane).offset());
+    lanePauser.seekToNextFetchPosition(lane);
+    compactionDetector.setPosition(lane, fetchedRecords.nextFetchPosition(lane).offset());
   }
 
   /**
@@ -438,18 +442,18 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    * meaningful.
    */
   private boolean isFetching(int lane) {
-    return lanes.isAssigned(lane) && pausedLanes.isFetching(lane);
+    return lanes.isAssigned(lane) && lanePauser.isFetching(lane);
   }
 
   private void onOffsetOutOfRange(TopicPartition partition, long position) {
     int lane = partition.partition();
     // A rebalance may have revoked the lane.
     if (lanes.isAssigned(lane)
-        && !(position == PausedLanes.BUFFER_EVICTION_OFFSET
-            && pausedLanes.tryCompleteBufferEviction(lane))) {
+        && !(position == LanePauser.BUFFER_EVICTION_OFFSET
+            && lanePauser.tryCompleteBufferEviction(lane))) {
       startPositions.onOffsetRejected(lane, position, System.nanoTime());
-      failedPolls.dropLanes(Set.of(lane));
-      pausedLanes.pauseUntilPositioned(Set.of(lane));
+      pollFailures.dropLanes(Set.of(lane));
+      lanePauser.pauseUntilPositioned(Set.of(lane));
     }
   }
 
@@ -457,12 +461,12 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    * Moves a lane to its start position, and reports any messages that were lost. A position that
    * differs from the group's commit is committed, so that the loss is not reported again.
    */
-  private void seekToStart(StartPositions.Start start) {
+  private void seekToStart(StartPositionResolver.LaneStart start) {
     int lane = start.lane();
     long offset = start.position().offset();
-    Uninterrupted.runRetryingOnInterrupt(
+    UninterruptibleCalls.runRetryingOnInterrupt(
         () -> consumer.seek(lanes.toPartition(lane), start.position()));
-    compaction.setPosition(lane, offset);
+    compactionDetector.setPosition(lane, offset);
     switch (start.kind()) {
       case COMMITTED -> lanes.setStartOffset(lane, offset, true);
       case FIRST -> lanes.setStartOffset(lane, offset, false);
@@ -470,10 +474,10 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
       case BACK -> restartLane(lane, offset);
     }
     fetchedRecords.setNextFetchPosition(lane, start.position());
-    commits.onLaneRepositioned(System.nanoTime());
+    offsetCommitter.onLaneRepositioned(System.nanoTime());
     Loss loss = start.loss();
     if (loss != null) {
-      rebalances.reportLoss(loss);
+      rebalanceListener.reportLoss(loss);
     }
   }
 
@@ -484,25 +488,25 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     fetchedRecords.dropLanes(one);
     lanes.assign(one);
     lanes.setStartOffset(lane, offset, false);
-    rebalances.reportLaneRestart(lane);
+    rebalanceListener.reportLaneRestart(lane);
   }
 
   private void onPollFailure(Throwable thrown, long waitNanos) {
-    int lane = failedPolls.findFailedLane(thrown, this::isFetching).orElse(-1);
+    int lane = pollFailures.findFailedLane(thrown, this::isFetching).orElse(-1);
     boolean ofLane = lanes.isAssigned(lane) && !startPositions.isAwaitingPosition(lane);
-    if (!ofLane && KafkaVerdicts.isFatalForSubscription(thrown)) {
+    if (!ofLane && KafkaErrorClassifier.isFatalForSubscription(thrown)) {
       throw endSubscription(thrown);
     }
     long now = System.nanoTime();
     if (ofLane) {
       String why =
-          failedPolls.recordLaneFailure(
+          pollFailures.recordLaneFailure(
               lane, fetchedRecords.nextFetchPosition(lane).offset(), thrown, now);
       if (warningThrottle.allows("lane " + lane)) {
         LOG.warn("Cannot read {}, lane {}: {}. Other lanes continue", topicAndGroup, lane, why);
       }
     } else {
-      String why = failedPolls.recordGeneralFailure(thrown, now);
+      String why = pollFailures.recordGeneralFailure(thrown, now);
       if (!(thrown instanceof RetriableException)
           && warningThrottle.allows(thrown.getClass().getName())) {
         LOG.warn("Cannot read {}, {}. Each poll retries", topicAndGroup, why, thrown);
@@ -524,19 +528,20 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     List<Integer> placed =
         assignedLanes().stream().filter(lane -> !startPositions.isAwaitingPosition(lane)).toList();
     if (failedLane >= 0) {
-      pausedLanes.evictClientBuffer(failedLane);
-    } else if (FailedPolls.isBatchFailure(thrown)) {
-      failedPolls.startFailingLaneSearch(placed, now);
-      placed.forEach(pausedLanes::evictClientBuffer);
+      lanePauser.evictClientBuffer(failedLane);
+    } else if (PollFailureTracker.isBatchFailure(thrown)) {
+      pollFailures.startFailingLaneSearch(placed, now);
+      placed.forEach(lanePauser::evictClientBuffer);
     }
     if (!(thrown instanceof KafkaException)) {
-      placed.stream().filter(this::isFetching).forEach(pausedLanes::seekToNextFetchPosition);
+      placed.stream().filter(this::isFetching).forEach(lanePauser::seekToNextFetchPosition);
     }
   }
 
   private TransportException endSubscription(Throwable thrown) {
     TransportException end =
-        KafkaVerdicts.toTransportException(Moment.POLLED, "Reading " + topicAndGroup, thrown);
+        KafkaErrorClassifier.toTransportException(
+            FailurePhase.POLLED, "Reading " + topicAndGroup, thrown);
     fatalFailure = end;
     return end;
   }
@@ -544,7 +549,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   @Override
   public boolean accept(Delivery delivery) {
     KafkaDelivery ours = toKafkaDelivery(delivery);
-    commits.onMessageAccepted();
+    offsetCommitter.onMessageAccepted();
     return lanes.canSettle(ours) && ours.tryMarkSettled() && lanes.markAccepted(ours);
   }
 
@@ -566,12 +571,12 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     lanes.assign(newLanes);
     long now = System.nanoTime();
     newLanes.forEach(lane -> startPositions.onAssigned(lane, now));
-    pausedLanes.pauseUntilPositioned(newLanes);
+    lanePauser.pauseUntilPositioned(newLanes);
   }
 
   /** Pauses lanes that were assigned while the subscription closes, so that they are never read. */
   void onAssignedWhileClosing(Set<Integer> newLanes) {
-    pausedLanes.pauseUntilPositioned(newLanes);
+    lanePauser.pauseUntilPositioned(newLanes);
   }
 
   Set<Integer> assignedLanes() {
@@ -580,8 +585,8 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
 
   /** Commits what was accepted, whether or not the thread was interrupted. */
   void commitFinalOffsets(Duration timeout) {
-    Uninterrupted.runWithInterruptCleared(
-        () -> commits.commitAndWait(timeout), this::warnOfFailedFinalCommit);
+    UninterruptibleCalls.runWithInterruptCleared(
+        () -> offsetCommitter.commitAndWait(timeout), this::warnOfFailedFinalCommit);
   }
 
   private void warnOfFailedFinalCommit(RuntimeException e) {
@@ -605,14 +610,14 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
   void dropLanes(Set<Integer> revokedLanes) {
     lanes.unassignKeepingAttempts(revokedLanes);
     fetchedRecords.dropLanes(revokedLanes);
-    failedPolls.dropLanes(revokedLanes);
-    pausedLanes.dropLanes(revokedLanes);
+    pollFailures.dropLanes(revokedLanes);
+    lanePauser.dropLanes(revokedLanes);
     startPositions.dropLanes(revokedLanes);
   }
 
   @Override
   public boolean isCompacted() {
-    return compaction.isCompacted();
+    return compactionDetector.isCompacted();
   }
 
   @Override
@@ -632,14 +637,14 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     }
     closed = true;
     readAheadBudget.close();
-    topicWatch.close();
+    topicMonitor.close();
     boolean interrupted = Thread.interrupted();
     try {
-      rebalances.beginLeavingGroup();
-      Uninterrupted.runWithInterruptCleared(
+      rebalanceListener.beginLeavingGroup();
+      UninterruptibleCalls.runWithInterruptCleared(
           this::commitAfterRebalance, this::warnOfFailedFinalCommit);
       dropLanes(assignedLanes());
-      closeClient(rebalances.remainingTimeout());
+      closeClient(rebalanceListener.remainingTimeout());
     } catch (RuntimeException e) {
       interrupted |= e instanceof InterruptException;
       LOG.warn("The consumer of {} failed to close: {}", topicAndGroup, e.toString());
@@ -656,11 +661,11 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
    * during a rebalance, and closing the client does not complete one.
    */
   private void commitAfterRebalance() {
-    commits.commitAndWait(rebalances.remainingTimeout());
-    while (commits.wasRefusedByRebalance()) {
-      pausedLanes.pauseAndResumeLanes(lane -> true, lane -> true);
+    offsetCommitter.commitAndWait(rebalanceListener.remainingTimeout());
+    while (offsetCommitter.wasRefusedByRebalance()) {
+      lanePauser.pauseAndResumeLanes(lane -> true, lane -> true);
       consumer.poll(Duration.ofNanos(SHORT_POLL_TIMEOUT_NANOS));
-      Duration left = rebalances.remainingTimeout();
+      Duration left = rebalanceListener.remainingTimeout();
       if (left.isZero() && !lanes.committableOffsets().isEmpty()) {
         LOG.warn(
             "The last commit of {} failed, since a rebalance of the group did not end within the"
@@ -670,7 +675,7 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
             Durations.format(brokerTimeout));
         return;
       }
-      commits.commitAndWait(left);
+      offsetCommitter.commitAndWait(left);
     }
   }
 

@@ -15,7 +15,7 @@ final class PartitionProgress {
 
   private final long generation;
 
-  private final OpenOffsets unacceptedOffsets = new OpenOffsets();
+  private final UnacknowledgedOffsets unacceptedOffsets = new UnacknowledgedOffsets();
 
   /**
    * All records below this offset were handed out. Offsets have gaps, so the position is set rather

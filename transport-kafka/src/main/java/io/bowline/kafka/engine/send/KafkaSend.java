@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.kafka.engine.send;
 
-import io.bowline.engine.UserText;
-import io.bowline.kafka.engine.connect.KafkaVerdicts;
-import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
+import io.bowline.engine.LogSafeText;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier.FailurePhase;
 import io.bowline.machine.TracingAgent;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
@@ -31,9 +31,9 @@ final class KafkaSend implements Callback {
       AtomicReferenceFieldUpdater.newUpdater(KafkaSend.class, SendCallback.class, "result");
 
   private final String messageId;
-  private final KafkaLane lane;
+  private final PartitionSender lane;
   private final long sentAtNanos;
-  private final boolean inRelayRun;
+  private final boolean pipelinedByRelay;
 
   /**
    * The callback that receives the send's result. Once the send has ended, this holds a marker of
@@ -45,7 +45,7 @@ final class KafkaSend implements Callback {
    * Replaces the callback of a send that has ended. It shows how the send ended, and ignores later
    * results.
    */
-  private enum End implements SendCallback {
+  private enum EndMarker implements SendCallback {
     OVER,
     /** The send ended without a result of the client, which may still store the message. */
     OVERDUE;
@@ -68,29 +68,30 @@ final class KafkaSend implements Callback {
   private @Nullable Thread handOverThread;
 
   /**
-   * Whether this send's confirm may raise the {@link TopicLimits}; set before the hand-over. For
-   * all others the client's thread does not read the message, which is not in its cache.
+   * Whether this send's confirm may raise the {@link LearnedTopicLimits}; set before the hand-over.
+   * For all others the client's thread does not read the message, which is not in its cache.
    */
   boolean updatesTopicLimitsOnConfirm;
 
   /** The message being sent; null once the client has reported its result. */
   private @Nullable Outgoing message;
 
-  KafkaSend(@Nullable Outgoing message, KafkaLane lane, long sentAtNanos, SendCallback result) {
+  KafkaSend(
+      @Nullable Outgoing message, PartitionSender lane, long sentAtNanos, SendCallback result) {
     this.message = message;
     this.messageId = message == null ? "" : message.messageId();
     this.lane = lane;
     this.sentAtNanos = sentAtNanos;
     this.result = result;
-    this.inRelayRun = result.isInRun();
+    this.pipelinedByRelay = result.isInRun();
   }
 
   /**
    * Creates a dummy send that has already ended, as the sentinel at the head of a lane's linked
    * queue.
    */
-  static KafkaSend createSentinel(KafkaLane lane) {
-    return new KafkaSend(null, lane, 0, End.OVER);
+  static KafkaSend createSentinel(PartitionSender lane) {
+    return new KafkaSend(null, lane, 0, EndMarker.OVER);
   }
 
   /** The time of the request, by {@link System#nanoTime}. */
@@ -100,7 +101,7 @@ final class KafkaSend implements Callback {
 
   /** Whether the send has ended, with or without a result of the client. */
   boolean isDone() {
-    return result instanceof End;
+    return result instanceof EndMarker;
   }
 
   boolean isWithdrawn() {
@@ -110,7 +111,7 @@ final class KafkaSend implements Callback {
   void handOverToClient(ProducerRecord<byte[], byte[]> record) {
     Throwable missing = lane.lookup().recentFailure(sentAtNanos);
     if (missing != null) {
-      onClientFailure(Moment.HANDING_OVER, missing, false);
+      onClientFailure(FailurePhase.HANDING_OVER, missing, false);
       return;
     }
     // The tracing agent is suppressed on any thread, since it would replace the trace in the
@@ -121,7 +122,7 @@ final class KafkaSend implements Callback {
       // The returned future is ignored, since the callback receives the same result.
       var unused = lane.client().producer().send(record, this);
     } catch (RuntimeException e) {
-      onClientFailure(Moment.HANDING_OVER, e, true);
+      onClientFailure(FailurePhase.HANDING_OVER, e, true);
     } finally {
       handOverThread = null;
       scope.close();
@@ -139,10 +140,10 @@ final class KafkaSend implements Callback {
     }
     Throwable seen = exception == null ? new IllegalStateException("no answer") : exception;
     if (Thread.currentThread() == handOverThread) {
-      onClientFailure(Moment.HANDING_OVER, seen, false);
+      onClientFailure(FailurePhase.HANDING_OVER, seen, false);
     } else {
       boolean again = lane.client().metrics().mayHaveRetriedSince(lane.topic(), sentAtNanos);
-      onClientFailure(again ? Moment.LATER_ANSWER : Moment.FIRST_ANSWER, seen, false);
+      onClientFailure(again ? FailurePhase.LATER_ANSWER : FailurePhase.FIRST_ANSWER, seen, false);
     }
   }
 
@@ -157,7 +158,7 @@ final class KafkaSend implements Callback {
     }
     lane.onAnswered(sentAtNanos);
     SendCallback to = endAndTakeCallback();
-    if (to == End.OVERDUE) {
+    if (to == EndMarker.OVERDUE) {
       lane.onLateAnswer(sent, receipt);
     } else {
       to.confirmed(receipt);
@@ -165,54 +166,54 @@ final class KafkaSend implements Callback {
     }
   }
 
-  private void onClientFailure(Moment moment, Throwable cause, boolean thrownBySendCall) {
+  private void onClientFailure(FailurePhase phase, Throwable cause, boolean thrownBySendCall) {
     Outgoing sent = message;
     if (sent == null) {
       return;
     }
     TransportException failure =
-        KafkaVerdicts.toTransportException(moment, describeOperation(), cause);
-    ProducerClient instance = lane.client();
+        KafkaErrorClassifier.toTransportException(phase, describeOperation(), cause);
+    KafkaProducerSession instance = lane.client();
     boolean ownFault =
         cause instanceof RecordTooLargeException || cause instanceof InvalidRecordException;
-    if (ownFault && moment != Moment.HANDING_OVER) {
+    if (ownFault && phase != FailurePhase.HANDING_OVER) {
       lane.limits().onRefused(sent);
       lane.onAnswered(sentAtNanos);
     }
-    if (CompressedCopies.mayCompressionHelp(sent, failure)
+    if (CompressingSender.mayCompressionHelp(sent, failure)
         && lane.isSentAlone(this)
-        && instance.trySendCompressed(sent, new Compressed(sent))) {
+        && instance.trySendCompressed(sent, new CompressedSendCallback(sent))) {
       return;
     }
     instance.runFailureReport(
-        () -> reportClientFailure(sent, moment, cause, thrownBySendCall, failure));
+        () -> reportClientFailure(sent, phase, cause, thrownBySendCall, failure));
   }
 
   private void reportClientFailure(
       Outgoing sent,
-      Moment moment,
+      FailurePhase phase,
       Throwable cause,
       boolean thrownBySendCall,
       TransportException failure) {
     boolean unsure = failure.verdict() == Verdict.UNKNOWN;
     // A client that throws for an unknown reason, instead of reporting a result, is broken.
     boolean broke = thrownBySendCall && unsure && !(cause instanceof InterruptException);
-    boolean ends = broke || KafkaVerdicts.isFatalForProducer(cause);
-    ProducerClient instance = lane.client();
+    boolean ends = broke || KafkaErrorClassifier.isFatalForProducer(cause);
+    KafkaProducerSession instance = lane.client();
     boolean last = ends && instance.tryRetire(cause);
-    if (ends && moment != Moment.HANDING_OVER) {
+    if (ends && phase != FailurePhase.HANDING_OVER) {
       // This runs on the client's own thread, which then takes no further batch from its
       // buffer.
       instance.closeProducerNow();
     } else if (cause instanceof BufferExhaustedException) {
       instance.onBufferFull();
-    } else if (moment == Moment.HANDING_OVER && TopicLookup.isLookupFailure(cause)) {
+    } else if (phase == FailurePhase.HANDING_OVER && BackgroundTopicLookup.isLookupFailure(cause)) {
       lane.lookup().start();
       if (cause instanceof TimeoutException) {
         instance.onTopicUnreachable(lane.topic());
       }
     }
-    boolean overtaken = reportFailure(sent, failure) && moment != Moment.HANDING_OVER;
+    boolean overtaken = reportFailure(sent, failure) && phase != FailurePhase.HANDING_OVER;
     if (overtaken && !ends && instance.tryRetire(cause)) {
       // The client continues with later messages, which must not be stored before this one.
       instance.closeProducerNow();
@@ -237,27 +238,27 @@ final class KafkaSend implements Callback {
           // This is checked after the callback: from then on, later messages of the key are not
           // handed over.
           followed[0] = lane.hasSendsAfter(this);
-          if (to == End.OVERDUE) {
+          if (to == EndMarker.OVERDUE) {
             lane.onLateAnswer(sent, null);
           }
           lane.onSendEnded(this, false);
         };
-    if (failure.isOfMessage() && !inRelayRun) {
+    if (failure.isOfMessage() && !pipelinedByRelay) {
       report.run();
     } else {
       lane.reportAndFailWaiting(failure, report);
     }
-    return followed[0] && (inRelayRun || failure.verdict() != Verdict.REFUSED);
+    return followed[0] && (pipelinedByRelay || failure.verdict() != Verdict.REFUSED);
   }
 
   /**
    * Receives the result of an oversized message that was passed to the compressing producer. The
    * message's lane waits until that result arrives.
    */
-  private final class Compressed implements SendCallback {
+  private final class CompressedSendCallback implements SendCallback {
     private final Outgoing copy;
 
-    Compressed(Outgoing copy) {
+    CompressedSendCallback(Outgoing copy) {
       this.copy = copy;
     }
 
@@ -283,7 +284,7 @@ final class KafkaSend implements Callback {
                 + " failed: "
                 + why
                 + ". "
-                + KafkaVerdicts.MAY_BE_STORED_ADVICE
+                + KafkaErrorClassifier.MAY_BE_STORED_ADVICE
                 + ".");
     lane.client()
         .runFailureReport(() -> lane.reportAndFailWaiting(failure, () -> reportOverdue(failure)));
@@ -300,7 +301,7 @@ final class KafkaSend implements Callback {
   /** Ends the send without a result of the client. Returns false if it had already ended. */
   boolean tryEndAsOverdue() {
     SendCallback to = result;
-    return !(to instanceof End) && RESULT_UPDATER.compareAndSet(this, to, End.OVERDUE);
+    return !(to instanceof EndMarker) && RESULT_UPDATER.compareAndSet(this, to, EndMarker.OVERDUE);
   }
 
   /** Ends a send that was not handed over, since an earlier attempt has stored its message. */
@@ -319,11 +320,12 @@ final class KafkaSend implements Callback {
    */
   void failWithEarlierRefusal(Throwable earlierCause) {
     TransportException same =
-        KafkaVerdicts.toTransportException(Moment.FIRST_ANSWER, describeOperation(), earlierCause);
+        KafkaErrorClassifier.toTransportException(
+            FailurePhase.FIRST_ANSWER, describeOperation(), earlierCause);
     if (same.verdict() == Verdict.REFUSED && !same.isOfMessage()) {
       failUnsent(same);
     } else {
-      failAsNotStored(KafkaLane.EARLIER_FAILED_REASON);
+      failAsNotStored(PartitionSender.EARLIER_FAILED_REASON);
     }
   }
 
@@ -335,7 +337,7 @@ final class KafkaSend implements Callback {
    * Ends the send. Returns the callback for its result, or the marker of how it had ended before.
    */
   private SendCallback endAndTakeCallback() {
-    return RESULT_UPDATER.getAndSet(this, End.OVER);
+    return RESULT_UPDATER.getAndSet(this, EndMarker.OVER);
   }
 
   private String describeOperation() {
@@ -343,6 +345,11 @@ final class KafkaSend implements Callback {
   }
 
   static String describeOperation(String messageId, String topic, int lane) {
-    return "Sending message " + UserText.escape(messageId) + " to topic " + topic + " lane " + lane;
+    return "Sending message "
+        + LogSafeText.escape(messageId)
+        + " to topic "
+        + topic
+        + " lane "
+        + lane;
   }
 }

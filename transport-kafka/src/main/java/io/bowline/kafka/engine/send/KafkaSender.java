@@ -4,11 +4,11 @@ package io.bowline.kafka.engine.send;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
 import io.bowline.kafka.engine.connect.ClientMetrics;
-import io.bowline.kafka.engine.connect.KafkaVerdicts;
-import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
-import io.bowline.kafka.engine.connect.LoginWatch;
-import io.bowline.kafka.engine.connect.Uninterrupted;
-import io.bowline.kafka.engine.message.KafkaRecords;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier.FailurePhase;
+import io.bowline.kafka.engine.connect.LoginRefusalDetector;
+import io.bowline.kafka.engine.connect.UninterruptibleCalls;
+import io.bowline.kafka.engine.message.KafkaRecordConverter;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.ReceiptFuture;
@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
  * replaced to drop them only if no broker answers, if its batches are too large, if a relay
  * withdraws them, or after {@link #MAX_STALLED_CONFIRM_TIMEOUTS}. Thread-safe.
  */
-public final class KafkaSender implements AutoCloseable, ProducerClient.Listener {
+public final class KafkaSender implements AutoCloseable, KafkaProducerSession.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaSender.class);
 
   /** The shortest time between two producers that stored nothing, to limit their cost. */
@@ -81,20 +81,20 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
 
   private final Supplier<Producer<byte[], byte[]>> producerFactory;
   private final TransportConfig config;
-  private final BufferPressure bufferPressure;
-  private final ConnectionState connection;
-  private final LoginWatch loginWatch;
+  private final FullBufferTracker fullBufferTracker;
+  private final KafkaConnectionTracker connection;
+  private final LoginRefusalDetector loginRefusalDetector;
   private final Consumer<String> onUnreachableTopic;
-  private final @Nullable CompressedCopies compressedCopies;
+  private final @Nullable CompressingSender compressingSender;
   private final LongSupplier nanoClock;
   private final String noAnswerReason;
   private final Object deadlineCheckLock = new Object();
   private final OncePerMinute warningThrottle = new OncePerMinute();
   private final ScheduledExecutorService deadlineTimer =
       Executors.newSingleThreadScheduledExecutor(Threads.daemonFactory("bowline-kafka-deadlines"));
-  private volatile @Nullable ProducerClient activeClient;
+  private volatile @Nullable KafkaProducerSession activeClient;
   private volatile boolean closed;
-  private @Nullable ProducerClient retiringClient;
+  private @Nullable KafkaProducerSession retiringClient;
   private @Nullable Throwable lastRetirementCause;
   private long earliestReopenNanos;
 
@@ -103,26 +103,26 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
    * first use.
    *
    * @param onUnreachableTopic receives a topic whose partitions the producer does not know
-   * @param compressedCopies takes copies that are too large, and is closed with this; null to
+   * @param compressingSender takes copies that are too large, and is closed with this; null to
    *     refuse them
    * @param nanoClock as {@link System#nanoTime}
    */
   public KafkaSender(
       Supplier<Producer<byte[], byte[]>> producerFactory,
       TransportConfig config,
-      LoginWatch loginWatch,
+      LoginRefusalDetector loginRefusalDetector,
       Consumer<String> onUnreachableTopic,
-      @Nullable CompressedCopies compressedCopies,
+      @Nullable CompressingSender compressingSender,
       LongSupplier nanoClock) {
-    this.compressedCopies = compressedCopies;
+    this.compressingSender = compressingSender;
     this.nanoClock = nanoClock;
     noAnswerReason = "no answer within " + config.confirmTimeout();
     this.producerFactory = producerFactory;
     this.config = config;
-    this.loginWatch = loginWatch;
+    this.loginRefusalDetector = loginRefusalDetector;
     this.onUnreachableTopic = onUnreachableTopic;
-    bufferPressure = new BufferPressure(config.events(), nanoClock);
-    connection = new ConnectionState(config.events());
+    fullBufferTracker = new FullBufferTracker(config.events(), nanoClock);
+    connection = new KafkaConnectionTracker(config.events());
     earliestReopenNanos = System.nanoTime();
     long every =
         Math.max(
@@ -140,15 +140,15 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
 
   public void handOver(Outgoing message, SendCallback result) {
     long now = nanoClock.getAsLong();
-    KafkaLane lane;
+    PartitionSender lane;
     ProducerRecord<byte[], byte[]> record;
     try {
-      ProducerClient by = closed ? null : currentOrNewClient();
-      if (by == null || bufferPressure.shouldRejectSend(now)) {
+      KafkaProducerSession by = closed ? null : currentOrNewClient();
+      if (by == null || fullBufferTracker.shouldRejectSend(now)) {
         result.failed(rejectionFailure(message, by == null));
         return;
       }
-      record = KafkaRecords.toProducerRecord(message);
+      record = KafkaRecordConverter.toProducerRecord(message);
       lane = by.laneOf(message);
     } catch (RuntimeException e) {
       result.failed(preparationFailure(message, e));
@@ -165,8 +165,8 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     TransportException failure =
         e instanceof TransportException known
             ? known
-            : KafkaVerdicts.toTransportException(
-                Moment.HANDING_OVER, describeOperation(message), e);
+            : KafkaErrorClassifier.toTransportException(
+                FailurePhase.HANDING_OVER, describeOperation(message), e);
     return failure.verdict() == Verdict.REFUSED
         ? failure
         : new TransportException(
@@ -190,9 +190,9 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
           Verdict.NOT_STORED, tried + "the client's buffer is full (buffer.memory). Retry.");
     }
     Throwable end = lastRetirementCause;
-    if (end != null && KafkaVerdicts.isPermanentRefusal(end)) {
-      return KafkaVerdicts.toTransportException(
-          Moment.FIRST_ANSWER, describeOperation(message), end);
+    if (end != null && KafkaErrorClassifier.isPermanentRefusal(end)) {
+      return KafkaErrorClassifier.toTransportException(
+          FailurePhase.FIRST_ANSWER, describeOperation(message), end);
     }
     return new TransportException(
         Verdict.NOT_STORED, tried + "the next producer is not open yet. Retry.", end);
@@ -204,7 +204,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     boolean unknown = true;
     while (unknown && !Thread.currentThread().isInterrupted()) {
       try {
-        ProducerClient current = currentOrNewClient();
+        KafkaProducerSession current = currentOrNewClient();
         unknown = current != null && current.producer().partitionsFor(topic).isEmpty();
         if (current != null && !unknown) {
           current.onTopicFound(topic);
@@ -221,7 +221,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
 
   /** The broker that leads a partition while all is well, if the open producer knows it. */
   OptionalInt preferredLeader(String topic, int lane) {
-    ProducerClient current = activeClient;
+    KafkaProducerSession current = activeClient;
     try {
       return current == null
           ? OptionalInt.empty()
@@ -235,12 +235,12 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     }
   }
 
-  private @Nullable ProducerClient currentOrNewClient() {
-    ProducerClient current = activeClient;
+  private @Nullable KafkaProducerSession currentOrNewClient() {
+    KafkaProducerSession current = activeClient;
     return current == null && !closed ? openClientIfDue() : current;
   }
 
-  private synchronized @Nullable ProducerClient openClientIfDue() {
+  private synchronized @Nullable KafkaProducerSession openClientIfDue() {
     long now = System.nanoTime();
     if (activeClient == null
         && !closed
@@ -248,10 +248,11 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
         && now - earliestReopenNanos >= 0) {
       earliestReopenNanos = now + MIN_REOPEN_INTERVAL_NANOS;
       double reserve =
-          producerFactory instanceof LargeBatches
-              ? LargeBatches.BUFFER_RESERVE_FRACTION
+          producerFactory instanceof LargeBatchProducerFactory
+              ? LargeBatchProducerFactory.BUFFER_RESERVE_FRACTION
               : BUFFER_RESERVE_FRACTION;
-      ProducerClient opened = new ProducerClient(producerFactory.get(), reserve, this, nanoClock);
+      KafkaProducerSession opened =
+          new KafkaProducerSession(producerFactory.get(), reserve, this, nanoClock);
       if (lastRetirementCause != null) {
         opened.watchForRecovery();
         LOG.info("Opened a new Kafka producer for {} in place of the last one", config.address());
@@ -262,14 +263,14 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   }
 
   @Override
-  public synchronized boolean tryRetire(ProducerClient broken, Throwable why) {
+  public synchronized boolean tryRetire(KafkaProducerSession broken, Throwable why) {
     if (activeClient != broken || closed) {
       return false;
     }
     activeClient = null;
     retiringClient = broken;
     lastRetirementCause = why;
-    if (KafkaVerdicts.isPermanentRefusal(why)) {
+    if (KafkaErrorClassifier.isPermanentRefusal(why)) {
       earliestReopenNanos = System.nanoTime() + MIN_REOPEN_INTERVAL_NANOS;
     } else if (broken.hasStoredMessage()) {
       earliestReopenNanos = System.nanoTime();
@@ -290,7 +291,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
    * callback needs.
    */
   @Override
-  public void disposeLater(ProducerClient broken, Throwable why) {
+  public void disposeLater(KafkaProducerSession broken, Throwable why) {
     runInBackground(() -> disposeAndAwaitBroker(broken, why));
   }
 
@@ -298,12 +299,12 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     Threads.runInBackground("bowline-kafka-dispose", disposal);
   }
 
-  private void disposeAndAwaitBroker(ProducerClient broken, Throwable why) {
+  private void disposeAndAwaitBroker(KafkaProducerSession broken, Throwable why) {
     try {
       broken.dispose(why);
-      if (!KafkaVerdicts.isPermanentRefusal(why)) {
+      if (!KafkaErrorClassifier.isPermanentRefusal(why)) {
         // Until the broker answers, sends fail at once instead of waiting for a new producer.
-        loginWatch.awaitBrokerReachable(() -> closed);
+        loginRefusalDetector.awaitBrokerReachable(() -> closed);
       }
     } finally {
       synchronized (this) {
@@ -314,7 +315,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
 
   @Override
   public void onBufferFull() {
-    bufferPressure.onBufferFull();
+    fullBufferTracker.onBufferFull();
   }
 
   @Override
@@ -323,35 +324,36 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   }
 
   @Override
-  public @Nullable CompressedCopies compressedCopies() {
-    return compressedCopies;
+  public @Nullable CompressingSender compressingSender() {
+    return compressingSender;
   }
 
   @Override
-  public synchronized boolean confirmRecovery(ProducerClient storingClient) {
+  public synchronized boolean confirmRecovery(KafkaProducerSession storingClient) {
     if (activeClient == storingClient) {
       connection.reportRestoredIfLost();
     }
-    if (bufferPressure.isFull() && storingClient.metrics().hasFreeBuffer(BUFFER_RESERVE_FRACTION)) {
-      bufferPressure.onRoomAvailable();
+    if (fullBufferTracker.isFull()
+        && storingClient.metrics().hasFreeBuffer(BUFFER_RESERVE_FRACTION)) {
+      fullBufferTracker.onRoomAvailable();
     }
-    return !bufferPressure.isFull();
+    return !fullBufferTracker.isFull();
   }
 
   /** Ends overdue sends, and queries the broker while answers are missing. */
   void checkDeadlines() {
     synchronized (deadlineCheckLock) {
-      ProducerClient current = activeClient;
+      KafkaProducerSession current = activeClient;
       if (current != null) {
         checkClient(current, nanoClock.getAsLong());
       }
     }
   }
 
-  private void checkClient(ProducerClient current, long now) {
+  private void checkClient(KafkaProducerSession current, long now) {
     current.metrics().update(now);
-    if (bufferPressure.isFull() && current.metrics().hasFreeBuffer(BUFFER_RESERVE_FRACTION)) {
-      bufferPressure.onRoomAvailable();
+    if (fullBufferTracker.isFull() && current.metrics().hasFreeBuffer(BUFFER_RESERVE_FRACTION)) {
+      fullBufferTracker.onRoomAvailable();
     }
     long timeout = config.confirmTimeout().toNanos();
     long waited = current.failOverdueSends(now, timeout, noAnswerReason);
@@ -375,7 +377,8 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
       // notice, since it may use newer credentials.
       current.retireAndDispose(new TimeoutException("no answer since a login failed"));
     } else {
-      loginWatch.checkIfDue(waited, now, trouble -> onBrokerQueryFailed(current, trouble, now));
+      loginRefusalDetector.checkIfDue(
+          waited, now, trouble -> onBrokerQueryFailed(current, trouble, now));
     }
   }
 
@@ -384,16 +387,17 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
    * have ended as UNKNOWN by now.
    */
   private boolean tryDisableLargeBatches(
-      ProducerClient current, long now, long confirmTimeoutNanos) {
-    return producerFactory instanceof LargeBatches batches
+      KafkaProducerSession current, long now, long confirmTimeoutNanos) {
+    return producerFactory instanceof LargeBatchProducerFactory batches
         && current.hasOverdueSends()
         && (batches.hasSplitBatches()
             || current.metrics().hasRequestTimedOutSince(now - confirmTimeoutNanos / 2))
-        && batches.tryDisable();
+        && batches.tryDisableLargeBatches();
   }
 
-  private void onBrokerQueryFailed(ProducerClient current, Throwable failure, long askedAtNanos) {
-    if (KafkaVerdicts.isFatalForProducer(failure)) {
+  private void onBrokerQueryFailed(
+      KafkaProducerSession current, Throwable failure, long askedAtNanos) {
+    if (KafkaErrorClassifier.isFatalForProducer(failure)) {
       current.retireAndDispose(failure);
     } else if (activeClient == current && current.nanosSinceLastAnswer(askedAtNanos) >= 0) {
       // The brokers count as unreachable only if no send was answered since the failed query
@@ -408,7 +412,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
    * Replaces a working producer to drop its expired messages, after waiting for the broker's
    * answers in the lanes that are not stalled.
    */
-  private void replaceStalledClient(ProducerClient old) {
+  private void replaceStalledClient(KafkaProducerSession old) {
     Throwable why = new TimeoutException("a partition has had " + noAnswerReason + " for too long");
     synchronized (this) {
       if (!tryDetachClient(old)) {
@@ -430,7 +434,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
    * only closing drops them. The next send opens another producer.
    */
   void dropWithdrawnSends() {
-    ProducerClient old = activeClient;
+    KafkaProducerSession old = activeClient;
     if (old != null
         && (old.hasSendMatching(KafkaSend::isWithdrawn) || old.hasOverdueSends())
         && tryDetachClient(old)) {
@@ -447,13 +451,13 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     } else if (connection.isLost()) {
       runInBackground(
           () -> {
-            loginWatch.awaitBrokerReachable(() -> closed);
+            loginRefusalDetector.awaitBrokerReachable(() -> closed);
             reportConnectionRestored();
           });
     }
   }
 
-  private synchronized boolean tryDetachClient(ProducerClient old) {
+  private synchronized boolean tryDetachClient(KafkaProducerSession old) {
     if (activeClient != old || closed) {
       return false;
     }
@@ -469,7 +473,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   private synchronized void reportConnectionRestored() {
     if (!closed
         && (lastRetirementCause == null
-            || !KafkaVerdicts.isPermanentRefusal(lastRetirementCause))) {
+            || !KafkaErrorClassifier.isPermanentRefusal(lastRetirementCause))) {
       connection.reportRestoredIfLost();
     }
   }
@@ -498,7 +502,7 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
   }
 
   private void close(Duration timeout) {
-    ProducerClient last;
+    KafkaProducerSession last;
     synchronized (this) {
       if (closed) {
         return;
@@ -509,20 +513,20 @@ public final class KafkaSender implements AutoCloseable, ProducerClient.Listener
     // An interrupted close would leave the producer's thread running.
     try {
       if (last != null) {
-        Uninterrupted.runWithInterruptCleared(
+        UninterruptibleCalls.runWithInterruptCleared(
             () -> closeGracefully(last, System.nanoTime() + timeout.toNanos()),
             e -> LOG.warn("The Kafka producer failed to close: {}", e.toString()));
       }
     } finally {
       deadlineTimer.shutdownNow();
-      if (compressedCopies != null) {
-        compressedCopies.close();
+      if (compressingSender != null) {
+        compressingSender.close();
       }
-      bufferPressure.onRoomAvailable();
+      fullBufferTracker.onRoomAvailable();
     }
   }
 
-  private static void closeGracefully(ProducerClient client, long deadlineNanos) {
+  private static void closeGracefully(KafkaProducerSession client, long deadlineNanos) {
     // The wait happens here, since the client's own close would also wait for the messages of a
     // stalled lane.
     awaitWhile(

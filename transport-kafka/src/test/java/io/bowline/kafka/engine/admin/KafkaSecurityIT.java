@@ -20,10 +20,10 @@ import io.bowline.consumer.Unprocessable;
 import io.bowline.kafka.Member;
 import io.bowline.kafka.PlainKafka;
 import io.bowline.kafka.SecuredKafka;
-import io.bowline.kafka.engine.connect.BatchedRequest;
-import io.bowline.kafka.engine.connect.Lookups;
-import io.bowline.kafka.engine.connect.SafeSettings;
-import io.bowline.kafka.engine.connect.SharedAdmin;
+import io.bowline.kafka.engine.connect.BatchedAdminLookups;
+import io.bowline.kafka.engine.connect.KafkaClientSettings;
+import io.bowline.kafka.engine.connect.LookupBatcher;
+import io.bowline.kafka.engine.connect.SharedAdminClient;
 import io.bowline.message.Message;
 import io.bowline.producer.ProducerBuilder;
 import io.bowline.producer.ReliableProducer;
@@ -44,7 +44,7 @@ import io.bowline.transport.TransportConfig;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Transports;
 import io.bowline.transport.Verdict;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -201,13 +201,15 @@ final class KafkaSecurityIT {
     kafka.plain.commit(topic, topic, 0);
     kafka.grantGroup("batcher", topic, AclOperation.DESCRIBE);
     with("batcher", AclOperation.DESCRIBE).close();
-    SafeSettings settings =
-        SafeSettings.of(
+    KafkaClientSettings settings =
+        KafkaClientSettings.of(
             kafka.at(
                 LocalKafkaListener.SASL_TLS, SecuredKafka.scram("batcher", SecuredKafka.SECRET)));
-    SharedAdmin admin = new SharedAdmin(() -> Admin.create(settings.forAdmin()), settings);
+    SharedAdminClient admin =
+        new SharedAdminClient(() -> Admin.create(settings.forAdmin()), settings);
     try {
-      Lookups lookups = new Lookups(admin, Patience.limit(), BatchedRequest.Pace.PERIODIC);
+      BatchedAdminLookups lookups =
+          new BatchedAdminLookups(admin, Patience.limit(), LookupBatcher.RequestPace.PERIODIC);
       // The first of each kind is sent at once, and the others together.
       List<String> names = List.of(topic, "denied", TOPICS + "missing", topic);
       List<Boolean> expected = List.of(true, false, false, true);
@@ -215,7 +217,9 @@ final class KafkaSecurityIT {
       assertEquals(expected, succeeded(names.stream().map(lookups::commitsForAllTopics)));
       List<TopicPartition> lanes = names.stream().map(name -> new TopicPartition(name, 0)).toList();
       assertEquals(
-          expected, succeeded(lanes.stream().map(lookups.offsets(Lookups.Offset.END, lanes))));
+          expected,
+          succeeded(
+              lanes.stream().map(lookups.offsets(BatchedAdminLookups.OffsetKind.END, lanes))));
     } finally {
       admin.close(Duration.ZERO);
     }
@@ -406,7 +410,7 @@ final class KafkaSecurityIT {
       kafka.plain.store(own, 0, "b");
       try (Member member = new Member(transport, own, own)) {
         member.receive("b");
-        assertFalse(Capabilities.lossFacts(member.subscription).isCompacted());
+        assertFalse(TransportCapabilityLookup.lossFacts(member.subscription).isCompacted());
       }
     }
     assertEquals(
@@ -432,9 +436,10 @@ final class KafkaSecurityIT {
       }
       try (Member member = new Member(transport, own, own)) {
         assertFalse(
-            Capabilities.lossFacts(member.subscription).isCompacted(), "the policy cannot be read");
+            TransportCapabilityLookup.lossFacts(member.subscription).isCompacted(),
+            "the policy cannot be read");
         member.receive("last");
-        assertTrue(Capabilities.lossFacts(member.subscription).isCompacted());
+        assertTrue(TransportCapabilityLookup.lossFacts(member.subscription).isCompacted());
       }
     }
   }
@@ -514,11 +519,12 @@ final class KafkaSecurityIT {
       transport.admin().ensure(TopicSpec.of(own).lanes(2));
       assertGrowthNeeds(
           transport, own, "ALTER, DESCRIBE_CONFIGS, READ on topic " + own, "on group");
-      kafka.grantGroup("grower", KafkaGrowth.growthRecordGroupOf(own), AclOperation.DESCRIBE);
+      kafka.grantGroup("grower", KafkaTopicGrowth.growthRecordGroupOf(own), AclOperation.DESCRIBE);
       assertGrowthNeeds(transport, own, "ALTER, DESCRIBE_CONFIGS, READ on topic " + own);
       kafka.grant(
           "grower", own, AclOperation.ALTER, AclOperation.DESCRIBE_CONFIGS, AclOperation.READ);
-      assertGrowthNeeds(transport, own, "Read on group " + KafkaGrowth.growthRecordGroupOf(own));
+      assertGrowthNeeds(
+          transport, own, "Read on group " + KafkaTopicGrowth.growthRecordGroupOf(own));
       assertEquals(2, transport.capability(Growable.class).orElseThrow().lanes(own));
 
       try (Transport writer = with("shop", AclOperation.WRITE);

@@ -59,7 +59,7 @@ public final class ReleasedGrowthWriter {
                 sendToEachKey(bowline, topic, "2");
                 OffsetAndMetadata state =
                     Objects.requireNonNull(
-                        kafka.committed(KafkaGrowth.growthRecordGroupOf(topic), topic, 0));
+                        kafka.committed(KafkaTopicGrowth.growthRecordGroupOf(topic), topic, 0));
                 lines.add(state.metadata().replace(topicId(kafka, topic), TOPIC_ID));
                 copyLane(0);
                 copyLane(1);

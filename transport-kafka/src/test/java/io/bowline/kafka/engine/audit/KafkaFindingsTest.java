@@ -9,7 +9,7 @@ import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.Finding.Severity;
 import io.bowline.audit.Finding.Status;
-import io.bowline.kafka.engine.connect.KafkaSettings;
+import io.bowline.kafka.engine.connect.TopicOrBrokerConfig;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Config;
@@ -27,8 +27,8 @@ final class KafkaFindingsTest {
       new TopicDescription(
           "orders", false, List.of(new TopicPartitionInfo(0, NODES.get(0), NODES, NODES)));
 
-  private static KafkaSettings reported(Map<String, String> settings) {
-    return new KafkaSettings(
+  private static TopicOrBrokerConfig reported(Map<String, String> settings) {
+    return new TopicOrBrokerConfig(
         new Config(
             settings.entrySet().stream()
                 .map(each -> new ConfigEntry(each.getKey(), each.getValue()))
@@ -37,11 +37,11 @@ final class KafkaFindingsTest {
 
   @Test
   void aSettingThatIsNotReportedIsUnverifiableAndStopsNoService() {
-    KafkaSettings none = reported(Map.of());
+    TopicOrBrokerConfig none = reported(Map.of());
     List<Finding> ofTopic =
-        new TopicFindings("orders", Fact.of(TOPIC), Fact.of(none)).checkAll(1 << 20);
+        new KafkaTopicChecks("orders", Fact.of(TOPIC), Fact.of(none)).checkAll(1 << 20);
     List<Finding> ofCluster =
-        new ClusterFindings(Fact.of(none), Fact.of(Map.of())).checkAll(Fact.of(TOPIC));
+        new KafkaClusterChecks(Fact.of(none), Fact.of(Map.of())).checkAll(Fact.of(TOPIC));
     for (String check :
         List.of(
             "min-insync-replicas",
@@ -68,19 +68,20 @@ final class KafkaFindingsTest {
 
   @Test
   void durabilityIsUnverifiedWhereASettingThatDecidesItIsNotReported() {
-    assertEquals(Durability.UNVERIFIED, TopicFindings.durability(TOPIC, reported(Map.of())));
+    assertEquals(Durability.UNVERIFIED, KafkaTopicChecks.durability(TOPIC, reported(Map.of())));
     assertEquals(
         Durability.UNVERIFIED,
-        TopicFindings.durability(TOPIC, reported(Map.of(TopicFindings.MIN_IN_SYNC_SETTING, "2"))));
+        KafkaTopicChecks.durability(
+            TOPIC, reported(Map.of(KafkaTopicChecks.MIN_IN_SYNC_SETTING, "2"))));
     assertEquals(
         Durability.REPLICATED,
-        TopicFindings.durability(
+        KafkaTopicChecks.durability(
             TOPIC,
             reported(
                 Map.of(
-                    TopicFindings.MIN_IN_SYNC_SETTING,
+                    KafkaTopicChecks.MIN_IN_SYNC_SETTING,
                     "2",
-                    TopicFindings.UNCLEAN_ELECTION_SETTING,
+                    KafkaTopicChecks.UNCLEAN_ELECTION_SETTING,
                     "false"))));
   }
 }

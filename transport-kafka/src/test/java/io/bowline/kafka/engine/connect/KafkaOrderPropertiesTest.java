@@ -61,7 +61,12 @@ final class KafkaOrderPropertiesTest {
     try (Transport transport =
             new Sending(
                 new KafkaSender(
-                    this::open, config, LoginWatch.NONE, topic -> {}, null, System::nanoTime));
+                    this::open,
+                    config,
+                    LoginRefusalDetector.NONE,
+                    topic -> {},
+                    null,
+                    System::nanoTime));
         ReliableProducer producer =
             new ProducerBuilder(new Connected(transport, config, opened -> {}), "shop")
                 .retry(Retry.forever().backoff(Duration.ofNanos(1), Duration.ofMillis(1)))

@@ -122,7 +122,8 @@ final class KafkaSenderTest {
 
   @Test
   void aProducerThatNeverAnswersEndsUnknownInTime() {
-    try (SenderFixture impatient = new SenderFixture(Duration.ofMillis(200), LoginWatch.NONE)) {
+    try (SenderFixture impatient =
+        new SenderFixture(Duration.ofMillis(200), LoginRefusalDetector.NONE)) {
       CompletableFuture<Receipt> send = impatient.send("a");
       await(send::isDone);
       TransportException failure = failure(send);
@@ -133,7 +134,8 @@ final class KafkaSenderTest {
 
   @Test
   void aLateAnswerChangesNothing() {
-    try (SenderFixture impatient = new SenderFixture(Duration.ofMillis(200), LoginWatch.NONE)) {
+    try (SenderFixture impatient =
+        new SenderFixture(Duration.ofMillis(200), LoginRefusalDetector.NONE)) {
       CompletableFuture<Receipt> send = impatient.send("a");
       await(send::isDone);
       assertTrue(impatient.producer().completeNext());

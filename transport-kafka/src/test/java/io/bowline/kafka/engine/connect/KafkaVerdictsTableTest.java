@@ -5,8 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.kafka.engine.connect.KafkaVerdicts.Moment;
-import io.bowline.kafka.engine.connect.KafkaVerdicts.Row;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier.ErrorRule;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier.FailurePhase;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URISyntaxException;
@@ -27,8 +27,8 @@ import org.junit.jupiter.api.Test;
 
 /** The table against the client's exceptions, and against the documentation. */
 final class KafkaVerdictsTableTest {
-  private static final Set<Moment> OF_SENDS =
-      Set.of(Moment.HANDING_OVER, Moment.FIRST_ANSWER, Moment.LATER_ANSWER);
+  private static final Set<FailurePhase> OF_SENDS =
+      Set.of(FailurePhase.HANDING_OVER, FailurePhase.FIRST_ANSWER, FailurePhase.LATER_ANSWER);
 
   @Test
   void eachExceptionOfTheClientIsInTheTableOrUnknownOnPurpose() throws Exception {
@@ -42,13 +42,13 @@ final class KafkaVerdictsTableTest {
     assertEquals(
         String.join("\n", onPurpose),
         String.join("\n", unclassified),
-        "These exceptions have no row in SendVerdicts, so a send that sees one is UNKNOWN. Give a"
-            + " new one its row, with the evidence, or name it in unknown-on-purpose.txt");
+        "These exceptions have no row in KafkaSendErrorRules, so a send that sees one is UNKNOWN."
+            + " Give a new one its row, with the evidence, or name it in unknown-on-purpose.txt");
   }
 
   private static boolean inTable(Class<?> kind) {
-    return KafkaVerdicts.TABLE.stream()
-        .filter(row -> row.moment() != Moment.LATER_ANSWER && OF_SENDS.contains(row.moment()))
+    return KafkaErrorClassifier.RULES.stream()
+        .filter(row -> row.phase() != FailurePhase.LATER_ANSWER && OF_SENDS.contains(row.phase()))
         .anyMatch(row -> row.messagePart() == null && row.exceptionType().isAssignableFrom(kind));
   }
 
@@ -93,17 +93,17 @@ final class KafkaVerdictsTableTest {
         OF_SENDS.stream().sorted().map(KafkaVerdictsTableTest::list).toList(),
         Stream.of(section.split("\n\n")).filter(block -> block.startsWith("- ")).toList());
     String ending =
-        KafkaVerdicts.FATAL_PRODUCER_ERRORS.stream()
+        KafkaErrorClassifier.FATAL_PRODUCER_ERRORS.stream()
             .map(kind -> "`" + kind.getSimpleName() + "`")
             .collect(Collectors.joining(", ", "producer after these: ", "\n"));
     assertTrue(section.contains(ending), "docs/reference/brokers.md lacks: " + ending);
   }
 
   /** The exceptions of one moment, with a list item for each outcome. */
-  private static String list(Moment moment) {
+  private static String list(FailurePhase moment) {
     Map<String, StringJoiner> items = new LinkedHashMap<>();
-    for (Row row : KafkaVerdicts.TABLE) {
-      if (row.moment() == moment) {
+    for (ErrorRule row : KafkaErrorClassifier.RULES) {
+      if (row.phase() == moment) {
         String outcome =
             "**" + row.verdict() + "**" + (row.isMessageFault() ? ", by its own fault" : "");
         items
@@ -114,7 +114,7 @@ final class KafkaVerdictsTableTest {
     return items.values().stream().map(String::valueOf).collect(Collectors.joining("\n"));
   }
 
-  private static String name(Row row) {
+  private static String name(ErrorRule row) {
     if (row.exceptionType() == Throwable.class) {
       return "any exception";
     }

@@ -64,9 +64,10 @@ final class CommitModel {
   private final String name;
   private final StringBuilder trace = new StringBuilder();
   private final ForgetfulCoordinator coordinator = new ForgetfulCoordinator();
-  private final HeldLanes held = new HeldLanes("t", SubscriptionSpec.DEFAULT_MAX_SPAN);
-  private final OffsetCommits commits =
-      new OffsetCommits(coordinator, held, "t of g", Duration.ZERO);
+  private final AssignedLaneTracker held =
+      new AssignedLaneTracker("t", SubscriptionSpec.DEFAULT_MAX_SPAN);
+  private final OffsetCommitter commits =
+      new OffsetCommitter(coordinator, held, "t of g", Duration.ZERO);
   private final Lane[] lanes = new Lane[LANES];
   private final List<KafkaDelivery> over = new ArrayList<>();
 

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 final class CommittablePrefixTest {
   private static final boolean LONG = Boolean.getBoolean("bowline.long");
 
-  private final Logger failingCommits = (Logger) LoggerFactory.getLogger(OffsetCommits.class);
+  private final Logger failingCommits = (Logger) LoggerFactory.getLogger(OffsetCommitter.class);
 
   @BeforeEach
   void keepQuietAboutCommitsThatFailOnPurpose() {

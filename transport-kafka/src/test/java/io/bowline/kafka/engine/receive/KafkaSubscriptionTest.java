@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.engine.MemoryBudget;
 import io.bowline.kafka.PlainKafka;
-import io.bowline.kafka.engine.connect.ReadAhead;
+import io.bowline.kafka.engine.connect.ReadAheadLimits;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.ConsumingConnection;
@@ -19,8 +19,8 @@ import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
-import io.bowline.transport.engine.Capabilities;
 import io.bowline.transport.engine.ReleasingSubscription;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -56,7 +56,7 @@ final class KafkaSubscriptionTest {
 
   /** With its objects, a record with this body takes a 256th of what the lanes share. */
   private static final byte[] LARGE =
-      new byte[ReadAhead.FETCH_BYTES / 256 - FetchedLane.RECORD_OVERHEAD_BYTES];
+      new byte[ReadAheadLimits.FETCH_BYTES / 256 - LaneFetchBuffer.RECORD_OVERHEAD_BYTES];
 
   /** How long a poll continues that finds nothing. */
   private static final Duration SHORT = Duration.ofMillis(20);
@@ -68,8 +68,8 @@ final class KafkaSubscriptionTest {
 
   private static final Uuid TOPIC = Uuid.randomUuid();
 
-  private final TopicWatch watch =
-      new TopicWatch(
+  private final SubscribedTopicMonitor watch =
+      new SubscribedTopicMonitor(
           "cluster", TOPIC, CompletableFuture::new, new ConsumingConnection(BrokerEvents.NONE));
 
   private final AtomicLong clockMillis = new AtomicLong(10_000_000);
@@ -88,18 +88,18 @@ final class KafkaSubscriptionTest {
     return new KafkaSubscription(
         values -> next.next(),
         spec,
-        ReadAhead.forGuaranteedBytes(ReadAhead.FETCH_BYTES, 2),
-        new MemoryBudget().fixedShare(32 << 20),
+        ReadAheadLimits.forGuaranteedBytes(ReadAheadLimits.FETCH_BYTES, 2),
+        new MemoryBudget().fixedQuota(32 << 20),
         listener,
         Duration.ofSeconds(1),
         watch,
         broker,
-        new SilentLanes(lanes -> Map.of()),
-        new Compaction(
+        new UnreadableLaneDetector(lanes -> Map.of()),
+        new CompactionDetector(
             () -> CompletableFuture.completedFuture(Optional.of("delete")),
             lane -> CompletableFuture.completedFuture(false),
             "orders"),
-        new ClockWatch(clockMillis::get, Duration.ofSeconds(45)),
+        new ClockSetBackDetector(clockMillis::get, Duration.ofSeconds(45)),
         parent -> new CompletableFuture<>());
   }
 
@@ -239,10 +239,12 @@ final class KafkaSubscriptionTest {
     assertEquals(List.of("1/0"), places(subscription.poll(10, PATIENCE)));
     assertEquals(
         Optional.of("it was read 1,000 offsets beyond its oldest unsettled message (maxSpan)"),
-        Capabilities.lanePausing(subscription).laneLimit(0));
-    assertEquals(Optional.empty(), Capabilities.lanePausing(subscription).laneLimit(1));
+        TransportCapabilityLookup.lanePausing(subscription).laneLimit(0));
+    assertEquals(
+        Optional.empty(), TransportCapabilityLookup.lanePausing(subscription).laneLimit(1));
     subscription.accept(two.get(0));
-    assertEquals(Optional.empty(), Capabilities.lanePausing(subscription).laneLimit(0));
+    assertEquals(
+        Optional.empty(), TransportCapabilityLookup.lanePausing(subscription).laneLimit(0));
     assertEquals(List.of("0/1001"), places(subscription.poll(10, PATIENCE)));
   }
 
@@ -259,7 +261,7 @@ final class KafkaSubscriptionTest {
     assertEquals(List.of("1/0", "1/1"), places(subscription.poll(2, PATIENCE)));
     assertEquals(
         List.of("0/3", "1/2", "1/3"), places(subscription.poll(9, lane -> lane + 1, PATIENCE)));
-    assertEquals(2, Capabilities.lanePausing(subscription).laneCount());
+    assertEquals(2, TransportCapabilityLookup.lanePausing(subscription).laneCount());
   }
 
   @Test
@@ -574,8 +576,8 @@ final class KafkaSubscriptionTest {
     Delivery old = subscription.poll(10, PATIENCE).get(0);
     broker.topic = Uuid.randomUuid();
     broker.commit = null;
-    for (int i = 0; i < TopicWatch.ANSWERS_TO_CONFIRM_NEW_ID; i++) {
-      watch.onLookupCompleted(new TopicWatch.Seen(broker.topic, 2), null);
+    for (int i = 0; i < SubscribedTopicMonitor.ANSWERS_TO_CONFIRM_NEW_ID; i++) {
+      watch.onLookupCompleted(new SubscribedTopicMonitor.TopicSnapshot(broker.topic, 2), null);
     }
     second.schedulePollTask(() -> second.rebalance(List.of(LANE_0)));
     subscription.poll(10, Duration.ZERO);

@@ -14,7 +14,7 @@ import org.apache.kafka.common.Uuid;
 import org.jspecify.annotations.Nullable;
 
 /** What a broker answers, at once and alike for all lanes. */
-final class ScriptedLookups implements Function<Set<Integer>, Map<Integer, LaneLookup>> {
+final class ScriptedLookups implements Function<Set<Integer>, Map<Integer, LaneStartLookup>> {
   Uuid topic;
   @Nullable OffsetAndMetadata commit;
 
@@ -29,12 +29,13 @@ final class ScriptedLookups implements Function<Set<Integer>, Map<Integer, LaneL
   }
 
   @Override
-  public Map<Integer, LaneLookup> apply(Set<Integer> lanes) {
-    LaneLookup lookup =
-        new LaneLookup(
-            completedFuture(new TopicWatch.Seen(topic, 2)),
+  public Map<Integer, LaneStartLookup> apply(Set<Integer> lanes) {
+    LaneStartLookup lookup =
+        new LaneStartLookup(
+            completedFuture(new SubscribedTopicMonitor.TopicSnapshot(topic, 2)),
             failure == null ? completedFuture(Optional.ofNullable(commit)) : failedFuture(failure),
-            completedFuture(new LaneLookup.Log(oldest, Optional.of(leaderEpoch))));
+            completedFuture(
+                new LaneStartLookup.PartitionLogState(oldest, Optional.of(leaderEpoch))));
     return lanes.stream().collect(Collectors.toMap(lane -> lane, lane -> lookup));
   }
 }

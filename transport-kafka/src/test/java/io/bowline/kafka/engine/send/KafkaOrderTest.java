@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.kafka.ScriptedProducer;
-import io.bowline.kafka.engine.connect.LoginWatch;
+import io.bowline.kafka.engine.connect.LoginRefusalDetector;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.Verdict;
@@ -149,7 +149,7 @@ final class KafkaOrderTest {
   @Test
   void aProducerThatGaveUpAMessageBeforeOthersIsReplacedOnceABrokerAnswers() {
     AtomicBoolean back = new AtomicBoolean();
-    LoginWatch watch = new LoginWatch(() -> answer(back.get()));
+    LoginRefusalDetector watch = new LoginRefusalDetector(() -> answer(back.get()));
     try (SenderFixture away = new SenderFixture(Patience.limit(), watch)) {
       away.openLane();
       CompletableFuture<Receipt> first = away.send("a");
@@ -254,7 +254,7 @@ final class KafkaOrderTest {
   void aLoginThatIsRefusedLaterEndsWhatIsUnderWay() {
     KafkaFutureImpl<Void> refused = new KafkaFutureImpl<>();
     refused.completeExceptionally(new AuthenticationException("who?"));
-    LoginWatch watch = new LoginWatch(() -> refused);
+    LoginRefusalDetector watch = new LoginRefusalDetector(() -> refused);
     try (SenderFixture later = new SenderFixture(Patience.limit(), watch)) {
       CompletableFuture<Receipt> send = later.send("a");
       await(send::isDone);
@@ -268,7 +268,7 @@ final class KafkaOrderTest {
   void aBrokerThatDoesNotAnswerIsReportedAsLostUntilItDoes() {
     KafkaFutureImpl<Void> silent = new KafkaFutureImpl<>();
     silent.completeExceptionally(new TimeoutException("2 s"));
-    LoginWatch watch = new LoginWatch(() -> silent);
+    LoginRefusalDetector watch = new LoginRefusalDetector(() -> silent);
     try (SenderFixture cut = new SenderFixture(Patience.limit(), watch)) {
       CompletableFuture<Receipt> send = cut.send("a");
       await(() -> cut.reported.size() == 1);

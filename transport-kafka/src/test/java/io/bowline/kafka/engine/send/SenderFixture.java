@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.kafka.ScriptedProducer;
-import io.bowline.kafka.engine.connect.LoginWatch;
+import io.bowline.kafka.engine.connect.LoginRefusalDetector;
 import io.bowline.testkit.Patience;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerEvents;
@@ -34,7 +34,7 @@ public final class SenderFixture implements BrokerEvents, AutoCloseable {
   private final Duration confirmTimeout;
   private final AtomicLong skipped = new AtomicLong();
 
-  public SenderFixture(Duration confirmTimeout, LoginWatch watch) {
+  public SenderFixture(Duration confirmTimeout, LoginRefusalDetector watch) {
     this.confirmTimeout = confirmTimeout;
     TransportConfig config =
         TransportConfig.of(BrokerAddress.parse("kafka://localhost"))
@@ -52,7 +52,7 @@ public final class SenderFixture implements BrokerEvents, AutoCloseable {
   }
 
   public SenderFixture() {
-    this(Patience.limit(), LoginWatch.NONE);
+    this(Patience.limit(), LoginRefusalDetector.NONE);
   }
 
   private Producer<byte[], byte[]> open() {

@@ -6,16 +6,16 @@ import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
 import io.bowline.engine.Plural;
 import io.bowline.rabbitmq.engine.audit.RabbitAudit;
-import io.bowline.rabbitmq.engine.connect.Channels;
+import io.bowline.rabbitmq.engine.connect.AmqpChannels;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.ExchangeType;
-import io.bowline.rabbitmq.engine.topology.GroupQueues;
-import io.bowline.rabbitmq.engine.topology.GroupQueues.Provided;
-import io.bowline.rabbitmq.engine.topology.NamedQueue;
-import io.bowline.rabbitmq.engine.topology.QueueKind;
-import io.bowline.rabbitmq.engine.topology.RabbitTopics;
-import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
+import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
+import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner.ProvisionedQueues;
+import io.bowline.rabbitmq.engine.topology.QueueTraits;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
+import io.bowline.rabbitmq.engine.topology.UserNamedQueue;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.Backlog.Quality;
 import io.bowline.transport.BrokerAdmin;
@@ -30,7 +30,7 @@ import io.bowline.transport.TopicStorage;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import io.bowline.transport.engine.EnsuredGroups;
-import io.bowline.transport.engine.UnroutedMessages;
+import io.bowline.transport.engine.UnroutedMessageCheck;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -49,17 +49,20 @@ import org.slf4j.LoggerFactory;
  * marker exchanges of the lanes and finally the exchange for messages, so that a client which finds
  * it finds all lanes. Thread-safe.
  */
-public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
+public final class RabbitAdmin implements BrokerAdmin, UnroutedMessageCheck {
   private static final Logger log = LoggerFactory.getLogger(RabbitAdmin.class);
 
   private final EnsuredGroups ensuredGroups = new EnsuredGroups();
-  private final RabbitTopics topics;
-  private final GroupQueues groups;
+  private final RabbitTopicLookup topics;
+  private final GroupQueueProvisioner groups;
   private final RabbitAudit audit;
   private final QueueMapping mapping;
 
   public RabbitAdmin(
-      RabbitTopics topics, GroupQueues groups, RabbitAudit audit, QueueMapping mapping) {
+      RabbitTopicLookup topics,
+      GroupQueueProvisioner groups,
+      RabbitAudit audit,
+      QueueMapping mapping) {
     this.mapping = mapping;
     this.topics = topics;
     this.groups = groups;
@@ -77,7 +80,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     RabbitNames.requireValidNames(spec.topic(), "");
     spec.groups().forEach(group -> RabbitNames.requireValidNames(spec.topic(), group));
     topics.evictFromCache(spec.topic());
-    Provisioned topic =
+    TopicProvisionResult topic =
         topics.withChannel(
             "ensure topic " + spec.topic(), channels -> provideTopic(channels, spec, mode));
     List<Part> parts = new ArrayList<>(topic.parts());
@@ -91,7 +94,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
                         time.toString(),
                         "that RabbitMQ keeps each message until it is acknowledged: remove the"
                             + " setting")));
-    if (topic.kind().lanes() == spec.lanes()) {
+    if (topic.layout().lanes() == spec.lanes()) {
       if (mode == Mode.MAKE) {
         storage.replicas().ifPresent(count -> groups.setReplicas(spec.topic(), count));
       }
@@ -120,7 +123,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
               + " bowline.topics",
           spec.topic());
     }
-    return new Provisioning(spec.topic(), topic.kind().lanes(), parts);
+    return new Provisioning(spec.topic(), topic.layout().lanes(), parts);
   }
 
   /**
@@ -177,17 +180,21 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   }
 
   private List<Part> provideGroup(
-      String topic, String group, Provisioned provisionedTopic, TopicStorage storage, Mode mode) {
-    Optional<NamedQueue> named = mapping.queueOfGroup(topic, group).map(NamedQueue::new);
-    Provided queues =
+      String topic,
+      String group,
+      TopicProvisionResult provisionedTopic,
+      TopicStorage storage,
+      Mode mode) {
+    Optional<UserNamedQueue> named = mapping.queueOfGroup(topic, group).map(UserNamedQueue::new);
+    ProvisionedQueues queues =
         named.isPresent()
-            ? new Provided(
+            ? new ProvisionedQueues(
                 List.of(
                     topics.withChannel(
                         "look for the queue of group " + group, named.get()::requireExists)),
                 List.of())
             : groups.provideQueues(
-                topic, group, provisionedTopic.kind(), mode, provisionedTopic.isNew());
+                topic, group, provisionedTopic.layout(), mode, provisionedTopic.isNew());
     List<Part> parts = new ArrayList<>(queues.parts());
     String what = "declared replicas of topic %s for group %s".formatted(topic, group);
     storage.replicas().ifPresent(count -> parts.add(compareReplicas(what, count, queues)));
@@ -195,7 +202,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   }
 
   /** Compares the declared replicas of the queues with the requested number. More are accepted. */
-  private static Part compareReplicas(String settingLabel, int wanted, Provided queues) {
+  private static Part compareReplicas(String settingLabel, int wanted, ProvisionedQueues queues) {
     if (queues.kinds().isEmpty()) {
       return Part.compared(settingLabel, "" + wanted, "a named queue, which is used as it is");
     }
@@ -203,39 +210,40 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     if (first.state() != State.PRESENT && first.state() != State.DIFFERENT) {
       return new Part(settingLabel, first.state(), "" + wanted, first.found());
     }
-    int least = queues.kinds().stream().map(QueueKind::replicas).reduce(wanted, Math::min);
+    int least = queues.kinds().stream().map(QueueTraits::replicas).reduce(wanted, Math::min);
     return Part.compared(settingLabel, "" + wanted, "" + least);
   }
 
   /**
    * A topic, whether it exists or not, with the report of what was found, created or is missing.
    */
-  private record Provisioned(Topic kind, List<Part> parts) {
+  private record TopicProvisionResult(TopicLayout layout, List<Part> parts) {
     boolean isNew() {
       return parts.get(0).state() == State.MADE;
     }
   }
 
-  private Provisioned provideTopic(Channels channels, TopicSpec spec, Mode mode) {
-    Optional<NamedQueue> named = mapping.queueOfTopic(spec.topic()).map(NamedQueue::new);
+  private TopicProvisionResult provideTopic(AmqpChannels channels, TopicSpec spec, Mode mode) {
+    Optional<UserNamedQueue> named = mapping.queueOfTopic(spec.topic()).map(UserNamedQueue::new);
     if (named.isPresent()) {
-      return new Provisioned(new Topic(1, false), List.of(named.get().requireExists(channels)));
+      return new TopicProvisionResult(
+          new TopicLayout(1, false), List.of(named.get().requireExists(channels)));
     }
     boolean there = topics.exchangeExists(channels, spec.topic());
     if (mode == Mode.MAKE) {
       createTopic(channels, spec);
     }
-    Topic kind =
+    TopicLayout kind =
         there || mode == Mode.MAKE
             ? topics.readTopic(channels, spec.topic())
-            : new Topic(spec.lanes(), true);
+            : new TopicLayout(spec.lanes(), true);
     String what = "topic " + spec.topic();
     String wanted = Plural.of(spec.lanes(), "lane");
     Part part =
         there
             ? Part.compared(what, wanted, Plural.of(kind.lanes(), "lane"))
             : Part.absent(mode, what, wanted);
-    return new Provisioned(kind, List.of(part));
+    return new TopicProvisionResult(kind, List.of(part));
   }
 
   @Override
@@ -320,7 +328,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     Optional<String> named = mapping.queueOfGroup(topic, group);
     if (named.isPresent()) {
       topics.withChannel(
-          "look for the queue of group " + group, new NamedQueue(named.get())::requireExists);
+          "look for the queue of group " + group, new UserNamedQueue(named.get())::requireExists);
       return List.of(named.get());
     }
     RabbitNames.requireValidNames(topic, group);
@@ -360,7 +368,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     return audit.auditTopic(topic);
   }
 
-  private static long countReadyMessages(Channels channels, String queue) {
+  private static long countReadyMessages(AmqpChannels channels, String queue) {
     AtomicLong messages = new AtomicLong();
     String what = "count the messages of queue " + queue;
     if (!channels.exists(what, channel -> messages.set(channel.messageCount(queue)))) {
@@ -374,7 +382,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
     return messages.get();
   }
 
-  private void createTopic(Channels channels, TopicSpec spec) {
+  private void createTopic(AmqpChannels channels, TopicSpec spec) {
     String topic = spec.topic();
     if (topics.exchangeExists(channels, topic)
         && !topics.exchangeExists(channels, RabbitNames.laneCountGuardExchange(topic))) {
@@ -393,7 +401,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   }
 
   /** Whether the topic may be created: not if it exists with another number of lanes. */
-  private boolean tryReserveLaneCount(Channels channels, TopicSpec spec) {
+  private boolean tryReserveLaneCount(AmqpChannels channels, TopicSpec spec) {
     String last = RabbitNames.laneMarkerExchange(spec.topic(), spec.lanes() - 1);
     try {
       // alternate-exchange is the only argument that the broker compares when an exchange is
@@ -416,7 +424,7 @@ public final class RabbitAdmin implements BrokerAdmin, UnroutedMessages {
   }
 
   private static void declareInternalExchange(
-      Channels channels, String name, Map<String, Object> arguments) {
+      AmqpChannels channels, String name, Map<String, Object> arguments) {
     channels.runRequest(
         "declare exchange " + name,
         channel ->

@@ -6,7 +6,7 @@ import io.bowline.rabbitmq.engine.connect.RabbitSettings;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
-import io.bowline.rabbitmq.engine.topology.QueueFacts;
+import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -33,8 +33,8 @@ final class ManagementApi {
   private final String vhost;
   private final QueueMapping mapping;
 
-  private interface Question<T> {
-    T ask() throws IOException, InterruptedException;
+  private interface ApiRequest<T> {
+    T execute() throws IOException, InterruptedException;
   }
 
   ManagementApi(ManagementClient client, RabbitSettings settings) {
@@ -44,16 +44,17 @@ final class ManagementApi {
   }
 
   /** The queues to which a topic routes, and those that the address names for it. */
-  Fact<List<QueueFacts>> queues(String topic) {
+  Fact<List<RabbitQueueInfo>> queues(String topic) {
     return fetchFact(
         "the queues",
         MONITORING_TAG_ADVICE,
         () -> {
-          Predicate<Json> ofTopic = fetchQueueFilter(topic);
-          List<Json> queues = client.fetch("queues", vhost).elements().filter(ofTopic).toList();
-          Policies policies =
-              queues.stream().allMatch(Policies::reportsEffectivePolicy)
-                  ? Policies.NONE
+          Predicate<ParsedJsonValue> ofTopic = fetchQueueFilter(topic);
+          List<ParsedJsonValue> queues =
+              client.fetch("queues", vhost).elements().filter(ofTopic).toList();
+          VirtualHostPolicies policies =
+              queues.stream().allMatch(VirtualHostPolicies::reportsEffectivePolicy)
+                  ? VirtualHostPolicies.NONE
                   : fetchUserPolicies()
                       .withOperatorPolicies(client.fetch("operator-policies", vhost));
           return queues.stream()
@@ -68,7 +69,7 @@ final class ManagementApi {
         "the queues",
         MONITORING_TAG_ADVICE,
         () -> {
-          Predicate<Json> ofTopic = fetchQueueFilter(topic);
+          Predicate<ParsedJsonValue> ofTopic = fetchQueueFilter(topic);
           return client
               .fetchWithoutStatistics("queues", vhost)
               .elements()
@@ -78,7 +79,8 @@ final class ManagementApi {
         });
   }
 
-  private Predicate<Json> fetchQueueFilter(String topic) throws IOException, InterruptedException {
+  private Predicate<ParsedJsonValue> fetchQueueFilter(String topic)
+      throws IOException, InterruptedException {
     Set<String> bound =
         mapping.queueOfTopic(topic).isPresent() ? Set.of() : fetchBoundQueues(topic);
     return queue -> bound.contains(nameOf(queue)) || mapping.isMappedToTopic(topic, nameOf(queue));
@@ -86,7 +88,7 @@ final class ManagementApi {
 
   private Set<String> fetchBoundQueues(String exchange) throws IOException, InterruptedException {
     return fetchIfPresent("exchanges", vhost, exchange, "bindings", "source").stream()
-        .flatMap(Json::elements)
+        .flatMap(ParsedJsonValue::elements)
         .filter(binding -> binding.get("destination_type").text().equals("queue"))
         .map(binding -> binding.get("destination").text())
         .collect(Collectors.toSet());
@@ -115,12 +117,12 @@ final class ManagementApi {
   }
 
   /** The nodes of the cluster, including stopped ones. */
-  Fact<List<NodeFacts>> nodes() {
+  Fact<List<RabbitNodeStatus>> nodes() {
     return fetchFact(
         "the nodes",
         MONITORING_TAG_ADVICE,
         () -> {
-          List<Json> nodes = client.fetch("nodes").elements().toList();
+          List<ParsedJsonValue> nodes = client.fetch("nodes").elements().toList();
           // Alarms are among a node's statistics, which may be turned off.
           boolean reported =
               nodes.stream()
@@ -140,7 +142,7 @@ final class ManagementApi {
       if (refused.status != HEALTH_CHECK_FAILED_STATUS) {
         throw refused;
       }
-      return new Json(JsonReader.read(refused.body))
+      return new ParsedJsonValue(JsonReader.read(refused.body))
           .get("alarms")
           .elements()
           .map(alarm -> alarm.get("node").text())
@@ -168,7 +170,7 @@ final class ManagementApi {
                   .orElse(null);
           if (alternate == null) {
             alternate =
-                Policies.exchangeSettings(client.fetch("policies", vhost), exchange)
+                VirtualHostPolicies.exchangeSettings(client.fetch("policies", vhost), exchange)
                     .get(ALTERNATE_EXCHANGE);
           }
           return Optional.ofNullable(alternate).map(Object::toString);
@@ -181,9 +183,11 @@ final class ManagementApi {
         "queue " + queueName + " and its policy",
         POLICYMAKER_TAG_ADVICE,
         () -> {
-          Json queue = client.fetch("queues", vhost, queueName);
-          Policies policies =
-              Policies.reportsEffectivePolicy(queue) ? Policies.NONE : fetchUserPolicies();
+          ParsedJsonValue queue = client.fetch("queues", vhost, queueName);
+          VirtualHostPolicies policies =
+              VirtualHostPolicies.reportsEffectivePolicy(queue)
+                  ? VirtualHostPolicies.NONE
+                  : fetchUserPolicies();
           Map<String, Object> policy = policies.userPolicySettings(queue);
           Map<String, Object> arguments = new HashMap<>();
           policy.forEach((setting, value) -> arguments.put("x-" + setting, value));
@@ -193,18 +197,21 @@ final class ManagementApi {
   }
 
   /** The policies of users, for queues that do not report their effective policy. */
-  private Policies fetchUserPolicies() throws IOException, InterruptedException {
+  private VirtualHostPolicies fetchUserPolicies() throws IOException, InterruptedException {
     // Only this list names the policy of a queue that has no statistics.
     Map<String, String> chosen = new HashMap<>();
-    for (Json queue : client.fetchWithoutStatistics("queues", vhost).elements().toList()) {
+    for (ParsedJsonValue queue :
+        client.fetchWithoutStatistics("queues", vhost).elements().toList()) {
       if (queue.get("policy").value() instanceof String policy && !policy.isEmpty()) {
         chosen.put(nameOf(queue), policy);
       }
     }
-    return new Policies(client.fetch("policies", vhost), new Json(List.of()), chosen);
+    return new VirtualHostPolicies(
+        client.fetch("policies", vhost), new ParsedJsonValue(List.of()), chosen);
   }
 
-  private Optional<Json> fetchIfPresent(String... path) throws IOException, InterruptedException {
+  private Optional<ParsedJsonValue> fetchIfPresent(String... path)
+      throws IOException, InterruptedException {
     try {
       return Optional.of(client.fetch(path));
     } catch (ManagementClient.Refused refused) {
@@ -215,12 +222,12 @@ final class ManagementApi {
     }
   }
 
-  private static String nameOf(Json object) {
+  private static String nameOf(ParsedJsonValue object) {
     return object.get("name").text();
   }
 
-  private static NodeFacts toNodeFacts(Json node, Set<String> alarmedNodes) {
-    return new NodeFacts(
+  private static RabbitNodeStatus toNodeFacts(ParsedJsonValue node, Set<String> alarmedNodes) {
+    return new RabbitNodeStatus(
         nameOf(node),
         node.get("running").isTrue(),
         alarmedNodes.contains(nameOf(node))
@@ -228,15 +235,17 @@ final class ManagementApi {
             || node.get("disk_free_alarm").isTrue());
   }
 
-  private static QueueFacts toQueueFacts(Json queue, Map<String, Object> policy) {
-    Json members = queue.get("members");
-    return new QueueFacts(
+  private static RabbitQueueInfo toQueueFacts(ParsedJsonValue queue, Map<String, Object> policy) {
+    ParsedJsonValue members = queue.get("members");
+    return new RabbitQueueInfo(
         nameOf(queue),
         queue.get("type").text(),
         queue.get("durable").isTrue(),
         queue.get("arguments").members(),
         policy,
-        members.value() instanceof List ? members.elements().map(Json::text).toList() : List.of());
+        members.value() instanceof List
+            ? members.elements().map(ParsedJsonValue::text).toList()
+            : List.of());
   }
 
   /**
@@ -244,14 +253,14 @@ final class ManagementApi {
    * quote the address and a secret in it.
    */
   private static <T> Fact<T> fetchFact(
-      String subject, String permissionAdvice, Question<T> question) {
+      String subject, String permissionAdvice, ApiRequest<T> request) {
     try {
-      return Fact.of(question.ask());
+      return Fact.of(request.execute());
     } catch (ManagementClient.Refused refused) {
       return Fact.unknown(
           "the management API answered " + refused.status + " when asked for " + subject,
           refused.status == UNAUTHORIZED ? permissionAdvice : CHECK_ADDRESS_ADVICE);
-    } catch (Policies.Undecided undecided) {
+    } catch (VirtualHostPolicies.Undecided undecided) {
       return Fact.unknown(
           String.valueOf(undecided.getMessage()), "see by hand which policy applies");
     } catch (IllegalArgumentException unreadable) {

@@ -4,7 +4,7 @@ package io.bowline.rabbitmq.engine.audit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
-import io.bowline.rabbitmq.engine.connect.RabbitTls;
+import io.bowline.rabbitmq.engine.connect.RabbitTlsContexts;
 import io.bowline.transport.Credentials;
 import java.io.IOException;
 import java.net.URI;
@@ -47,7 +47,7 @@ final class ManagementClient {
    *
    * @throws IllegalArgumentException if the address is invalid
    */
-  ManagementClient(String address, RabbitSettings settings, RabbitTls tls) {
+  ManagementClient(String address, RabbitSettings settings, RabbitTlsContexts tls) {
     apiBaseUrl = address.replaceFirst("/?$", "/api/");
     try {
       requestTemplate = HttpRequest.newBuilder(URI.create(apiBaseUrl));
@@ -72,12 +72,13 @@ final class ManagementClient {
   }
 
   /** Fetches the document at the path with these segments, which are not yet encoded. */
-  Json fetch(String... segments) throws IOException, InterruptedException {
+  ParsedJsonValue fetch(String... segments) throws IOException, InterruptedException {
     return fetchPath(toPath(segments));
   }
 
   /** Fetches a list from the broker's definitions, which are current, without its statistics. */
-  Json fetchWithoutStatistics(String... segments) throws IOException, InterruptedException {
+  ParsedJsonValue fetchWithoutStatistics(String... segments)
+      throws IOException, InterruptedException {
     return fetchPath(toPath(segments) + "?disable_stats=true");
   }
 
@@ -87,13 +88,13 @@ final class ManagementClient {
         .collect(Collectors.joining("/"));
   }
 
-  private Json fetchPath(String path) throws IOException, InterruptedException {
+  private ParsedJsonValue fetchPath(String path) throws IOException, InterruptedException {
     HttpResponse<String> answer =
         send(requestTemplate.copy().uri(URI.create(apiBaseUrl + path)).build());
     if (answer.statusCode() != OK) {
       throw new Refused(answer.statusCode(), answer.body());
     }
-    return new Json(JsonReader.read(answer.body()));
+    return new ParsedJsonValue(JsonReader.read(answer.body()));
   }
 
   /**

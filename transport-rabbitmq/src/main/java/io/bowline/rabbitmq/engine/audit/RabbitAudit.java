@@ -6,10 +6,10 @@ import io.bowline.audit.Fact;
 import io.bowline.audit.Finding;
 import io.bowline.audit.TopicAudit;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
-import io.bowline.rabbitmq.engine.connect.RabbitTls;
+import io.bowline.rabbitmq.engine.connect.RabbitTlsContexts;
 import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
-import io.bowline.rabbitmq.engine.topology.QueueFacts;
-import io.bowline.rabbitmq.engine.topology.RabbitTopics;
+import io.bowline.rabbitmq.engine.topology.RabbitQueueInfo;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -19,34 +19,38 @@ import java.util.Optional;
  * policies of a queue. Thread-safe.
  */
 public final class RabbitAudit {
-  private final RabbitTopics topics;
+  private final RabbitTopicLookup topics;
   private final RabbitSettings settings;
-  private final RabbitTls tls;
+  private final RabbitTlsContexts tls;
 
-  public RabbitAudit(RabbitTopics topics, RabbitSettings settings) {
+  public RabbitAudit(RabbitTopicLookup topics, RabbitSettings settings) {
     this.topics = topics;
     this.settings = settings;
-    this.tls = RabbitTls.forManagement(settings);
+    this.tls = RabbitTlsContexts.forManagement(settings);
   }
 
   /** Audits one topic; REFUSED if it does not exist. */
   public TopicAudit auditTopic(String topic) {
     int lanes = topics.reloadTopic(topic).lanes();
     Fact<ManagementApi> api = openManagementApi();
-    Fact<List<QueueFacts>> queues = api.then(one -> one.queues(topic));
-    ClusterFindings cluster =
-        new ClusterFindings(
+    Fact<List<RabbitQueueInfo>> queues = api.then(one -> one.queues(topic));
+    RabbitClusterChecks cluster =
+        new RabbitClusterChecks(
             topic, queues, api.then(ManagementApi::nodes), api.then(ManagementApi::version));
-    List<Finding> findings = new ArrayList<>(new QueueFindings(topic, lanes, queues).checkAll());
+    List<Finding> findings =
+        new ArrayList<>(new RabbitQueueChecks(topic, lanes, queues).checkAll());
     findings.addAll(cluster.checkAll(api.then(one -> one.alternateExchange(topic))));
     Durability durability =
-        queues.value().map(QueueFindings::durability).orElse(Durability.UNVERIFIED);
+        queues.value().map(RabbitQueueChecks::durability).orElse(Durability.UNVERIFIED);
     return new TopicAudit(
-        topic, durability, queues.then(all -> Fact.of(QueueFindings.retentionOf(all))), findings);
+        topic,
+        durability,
+        queues.then(all -> Fact.of(RabbitQueueChecks.retentionOf(all))),
+        findings);
   }
 
   /** The queues to which a topic routes. */
-  public Fact<List<QueueFacts>> queues(String topic) {
+  public Fact<List<RabbitQueueInfo>> queues(String topic) {
     return openManagementApi().then(one -> one.queues(topic));
   }
 

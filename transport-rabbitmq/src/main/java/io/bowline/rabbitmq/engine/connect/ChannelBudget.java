@@ -42,9 +42,9 @@ public final class ChannelBudget {
   private volatile int maxChannelsPerConsumer;
   private volatile int maxPublishingChannels;
   private volatile int maxRequestChannels = MAX_REQUEST_CHANNELS;
-  private @Nullable Refusal lastRefusal;
+  private @Nullable ChannelLimitRefusal lastRefusal;
 
-  private record Refusal(int limit, String answer, long atNanos) {
+  private record ChannelLimitRefusal(int limit, String answer, long atNanos) {
     boolean isYoungerThan(Duration span) {
       return System.nanoTime() - atNanos < span.toNanos();
     }
@@ -96,18 +96,19 @@ public final class ChannelBudget {
    * ended for that reason.
    */
   synchronized boolean lowerIfLimitExceeded(@Nullable Throwable reason) {
-    String answer = RabbitVerdicts.describe(reason);
+    String answer = RabbitErrorClassifier.describe(reason);
     Matcher named = CHANNEL_LIMIT_PATTERN.matcher(answer);
     if (!named.find()) {
       return false;
     }
     if (lastRefusal == null || !lastRefusal.isYoungerThan(BROKER_RECOUNT_DELAY)) {
-      lowerChannelCounts(new Refusal(Integer.parseInt(named.group(1)), answer, System.nanoTime()));
+      lowerChannelCounts(
+          new ChannelLimitRefusal(Integer.parseInt(named.group(1)), answer, System.nanoTime()));
     }
     return true;
   }
 
-  private void lowerChannelCounts(Refusal refusal) {
+  private void lowerChannelCounts(ChannelLimitRefusal refusal) {
     maxRequestChannels = Math.max(1, Math.min(maxRequestChannels / 2, refusal.limit / 16));
     maxPublishingChannels = Math.max(1, Math.min(maxPublishingChannels / 2, refusal.limit / 4));
     int consuming =
@@ -151,7 +152,7 @@ public final class ChannelBudget {
           throw failure;
         }
         if (lastTry) {
-          throw tooFewChannelsFailure(RabbitVerdicts.describe(failure), failure);
+          throw tooFewChannelsFailure(RabbitErrorClassifier.describe(failure), failure);
         }
       }
     }

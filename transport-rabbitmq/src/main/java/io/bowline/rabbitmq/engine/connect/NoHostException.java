@@ -17,14 +17,14 @@ final class NoHostException extends IOException {
   NoHostException(Map<String, Exception> failuresByHost) {
     super(
         failuresByHost.entrySet().stream()
-            .map(each -> each.getKey() + " " + RabbitVerdicts.describe(each.getValue()))
+            .map(each -> each.getKey() + " " + RabbitErrorClassifier.describe(each.getValue()))
             .collect(Collectors.joining(", ")),
         mostSpecificFailure(failuresByHost));
   }
 
   private static Exception mostSpecificFailure(Map<String, Exception> failuresByHost) {
     return failuresByHost.values().stream()
-        .filter(each -> ConnectFailures.findRule(each).verdict() == Verdict.REFUSED)
+        .filter(each -> ConnectFailureClassifier.findRule(each).verdict() == Verdict.REFUSED)
         .findFirst()
         .orElseGet(() -> failuresByHost.values().iterator().next());
   }

@@ -7,9 +7,9 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.DefaultSaslConfig;
 import com.rabbitmq.client.ListAddressResolver;
 import com.rabbitmq.client.ShutdownSignalException;
-import io.bowline.engine.AtOnce;
+import io.bowline.engine.ParallelTasks;
 import io.bowline.engine.Threads;
-import io.bowline.rabbitmq.engine.connect.ConnectFailures.TlsPortException;
+import io.bowline.rabbitmq.engine.connect.ConnectFailureClassifier.TlsPortException;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.Credentials;
 import io.bowline.transport.TransportException;
@@ -55,24 +55,24 @@ public final class RabbitConnections {
 
   private final RabbitSettings settings;
   private final ConnectionFactory factory;
-  private final SupervisedConnection publishing;
-  private final SupervisedConnection deadLetters;
-  private final ConsumingConnections consuming;
+  private final ReconnectingConnection publishing;
+  private final ReconnectingConnection deadLetterConnection;
+  private final ConsumerConnectionPool consuming;
   private final ChannelBudget budget;
-  private final RabbitTls tls;
+  private final RabbitTlsContexts tls;
 
   public RabbitConnections(RabbitSettings settings) {
     this.settings = settings;
     this.factory = createConnectionFactory(settings);
-    this.tls = RabbitTls.forAmqp(settings);
+    this.tls = RabbitTlsContexts.forAmqp(settings);
     this.budget =
         new ChannelBudget(settings.maxChannelsPerSubscription(), settings.maxPublishingChannels());
-    this.publishing = new SupervisedConnection(this, PUBLISHING_ROLE);
-    this.deadLetters = new SupervisedConnection(this, "dead letters");
-    this.consuming = new ConsumingConnections(this, budget);
+    this.publishing = new ReconnectingConnection(this, PUBLISHING_ROLE);
+    this.deadLetterConnection = new ReconnectingConnection(this, "dead letters");
+    this.consuming = new ConsumerConnectionPool(this, budget);
   }
 
-  public SupervisedConnection publishing() {
+  public ReconnectingConnection publishing() {
     return publishing;
   }
 
@@ -80,15 +80,15 @@ public final class RabbitConnections {
    * The connection for dead letters. It is separate from {@link #publishing}, to which only one
    * thread may write.
    */
-  public SupervisedConnection deadLetters() {
-    return deadLetters;
+  public ReconnectingConnection deadLetterConnection() {
+    return deadLetterConnection;
   }
 
   public ChannelBudget budget() {
     return budget;
   }
 
-  public ConsumingConnections consuming() {
+  public ConsumerConnectionPool consuming() {
     return consuming;
   }
 
@@ -109,7 +109,7 @@ public final class RabbitConnections {
    * @throws NoHostException if all failed
    * @throws TransportException if there is no login, or the certificates were never readable
    */
-  OpenConnection connect(String role, WriteBatch writes) throws IOException {
+  ConnectionWithSocket connect(String role, SocketWriteBatcher writes) throws IOException {
     List<Address> hosts = new ArrayList<>(settings.hosts());
     if (!settings.triesHostsInOrder()) {
       Collections.shuffle(hosts);
@@ -117,9 +117,10 @@ public final class RabbitConnections {
     Map<String, Exception> seen = new LinkedHashMap<>();
     Credentials present = settings.login();
     for (Address host : hosts) {
-      RenewedLogin login = new RenewedLogin(present, settings::login);
+      RefreshingCredentialsProvider login =
+          new RefreshingCredentialsProvider(present, settings::login);
       try {
-        OpenConnection opened = connectToHost(host, role, writes, login);
+        ConnectionWithSocket opened = connectToHost(host, role, writes, login);
         opened.connection().addShutdownListener(reason -> login.close());
         return opened;
       } catch (IOException | TimeoutException | ShutdownSignalException e) {
@@ -130,8 +131,8 @@ public final class RabbitConnections {
     throw new NoHostException(seen);
   }
 
-  private OpenConnection connectToHost(
-      Address host, String role, WriteBatch writes, RenewedLogin login)
+  private ConnectionWithSocket connectToHost(
+      Address host, String role, SocketWriteBatcher writes, RefreshingCredentialsProvider login)
       throws IOException, TimeoutException {
     AtomicReference<Socket> socket = new AtomicReference<>();
     ConnectionFactory own = factory.clone();
@@ -154,7 +155,7 @@ public final class RabbitConnections {
         settings.usesTls()
             ? own.newConnection(callbacks, new ListAddressResolver(List.of(host)), name)
             : own.newConnection(callbacks, List.of(host), name);
-    return new OpenConnection(opened, socket.get(), host.toString());
+    return new ConnectionWithSocket(opened, socket.get(), host.toString());
   }
 
   /**
@@ -176,7 +177,7 @@ public final class RabbitConnections {
       socket.setSendBufferSize(SOCKET_SEND_BUFFER_BYTES);
     }
     if (socket instanceof SSLSocket secured && settings.verifiesHostname()) {
-      RabbitTls.enableHostVerification(secured);
+      RabbitTlsContexts.enableHostVerification(secured);
     }
   }
 
@@ -187,18 +188,18 @@ public final class RabbitConnections {
   private Exception explainIfTlsPort(Address host, Exception failure) {
     boolean unexplained =
         !settings.usesTls()
-            && ConnectFailures.findRule(failure) == VerdictRule.UNREACHABLE
+            && ConnectFailureClassifier.findRule(failure) == RabbitVerdictRule.UNREACHABLE
             && !(failure instanceof ConnectException || failure instanceof UnknownHostException);
-    return unexplained && RabbitTls.isTlsPort(host, factory.getConnectionTimeout())
+    return unexplained && RabbitTlsContexts.isTlsPort(host, factory.getConnectionTimeout())
         ? new TlsPortException(failure)
         : failure;
   }
 
   public void close() {
-    List<SupervisedConnection> all = new ArrayList<>(consuming.beginClosing());
+    List<ReconnectingConnection> all = new ArrayList<>(consuming.beginClosing());
     all.add(publishing);
-    all.add(deadLetters);
-    AtOnce.runConcurrently(all, SupervisedConnection::close);
+    all.add(deadLetterConnection);
+    ParallelTasks.runConcurrently(all, ReconnectingConnection::close);
   }
 
   /**
@@ -206,7 +207,7 @@ public final class RabbitConnections {
    * because the client locks every channel, and a thread may be blocked in a write while it holds
    * one of the locks.
    */
-  void closeWithTimeout(OpenConnection open) {
+  void closeWithTimeout(ConnectionWithSocket open) {
     Duration patience = settings.connectTimeout();
     int millis = (int) patience.toMillis();
     Thread closing = Threads.start("bowline-rabbitmq-close", () -> open.connection().abort(millis));
@@ -228,7 +229,7 @@ public final class RabbitConnections {
     int share = (int) settings.connectTimeout().toMillis() / settings.hosts().size();
     factory.setConnectionTimeout(Math.max(500, share));
     factory.setHandshakeTimeout(Math.max(500, share));
-    factory.setExceptionHandler(new LoggingExceptions());
+    factory.setExceptionHandler(new LoggingExceptionHandler());
     factory.setThreadFactory(daemonThreadFactory());
     factory.setClientProperties(clientProperties());
 

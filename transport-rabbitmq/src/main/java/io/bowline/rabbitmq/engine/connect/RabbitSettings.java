@@ -2,9 +2,9 @@
 package io.bowline.rabbitmq.engine.connect;
 
 import com.rabbitmq.client.Address;
-import io.bowline.engine.TypedText;
+import io.bowline.engine.SettingTextCleaner;
 import io.bowline.rabbitmq.engine.names.QueueMapping;
-import io.bowline.rabbitmq.engine.receive.SpillFiles;
+import io.bowline.rabbitmq.engine.receive.PrefetchSpillFiles;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.Credentials;
@@ -99,7 +99,7 @@ public final class RabbitSettings {
       }
     }
     RabbitSettings settings =
-        new RabbitSettings(config.properties(TypedText.cleanValues(config.properties())));
+        new RabbitSettings(config.properties(SettingTextCleaner.cleanValues(config.properties())));
     settings.hosts();
     settings.heartbeatSeconds();
     settings.maxPrefetch();
@@ -241,7 +241,7 @@ public final class RabbitSettings {
     return intProperty("prefetch", MAX_PREFETCH, 1, MAX_PREFETCH);
   }
 
-  /** The limit of the {@link SpillFiles} of all subscriptions. */
+  /** The limit of the {@link PrefetchSpillFiles} of all subscriptions. */
   public long maxSpillFileBytes() {
     return (long) intProperty("prefetch.disk.mib", 4096, 0, 1 << 20) << 20;
   }

@@ -9,19 +9,19 @@ import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.engine.ReplayGroups;
 import io.bowline.message.RawMessage;
-import io.bowline.rabbitmq.engine.connect.Channels;
-import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
-import io.bowline.rabbitmq.engine.connect.Signal;
-import io.bowline.rabbitmq.engine.connect.Version;
+import io.bowline.rabbitmq.engine.connect.AmqpChannels;
+import io.bowline.rabbitmq.engine.connect.ChangeSignal;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
+import io.bowline.rabbitmq.engine.connect.RabbitVersion;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
-import io.bowline.rabbitmq.engine.receive.DeliveryLimits.Returned;
-import io.bowline.rabbitmq.engine.receive.LaneConsumer.Source;
-import io.bowline.rabbitmq.engine.receive.RabbitDelivery.Content;
-import io.bowline.rabbitmq.engine.receive.SpillFiles.Spilled;
+import io.bowline.rabbitmq.engine.receive.DeliveryLimitLossReporter.RequeuedMessages;
+import io.bowline.rabbitmq.engine.receive.LaneConsumer.ConsumedQueue;
+import io.bowline.rabbitmq.engine.receive.PrefetchSpillFiles.SpilledMessage;
+import io.bowline.rabbitmq.engine.receive.RabbitDelivery.MessageContent;
 import io.bowline.rabbitmq.engine.topology.DeadLetterRoute;
-import io.bowline.rabbitmq.engine.topology.QueueKind;
-import io.bowline.rabbitmq.engine.topology.QueueKind.Replacement;
-import io.bowline.rabbitmq.engine.topology.RabbitMessages;
+import io.bowline.rabbitmq.engine.topology.QueueTraits;
+import io.bowline.rabbitmq.engine.topology.QueueTraits.ConsumerReplacementRule;
+import io.bowline.rabbitmq.engine.topology.RabbitMessageConverter;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -65,11 +65,11 @@ public final class ConsumeChannel {
   private final ConsumeTarget target;
   private final Collection<Integer> lanes;
   private final Channel channel;
-  private final Signal pollWakeUp;
+  private final ChangeSignal pollWakeUp;
   private final PrefetchLimit prefetchLimit;
-  private final Version serverVersion;
+  private final RabbitVersion serverVersion;
   private final String name = Long.toString(NAME_RANDOM.nextLong() >>> 1, 36);
-  private final DeliveryTags deliveryTags = new DeliveryTags();
+  private final DeliveryTagTracker deliveryTags = new DeliveryTagTracker();
   private final Map<Integer, LaneConsumer> consumersByLane = new TreeMap<>();
   private final TreeSet<Integer> lanesWithAcks = new TreeSet<>();
   private final Set<Integer> deletedLanes = ConcurrentHashMap.newKeySet();
@@ -81,7 +81,7 @@ public final class ConsumeChannel {
   private List<RabbitDelivery> newDeliveries = new ArrayList<>();
 
   /** The messages that were spilled to temporary files, by their delivery tags. */
-  private final Map<Long, Spilled> spilledByDeliveryTag = new HashMap<>();
+  private final Map<Long, SpilledMessage> spilledByDeliveryTag = new HashMap<>();
 
   /**
    * Rejected deliveries that their lanes have not counted yet. The list is also the lock that keeps
@@ -102,12 +102,12 @@ public final class ConsumeChannel {
   public record ConsumeTarget(
       String topic,
       String group,
-      List<QueueKind> queues,
+      List<QueueTraits> queues,
       int usualPrefetch,
       int maxPrefetch,
       Optional<String> namedQueue,
       boolean keepsOriginalMessageIds,
-      DeadLetterExchanges deadLetters) {
+      DeadLetterExchangeSender deadLetterSender) {
     public int lanes() {
       return queues.size();
     }
@@ -130,7 +130,7 @@ public final class ConsumeChannel {
      * unknown.
      */
     boolean hasOneConsumerPerLane() {
-      return namedQueue.isEmpty() && queues.stream().allMatch(QueueKind::singleActiveConsumer);
+      return namedQueue.isEmpty() && queues.stream().allMatch(QueueTraits::singleActiveConsumer);
     }
   }
 
@@ -138,7 +138,7 @@ public final class ConsumeChannel {
       ConsumeTarget target,
       Collection<Integer> lanes,
       Channel channel,
-      Signal pollWakeUp,
+      ChangeSignal pollWakeUp,
       PrefetchLimit prefetchLimit) {
     this.target = target;
     this.lanes = lanes;
@@ -149,9 +149,9 @@ public final class ConsumeChannel {
   }
 
   /** The version of the broker; 0.0.0 if it names none. */
-  static Version serverVersion(Connection connection) {
+  static RabbitVersion serverVersion(Connection connection) {
     Object version = connection.getServerProperties().get("version");
-    return Version.parse(String.valueOf(version)).orElse(new Version(0, 0, 0));
+    return RabbitVersion.parse(String.valueOf(version)).orElse(new RabbitVersion(0, 0, 0));
   }
 
   /** Opens a channel and starts consuming; closes it if a queue refuses. */
@@ -159,12 +159,12 @@ public final class ConsumeChannel {
       Connection connection,
       ConsumeTarget target,
       Collection<Integer> lanes,
-      Signal signal,
+      ChangeSignal signal,
       PrefetchLimit limit)
       throws IOException {
-    Channel channel = Channels.open(connection);
+    Channel channel = AmqpChannels.open(connection);
     ConsumeChannel opened = new ConsumeChannel(target, lanes, channel, signal, limit);
-    channel.addShutdownListener(reason -> opened.markEnded(RabbitVerdicts.describe(reason)));
+    channel.addShutdownListener(reason -> opened.markEnded(RabbitErrorClassifier.describe(reason)));
     try {
       for (int lane : lanes) {
         opened.startConsuming(lane);
@@ -172,28 +172,28 @@ public final class ConsumeChannel {
       return opened;
     } catch (IOException | RuntimeException e) {
       opened.markEnded("consuming failed");
-      Channels.abort(channel);
+      AmqpChannels.abort(channel);
       throw e;
     }
   }
 
   private void startConsuming(int lane) throws IOException {
     String queue = target.queue(lane);
-    QueueKind kind = target.queues.get(lane);
+    QueueTraits kind = target.queues.get(lane);
     AMQP.Queue.DeclareOk before = channel.queueDeclarePassive(queue);
     firstConsumerOfQueues &= before.getConsumerCount() == 0;
-    Source source =
-        new Source(
+    ConsumedQueue source =
+        new ConsumedQueue(
             channel,
             queue,
             "bowline-" + name + "-" + lane,
             target.membersQueue(),
             (consumer, message) -> onDelivery(lane, message),
             consumer -> onConsumerCancelled(lane));
-    Replacement replacement = kind.consumerReplacement(serverVersion);
-    if (replacement == Replacement.IF_ALONE
+    ConsumerReplacementRule replacement = kind.consumerReplacement(serverVersion);
+    if (replacement == ConsumerReplacementRule.IF_ALONE
         && !(target.hasOneConsumerPerLane() && source.isOnlyMember())) {
-      replacement = Replacement.NEVER;
+      replacement = ConsumerReplacementRule.NEVER;
     }
     LaneConsumer started =
         new LaneConsumer(
@@ -227,47 +227,49 @@ public final class ConsumeChannel {
     Delivery message = DeadLetterRoute.withRestoredDeathHistory(arrived);
     String counter =
         target.queues.get(lane).mayCountDeliveries()
-            ? QueueKind.deliveryCountHeader(serverVersion)
+            ? QueueTraits.deliveryCountHeader(serverVersion)
             : null;
     AMQP.BasicProperties properties = message.getProperties();
     String namedFor = target.namedQueue.isPresent() ? target.group : null;
-    Content content =
-        new Content(
+    MessageContent content =
+        new MessageContent(
             target.topic,
             lane,
-            RabbitMessages.readKey(properties),
-            RabbitMessages.readHeaders(properties),
+            RabbitMessageConverter.readKey(properties),
+            RabbitMessageConverter.readHeaders(properties),
             message.getBody(),
-            RabbitMessages.readMessageId(properties),
-            new Letter(lane, message),
+            RabbitMessageConverter.readMessageId(properties),
+            new ChannelDeadLetter(lane, message),
             () -> {
-              RawMessage raw = RabbitMessages.toRawMessage(target.topic, namedFor, lane, message);
+              RawMessage raw =
+                  RabbitMessageConverter.toRawMessage(target.topic, namedFor, lane, message);
               return target.keepsOriginalMessageIds
-                  ? RabbitMessages.withPassedExchanges(raw, message)
+                  ? RabbitMessageConverter.withPassedExchanges(raw, message)
                   : raw;
             });
     int returns =
-        RabbitMessages.readRequeueCount(properties, message.getEnvelope().isRedeliver(), counter);
+        RabbitMessageConverter.readRequeueCount(
+            properties, message.getEnvelope().isRedeliver(), counter);
     return new RabbitDelivery(name, message.getEnvelope().getDeliveryTag(), content, returns);
   }
 
-  private final class Letter implements RabbitDelivery.DeadLetter {
+  private final class ChannelDeadLetter implements RabbitDelivery.DeadLetterAction {
     private final int lane;
     private final Delivery message;
 
-    Letter(int lane, Delivery message) {
+    ChannelDeadLetter(int lane, Delivery message) {
       this.lane = lane;
       this.message = message;
     }
 
     @Override
     public boolean hasRoute() {
-      return target.deadLetters.hasRoute(target.queue(lane), target.queues.get(lane));
+      return target.deadLetterSender.hasRoute(target.queue(lane), target.queues.get(lane));
     }
 
     @Override
     public CompletableFuture<Void> send(RabbitDelivery delivery) {
-      return target.deadLetters.send(
+      return target.deadLetterSender.send(
           message, target.queue(lane), target.queues.get(lane), () -> rejectOnce(delivery));
     }
   }
@@ -304,7 +306,7 @@ public final class ConsumeChannel {
 
   private void enqueueDelivery(int lane, Delivery message) {
     RabbitDelivery delivery = toRabbitDelivery(lane, message);
-    PrefetchLimit.Lane share = prefetchLimit.lane(lane);
+    PrefetchLimit.LanePrefetchLimit share = prefetchLimit.lane(lane);
     Runnable stop = null;
     lock.lock();
     try {
@@ -329,9 +331,9 @@ public final class ConsumeChannel {
    * @return false if the message is to stay in memory
    */
   private boolean trySpillToDisk(RabbitDelivery delivery, Delivery message) {
-    PrefetchLimit.Lane share = prefetchLimit.lane(delivery.lane());
+    PrefetchLimit.LanePrefetchLimit share = prefetchLimit.lane(delivery.lane());
     boolean sorts = target.queues.get(delivery.lane()).needsRedeliverySorting();
-    Spilled place = prefetchLimit.spillFiles().write(message);
+    SpilledMessage place = prefetchLimit.spillFiles().write(message);
     if (place != null) {
       spilledByDeliveryTag.put(delivery.deliveryTag(), place);
       newDeliveries.add(delivery.toSpilledPlaceholder());
@@ -375,7 +377,7 @@ public final class ConsumeChannel {
    *
    * @return false if the broker did not answer
    */
-  boolean adaptPrefetchAndAck(PollDemand demand) {
+  boolean adaptPrefetchAndAck(PrefetchDemand demand) {
     boolean answered =
         forEachLane(
             (lane, consumer, now) -> {
@@ -413,11 +415,11 @@ public final class ConsumeChannel {
     return forEachLane((lane, consumer, now) -> consumer.collectRedeliveries(now));
   }
 
-  private interface LaneStep {
+  private interface LaneAction {
     void apply(int lane, LaneConsumer consumer, long now) throws IOException;
   }
 
-  private boolean forEachLane(LaneStep step) {
+  private boolean forEachLane(LaneAction step) {
     try {
       for (Map.Entry<Integer, LaneConsumer> lane : consumersByLane.entrySet()) {
         long now = System.nanoTime();
@@ -429,8 +431,8 @@ public final class ConsumeChannel {
       }
       return true;
     } catch (IOException | ShutdownSignalException e) {
-      markEnded("changing the prefetch failed: " + RabbitVerdicts.describe(e));
-      return RabbitVerdicts.replyCode(e).isPresent();
+      markEnded("changing the prefetch failed: " + RabbitErrorClassifier.describe(e));
+      return RabbitErrorClassifier.replyCode(e).isPresent();
     }
   }
 
@@ -481,17 +483,17 @@ public final class ConsumeChannel {
    * Counts, for each lane, the unsettled messages that closing this channel requeues. Only queues
    * that may count this towards a delivery limit are included.
    */
-  List<Returned> messagesRequeuedOnClose() {
+  List<RequeuedMessages> messagesRequeuedOnClose() {
     distributeToLanes(System.nanoTime());
-    List<Returned> all = new ArrayList<>();
+    List<RequeuedMessages> all = new ArrayList<>();
     consumersByLane.forEach(
         (lane, consumer) -> {
-          QueueKind kind = target.queues.get(lane);
+          QueueTraits kind = target.queues.get(lane);
           if (consumer.window().unsettledCount() > 0
               && kind.mayCountDeliveries()
               && !deletedLanes.contains(lane)) {
             all.add(
-                new Returned(
+                new RequeuedMessages(
                     lane,
                     consumer.window().unsettledByRequeueCount(),
                     kind.deliveryLimit(serverVersion)));
@@ -528,7 +530,7 @@ public final class ConsumeChannel {
   /** Moves received messages of a lane to a list, until it has at most this size. */
   void drainLaneTo(int lane, int max, List<RabbitDelivery> output) {
     distributeToLanes(System.nanoTime());
-    LaneWindow window = consumerOf(lane).window();
+    LanePrefetchWindow window = consumerOf(lane).window();
     if (window.hasDroppedContent() && prefetchLimit.lane(lane).settlesLetters()) {
       if (window.collectedRedeliveryCount() == 0) {
         // Closing the channel requeues all dead letters together, and so in their order.
@@ -564,7 +566,8 @@ public final class ConsumeChannel {
   }
 
   private RabbitDelivery readSpilled(RabbitDelivery placeholder) throws IOException {
-    Spilled place = Objects.requireNonNull(spilledByDeliveryTag.remove(placeholder.deliveryTag()));
+    SpilledMessage place =
+        Objects.requireNonNull(spilledByDeliveryTag.remove(placeholder.deliveryTag()));
     try {
       return toRabbitDelivery(placeholder.lane(), prefetchLimit.spillFiles().read(place));
     } finally {
@@ -598,7 +601,7 @@ public final class ConsumeChannel {
       long now = System.nanoTime();
       consumersByLane.values().forEach(consumer -> consumer.onAcknowledged(now));
     } catch (IOException | AlreadyClosedException e) {
-      markEnded("acknowledging failed: " + RabbitVerdicts.describe(e));
+      markEnded("acknowledging failed: " + RabbitErrorClassifier.describe(e));
     }
   }
 
@@ -609,7 +612,7 @@ public final class ConsumeChannel {
    *
    * @return false if the broker did not answer
    */
-  boolean closeGracefully(DeliveryLimits limits) {
+  boolean closeGracefully(DeliveryLimitLossReporter limits) {
     try {
       cancelFullConsumersIfSettled();
       flushAcks();
@@ -620,13 +623,14 @@ public final class ConsumeChannel {
         awaitQueueBarrier(target.queue(lane));
         awaitQueueBarrier(target.queue(lane));
       }
-      ReturnCheck check = ReturnCheck.countBeforeClose(channel, target, messagesRequeuedOnClose());
+      RequeueLossCheck check =
+          RequeueLossCheck.countBeforeClose(channel, target, messagesRequeuedOnClose());
       markEnded("left");
       channel.close();
       limits.onChannelEnded(messagesRequeuedOnClose(), check.awaitMissingCountsByLane());
       return true;
     } catch (IOException | TimeoutException | RuntimeException e) {
-      abort("leaving failed: " + RabbitVerdicts.describe(e));
+      abort("leaving failed: " + RabbitErrorClassifier.describe(e));
       limits.onChannelEnded(messagesRequeuedOnClose(), Map.of());
       return false;
     }
@@ -679,7 +683,7 @@ public final class ConsumeChannel {
       // Without these acknowledgements, accepted messages are redelivered, as after every lost
       // connection.
     }
-    Channels.abortInBackground(channel);
+    AmqpChannels.abortInBackground(channel);
   }
 
   private void markEnded(String why) {

@@ -5,8 +5,8 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.CancelCallback;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.DeliverCallback;
-import io.bowline.rabbitmq.engine.receive.PrefetchRule.Load;
-import io.bowline.rabbitmq.engine.topology.QueueKind.Replacement;
+import io.bowline.rabbitmq.engine.receive.PrefetchTuner.LaneLoad;
+import io.bowline.rabbitmq.engine.topology.QueueTraits.ConsumerReplacementRule;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
@@ -49,12 +49,12 @@ final class LaneConsumer {
 
   private static final Map<String, Object> HIGH_PRIORITY_ARGUMENTS = Map.of("x-priority", 1);
 
-  private final Source consumedQueue;
-  private final Replacement consumerReplacementRule;
-  private final PrefetchLimit.Lane prefetchLimit;
+  private final ConsumedQueue consumedQueue;
+  private final ConsumerReplacementRule consumerReplacementRule;
+  private final PrefetchLimit.LanePrefetchLimit prefetchLimit;
   private final int minPrefetch;
-  private final LaneWindow window;
-  private final PrefetchRule prefetchRule;
+  private final LanePrefetchWindow window;
+  private final PrefetchTuner prefetchTuner;
   private long consumersStarted;
   private int expectedMessages;
   private long roundTripNanos;
@@ -71,7 +71,7 @@ final class LaneConsumer {
    * @param consumerTagPrefix starts the names of its consumers; unique on the channel
    * @param membersQueue the queue by which the members of the group are counted
    */
-  record Source(
+  record ConsumedQueue(
       Channel channel,
       String queue,
       String consumerTagPrefix,
@@ -80,35 +80,35 @@ final class LaneConsumer {
       CancelCallback onCancel) {
 
     boolean isOnlyMember() throws IOException {
-      return GroupMembers.isAlone(channel, membersQueue);
+      return GroupMemberCounter.isAlone(channel, membersQueue);
     }
   }
 
   /**
    * Starts consuming.
    *
-   * @param sortsRedeliveries whether redeliveries are sorted: see {@link LaneWindow}
+   * @param sortsRedeliveries whether redeliveries are sorted: see {@link LanePrefetchWindow}
    */
   LaneConsumer(
-      Source consumedQueue,
-      Replacement consumerReplacementRule,
-      PrefetchLimit.Lane prefetchLimit,
+      ConsumedQueue consumedQueue,
+      ConsumerReplacementRule consumerReplacementRule,
+      PrefetchLimit.LanePrefetchLimit prefetchLimit,
       boolean sortsRedeliveries)
       throws IOException {
     this.consumedQueue = consumedQueue;
     this.consumerReplacementRule = consumerReplacementRule;
     this.prefetchLimit = prefetchLimit;
     this.minPrefetch =
-        consumerReplacementRule == Replacement.NEVER
+        consumerReplacementRule == ConsumerReplacementRule.NEVER
             ? prefetchLimit.fixedPrefetch(sortsRedeliveries)
             : prefetchLimit.initialPrefetch();
-    this.window = new LaneWindow(sortsRedeliveries);
+    this.window = new LanePrefetchWindow(sortsRedeliveries);
     this.nextPrefetchChangeNanos = System.nanoTime();
-    this.prefetchRule = new PrefetchRule(minPrefetch, nextPrefetchChangeNanos);
+    this.prefetchTuner = new PrefetchTuner(minPrefetch, nextPrefetchChangeNanos);
     window.addConsumer(startConsumer(minPrefetch, Map.of()), minPrefetch);
   }
 
-  LaneWindow window() {
+  LanePrefetchWindow window() {
     return window;
   }
 
@@ -120,7 +120,7 @@ final class LaneConsumer {
 
   void onAccepted(RabbitDelivery delivery) {
     window.onAccepted(delivery);
-    prefetchRule.onAccepted();
+    prefetchTuner.onAccepted();
   }
 
   /** All accepted messages were acknowledged. */
@@ -211,8 +211,8 @@ final class LaneConsumer {
   }
 
   /** Changes the prefetch if that is due. A lane without room gets no larger one. */
-  void adaptPrefetch(int lane, PollDemand demand, long now) throws IOException {
-    if (consumerReplacementRule == Replacement.NEVER
+  void adaptPrefetch(int lane, PrefetchDemand demand, long now) throws IOException {
+    if (consumerReplacementRule == ConsumerReplacementRule.NEVER
         || needsNewChannel
         || window.collectedRedeliveryCount() > 0
         || window.hasDroppedContent()) {
@@ -282,8 +282,8 @@ final class LaneConsumer {
             (lacksKeys ? maxUnsettled() : prefetchLimit.usualPrefetch()) - window.unpolledCount(),
             maxUnsettled() - window.unsettledOfEarlierConsumers());
     int wanted =
-        prefetchRule.choosePrefetch(
-            new Load(present, window.unsettledCount(), free, handlersIdle), now);
+        prefetchTuner.choosePrefetch(
+            new LaneLoad(present, window.unsettledCount(), free, handlersIdle), now);
     return (wanted > present ? !lanePaused : window.hasSpareConsumerSlots()) ? wanted : present;
   }
 
@@ -292,7 +292,7 @@ final class LaneConsumer {
    * is the usual prefetch, since the lane's next owner could not fetch and sort more redeliveries.
    */
   private int maxUnsettled() {
-    return consumerReplacementRule == Replacement.IF_ALONE
+    return consumerReplacementRule == ConsumerReplacementRule.IF_ALONE
         ? prefetchLimit.usualPrefetch()
         : prefetchLimit.maxUnsettled();
   }
@@ -304,7 +304,7 @@ final class LaneConsumer {
           "its letters exceed the memory, and temporary files cannot take them: check"
               + " java.io.tmpdir and prefetch.disk.mib");
     }
-    boolean fixed = consumerReplacementRule == Replacement.NEVER;
+    boolean fixed = consumerReplacementRule == ConsumerReplacementRule.NEVER;
     boolean grows =
         !fixed
             && (prefetchLimit.isDryRunWithSpillFiles()
@@ -323,7 +323,7 @@ final class LaneConsumer {
 
   /** Whether a fixed prefetch could be much larger than when the channel was opened. */
   boolean isFixedPrefetchTooSmall() {
-    return consumerReplacementRule == Replacement.NEVER
+    return consumerReplacementRule == ConsumerReplacementRule.NEVER
         && prefetchLimit.usualPrefetch() >= 4L * minPrefetch;
   }
 
@@ -344,7 +344,7 @@ final class LaneConsumer {
   private boolean tryRequestMore(int messageCount, int unsettledLimit) throws IOException {
     int allowed = Math.min(messageCount, unsettledLimit - window.unsettledCount());
     return allowed > 0
-        && consumerReplacementRule != Replacement.NEVER
+        && consumerReplacementRule != ConsumerReplacementRule.NEVER
         && !needsNewChannel
         && tryChangePrefetch(allowed, true);
   }
@@ -357,7 +357,7 @@ final class LaneConsumer {
   }
 
   private boolean tryReplaceConsumer(int prefetch, boolean isIncrease) throws IOException {
-    boolean asks = consumerReplacementRule == Replacement.IF_ALONE;
+    boolean asks = consumerReplacementRule == ConsumerReplacementRule.IF_ALONE;
     if (asks && !consumedQueue.isOnlyMember()) {
       needsNewChannel = isIncrease;
       return false;
@@ -365,7 +365,7 @@ final class LaneConsumer {
     String next =
         startConsumer(
             prefetch,
-            consumerReplacementRule == Replacement.BY_PRIORITY
+            consumerReplacementRule == ConsumerReplacementRule.BY_PRIORITY
                 ? HIGH_PRIORITY_ARGUMENTS
                 : Map.of());
     if (asks

@@ -2,7 +2,7 @@
 package io.bowline.rabbitmq.engine.receive;
 
 import io.bowline.engine.MemoryBudget;
-import io.bowline.transport.engine.ReadAheadMemory;
+import io.bowline.transport.engine.ReadAheadMemoryBudget;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -11,11 +11,12 @@ import org.jspecify.annotations.Nullable;
  * Limits how many messages the broker may send ahead for each lane. AMQP only counts messages, so
  * the number depends on the sizes observed in that lane: each has an equal share of the
  * subscription's memory, or one message if that is more. Messages beyond the share wait in {@link
- * SpillFiles}. Only without those is their lane stopped, which repeats messages. Thread-safe.
+ * PrefetchSpillFiles}. Only without those is their lane stopped, which repeats messages.
+ * Thread-safe.
  */
 final class PrefetchLimit {
   /** The most memory that any member has for prefetched messages. */
-  static final long MAX_BYTES = ReadAheadMemory.MAX_BYTES_PER_SUBSCRIPTION;
+  static final long MAX_BYTES = ReadAheadMemoryBudget.MAX_BYTES_PER_SUBSCRIPTION;
 
   /**
    * A message counts as at least this many bytes, since its objects take about that much memory.
@@ -33,10 +34,10 @@ final class PrefetchLimit {
 
   private final int usualPrefetch;
   private final int maxPrefetch;
-  private final MemoryBudget.Share memory;
-  private final List<Lane> lanes;
-  private final SpillFiles files;
-  private @Nullable LetterLimit letterLimit;
+  private final MemoryBudget.MemoryQuota memory;
+  private final List<LanePrefetchLimit> lanes;
+  private final PrefetchSpillFiles files;
+  private @Nullable DeadLetterPrefetchLimit letterLimit;
   private volatile long memoryLimitBytes;
   private volatile long totalWaitingBytes;
 
@@ -45,13 +46,17 @@ final class PrefetchLimit {
    * @param maxPrefetch the most messages of a lane that needs more to find other keys
    */
   PrefetchLimit(
-      int usualPrefetch, int maxPrefetch, int lanes, MemoryBudget.Share memory, SpillFiles files) {
+      int usualPrefetch,
+      int maxPrefetch,
+      int lanes,
+      MemoryBudget.MemoryQuota memory,
+      PrefetchSpillFiles files) {
     this.files = files;
     this.usualPrefetch = Math.min(usualPrefetch, Math.max(1, USUAL_TOTAL_PREFETCH / lanes));
     this.maxPrefetch = maxPrefetch;
     this.memory = memory;
     this.memoryLimitBytes = memory.currentLimitBytes();
-    this.lanes = IntStream.range(0, lanes).mapToObj(Lane::new).toList();
+    this.lanes = IntStream.range(0, lanes).mapToObj(LanePrefetchLimit::new).toList();
   }
 
   /** Reads the subscription's current memory limit again from the shared memory budget. */
@@ -76,16 +81,16 @@ final class PrefetchLimit {
     return totalWaitingBytes > Math.min(2 * memoryLimitBytes, memory.maxBytes());
   }
 
-  SpillFiles spillFiles() {
+  PrefetchSpillFiles spillFiles() {
     return files;
   }
 
-  Lane lane(int lane) {
+  LanePrefetchLimit lane(int lane) {
     return lanes.get(lane);
   }
 
   /** Applies further limits, to queues of dead letters. Call it before any lane is consumed. */
-  void useDeadLetterLimit(LetterLimit deadLetterLimit) {
+  void useDeadLetterLimit(DeadLetterPrefetchLimit deadLetterLimit) {
     letterLimit = deadLetterLimit;
   }
 
@@ -96,7 +101,7 @@ final class PrefetchLimit {
   private @Nullable Runnable stopActionOfFullestLane() {
     Runnable stop = null;
     long bytes = bytesPerLane();
-    for (Lane lane : lanes) {
+    for (LanePrefetchLimit lane : lanes) {
       if (lane.stopAction != null && lane.waitingBytes > bytes) {
         stop = lane.stopAction;
         bytes = lane.waitingBytes;
@@ -109,13 +114,13 @@ final class PrefetchLimit {
    * One lane's share of the prefetch memory. The observed message sizes are kept when the lane gets
    * another channel.
    */
-  final class Lane {
+  final class LanePrefetchLimit {
     private volatile long largestRecentMessageBytes = MIN_COUNTED_MESSAGE_BYTES;
     private volatile long waitingBytes;
     private @Nullable Runnable stopAction;
     private final int laneNumber;
 
-    private Lane(int laneNumber) {
+    private LanePrefetchLimit(int laneNumber) {
       this.laneNumber = laneNumber;
     }
 

@@ -18,28 +18,28 @@ final class RabbitDelivery implements Delivery {
 
   private final String channelName;
   private final long deliveryTag;
-  private final Content content;
+  private final MessageContent content;
   private final int requeueCount;
   private final int sizeBytes;
   private boolean settled;
   private boolean rejected;
 
   /** Sends one message to the dead-letter exchange of its queue. */
-  interface DeadLetter {
+  interface DeadLetterAction {
     boolean hasRoute();
 
     CompletableFuture<Void> send(RabbitDelivery delivery);
   }
 
   /** The parts of a message that are the same in each delivery. */
-  record Content(
+  record MessageContent(
       String topic,
       int lane,
       @Nullable String key,
       Map<String, String> headers,
       byte[] body,
       @Nullable String messageId,
-      @Nullable DeadLetter deadLetter,
+      @Nullable DeadLetterAction deadLetterAction,
       Supplier<RawMessage> raw) {
 
     /**
@@ -59,7 +59,7 @@ final class RabbitDelivery implements Delivery {
    * @param requeueCount how often the message was returned to its queue, as far as the broker
    *     counts
    */
-  RabbitDelivery(String channelName, long deliveryTag, Content content, int requeueCount) {
+  RabbitDelivery(String channelName, long deliveryTag, MessageContent content, int requeueCount) {
 
     this.requeueCount = requeueCount;
     this.channelName = channelName;
@@ -86,7 +86,8 @@ final class RabbitDelivery implements Delivery {
     return new RabbitDelivery(
         channelName,
         deliveryTag,
-        new Content(content.topic, content.lane, null, Map.of(), sentinelBody, null, null, none),
+        new MessageContent(
+            content.topic, content.lane, null, Map.of(), sentinelBody, null, null, none),
         requeueCount);
   }
 
@@ -170,14 +171,14 @@ final class RabbitDelivery implements Delivery {
 
   @Override
   public boolean hasDeadLetterRoute() {
-    return content.deadLetter != null && content.deadLetter.hasRoute();
+    return content.deadLetterAction != null && content.deadLetterAction.hasRoute();
   }
 
   @Override
   public CompletableFuture<Void> copyToDeadLetterRoute() {
-    return content.deadLetter == null
+    return content.deadLetterAction == null
         ? Delivery.super.copyToDeadLetterRoute()
-        : content.deadLetter.send(this);
+        : content.deadLetterAction.send(this);
   }
 
   @Override

@@ -6,13 +6,13 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ShutdownSignalException;
 import io.bowline.engine.MemoryBudget;
 import io.bowline.engine.OncePerMinute;
-import io.bowline.rabbitmq.engine.connect.ConsumingConnections.Reservation;
-import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
-import io.bowline.rabbitmq.engine.connect.Signal;
-import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
+import io.bowline.rabbitmq.engine.connect.ChangeSignal;
+import io.bowline.rabbitmq.engine.connect.ConsumerConnectionPool.ChannelReservation;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
+import io.bowline.rabbitmq.engine.connect.ReconnectingConnection;
 import io.bowline.rabbitmq.engine.receive.ConsumeChannel.ConsumeTarget;
-import io.bowline.rabbitmq.engine.topology.GroupQueues;
-import io.bowline.rabbitmq.engine.topology.QueueKind;
+import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
+import io.bowline.rabbitmq.engine.topology.QueueTraits;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.DryRunning;
 import io.bowline.transport.LaneListener;
@@ -51,21 +51,21 @@ public final class RabbitSubscription
 
   private static final long PREFETCH_REVIEW_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
 
-  private final Reservation channelReservation;
-  private final SupervisedConnection consumingConnection;
-  private final GroupQueues.Membership membership;
+  private final ChannelReservation channelReservation;
+  private final ReconnectingConnection consumingConnection;
+  private final GroupQueueProvisioner.GroupQueueAccess queueAccess;
   private final ConsumeTarget target;
   private final LaneListener listener;
-  private final Signal pollWakeUp = new Signal();
-  private final MemoryBudget.Share readAheadBudget;
+  private final ChangeSignal pollWakeUp = new ChangeSignal();
+  private final MemoryBudget.MemoryQuota readAheadBudget;
   private final PrefetchLimit prefetchLimit;
-  private final LaneShares channelShares;
-  private final LetterLimit letterLimit;
-  private final GroupMembers members;
+  private final SubscriptionChannels channels;
+  private final DeadLetterPrefetchLimit letterLimit;
+  private final GroupMemberCounter memberCounter;
   private final OncePerMinute warningThrottle = new OncePerMinute();
   private final long startNanos = System.nanoTime();
-  private final DeliveryLimits deliveryLimits;
-  private final DeletedQueues deletedQueues;
+  private final DeliveryLimitLossReporter lossReporter;
+  private final QueueDeletionReporter deletionReporter;
   private final boolean oneConsumerPerLane;
   private final boolean filteredByBroker;
   private boolean handlersIdle;
@@ -85,39 +85,42 @@ public final class RabbitSubscription
   private int nextLaneToPoll;
 
   private Duration maxLateness = USUAL_LATENESS;
-  private DryRunCheck dryRunCheck = DryRunCheck.PASSED;
+  private DryRunSafetyCheck dryRunCheck = DryRunSafetyCheck.PASSED;
   private boolean closed;
 
   public RabbitSubscription(
-      Reservation channelReservation,
-      GroupQueues.Membership membership,
+      ChannelReservation channelReservation,
+      GroupQueueProvisioner.GroupQueueAccess queueAccess,
       ConsumeTarget target,
       boolean filteredByBroker,
-      SpillFiles files,
-      MemoryBudget.Share readAhead,
+      PrefetchSpillFiles files,
+      MemoryBudget.MemoryQuota readAhead,
       LaneListener listener) {
     this.channelReservation = channelReservation;
     this.consumingConnection = channelReservation.connection();
-    this.membership = membership;
+    this.queueAccess = queueAccess;
     this.target = target;
     this.filteredByBroker = filteredByBroker;
     this.listener = listener;
     this.oneConsumerPerLane = target.hasOneConsumerPerLane();
-    this.deliveryLimits = new DeliveryLimits(target, membership.queueFacts(), listener);
-    this.deletedQueues = new DeletedQueues(target, membership.earlierDeletion(), listener);
+    this.lossReporter = new DeliveryLimitLossReporter(target, queueAccess.queueFacts(), listener);
+    this.deletionReporter =
+        new QueueDeletionReporter(target, queueAccess.earlierDeletion(), listener);
     this.readAheadBudget =
-        target.isReplayGroup() ? new MemoryBudget().fixedShare(PrefetchLimit.MAX_BYTES) : readAhead;
+        target.isReplayGroup() ? new MemoryBudget().fixedQuota(PrefetchLimit.MAX_BYTES) : readAhead;
     this.prefetchLimit =
         new PrefetchLimit(
             target.usualPrefetch(), target.maxPrefetch(), target.lanes(), readAheadBudget, files);
-    this.letterLimit = new LetterLimit(target.lanes(), files);
+    this.letterLimit = new DeadLetterPrefetchLimit(target.lanes(), files);
     if (target.isReplayGroup()) {
       prefetchLimit.useDeadLetterLimit(letterLimit);
     }
-    this.channelShares =
-        new LaneShares(target, consumingConnection, pollWakeUp, prefetchLimit, deliveryLimits);
-    channelShares.spreadOverChannels(channelReservation.laneChannels());
-    this.members = new GroupMembers(target.membersQueue(), consumingConnection, pollWakeUp);
+    this.channels =
+        new SubscriptionChannels(
+            target, consumingConnection, pollWakeUp, prefetchLimit, lossReporter);
+    channels.spreadOverChannels(channelReservation.laneChannels());
+    this.memberCounter =
+        new GroupMemberCounter(target.membersQueue(), consumingConnection, pollWakeUp);
   }
 
   /**
@@ -128,7 +131,8 @@ public final class RabbitSubscription
   public void open(Connection connection) {
     maxLateness = USUAL_LATENESS.plusSeconds(2L * connection.getHeartbeat());
     dryRunCheck =
-        DryRunCheck.of(target, ConsumeChannel.serverVersion(connection), membership.queueFacts());
+        DryRunSafetyCheck.of(
+            target, ConsumeChannel.serverVersion(connection), queueAccess.queueFacts());
     if (!dryRunCheck.isRefused()) {
       startConsuming(connection);
     }
@@ -140,9 +144,10 @@ public final class RabbitSubscription
       joinAndOpenChannels(connection);
       log.debug("Consuming {} for {}", target.topic(), target.group());
     } catch (IOException | ShutdownSignalException e) {
-      channelShares.all().forEach(share -> share.dropChannel("never opened"));
-      members.leave();
-      throw RabbitVerdicts.requestFailure("consume the queues of group " + target.group(), e);
+      channels.allLaneSets().forEach(share -> share.dropChannel("never opened"));
+      memberCounter.leave();
+      throw RabbitErrorClassifier.requestFailure(
+          "consume the queues of group " + target.group(), e);
     }
   }
 
@@ -161,17 +166,17 @@ public final class RabbitSubscription
   public boolean mayStayAway() {
     Connection connection = consumingConnection.awaitOpen(Duration.ZERO).orElse(null);
     return connection != null
-        && target.queues().stream().allMatch(QueueKind::keepsMessagesWithoutConsumers)
-        && GroupMembers.hasSeveralConsumers(
+        && target.queues().stream().allMatch(QueueTraits::keepsMessagesWithoutConsumers)
+        && GroupMemberCounter.hasSeveralConsumers(
             connection, oneConsumerPerLane ? target.membersQueue() : target.queue(0));
   }
 
   private void joinAndOpenChannels(Connection connection) throws IOException {
     if (oneConsumerPerLane) {
-      members.join(connection);
+      memberCounter.join(connection);
     }
-    if (members.joinFailure() == null) {
-      channelShares.openChannels(connection);
+    if (memberCounter.joinFailure() == null) {
+      channels.openChannels(connection);
     }
   }
 
@@ -194,8 +199,8 @@ public final class RabbitSubscription
     long end = elapsedNanos() + Math.max(0, timeout.toNanos());
     prefetchLimit.refreshMemoryLimit();
     releaseExcessLanes();
-    deliveryLimits.reportDropsIfLimitsFetched();
-    deletedQueues.reportEarlierDeletion();
+    lossReporter.reportDropsIfLimitsFetched();
+    deletionReporter.reportEarlierDeletion();
     List<Delivery> polled = new ArrayList<>();
     Set<Integer> reported = starvedLanes;
     starvedLanes = reported == null ? null : Set.of();
@@ -205,14 +210,14 @@ public final class RabbitSubscription
     do {
       heard = pollWakeUp.signalCount();
       reopenChannels();
-      channelShares.adaptPrefetch(
-          new PollDemand(handlersIdle, wanted, capacityOfLane, mustFlushAcks, System.nanoTime()));
+      channels.adaptPrefetch(
+          new PrefetchDemand(
+              handlersIdle, wanted, capacityOfLane, mustFlushAcks, System.nanoTime()));
       takeFromLanes(max, capacityOfLane, polled);
       // A poll may return empty only once all acknowledgements are sent, so it continues while
       // a prefetch change holds them back.
       filling =
-          polled.isEmpty()
-              && channelShares.anyChannelMatches(ConsumeChannel::isAwaitingPrefetchChange);
+          polled.isEmpty() && channels.anyChannelMatches(ConsumeChannel::isAwaitingPrefetchChange);
     } while (polled.isEmpty()
         && (filling || elapsedNanos() < end)
         && pollWakeUp.awaitSignalAfter(
@@ -225,7 +230,7 @@ public final class RabbitSubscription
    * redeliveries sends a signal.
    */
   private long nanosUntilNextCheck(long deadlineNanos) {
-    boolean acksWait = channelShares.anyChannelMatches(ConsumeChannel::hasPendingAcks);
+    boolean acksWait = channels.anyChannelMatches(ConsumeChannel::hasPendingAcks);
     return Math.min(
         deadlineNanos - elapsedNanos(),
         (acksWait ? SHORT_POLL_RECHECK_INTERVAL : POLL_RECHECK_INTERVAL).toNanos());
@@ -238,7 +243,7 @@ public final class RabbitSubscription
 
   @Override
   public Optional<String> laneLimit(int lane) {
-    ConsumeChannel channel = channelShares.channelShareOf(lane).channel();
+    ConsumeChannel channel = channels.laneSetOf(lane).channel();
     return channel == null ? Optional.empty() : channel.describeReachedLimit(lane);
   }
 
@@ -250,10 +255,10 @@ public final class RabbitSubscription
               + consumingConnection.whySendsWait().text()
               + "; check that RabbitMQ runs, can be reached and accepts the login");
     }
-    String refused = channelShares.canOpenChannels() ? members.joinFailure() : null;
+    String refused = channels.canOpenChannels() ? memberCounter.joinFailure() : null;
     return Optional.ofNullable(refused)
         .map(seen -> "the queues of the group cannot be consumed: " + seen)
-        .or(channelShares::describeFailure)
+        .or(channels::describeFailure)
         .map(
             seen ->
                 seen + "; check that they exist and have a leader (rabbitmq-queues quorum_status)");
@@ -276,13 +281,13 @@ public final class RabbitSubscription
     do {
       heard = pollWakeUp.signalCount();
       dropEndedChannels();
-      if (!channelShares.allChannelsMatch(ConsumeChannel::collectRedeliveries)) {
+      if (!channels.allChannelsMatch(ConsumeChannel::collectRedeliveries)) {
         return polled;
       }
       takeFromLanes(max, lane -> isLaneLeaving.test(lane) ? max : 0, polled);
     } while (polled.isEmpty()
         && max > 0
-        && channelShares.anyChannelMatches(channel -> channel.expectsMore(isLaneLeaving))
+        && channels.anyChannelMatches(channel -> channel.expectsMore(isLaneLeaving))
         && pollWakeUp.awaitSignalAfter(heard, SHORT_POLL_RECHECK_INTERVAL.toNanos()));
     return polled;
   }
@@ -295,7 +300,7 @@ public final class RabbitSubscription
     for (int i = 0; i < target.lanes() && polled.size() < max; i++) {
       int lane = (first + i) % target.lanes();
       int wanted = Math.min(max - polled.size(), capacityOfLane.applyAsInt(lane));
-      ConsumeChannel channel = channelShares.channelShareOf(lane).channel();
+      ConsumeChannel channel = channels.laneSetOf(lane).channel();
       if (wanted <= 0 || channel == null) {
         continue;
       }
@@ -306,7 +311,7 @@ public final class RabbitSubscription
       }
       polled.addAll(fresh);
       nextLaneToPoll = (lane + 1) % target.lanes();
-      if (channelShares.channelShareOf(lane).markAssigned(lane)) {
+      if (channels.laneSetOf(lane).markAssigned(lane)) {
         ours.add(lane);
       }
     }
@@ -327,13 +332,13 @@ public final class RabbitSubscription
     }
     if (hasTooManyChannels()) {
       dropEndedChannels();
-      revokeLanesAndCloseChannels(channelShares.all());
-      channelShares.spreadOverChannels(channelReservation.laneChannels());
+      revokeLanesAndCloseChannels(channels.allLaneSets());
+      channels.spreadOverChannels(channelReservation.laneChannels());
     }
     try {
       joinAndOpenChannels(connection.get());
-      if (channelShares.describeFailure().isEmpty()) {
-        deletedQueues.onAllQueuesConsumed();
+      if (channels.describeFailure().isEmpty()) {
+        deletionReporter.onAllQueuesConsumed();
       }
     } catch (IOException | ShutdownSignalException e) {
       handleConsumeFailure(e);
@@ -341,19 +346,19 @@ public final class RabbitSubscription
   }
 
   private boolean hasChannelsToReopen() {
-    return channelShares.canOpenChannels()
-        || (oneConsumerPerLane && members.isReadyToJoin())
+    return channels.canOpenChannels()
+        || (oneConsumerPerLane && memberCounter.isReadyToJoin())
         || hasTooManyChannels();
   }
 
   private boolean hasTooManyChannels() {
-    return channelShares.all().size() > channelReservation.laneChannels();
+    return channels.allLaneSets().size() > channelReservation.laneChannels();
   }
 
   private void dropEndedChannels() {
-    Map<LaneShare, String> ended = channelShares.endReasonsByShare();
+    Map<ChannelLaneSet, String> ended = channels.endReasonsByLaneSet();
     Set<Integer> lost = new TreeSet<>();
-    ended.keySet().forEach(share -> deletedQueues.reportDeleted(share.deletedLanes()));
+    ended.keySet().forEach(share -> deletionReporter.reportDeleted(share.deletedLanes()));
     ended.forEach((share, why) -> lost.addAll(share.dropChannel(why)));
     if (!ended.isEmpty() && warningThrottle.allows("lost")) {
       log.warn(
@@ -378,16 +383,17 @@ public final class RabbitSubscription
           "Cannot consume {} for {}, retrying: {}",
           target.topic(),
           target.group(),
-          RabbitVerdicts.describe(failure));
+          RabbitErrorClassifier.describe(failure));
     }
-    int code = RabbitVerdicts.replyCode(failure).orElse(0);
+    int code = RabbitErrorClassifier.replyCode(failure).orElse(0);
     if (code == AMQP.ACCESS_REFUSED) {
-      throw RabbitVerdicts.requestFailure("consume the queues of group " + target.group(), failure);
+      throw RabbitErrorClassifier.requestFailure(
+          "consume the queues of group " + target.group(), failure);
     }
     try {
       if (code == AMQP.NOT_FOUND) {
-        deletedQueues.reportDeleted(membership.missingLanes().get());
-        membership.recreateQueues().run();
+        deletionReporter.reportDeleted(queueAccess.missingLanes().get());
+        queueAccess.recreateQueues().run();
       }
     } catch (TransportException e) {
       if (e.verdict() == Verdict.REFUSED) {
@@ -400,20 +406,20 @@ public final class RabbitSubscription
   private void releaseExcessLanes() {
     // A member with a single channel never gives up lanes, so it need not count the members.
     revokeLanesAndCloseChannels(
-        channelShares.chooseSharesToGiveUp(
-            channelShares.all().size() > 1 ? members.pollMemberCount() : 0));
+        channels.chooseLaneSetsToGiveUp(
+            channels.allLaneSets().size() > 1 ? memberCounter.pollMemberCount() : 0));
     // Channels whose prefetch is too small are closed, and reopened at once with a larger one.
-    if (channelShares.anyChannelMatches(ConsumeChannel::needsNewChannel)) {
-      revokeLanesAndCloseChannels(channelShares.sharesMatching(ConsumeChannel::needsNewChannel));
+    if (channels.anyChannelMatches(ConsumeChannel::needsNewChannel)) {
+      revokeLanesAndCloseChannels(channels.laneSetsMatching(ConsumeChannel::needsNewChannel));
     }
     if (elapsedNanos() - lastPrefetchReviewNanos > PREFETCH_REVIEW_INTERVAL_NANOS) {
       lastPrefetchReviewNanos = elapsedNanos();
       revokeLanesAndCloseChannels(
-          channelShares.sharesMatching(ConsumeChannel::isFixedPrefetchTooSmall));
+          channels.laneSetsMatching(ConsumeChannel::isFixedPrefetchTooSmall));
     }
   }
 
-  private void revokeLanesAndCloseChannels(List<LaneShare> released) {
+  private void revokeLanesAndCloseChannels(List<ChannelLaneSet> released) {
     Set<Integer> lanes = new TreeSet<>();
     released.forEach(share -> lanes.addAll(share.assignedLanes()));
     if (!lanes.isEmpty()) {
@@ -421,13 +427,13 @@ public final class RabbitSubscription
       listener.revoking(lanes);
       isLaneLeaving = lane -> true;
     }
-    LaneShares.releaseAll(released);
+    SubscriptionChannels.releaseAll(released);
   }
 
   @Override
   public boolean accept(Delivery delivery) {
     RabbitDelivery ours = asUnsettledDelivery(delivery);
-    ConsumeChannel channel = channelShares.channelShareOf(delivery.lane()).channel();
+    ConsumeChannel channel = channels.laneSetOf(delivery.lane()).channel();
     if (ours == null || channel == null || !channel.accept(ours)) {
       return false;
     }
@@ -441,7 +447,7 @@ public final class RabbitSubscription
 
   /** The delivery, if it was received on an open channel and is not settled. */
   private @Nullable RabbitDelivery asUnsettledDelivery(Delivery delivery) {
-    ConsumeChannel channel = channelShares.channelShareOf(delivery.lane()).channel();
+    ConsumeChannel channel = channels.laneSetOf(delivery.lane()).channel();
     return channel != null
             && delivery instanceof RabbitDelivery ours
             && ours.isFromChannel(channel.name())
@@ -477,17 +483,17 @@ public final class RabbitSubscription
     closed = true;
     try {
       dropEndedChannels();
-      revokeLanesAndCloseChannels(channelShares.all());
+      revokeLanesAndCloseChannels(channels.allLaneSets());
       // Left last, so that a member that counts itself as the only one really has no competing
       // consumer.
-      members.leave();
+      memberCounter.leave();
     } finally {
       readAheadBudget.close();
       channelReservation.release();
     }
-    deliveryLimits.awaitLimitsAndReportDrops();
+    lossReporter.awaitLimitsAndReportDrops();
     if (letterLimit.settlesLetters()) {
-      deletedQueues.clearEarlierDeletion();
+      deletionReporter.clearEarlierDeletion();
     }
     log.debug("Stopped consuming {} for {}", target.topic(), target.group());
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rabbitmq.engine.send;
 
-import io.bowline.rabbitmq.engine.send.Publication.Returned;
+import io.bowline.rabbitmq.engine.send.RabbitSend.ReturnReason;
 import io.bowline.transport.Outgoing;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ final class PendingConfirms {
   private static final int WINDOW_RENEWAL_THRESHOLD = 32;
 
   private final int windowSize;
-  private final Deque<Publication> unanswered = new ArrayDeque<>();
+  private final Deque<RabbitSend> unanswered = new ArrayDeque<>();
 
   /** The unanswered messages that have not timed out. */
   private int notTimedOutCount;
@@ -40,8 +40,8 @@ final class PendingConfirms {
   private long lastConfirmNumber;
 
   /** The destination of a message, to match returned messages, which have no number. */
-  record Address(String exchange, String routingKey, @Nullable String messageId) {
-    boolean matches(Publication publication) {
+  record MessageDestination(String exchange, String routingKey, @Nullable String messageId) {
+    boolean matches(RabbitSend publication) {
       Outgoing message = publication.message();
       return exchange.equals(publication.route().exchange(message))
           && routingKey.equals(publication.route().key())
@@ -74,7 +74,7 @@ final class PendingConfirms {
    *
    * @param mustDrainChannel whether the channel is to become empty before its window is renewed
    */
-  boolean tryAdd(Publication publication, long writeSequence, boolean mustDrainChannel) {
+  boolean tryAdd(RabbitSend publication, long writeSequence, boolean mustDrainChannel) {
     if (unanswered.size() < (mustDrainChannel ? 1 : WINDOW_RENEWAL_THRESHOLD)) {
       remainingWindow = windowSize - unanswered.size();
     }
@@ -99,7 +99,7 @@ final class PendingConfirms {
   }
 
   /** Whether nothing was published after this message. */
-  boolean isLast(Publication publication) {
+  boolean isLast(RabbitSend publication) {
     return publication.confirmNumber() == lastConfirmNumber;
   }
 
@@ -112,9 +112,9 @@ final class PendingConfirms {
   }
 
   /** The oldest send in flight that has no result yet, or null. */
-  @Nullable Publication oldestAwaited() {
+  @Nullable RabbitSend oldestAwaited() {
     if (notTimedOutCount > 0) {
-      for (Publication each : unanswered) {
+      for (RabbitSend each : unanswered) {
         if (!each.isTimedOutPlaceholder()) {
           return each;
         }
@@ -127,8 +127,8 @@ final class PendingConfirms {
    * Records that the broker returned a message. Returns come before the confirm and in the order of
    * publishing, so the first match is the right one, even if an id was sent twice.
    */
-  void markReturned(Address address, Returned why) {
-    for (Publication each : unanswered) {
+  void markReturned(MessageDestination address, ReturnReason why) {
+    for (RabbitSend each : unanswered) {
       if (each.returnReason() == null && address.matches(each)) {
         each.markReturned(why);
         return;
@@ -137,11 +137,11 @@ final class PendingConfirms {
   }
 
   /** Removes and returns answered messages and placeholders: one number, or all up to it. */
-  List<Publication> removeAnswered(long confirmNumber, boolean multiple) {
-    List<Publication> answered = new ArrayList<>();
-    Iterator<Publication> all = unanswered.iterator();
+  List<RabbitSend> removeAnswered(long confirmNumber, boolean multiple) {
+    List<RabbitSend> answered = new ArrayList<>();
+    Iterator<RabbitSend> all = unanswered.iterator();
     while (all.hasNext()) {
-      Publication each = all.next();
+      RabbitSend each = all.next();
       if (each.confirmNumber() > confirmNumber) {
         break;
       }
@@ -155,10 +155,10 @@ final class PendingConfirms {
   }
 
   /** Replaces overdue messages by placeholders, and returns them, the oldest first. */
-  List<Publication> removeOverdue(Predicate<Publication> isLate) {
-    List<Publication> late = new ArrayList<>();
+  List<RabbitSend> removeOverdue(Predicate<RabbitSend> isLate) {
+    List<RabbitSend> late = new ArrayList<>();
     for (int left = unanswered.size(); left > 0; left--) {
-      Publication each = unanswered.removeFirst();
+      RabbitSend each = unanswered.removeFirst();
       boolean overdue = !each.isTimedOutPlaceholder() && isLate.test(each);
       if (overdue) {
         late.add(each);
@@ -170,13 +170,13 @@ final class PendingConfirms {
   }
 
   /** Removes everything, and returns the sends without a result in the order of publishing. */
-  List<Publication> removeAll() {
-    List<Publication> rest = removeAnswered(lastConfirmNumber, true);
-    rest.removeIf(Publication::isTimedOutPlaceholder);
+  List<RabbitSend> removeAll() {
+    List<RabbitSend> rest = removeAnswered(lastConfirmNumber, true);
+    rest.removeIf(RabbitSend::isTimedOutPlaceholder);
     return rest;
   }
 
-  private boolean decrementUnlessTimedOut(Publication publication) {
+  private boolean decrementUnlessTimedOut(RabbitSend publication) {
     boolean wasAwaited = !publication.isTimedOutPlaceholder();
     if (wasAwaited) {
       notTimedOutCount--;

@@ -6,10 +6,10 @@ import com.rabbitmq.client.AlreadyClosedException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Return;
 import com.rabbitmq.client.ShutdownSignalException;
-import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
-import io.bowline.rabbitmq.engine.send.PendingConfirms.Address;
-import io.bowline.rabbitmq.engine.send.Publication.Returned;
-import io.bowline.rabbitmq.engine.topology.RabbitMessages;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
+import io.bowline.rabbitmq.engine.send.PendingConfirms.MessageDestination;
+import io.bowline.rabbitmq.engine.send.RabbitSend.ReturnReason;
+import io.bowline.rabbitmq.engine.topology.RabbitMessageConverter;
 import io.bowline.transport.Outgoing;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -20,18 +20,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class PublishChannel {
   private final Channel channel;
-  private final PublishChannels pool;
+  private final PublishChannelPool pool;
   private final PendingConfirms pendingConfirms;
   private volatile @Nullable PublishLane lane;
   private volatile @Nullable ShutdownSignalException endReason;
 
-  private PublishChannel(Channel channel, PublishChannels pool, int window) {
+  private PublishChannel(Channel channel, PublishChannelPool pool, int window) {
     this.channel = channel;
     this.pool = pool;
     this.pendingConfirms = new PendingConfirms(window);
   }
 
-  static PublishChannel of(Channel channel, PublishChannels channelPool, int window)
+  static PublishChannel of(Channel channel, PublishChannelPool channelPool, int window)
       throws IOException {
     PublishChannel opened = new PublishChannel(channel, channelPool, window);
     channel.addReturnListener(opened::onReturn);
@@ -82,14 +82,14 @@ final class PublishChannel {
    *
    * @throws IOException if the broker may have received a part of it
    */
-  void publish(PublishLane sendingLane, Publication publication) throws IOException {
+  void publish(PublishLane sendingLane, RabbitSend publication) throws IOException {
     Outgoing message = publication.message();
     try {
       channel.basicPublish(
           publication.route().exchange(message),
           publication.route().key(),
           true,
-          RabbitMessages.toAmqpProperties(message, publication.route().headers()),
+          RabbitMessageConverter.toAmqpProperties(message, publication.route().headers()),
           message.body());
     } catch (AlreadyClosedException e) {
       // Nothing was written: the client checks that the channel is open before it writes the
@@ -100,7 +100,7 @@ final class PublishChannel {
       // Nothing was written: the client refuses names and headers that do not fit into a frame
       // before the first byte.
       sendingLane.requeueUnwritten(publication, this);
-      sendingLane.failFirstWaiting(publication, RabbitVerdicts.encodingFailure(message, e));
+      sendingLane.failFirstWaiting(publication, RabbitErrorClassifier.encodingFailure(message, e));
     }
   }
 
@@ -110,8 +110,9 @@ final class PublishChannel {
       String id = returnedMessage.getProperties().getMessageId();
       user.onReturned(
           this,
-          new Address(returnedMessage.getExchange(), returnedMessage.getRoutingKey(), id),
-          new Returned(returnedMessage.getReplyCode(), returnedMessage.getReplyText()));
+          new MessageDestination(
+              returnedMessage.getExchange(), returnedMessage.getRoutingKey(), id),
+          new ReturnReason(returnedMessage.getReplyCode(), returnedMessage.getReplyText()));
     }
   }
 
@@ -120,18 +121,20 @@ final class PublishChannel {
     if (user == null) {
       return;
     }
-    for (Publication each : user.onAcked(this, confirmNumber, multiple)) {
+    for (RabbitSend each : user.onAcked(this, confirmNumber, multiple)) {
       pool.onAnswered(each);
-      Returned returned = each.returnReason();
+      ReturnReason returned = each.returnReason();
       if (returned == null) {
         if (each.route().byTag()) {
           user.routesByTag = true;
         }
         each.confirm();
       } else if (returned.code() == AMQP.NO_ROUTE && isUnroutableByTag(each, user)) {
-        each.fail(RabbitVerdicts.unboundTagFailure(each.message()));
+        each.fail(RabbitErrorClassifier.unboundTagFailure(each.message()));
       } else {
-        each.fail(RabbitVerdicts.returnedFailure(each.message(), returned.code(), returned.text()));
+        each.fail(
+            RabbitErrorClassifier.returnedFailure(
+                each.message(), returned.code(), returned.text()));
       }
     }
   }
@@ -140,7 +143,7 @@ final class PublishChannel {
    * Whether a returned message is unroutable because of its tag, rather than because no group has a
    * queue yet. An untagged message counts only if the exchange is known to route by tags.
    */
-  private static boolean isUnroutableByTag(Publication unroutable, PublishLane lane) {
+  private static boolean isUnroutableByTag(RabbitSend unroutable, PublishLane lane) {
     return unroutable.route().byTag() || (lane.routesByTag && unroutable.message().tag() == null);
   }
 

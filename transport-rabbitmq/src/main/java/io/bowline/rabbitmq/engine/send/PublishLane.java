@@ -2,10 +2,10 @@
 package io.bowline.rabbitmq.engine.send;
 
 import com.rabbitmq.client.ShutdownSignalException;
-import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
 import io.bowline.rabbitmq.engine.names.TopicLane;
-import io.bowline.rabbitmq.engine.send.PendingConfirms.Address;
-import io.bowline.rabbitmq.engine.send.Publication.Returned;
+import io.bowline.rabbitmq.engine.send.PendingConfirms.MessageDestination;
+import io.bowline.rabbitmq.engine.send.RabbitSend.ReturnReason;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PublishLane {
   private final TopicLane name;
-  private final PublishQueue queue;
-  private final Deque<Publication> waitingSends = new ArrayDeque<>();
+  private final PublishLaneScheduler queue;
+  private final Deque<RabbitSend> waitingSends = new ArrayDeque<>();
   private @Nullable PublishChannel channel;
 
   /** When the broker last answered something ahead of this lane's sends. */
@@ -54,13 +54,13 @@ final class PublishLane {
   volatile boolean routesByTag;
 
   /** Creates the exceptions for sends that have timed out. */
-  interface Timeouts {
+  interface TimeoutFailureFactory {
     TransportException unansweredFailure(Outgoing message);
 
     TransportException unpublishedFailure(Outgoing message);
   }
 
-  PublishLane(TopicLane name, PublishQueue queue, long now) {
+  PublishLane(TopicLane name, PublishLaneScheduler queue, long now) {
     this.name = name;
     this.queue = queue;
     this.lastProgressNanos = now;
@@ -71,7 +71,7 @@ final class PublishLane {
   }
 
   /** Adds a send; false if this lane is retired or the queue is closed. */
-  synchronized boolean tryAdd(Publication publication) {
+  synchronized boolean tryAdd(RabbitSend publication) {
     if (retired || queue.isClosed()) {
       return false;
     }
@@ -93,29 +93,29 @@ final class PublishLane {
   /**
    * Called when the publishing thread takes up this scheduled lane; returns {@link #nextToWrite}.
    */
-  synchronized @Nullable Publication beginPublishing() {
+  synchronized @Nullable RabbitSend beginPublishing() {
     scheduledForPublishing = false;
     return nextToWrite();
   }
 
   /** The send that is to be written next, or null. */
-  synchronized @Nullable Publication nextToWrite() {
+  synchronized @Nullable RabbitSend nextToWrite() {
     return threadsReportingFailures > 0 || pausedForLookUp ? null : waitingSends.peekFirst();
   }
 
   /** When the oldest send without a result was accepted, if there is one. */
   synchronized OptionalLong oldestAcceptedNanos() {
-    Publication inFlight = oldestInFlight();
-    Publication oldest = inFlight == null ? waitingSends.peekFirst() : inFlight;
+    RabbitSend inFlight = oldestInFlight();
+    RabbitSend oldest = inFlight == null ? waitingSends.peekFirst() : inFlight;
     return oldest == null ? OptionalLong.empty() : OptionalLong.of(oldest.acceptedAtNanos());
   }
 
-  private @Nullable Publication oldestInFlight() {
+  private @Nullable RabbitSend oldestInFlight() {
     return channel == null ? null : channel.pendingConfirms().oldestAwaited();
   }
 
   /** Fails the first send, unless it has a result already. Those behind it continue. */
-  void failFirstWaiting(Publication first, TransportException why) {
+  void failFirstWaiting(RabbitSend first, TransportException why) {
     synchronized (this) {
       if (waitingSends.peekFirst() != first) {
         return;
@@ -137,7 +137,7 @@ final class PublishLane {
 
   /** Fails the waiting sends that were accepted up to this time. */
   void failWaitingAcceptedUpTo(long cutoffNanos, TransportException why) {
-    List<Publication> refused = new ArrayList<>();
+    List<RabbitSend> refused = new ArrayList<>();
     synchronized (this) {
       while (!waitingSends.isEmpty()
           && waitingSends.getFirst().acceptedAtNanos() - cutoffNanos <= 0) {
@@ -187,7 +187,7 @@ final class PublishLane {
    * @param othersAwaitChannel whether other lanes wait for a channel
    */
   synchronized boolean tryBeginSend(
-      Publication first,
+      RabbitSend first,
       PublishChannel sendChannel,
       long sequence,
       boolean mayCloseChannel,
@@ -211,25 +211,26 @@ final class PublishLane {
   /**
    * Undoes {@link #tryBeginSend} for a send of which no byte was written, unless it has a result.
    */
-  synchronized void requeueUnwritten(Publication last, PublishChannel sendChannel) {
+  synchronized void requeueUnwritten(RabbitSend last, PublishChannel sendChannel) {
     if (channel == sendChannel && sendChannel.pendingConfirms().withdrawLast()) {
       waitingSends.addFirst(last);
     }
   }
 
-  synchronized void onReturned(PublishChannel sendChannel, Address address, Returned why) {
+  synchronized void onReturned(
+      PublishChannel sendChannel, MessageDestination address, ReturnReason why) {
     if (channel == sendChannel) {
       sendChannel.pendingConfirms().markReturned(address, why);
     }
   }
 
   /** Removes and returns acknowledged messages, whose results the caller reports. */
-  synchronized List<Publication> onAcked(
+  synchronized List<RabbitSend> onAcked(
       PublishChannel sendChannel, long confirmNumber, boolean multiple) {
     if (channel != sendChannel) {
       return List.of();
     }
-    List<Publication> answered =
+    List<RabbitSend> answered =
         sendChannel.pendingConfirms().removeAnswered(confirmNumber, multiple);
     pipeliningAllowed |= lastWrittenAlone;
     if (!sendChannel.pendingConfirms().isFull()) {
@@ -242,8 +243,8 @@ final class PublishLane {
    * Fails and returns messages that a queue refused. The waiting ones fail without being written,
    * since each would reach the other groups now, and again at its next attempt.
    */
-  List<Publication> onNacked(PublishChannel sendChannel, long confirmNumber, boolean multiple) {
-    List<Publication> refused;
+  List<RabbitSend> onNacked(PublishChannel sendChannel, long confirmNumber, boolean multiple) {
+    List<RabbitSend> refused;
     synchronized (this) {
       if (channel != sendChannel) {
         return List.of();
@@ -251,13 +252,13 @@ final class PublishLane {
       refused = sendChannel.pendingConfirms().removeAnswered(confirmNumber, multiple);
       suspendWrites();
     }
-    reportFailures(refused, each -> RabbitVerdicts.nackFailure(each.message()));
+    reportFailures(refused, each -> RabbitErrorClassifier.nackFailure(each.message()));
     return refused;
   }
 
   /** Fails the sends in flight on a channel that has ended. Further calls have no effect. */
   void onChannelEnded(PublishChannel endedChannel, ShutdownSignalException reason) {
-    List<Publication> cut;
+    List<RabbitSend> cut;
     synchronized (this) {
       if (channel != endedChannel) {
         return;
@@ -272,10 +273,10 @@ final class PublishLane {
         cut,
         each ->
             endedChannel.pendingConfirms().isLast(each)
-                    && RabbitVerdicts.isCausedByExchange(
+                    && RabbitErrorClassifier.isCausedByExchange(
                         reason, each.route().exchange(each.message()))
-                ? RabbitVerdicts.exchangeRefusedFailure(each.message(), reason)
-                : RabbitVerdicts.channelEndedFailure(each.message(), reason));
+                ? RabbitErrorClassifier.exchangeRefusedFailure(each.message(), reason)
+                : RabbitErrorClassifier.channelEndedFailure(each.message(), reason));
   }
 
   /**
@@ -283,8 +284,9 @@ final class PublishLane {
    *
    * @param lowestAnsweredSequence the lowest sequence that was answered since the last call
    */
-  void failOverdue(long now, long lowestAnsweredSequence, long timeoutNanos, Timeouts timeouts) {
-    List<Publication> late;
+  void failOverdue(
+      long now, long lowestAnsweredSequence, long timeoutNanos, TimeoutFailureFactory timeouts) {
+    List<RabbitSend> late;
     boolean written;
     synchronized (this) {
       if (lowestAnsweredSequence < progressSequenceBound()) {
@@ -324,7 +326,7 @@ final class PublishLane {
    * progress for this lane and restarts its timeout.
    */
   private long progressSequenceBound() {
-    Publication inFlight = oldestInFlight();
+    RabbitSend inFlight = oldestInFlight();
     if (inFlight != null) {
       return inFlight.writeSequence();
     }
@@ -349,16 +351,16 @@ final class PublishLane {
    * meanwhile. That ends, because a caller that receives a failure holds back later messages.
    */
   private void reportFailures(
-      List<Publication> failed, Function<Publication, TransportException> failureFactory) {
+      List<RabbitSend> failed, Function<RabbitSend, TransportException> failureFactory) {
     boolean repeated = false;
     try {
-      for (Publication each : failed) {
+      for (RabbitSend each : failed) {
         TransportException failure = failureFactory.apply(each);
         repeated |= failure.verdict() != Verdict.REFUSED && !each.isTimedOutPlaceholder();
         each.fail(failure);
       }
     } finally {
-      for (List<Publication> behind = drainWaitingOrResume(repeated);
+      for (List<RabbitSend> behind = drainWaitingOrResume(repeated);
           !behind.isEmpty();
           behind = drainWaitingOrResume(true)) {
         behind.forEach(each -> each.fail(queue.behindFailedSendFailure(each.message())));
@@ -367,8 +369,8 @@ final class PublishLane {
   }
 
   /** Returns the waiting sends if they have to fail, and resumes the writes if there are none. */
-  private synchronized List<Publication> drainWaitingOrResume(boolean failWaiting) {
-    List<Publication> behind = failWaiting ? removeWaiting() : List.of();
+  private synchronized List<RabbitSend> drainWaitingOrResume(boolean failWaiting) {
+    List<RabbitSend> behind = failWaiting ? removeWaiting() : List.of();
     if (behind.isEmpty()) {
       threadsReportingFailures--;
       scheduleIfWaiting();
@@ -376,8 +378,8 @@ final class PublishLane {
     return behind;
   }
 
-  synchronized List<Publication> removeWaiting() {
-    List<Publication> all = new ArrayList<>(waitingSends);
+  synchronized List<RabbitSend> removeWaiting() {
+    List<RabbitSend> all = new ArrayList<>(waitingSends);
     waitingSends.clear();
     return all;
   }

@@ -3,19 +3,19 @@ package io.bowline.rabbitmq.engine.send;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownSignalException;
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
-import io.bowline.engine.UserText;
-import io.bowline.rabbitmq.engine.connect.OpenConnection;
+import io.bowline.rabbitmq.engine.connect.ConnectionWithSocket;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier.ClosedHereException;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
-import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
-import io.bowline.rabbitmq.engine.connect.RabbitVerdicts.ClosedHereException;
-import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
-import io.bowline.rabbitmq.engine.connect.VerdictRule;
+import io.bowline.rabbitmq.engine.connect.RabbitVerdictRule;
+import io.bowline.rabbitmq.engine.connect.ReconnectingConnection;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
 import io.bowline.rabbitmq.engine.topology.ExchangeType;
-import io.bowline.rabbitmq.engine.topology.RabbitTopics;
-import io.bowline.rabbitmq.engine.topology.RabbitTopics.Topic;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup.TopicLayout;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * and publishes nothing while an alarm blocks publishers. Other threads look up topics and open
  * channels, so that no lane waits for the answers that another one needs.
  */
-final class PublishLoop implements PublishChannels.Events {
+final class PublishLoop implements PublishChannelPool.ChannelListener {
   private static final Logger log = LoggerFactory.getLogger(PublishLoop.class);
   private static final Duration RETRY_DELAY = Duration.ofMillis(200);
   private static final Duration THREAD_IDLE_TIMEOUT = Duration.ofSeconds(1);
@@ -52,14 +52,14 @@ final class PublishLoop implements PublishChannels.Events {
   /** The most checks that may run at once to verify that a dead letter's replay queue exists. */
   private static final int MAX_CONCURRENT_REPLAY_QUEUE_CHECKS = 4;
 
-  private final SupervisedConnection publishingConnection;
-  private final RabbitTopics topics;
-  private final RabbitLetters deadLetterQueues;
+  private final ReconnectingConnection publishingConnection;
+  private final RabbitTopicLookup topics;
+  private final RabbitDeadLetterQueues deadLetterQueues;
   private final RabbitSettings settings;
-  private final PublishQueue queue;
-  private final WriteProgress progress;
-  private final WriteWatch writeWatch;
-  private final Refusals recentExchangeRefusals = new Refusals();
+  private final PublishLaneScheduler queue;
+  private final WriteProgressTracker progress;
+  private final StuckWriteDetector stuckWriteDetector;
+  private final ExchangeRefusalCache recentExchangeRefusals = new ExchangeRefusalCache();
   private final OncePerMinute warningThrottle = new OncePerMinute();
   private final ExecutorService channelOpenExecutor =
       Threads.newPool("bowline-rabbitmq-open", MAX_CONCURRENT_CHANNEL_OPENS, THREAD_IDLE_TIMEOUT);
@@ -68,23 +68,23 @@ final class PublishLoop implements PublishChannels.Events {
   private final ExecutorService replayQueueCheckExecutor =
       Threads.newPool(
           "bowline-rabbitmq-letters", MAX_CONCURRENT_REPLAY_QUEUE_CHECKS, THREAD_IDLE_TIMEOUT);
-  private volatile @Nullable PublishChannels channels;
+  private volatile @Nullable PublishChannelPool channels;
 
   PublishLoop(
-      SupervisedConnection publishingConnection,
-      RabbitTopics topics,
-      RabbitLetters deadLetterQueues,
+      ReconnectingConnection publishingConnection,
+      RabbitTopicLookup topics,
+      RabbitDeadLetterQueues deadLetterQueues,
       RabbitSettings settings,
-      PublishQueue queue,
-      WriteProgress progress,
-      WriteWatch writeWatch) {
+      PublishLaneScheduler queue,
+      WriteProgressTracker progress,
+      StuckWriteDetector stuckWriteDetector) {
     this.publishingConnection = publishingConnection;
     this.topics = topics;
     this.deadLetterQueues = deadLetterQueues;
     this.settings = settings;
     this.queue = queue;
     this.progress = progress;
-    this.writeWatch = writeWatch;
+    this.stuckWriteDetector = stuckWriteDetector;
   }
 
   /** Publishes until the queue is closed. */
@@ -106,21 +106,22 @@ final class PublishLoop implements PublishChannels.Events {
   }
 
   private boolean hasLanesAwaitingChannel() {
-    PublishChannels current = channels;
+    PublishChannelPool current = channels;
     return current != null && current.hasLanesAwaitingChannel();
   }
 
   /** Whether the connection that this thread writes to is open. */
   boolean isConnected() {
-    PublishChannels current = channels;
+    PublishChannelPool current = channels;
     return current != null && current.isOpen();
   }
 
   /** Ends the connection, on which a part of a message may have been written. */
   void cutConnection(Throwable why) {
-    PublishChannels broken = channels;
+    PublishChannelPool broken = channels;
     if (broken != null) {
-      publishingConnection.cutConnection(broken.openConnection(), RabbitVerdicts.describe(why));
+      publishingConnection.cutConnection(
+          broken.openConnection(), RabbitErrorClassifier.describe(why));
       broken.abandonChannels(why);
     }
   }
@@ -130,7 +131,7 @@ final class PublishLoop implements PublishChannels.Events {
    * broker's channel limit leaves room for consumers.
    */
   void enforceChannelBudget() {
-    PublishChannels current = channels;
+    PublishChannelPool current = channels;
     if (current != null && current.isOpen() && current.isOverBudget()) {
       cutConnection(
           new ClosedHereException("it has more channels than RabbitMQ's limit leaves for it"));
@@ -138,7 +139,7 @@ final class PublishLoop implements PublishChannels.Events {
   }
 
   void failSendsInFlight(Throwable why) {
-    PublishChannels last = channels;
+    PublishChannelPool last = channels;
     if (last != null) {
       last.abandonChannels(why);
     }
@@ -152,13 +153,13 @@ final class PublishLoop implements PublishChannels.Events {
       publishingConnection.awaitChange(RETRY_DELAY);
       return;
     }
-    PublishChannels open = awaitChannelPool();
+    PublishChannelPool open = awaitChannelPool();
     if (open == null) {
       return;
     }
     open.assignChannels();
     publishingConnection.writeBatch().begin();
-    writeWatch.beginWrite(System.nanoTime());
+    stuckWriteDetector.beginWrite(System.nanoTime());
     try {
       int left = MAX_MESSAGES_PER_WRITE;
       while (left > 0) {
@@ -172,19 +173,19 @@ final class PublishLoop implements PublishChannels.Events {
       try {
         publishingConnection.writeBatch().endAndFlush();
       } finally {
-        writeWatch.endWrite();
+        stuckWriteDetector.endWrite();
       }
     }
   }
 
   /** Publishes or refuses the first sends of a lane, and returns how many. */
-  private int publishLane(PublishLane lane, PublishChannels open, int maxMessages)
+  private int publishLane(PublishLane lane, PublishChannelPool open, int maxMessages)
       throws IOException {
-    Publication first = lane.beginPublishing();
+    RabbitSend first = lane.beginPublishing();
     if (first == null) {
       return 0;
     }
-    Topic topic = topics.cachedTopic(lane.name().topic());
+    TopicLayout topic = topics.cachedTopic(lane.name().topic());
     if (topic == null) {
       lane.pauseForLookUp();
       lookupExecutor.execute(() -> runLookUpAndResume(lane, topics::findTopic));
@@ -201,13 +202,13 @@ final class PublishLoop implements PublishChannels.Events {
         lane.scheduleIfWaiting();
         break;
       }
-      if (type == null && Route.needsExchangeType(first.message(), topic)) {
+      if (type == null && PublishRoute.needsExchangeType(first.message(), topic)) {
         lane.pauseForLookUp();
         lookupExecutor.execute(() -> runLookUpAndResume(lane, this::loadExchangeTypeIfUncached));
         break;
       }
       if (deadLetterQueues.needsReplayQueueCheck(first)) {
-        Publication letter = first;
+        RabbitSend letter = first;
         lane.pauseForLookUp();
         replayQueueCheckExecutor.execute(
             () -> runLookUpAndResume(lane, name -> deadLetterQueues.checkReplayQueue(letter)));
@@ -262,36 +263,36 @@ final class PublishLoop implements PublishChannels.Events {
   }
 
   private @Nullable TransportException findRefusal(
-      Publication publication, Topic topic, PublishChannels open) {
+      RabbitSend publication, TopicLayout topic, PublishChannelPool open) {
     Outgoing message = publication.message();
     if (publication.isWithdrawn()) {
-      return RabbitVerdicts.sendFailure(
-          VerdictRule.UNPUBLISHED,
+      return RabbitErrorClassifier.sendFailure(
+          RabbitVerdictRule.UNPUBLISHED,
           message,
           "was withdrawn by its relay",
           "leave it to the next relay");
     }
     String objection = publication.route().refusalReason(topic);
     if (objection != null) {
-      return RabbitVerdicts.sendFailure(
-          VerdictRule.NOT_ALLOWED, message, objection, "choose another");
+      return RabbitErrorClassifier.sendFailure(
+          RabbitVerdictRule.NOT_ALLOWED, message, objection, "choose another");
     }
-    String place = publication.route().toQueue() ? null : Route.namedQueueReplayKey(message);
+    String place = publication.route().toQueue() ? null : PublishRoute.namedQueueReplayKey(message);
     if (place != null) {
-      return RabbitVerdicts.sendFailure(
-          VerdictRule.NOT_ALLOWED,
+      return RabbitErrorClassifier.sendFailure(
+          RabbitVerdictRule.NOT_ALLOWED,
           message,
           "is the replay of a message that an existing queue got from another exchange",
           "add queue.%s=QUEUE to the address, as for its consumers"
-              .formatted(UserText.escape(place)));
+              .formatted(LogSafeText.escape(place)));
     }
     if (message.body().length > open.maxBodyBytes()) {
-      return RabbitVerdicts.tooLargeFailure(message, open.maxBodyBytes());
+      return RabbitErrorClassifier.tooLargeFailure(message, open.maxBodyBytes());
     }
     String before = recentExchangeRefusals.recentRefusal(publication.route().exchange(message));
     if (before != null) {
-      return RabbitVerdicts.sendFailure(
-          VerdictRule.REFUSED_BEFORE,
+      return RabbitErrorClassifier.sendFailure(
+          RabbitVerdictRule.REFUSED_BEFORE,
           message,
           "was not sent: " + before,
           "grant write permission on the exchange");
@@ -299,19 +300,19 @@ final class PublishLoop implements PublishChannels.Events {
     int lanes = topic.lanes();
     return message.lane() >= 0 && message.lane() < lanes
         ? null
-        : RabbitVerdicts.sendFailure(
-            VerdictRule.NO_TOPIC,
+        : RabbitErrorClassifier.sendFailure(
+            RabbitVerdictRule.NO_TOPIC,
             message,
             "names a lane that is not one of " + lanes,
             "choose one below " + lanes);
   }
 
-  private @Nullable PublishChannels awaitChannelPool() {
-    PublishChannels last = channels;
+  private @Nullable PublishChannelPool awaitChannelPool() {
+    PublishChannelPool last = channels;
     if (last != null && last.isOpen()) {
       return last;
     }
-    OpenConnection connection =
+    ConnectionWithSocket connection =
         publishingConnection.awaitOpen(RETRY_DELAY).isEmpty()
             ? null
             : publishingConnection.latestConnection();
@@ -325,8 +326,8 @@ final class PublishLoop implements PublishChannels.Events {
       }
       last.releaseLanesForNextConnection();
     }
-    PublishChannels next =
-        new PublishChannels(
+    PublishChannelPool next =
+        new PublishChannelPool(
             connection,
             settings,
             publishingConnection.budget(),
@@ -348,22 +349,22 @@ final class PublishLoop implements PublishChannels.Events {
       log.warn(
           "Cannot open a channel for publishing on {}, retrying: {}",
           settings.hostsWithPorts(),
-          RabbitVerdicts.describe(why));
+          RabbitErrorClassifier.describe(why));
     }
     publishingConnection.awaitChange(RETRY_DELAY);
   }
 
   @Override
   public void onChannelEnded(String topic, ShutdownSignalException reason) {
-    int code = RabbitVerdicts.replyCode(reason).orElse(0);
+    int code = RabbitErrorClassifier.replyCode(reason).orElse(0);
     String exchange =
-        RabbitVerdicts.isCausedByExchange(reason, RabbitNames.DEFAULT_EXCHANGE)
+        RabbitErrorClassifier.isCausedByExchange(reason, RabbitNames.DEFAULT_EXCHANGE)
             ? RabbitNames.DEFAULT_EXCHANGE
             : topic;
-    if (RabbitVerdicts.isCausedByExchange(reason, exchange)) {
+    if (RabbitErrorClassifier.isCausedByExchange(reason, exchange)) {
       if (code == AMQP.ACCESS_REFUSED) {
         recentExchangeRefusals.recordRefusal(
-            exchange, RabbitVerdicts.describe(reason), System.nanoTime());
+            exchange, RabbitErrorClassifier.describe(reason), System.nanoTime());
       } else {
         topics.evictFromCache(topic);
       }
@@ -373,7 +374,7 @@ final class PublishLoop implements PublishChannels.Events {
           "RabbitMQ at {} closed a channel for publishing to {}: {}",
           settings.hostsWithPorts(),
           topic,
-          RabbitVerdicts.describe(reason));
+          RabbitErrorClassifier.describe(reason));
     }
   }
 }

@@ -2,15 +2,15 @@
 package io.bowline.rabbitmq.engine.send;
 
 import io.bowline.engine.Threads;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier.ClosedHereException;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier.StuckWriteException;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
-import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
-import io.bowline.rabbitmq.engine.connect.RabbitVerdicts.ClosedHereException;
-import io.bowline.rabbitmq.engine.connect.RabbitVerdicts.StuckWriteException;
-import io.bowline.rabbitmq.engine.connect.SupervisedConnection;
-import io.bowline.rabbitmq.engine.connect.VerdictRule;
+import io.bowline.rabbitmq.engine.connect.RabbitVerdictRule;
+import io.bowline.rabbitmq.engine.connect.ReconnectingConnection;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
-import io.bowline.rabbitmq.engine.topology.RabbitMessages;
-import io.bowline.rabbitmq.engine.topology.RabbitTopics;
+import io.bowline.rabbitmq.engine.topology.RabbitMessageConverter;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.TransportException;
@@ -27,30 +27,30 @@ import org.jspecify.annotations.Nullable;
  * does not end, so that a blocked socket delays no result. Both timeouts count from the last
  * progress. Thread-safe.
  */
-public final class RabbitPublisher implements PublishLane.Timeouts {
+public final class RabbitPublisher implements PublishLane.TimeoutFailureFactory {
   private static final Duration DEADLINE_CHECK_INTERVAL = Duration.ofMillis(25);
 
   /** How long a write may continue after its connection has ended. */
   private static final long DISCONNECTED_WRITE_GRACE_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private final SupervisedConnection publishingConnection;
+  private final ReconnectingConnection publishingConnection;
   private final RabbitSettings settings;
   private final long sendTimeoutNanos;
-  private final Outstanding outstanding;
+  private final OutstandingSendLimit outstandingLimit;
   private final long writeTimeoutNanos;
   private final int maxBodyBytes;
-  private final PublishQueue queue;
-  private final WriteProgress progress = new WriteProgress();
-  private final WriteWatch writeWatch = new WriteWatch();
+  private final PublishLaneScheduler queue;
+  private final WriteProgressTracker progress = new WriteProgressTracker();
+  private final StuckWriteDetector stuckWriteDetector = new StuckWriteDetector();
   private final PublishLoop loop;
   private final Thread thread;
   private final ScheduledExecutorService timer;
   private volatile boolean closed;
 
   public RabbitPublisher(
-      SupervisedConnection publishingConnection,
-      RabbitTopics topics,
-      RabbitLetters letters,
+      ReconnectingConnection publishingConnection,
+      RabbitTopicLookup topics,
+      RabbitDeadLetterQueues letters,
       RabbitSettings settings) {
     this.publishingConnection = publishingConnection;
     this.settings = settings;
@@ -59,14 +59,14 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
     Duration longest = settings.confirmTimeout();
     this.sendTimeoutNanos =
         Math.max(longest.toNanos() / 2, longest.minus(DEADLINE_CHECK_INTERVAL).toNanos());
-    this.outstanding =
-        new Outstanding(settings.maxOutstandingMessages(), settings.maxOutstandingBytes());
+    this.outstandingLimit =
+        new OutstandingSendLimit(settings.maxOutstandingMessages(), settings.maxOutstandingBytes());
     this.writeTimeoutNanos = settings.writeTimeout().toNanos();
     this.maxBodyBytes = settings.maxMessageBytes();
-    this.queue = new PublishQueue(() -> publishingConnection.whySendsWait().text());
+    this.queue = new PublishLaneScheduler(() -> publishingConnection.whySendsWait().text());
     this.loop =
         new PublishLoop(
-            publishingConnection, topics, letters, settings, queue, progress, writeWatch);
+            publishingConnection, topics, letters, settings, queue, progress, stuckWriteDetector);
     this.thread = Threads.newDaemon("bowline-rabbitmq-publisher", loop::run);
     this.timer =
         Executors.newSingleThreadScheduledExecutor(
@@ -90,12 +90,12 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
     }
     long now = System.nanoTime();
     int size = message.body().length;
-    String full = outstanding.acquireOrDescribeLimit(size);
+    String full = outstandingLimit.acquireOrDescribeLimit(size);
     if (full != null
-        && !outstanding.tryAcquireReserve(size, queue.oldestAcceptedNanos(message), now)) {
-      return CompletableFuture.failedFuture(RabbitVerdicts.queueFullFailure(message, full));
+        && !outstandingLimit.tryAcquireReserve(size, queue.oldestAcceptedNanos(message), now)) {
+      return CompletableFuture.failedFuture(RabbitErrorClassifier.queueFullFailure(message, full));
     }
-    Publication publication = new Publication(message, now, outstanding, withdrawn);
+    RabbitSend publication = new RabbitSend(message, now, outstandingLimit, withdrawn);
     if (!queue.tryAdd(publication)) {
       publication.fail(closedFailure(message));
     }
@@ -106,7 +106,7 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
   /** Waits for sends in flight, at most the confirm timeout, and then fails the others. */
   public void close() {
     closed = true;
-    outstanding.awaitDrained(settings.confirmTimeout());
+    outstandingLimit.awaitDrained(settings.confirmTimeout());
     closeQueueAndFailWaiting();
     loop.failSendsInFlight(new ClosedHereException("the transport was closed"));
     // Repeated, since an unwritten send may have been put back into its lane meanwhile.
@@ -124,22 +124,22 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
     }
     if (!RabbitNames.isShortEnough(message.topic())) {
       String seen = "has a topic of more than " + RabbitNames.MAX_NAME_BYTES + " bytes";
-      return RabbitVerdicts.sendFailure(
-          VerdictRule.NO_TOPIC, message, seen, "choose a shorter one");
+      return RabbitErrorClassifier.sendFailure(
+          RabbitVerdictRule.NO_TOPIC, message, seen, "choose a shorter one");
     }
     if (message.body().length > maxBodyBytes) {
-      return RabbitVerdicts.tooLargeFailure(message, maxBodyBytes);
+      return RabbitErrorClassifier.tooLargeFailure(message, maxBodyBytes);
     }
-    String objection = RabbitMessages.refusalReason(message);
+    String objection = RabbitMessageConverter.refusalReason(message);
     return objection == null
         ? null
-        : RabbitVerdicts.sendFailure(
-            VerdictRule.NOT_ALLOWED, message, objection, "choose another name");
+        : RabbitErrorClassifier.sendFailure(
+            RabbitVerdictRule.NOT_ALLOWED, message, objection, "choose another name");
   }
 
   private static TransportException closedFailure(Outgoing message) {
-    return RabbitVerdicts.sendFailure(
-        VerdictRule.CLOSED, message, "came after the transport was closed", "open another");
+    return RabbitErrorClassifier.sendFailure(
+        RabbitVerdictRule.CLOSED, message, "came after the transport was closed", "open another");
   }
 
   /** Fails overdue sends, cuts a stuck write and enforces the channel budget. Runs periodically. */
@@ -147,9 +147,10 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
     long now = System.nanoTime();
     long answered =
         progress.takeLowestProgressSequence(
-            writeWatch.isWriting(), publishingConnection.writeBatch().writtenBytes());
-    if (answered != WriteProgress.NO_SEQUENCE || publishingConnection.blockedReason() != null) {
-      writeWatch.onProgress(now);
+            stuckWriteDetector.isWriting(), publishingConnection.writeBatch().writtenBytes());
+    if (answered != WriteProgressTracker.NO_SEQUENCE
+        || publishingConnection.blockedReason() != null) {
+      stuckWriteDetector.onProgress(now);
     }
     queue.failOverdue(now, answered, sendTimeoutNanos, this);
     cutConnectionIfWriteStuck(now);
@@ -162,22 +163,22 @@ public final class RabbitPublisher implements PublishLane.Timeouts {
    * nothing meanwhile.
    */
   private void cutConnectionIfWriteStuck(long now) {
-    if (writeWatch.isStuckFor(
+    if (stuckWriteDetector.isStuckFor(
         now, loop.isConnected() ? writeTimeoutNanos : DISCONNECTED_WRITE_GRACE_NANOS)) {
-      writeWatch.endWrite();
+      stuckWriteDetector.endWrite();
       loop.cutConnection(new StuckWriteException("a write made no progress within write.timeout"));
     }
   }
 
   @Override
   public TransportException unansweredFailure(Outgoing message) {
-    return RabbitVerdicts.confirmTimeoutFailure(
+    return RabbitErrorClassifier.confirmTimeoutFailure(
         message, settings.confirmTimeout(), publishingConnection.whySendsWait().text());
   }
 
   @Override
   public TransportException unpublishedFailure(Outgoing message) {
-    return RabbitVerdicts.neverPublishedFailure(
+    return RabbitErrorClassifier.neverPublishedFailure(
         message, settings.confirmTimeout(), publishingConnection.whySendsWait());
   }
 }

@@ -51,8 +51,8 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
     AMQP.BasicProperties original = message.getProperties();
     Map<String, Object> headers =
         new HashMap<>(Objects.requireNonNullElse(original.getHeaders(), Map.of()));
-    headers.remove(RabbitMessages.DELIVERY_COUNT_HEADER);
-    headers.remove(RabbitMessages.ACQUIRED_COUNT_HEADER);
+    headers.remove(RabbitMessageConverter.DELIVERY_COUNT_HEADER);
+    headers.remove(RabbitMessageConverter.ACQUIRED_COUNT_HEADER);
     key.ifPresent(only -> headers.remove("CC"));
     Map<String, Object> death =
         new HashMap<>(
@@ -81,7 +81,7 @@ public record DeadLetterRoute(String exchange, Optional<String> key) {
         .headers(headers)
         .expiration(null)
         .userId(null)
-        .deliveryMode(RabbitMessages.PERSISTENT_DELIVERY_MODE)
+        .deliveryMode(RabbitMessageConverter.PERSISTENT_DELIVERY_MODE)
         .build();
   }
 

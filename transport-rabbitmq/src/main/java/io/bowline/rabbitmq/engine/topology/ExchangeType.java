@@ -3,8 +3,8 @@ package io.bowline.rabbitmq.engine.topology;
 
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.ShutdownSignalException;
-import io.bowline.rabbitmq.engine.connect.Channels;
-import io.bowline.rabbitmq.engine.connect.RabbitVerdicts;
+import io.bowline.rabbitmq.engine.connect.AmqpChannels;
+import io.bowline.rabbitmq.engine.connect.RabbitErrorClassifier;
 import java.io.IOException;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -27,21 +27,22 @@ public enum ExchangeType {
    * declaration names another type first. This declaration is always refused, so it creates and
    * changes nothing.
    */
-  static ExchangeType readFromBroker(Channels channels, String exchange) {
+  static ExchangeType readFromBroker(AmqpChannels channels, String exchange) {
     Map<String, Object> invalid = Map.of("alternate-exchange", 0);
     try {
       channels.runRequestWithRawErrors(
           channel -> channel.exchangeDeclare(exchange, "topic", true, false, invalid));
       return TOPIC;
     } catch (IOException | ShutdownSignalException refused) {
-      int code = RabbitVerdicts.replyCode(refused).orElse(0);
+      int code = RabbitErrorClassifier.replyCode(refused).orElse(0);
       if (code == AMQP.ACCESS_REFUSED) {
         return UNREAD;
       }
       if (code != AMQP.PRECONDITION_FAILED) {
-        throw RabbitVerdicts.requestFailure("read the type of exchange " + exchange, refused);
+        throw RabbitErrorClassifier.requestFailure(
+            "read the type of exchange " + exchange, refused);
       }
-      String answer = RabbitVerdicts.describe(refused);
+      String answer = RabbitErrorClassifier.describe(refused);
       Matcher current = CURRENT_TYPE_PATTERN.matcher(answer);
       if (current.find()) {
         return current.group(1).equals("direct") ? DIRECT : OTHER;

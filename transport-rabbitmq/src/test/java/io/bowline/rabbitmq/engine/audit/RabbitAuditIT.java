@@ -21,10 +21,10 @@ import io.bowline.audit.Finding.Status;
 import io.bowline.audit.TopicAudit;
 import io.bowline.rabbitmq.RabbitManagement;
 import io.bowline.rabbitmq.engine.connect.RabbitSettings;
-import io.bowline.rabbitmq.engine.connect.RabbitTls;
-import io.bowline.rabbitmq.engine.connect.Version;
+import io.bowline.rabbitmq.engine.connect.RabbitTlsContexts;
+import io.bowline.rabbitmq.engine.connect.RabbitVersion;
 import io.bowline.rabbitmq.engine.names.RabbitNames;
-import io.bowline.rabbitmq.engine.topology.GroupQueues;
+import io.bowline.rabbitmq.engine.topology.GroupQueueProvisioner;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.servers.LocalRabbit;
 import io.bowline.transport.Provisioning;
@@ -162,7 +162,7 @@ final class RabbitAuditIT {
       throws Exception {
     Map<String, Object> arguments = new HashMap<>();
     arguments.put("x-queue-type", "quorum");
-    arguments.put("x-delivery-limit", GroupQueues.UNREACHABLE_DELIVERY_LIMIT);
+    arguments.put("x-delivery-limit", GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT);
     arguments.put(argument, value);
     TopicAudit audit = auditOnce(queue(true, arguments), one -> has(one, "groups", Status.PASS));
     assertEquals(Status.FAIL, status(audit, check), audit::toString);
@@ -219,7 +219,7 @@ final class RabbitAuditIT {
                 "x-queue-type",
                 "quorum",
                 "x-delivery-limit",
-                GroupQueues.UNREACHABLE_DELIVERY_LIMIT));
+                GroupQueueProvisioner.UNREACHABLE_DELIVERY_LIMIT));
     management.policy(
         name, "^" + name, "{\"max-length\":100,\"dead-letter-exchange\":\"elsewhere\"}");
     TopicAudit audit = auditOnce(name, one -> has(one, "overflow", Status.FAIL));
@@ -262,7 +262,7 @@ final class RabbitAuditIT {
     Finding version = audit(topic).finding("version");
     String number = server.origin().replaceFirst(".* ", "");
     assertEquals("RabbitMQ " + number, version.read());
-    boolean known = !KnownBug.affecting(Version.parse(number).orElseThrow()).isEmpty();
+    boolean known = !KnownBrokerBug.affecting(RabbitVersion.parse(number).orElseThrow()).isEmpty();
     assertEquals(known ? Status.FAIL : Status.PASS, version.status());
   }
 
@@ -351,7 +351,7 @@ final class RabbitAuditIT {
           RabbitSettings.of(
               Patience.config(server.address()).connectTimeout(Duration.ofSeconds(1)));
       ManagementClient client =
-          new ManagementClient(address, settings, RabbitTls.forManagement(settings));
+          new ManagementClient(address, settings, RabbitTlsContexts.forManagement(settings));
       assertThrows(HttpTimeoutException.class, () -> client.fetch("nodes"));
     } finally {
       stalled.stop(0);

@@ -2,7 +2,7 @@
 package io.bowline.rabbitmq.engine.receive;
 
 import io.bowline.message.RawMessage;
-import io.bowline.rabbitmq.engine.receive.RabbitDelivery.Content;
+import io.bowline.rabbitmq.engine.receive.RabbitDelivery.MessageContent;
 import java.util.Map;
 
 /** Deliveries to try things with. */
@@ -13,8 +13,8 @@ final class Deliveries {
   record Sample(long tag, String id, int attempt) {}
 
   static RabbitDelivery of(Sample sample) {
-    Content content =
-        new Content(
+    MessageContent content =
+        new MessageContent(
             "orders",
             0,
             null,

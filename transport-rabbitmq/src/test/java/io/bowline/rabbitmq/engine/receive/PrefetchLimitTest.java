@@ -9,16 +9,17 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.Envelope;
 import io.bowline.engine.MemoryBudget;
-import io.bowline.rabbitmq.engine.receive.PrefetchLimit.Lane;
+import io.bowline.rabbitmq.engine.receive.PrefetchLimit.LanePrefetchLimit;
 import org.junit.jupiter.api.Test;
 
 final class PrefetchLimitTest {
   private static final int MIB = 1 << 20;
-  private static final MemoryBudget.Share MEMORY = new MemoryBudget().fixedShare(32 * MIB);
+  private static final MemoryBudget.MemoryQuota MEMORY = new MemoryBudget().fixedQuota(32 * MIB);
 
-  private final PrefetchLimit limit = new PrefetchLimit(1_000, 2_000, 2, MEMORY, new SpillFiles(0));
-  private final Lane large = limit.lane(0);
-  private final Lane small = limit.lane(1);
+  private final PrefetchLimit limit =
+      new PrefetchLimit(1_000, 2_000, 2, MEMORY, new PrefetchSpillFiles(0));
+  private final LanePrefetchLimit large = limit.lane(0);
+  private final LanePrefetchLimit small = limit.lane(1);
   private final Runnable stopLarge = large::onChannelEnded;
 
   @Test
@@ -40,11 +41,11 @@ final class PrefetchLimitTest {
     MemoryBudget budget = new MemoryBudget(384 * MIB);
     PrefetchLimit shared =
         new PrefetchLimit(
-            1_000, 2_000, 8, budget.newMessageShare(32 * MIB, 16), new SpillFiles(MIB));
-    Lane lane = shared.lane(0);
+            1_000, 2_000, 8, budget.newMessageQuota(32 * MIB, 16), new PrefetchSpillFiles(MIB));
+    LanePrefetchLimit lane = shared.lane(0);
     assertEquals(2_000, lane.maxUnsettled());
 
-    budget.newMessageShare(Long.MAX_VALUE, 1).trackUsage(() -> 124 * MIB);
+    budget.newMessageQuota(Long.MAX_VALUE, 1).trackUsage(() -> 124 * MIB);
     shared.refreshMemoryLimit();
 
     assertEquals(256, lane.usualPrefetch());
@@ -83,7 +84,8 @@ final class PrefetchLimitTest {
 
   @Test
   void manyLanesWithTinyMessagesAreBoundedTogether() {
-    Lane lane = new PrefetchLimit(1_000, 2_000, 1_024, MEMORY, new SpillFiles(0)).lane(0);
+    LanePrefetchLimit lane =
+        new PrefetchLimit(1_000, 2_000, 1_024, MEMORY, new PrefetchSpillFiles(0)).lane(0);
     lane.onArrived(0);
     assertEquals(19, lane.usualPrefetch());
     assertEquals(32, lane.maxUnsettled());
@@ -91,8 +93,8 @@ final class PrefetchLimitTest {
 
   @Test
   void sizesLimitTheCollectedRedeliveriesOnlyAfterTheFilesRefusedAMessage() {
-    SpillFiles files = new SpillFiles(MIB);
-    Lane lane = new PrefetchLimit(1_000, 2_000, 2, MEMORY, files).lane(0);
+    PrefetchSpillFiles files = new PrefetchSpillFiles(MIB);
+    LanePrefetchLimit lane = new PrefetchLimit(1_000, 2_000, 2, MEMORY, files).lane(0);
     lane.recordSize(4 * MIB);
     assertEquals(4_000, lane.maxCollectedRedeliveries());
     assertEquals(1_000, lane.fixedPrefetch(true));

@@ -16,7 +16,7 @@ import io.bowline.transport.Outgoing;
 import io.bowline.transport.Subscription;
 import io.bowline.transport.SubscriptionSpec;
 import io.bowline.transport.Transport;
-import io.bowline.transport.engine.Capabilities;
+import io.bowline.transport.engine.TransportCapabilityLookup;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -57,7 +57,7 @@ final class RabbitLaneFlowIT {
     send(0, 100, 10);
     send(1, 100, 10);
     try (Subscription member = subscribe(env.transport())) {
-      assertEquals(2, Capabilities.lanePausing(member).laneCount());
+      assertEquals(2, TransportCapabilityLookup.lanePausing(member).laneCount());
       List<Delivery> first = take(member, 8, lane -> lane == 0 ? 3 : 0);
       assertTrue(member.release(first.get(7), Duration.ZERO));
       assertEquals(ids(1, 0, 100), ids(take(member, 100, lane -> lane == 0 ? 0 : 7)));
@@ -132,7 +132,7 @@ final class RabbitLaneFlowIT {
       assertTrue(take(member, 1, lane -> 1).get(0).size() > 4 << 20);
       send(1, 300, 10);
       for (int held = 0; held < 300; held++) {
-        assertEquals(Optional.empty(), Capabilities.lanePausing(member).laneLimit(1));
+        assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(1));
         take(member, 1, lane -> lane == 0 ? 0 : 1);
       }
       assertEquals(Set.of(), diary.lanes("lost"));
@@ -146,21 +146,21 @@ final class RabbitLaneFlowIT {
     try (Subscription member = subscribe(env.transport())) {
       int most = isRabbitMq3() ? 1_000 : 2_000;
       List<Delivery> held = take(member, 500, lane -> 500);
-      assertEquals(Optional.empty(), Capabilities.lanePausing(member).laneLimit(0));
+      assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(0));
       Patience.until(
           "the limit is reached",
           () -> {
             held.addAll(member.poll(500, WAIT));
-            return Capabilities.lanePausing(member).laneLimit(0).isPresent();
+            return TransportCapabilityLookup.lanePausing(member).laneLimit(0).isPresent();
           },
           held::size);
       // After some seconds without an acknowledgement it changes to the first prefetch, of 16.
       assertTrue(held.size() == most || held.size() == most + 16, "it holds " + held.size());
       assertEquals(
           String.format(Locale.ROOT, "its prefetch of %,d messages is used up", held.size()),
-          Capabilities.lanePausing(member).laneLimit(0).orElseThrow());
+          TransportCapabilityLookup.lanePausing(member).laneLimit(0).orElseThrow());
       assertTrue(member.accept(held.get(held.size() - 1)));
-      assertEquals(Optional.empty(), Capabilities.lanePausing(member).laneLimit(0));
+      assertEquals(Optional.empty(), TransportCapabilityLookup.lanePausing(member).laneLimit(0));
     }
   }
 
@@ -176,7 +176,7 @@ final class RabbitLaneFlowIT {
       take(member, 1_000, lane -> 500);
       assertEquals(
           Optional.of("its fixed prefetch of 1,000 messages is used up"),
-          Capabilities.lanePausing(member).laneLimit(0));
+          TransportCapabilityLookup.lanePausing(member).laneLimit(0));
     }
   }
 
@@ -233,13 +233,13 @@ final class RabbitLaneFlowIT {
     SubscriptionSpec oneEach = new SubscriptionSpec(env.topic(), "g", 1);
     try (Subscription member = env.transport().subscribe(oneEach, listener)) {
       take(member, 2, lane -> 1);
-      assertTrue(Capabilities.lanePausing(member).laneLimit(1).isPresent());
+      assertTrue(TransportCapabilityLookup.lanePausing(member).laneLimit(1).isPresent());
       atFirstLoss.set(
           () -> {
             delete(1);
             Patience.until(
                 "its channel has ended",
-                () -> Capabilities.lanePausing(member).laneLimit(1).isEmpty());
+                () -> TransportCapabilityLookup.lanePausing(member).laneLimit(1).isEmpty());
             env.ensure(2);
           });
       delete(0);

@@ -2,7 +2,7 @@
 package io.bowline.rabbitmq.engine.send;
 
 import io.bowline.rabbitmq.engine.names.QueueMapping;
-import io.bowline.rabbitmq.engine.topology.RabbitTopics;
+import io.bowline.rabbitmq.engine.topology.RabbitTopicLookup;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
@@ -28,16 +28,17 @@ public final class Messages {
   }
 
   /** A send that was accepted at this moment. */
-  public static Publication publication(String id, long came) {
+  public static RabbitSend publication(String id, long came) {
     return publication(message(id), came);
   }
 
-  static Publication publication(Outgoing message, long came) {
-    Outstanding outstanding = new Outstanding(10, 1000);
+  static RabbitSend publication(Outgoing message, long came) {
+    OutstandingSendLimit outstanding = new OutstandingSendLimit(10, 1000);
     outstanding.acquireOrDescribeLimit(1);
-    Publication publication = new Publication(message, came, outstanding, () -> false);
+    RabbitSend publication = new RabbitSend(message, came, outstanding, () -> false);
     publication.setRoute(
-        Route.of(message, new RabbitTopics.Topic(4, true), null, new QueueMapping(Map.of())));
+        PublishRoute.of(
+            message, new RabbitTopicLookup.TopicLayout(4, true), null, new QueueMapping(Map.of())));
     return publication;
   }
 

@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.rabbitmq.engine.send.PendingConfirms.Address;
-import io.bowline.rabbitmq.engine.send.Publication.Returned;
+import io.bowline.rabbitmq.engine.send.PendingConfirms.MessageDestination;
+import io.bowline.rabbitmq.engine.send.RabbitSend.ReturnReason;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class PendingConfirmsTest {
-  private static final Returned NO_ROUTE = new Returned(312, "NO_ROUTE");
+  private static final ReturnReason NO_ROUTE = new ReturnReason(312, "NO_ROUTE");
 
   private final PendingConfirms pending = new PendingConfirms(200);
 
@@ -76,7 +76,7 @@ final class PendingConfirmsTest {
   void aReturnMarksItsMessageBeforeTheAnswerComes() {
     addUpTo(3);
     pending.markReturned(address("m2"), NO_ROUTE);
-    List<Publication> answered = pending.removeAnswered(3, true);
+    List<RabbitSend> answered = pending.removeAnswered(3, true);
     assertNull(answered.get(0).returnReason());
     assertEquals(NO_ROUTE, answered.get(1).returnReason());
     assertNull(answered.get(2).returnReason());
@@ -95,15 +95,15 @@ final class PendingConfirmsTest {
   @Test
   void aReturnOfTheSameIdToAnotherPlaceMarksNothing() {
     assertTrue(add(Messages.publication("same", 0)));
-    pending.markReturned(new Address("orders", "4", "same"), NO_ROUTE);
-    pending.markReturned(new Address("others", "3", "same"), NO_ROUTE);
+    pending.markReturned(new MessageDestination("orders", "4", "same"), NO_ROUTE);
+    pending.markReturned(new MessageDestination("others", "3", "same"), NO_ROUTE);
     assertNull(pending.removeAnswered(1, false).get(0).returnReason());
   }
 
   @Test
   void theNumberOfAnUnpublishedMessageIsReused() {
     addUpTo(1);
-    Publication unpublished = Messages.publication("m2", 0);
+    RabbitSend unpublished = Messages.publication("m2", 0);
     assertTrue(add(unpublished));
     assertTrue(pending.withdrawLast());
     assertTrue(add(Messages.publication("m3", 0)));
@@ -121,7 +121,7 @@ final class PendingConfirmsTest {
     assertEquals(List.of("m3"), ids(pending.removeAll()));
   }
 
-  private boolean add(Publication publication) {
+  private boolean add(RabbitSend publication) {
     return pending.tryAdd(publication, 0, false);
   }
 
@@ -139,11 +139,11 @@ final class PendingConfirmsTest {
     }
   }
 
-  private static Address address(String id) {
-    return new Address("orders", "3", id);
+  private static MessageDestination address(String id) {
+    return new MessageDestination("orders", "3", id);
   }
 
-  private static List<String> ids(List<Publication> publications) {
+  private static List<String> ids(List<RabbitSend> publications) {
     return publications.stream().map(each -> each.message().messageId()).toList();
   }
 }

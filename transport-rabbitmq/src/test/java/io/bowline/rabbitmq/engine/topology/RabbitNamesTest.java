@@ -56,7 +56,7 @@ final class RabbitNamesTest {
       int expected = lanes;
       AtomicInteger questions = new AtomicInteger();
       int found =
-          RabbitTopics.countLanes(
+          RabbitTopicLookup.countLanes(
               lane -> {
                 questions.incrementAndGet();
                 return lane < expected;

@@ -5,26 +5,26 @@ import io.bowline.audit.TopicAudit;
 import io.bowline.engine.OncePerMinute;
 import io.bowline.engine.Threads;
 import io.bowline.rocketmq.engine.audit.RocketAudit;
-import io.bowline.rocketmq.engine.broker.AdminSignature;
-import io.bowline.rocketmq.engine.broker.Brokers;
-import io.bowline.rocketmq.engine.broker.GroupPositions;
-import io.bowline.rocketmq.engine.broker.GroupSetup;
-import io.bowline.rocketmq.engine.broker.LaneRecord;
-import io.bowline.rocketmq.engine.broker.LayoutRecord;
-import io.bowline.rocketmq.engine.broker.NormalTopics;
-import io.bowline.rocketmq.engine.broker.OrderedTopic;
-import io.bowline.rocketmq.engine.broker.RetryTopics;
-import io.bowline.rocketmq.engine.broker.TopicDeletion;
+import io.bowline.rocketmq.engine.broker.AdminRequestSigner;
+import io.bowline.rocketmq.engine.broker.BrokerGroupClient;
+import io.bowline.rocketmq.engine.broker.FifoTopicConfig;
+import io.bowline.rocketmq.engine.broker.GroupRetryTopics;
+import io.bowline.rocketmq.engine.broker.LaneCountRecord;
+import io.bowline.rocketmq.engine.broker.NormalTopicTracker;
+import io.bowline.rocketmq.engine.broker.OrderedGroupSetup;
+import io.bowline.rocketmq.engine.broker.QueueLayoutRecord;
+import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
+import io.bowline.rocketmq.engine.broker.RocketTopicDeleter;
 import io.bowline.rocketmq.engine.connect.QueueLayout;
 import io.bowline.rocketmq.engine.connect.RocketClient;
+import io.bowline.rocketmq.engine.connect.RocketErrorClassifier;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
-import io.bowline.rocketmq.engine.connect.RocketVerdicts;
-import io.bowline.rocketmq.engine.group.GroupNews;
-import io.bowline.rocketmq.engine.group.GroupWatch;
-import io.bowline.rocketmq.engine.group.RocketMember;
-import io.bowline.rocketmq.engine.group.WatchSchedule;
-import io.bowline.rocketmq.engine.message.RocketMessages;
-import io.bowline.rocketmq.engine.message.RocketMessages.SubscribedTopic;
+import io.bowline.rocketmq.engine.group.BrokerCheckScheduler;
+import io.bowline.rocketmq.engine.group.RetryAndLossMailbox;
+import io.bowline.rocketmq.engine.group.RetryAndLossMonitor;
+import io.bowline.rocketmq.engine.group.RocketGroupMember;
+import io.bowline.rocketmq.engine.message.RocketMessageConverter;
+import io.bowline.rocketmq.engine.message.RocketMessageConverter.SubscribedTopic;
 import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.transport.Backlog;
 import io.bowline.transport.BacklogCursor;
@@ -62,7 +62,7 @@ import org.slf4j.LoggerFactory;
  * Creates topics, groups and start positions, by the name server and the brokers' own ports. Needs
  * {@code rocketmq-tools}. Thread-safe: changes run one at a time, look-ups beside them.
  */
-final class RocketAdmin implements TopicAdmin {
+final class RocketAdmin implements RocketTopicAdmin {
   private static final Logger log = LoggerFactory.getLogger(RocketAdmin.class);
 
   /** The messages in one answer to a cursor. Few, since each may be decompressed to 4 MiB. */
@@ -73,24 +73,24 @@ final class RocketAdmin implements TopicAdmin {
   private final DefaultMQAdminExt admin;
   private final OncePerMinute warningThrottle = new OncePerMinute();
   private final Object changeLock = new Object();
-  private final WatchSchedule watchSchedule;
+  private final BrokerCheckScheduler checkScheduler;
   private boolean started;
   private boolean closed;
 
   RocketAdmin(RocketSettings settings, RocketClient client) {
     this.settings = settings;
     this.client = client;
-    watchSchedule = new WatchSchedule(client.workers());
+    checkScheduler = new BrokerCheckScheduler(client.workers());
     admin =
         new DefaultMQAdminExt(
-            new AdminSignature(client.login()), settings.connectTimeout().toMillis());
+            new AdminRequestSigner(client.login()), settings.connectTimeout().toMillis());
     admin.setNamesrvAddr(settings.nameServers().orElse(""));
     // Unique, because two admins in one process would share connections, and closing one would
     // close both.
     admin.setInstanceName("bowline-" + UUID.randomUUID());
   }
 
-  private interface Call<T> {
+  private interface AdminCall<T> {
     T run(DefaultMQAdminExt admin) throws Exception;
   }
 
@@ -98,7 +98,7 @@ final class RocketAdmin implements TopicAdmin {
    * Runs one change at a time, with the latest credentials, since a broker has the same code for
    * outdated ones and for a missing permission.
    */
-  private <T> T runExclusiveChange(String operation, Call<T> call) {
+  private <T> T runExclusiveChange(String operation, AdminCall<T> call) {
     synchronized (changeLock) {
       client.login().renewAndWait();
       return runRequest(operation, call);
@@ -116,7 +116,7 @@ final class RocketAdmin implements TopicAdmin {
     }
   }
 
-  private <T> T runRequest(String operation, Call<T> call) {
+  private <T> T runRequest(String operation, AdminCall<T> call) {
     try {
       ensureStarted(operation);
       return callWithLoginRetry(call);
@@ -133,12 +133,12 @@ final class RocketAdmin implements TopicAdmin {
   }
 
   /** Repeats a refused call once, if there are new credentials. */
-  private <T> T callWithLoginRetry(Call<T> call) throws Exception {
+  private <T> T callWithLoginRetry(AdminCall<T> call) throws Exception {
     Credentials used = client.login().currentCredentials();
     try {
       return callWithFailover(call);
     } catch (MQBrokerException e) {
-      Brokers.rethrowUnlessForbidden(e);
+      RocketBrokerLookup.rethrowUnlessForbidden(e);
       if (!client.login().renewRefusedCredentials(used).join()) {
         throw e;
       }
@@ -150,7 +150,7 @@ final class RocketAdmin implements TopicAdmin {
    * Runs an admin call, and repeats it once for each further name server if connecting fails.
    * RocketMQ's client switches to the next name server only at the next call.
    */
-  private <T> T callWithFailover(Call<T> call) throws Exception {
+  private <T> T callWithFailover(AdminCall<T> call) throws Exception {
     int servers = settings.nameServers().orElse("").split(";").length;
     for (int tried = 1; ; tried++) {
       try {
@@ -169,20 +169,23 @@ final class RocketAdmin implements TopicAdmin {
         verdict,
         "%s by name server %s failed: %s"
             .formatted(
-                operation, settings.nameServers().orElse(""), RocketVerdicts.describe(cause)),
+                operation,
+                settings.nameServers().orElse(""),
+                RocketErrorClassifier.describe(cause)),
         cause);
   }
 
   @Override
   public OptionalInt storedLaneCount(String topic) {
     return runRequest(
-        "Asking for the lanes of " + topic, admin -> LaneRecord.readLaneCount(admin, topic));
+        "Asking for the lanes of " + topic, admin -> LaneCountRecord.readLaneCount(admin, topic));
   }
 
   @Override
   public QueueLayout storedLayout(String topic) {
     return runRequest(
-        "Asking for the recorded masters of " + topic, admin -> LayoutRecord.read(admin, topic));
+        "Asking for the recorded masters of " + topic,
+        admin -> QueueLayoutRecord.read(admin, topic));
   }
 
   @Override
@@ -190,7 +193,7 @@ final class RocketAdmin implements TopicAdmin {
     runRequest(
         "Recording the masters of " + topic,
         admin -> {
-          LayoutRecord.write(admin, topic, layout);
+          QueueLayoutRecord.write(admin, topic, layout);
           return true;
         });
   }
@@ -199,7 +202,7 @@ final class RocketAdmin implements TopicAdmin {
   public Optional<QueueLayout> registeredLayout(String topic) {
     return runRequest(
         "Asking for the masters of " + topic,
-        admin -> LayoutRecord.fetchLiveWritableLayout(admin, topic));
+        admin -> QueueLayoutRecord.fetchLiveWritableLayout(admin, topic));
   }
 
   @Override
@@ -222,7 +225,7 @@ final class RocketAdmin implements TopicAdmin {
     runExclusiveChange(
         "Deleting topic " + topic,
         admin -> {
-          TopicDeletion.deleteWithGroups(admin, clusterMasters(admin), topic, groups);
+          RocketTopicDeleter.deleteWithGroups(admin, clusterMasters(admin), topic, groups);
           return true;
         });
   }
@@ -231,39 +234,42 @@ final class RocketAdmin implements TopicAdmin {
   private Provisioning describeProvisioning(DefaultMQAdminExt admin, TopicSpec spec, Mode mode)
       throws Exception {
     String topic = RocketNames.toBrokerTopic(spec.topic());
-    TopicProvision provision = new TopicProvision(admin, spec, mode);
-    Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
+    RocketTopicComparison provision = new RocketTopicComparison(admin, spec, mode);
+    Collection<BrokerData> brokers = RocketBrokerLookup.brokersOfTopic(admin, topic);
     if (brokers.isEmpty()) {
       return provision.describeNewTopic(clusterMasters(admin));
     }
-    int lanes = LaneRecord.readLaneCount(admin, topic).orElse(settings.defaultLanes());
+    int lanes = LaneCountRecord.readLaneCount(admin, topic).orElse(settings.defaultLanes());
     return provision.describeExistingTopic(
-        lanes, Brokers.availableMasters(brokers), Brokers.namesWithoutMaster(brokers));
+        lanes,
+        RocketBrokerLookup.availableMasters(brokers),
+        RocketBrokerLookup.namesWithoutMaster(brokers));
   }
 
   private boolean ensureTopic(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
-    Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
+    Collection<BrokerData> brokers = RocketBrokerLookup.brokersOfTopic(admin, topic);
     Map<String, TopicConfig> found = new LinkedHashMap<>();
-    for (String master : brokers.isEmpty() ? Set.<String>of() : Brokers.availableMasters(brokers)) {
+    for (String master :
+        brokers.isEmpty() ? Set.<String>of() : RocketBrokerLookup.availableMasters(brokers)) {
       TopicConfig config = admin.examineTopicConfig(master, topic);
-      OrderedTopic.requireFifo(config);
+      FifoTopicConfig.requireFifo(config);
       found.put(master, config);
     }
     // The number of lanes is written first, so that a client which sees the topic sees its
     // lanes.
-    LaneRecord.writeToNameServers(admin, topic, lanes);
+    LaneCountRecord.writeToNameServers(admin, topic, lanes);
     for (Map.Entry<String, TopicConfig> one : found.entrySet()) {
-      if (LaneRecord.decodeFromFlags(one.getValue().getTopicSysFlag()).isEmpty()) {
+      if (LaneCountRecord.decodeFromFlags(one.getValue().getTopicSysFlag()).isEmpty()) {
         admin.createAndUpdateTopicConfig(
-            one.getKey(), OrderedTopic.withLanes(one.getValue(), lanes));
+            one.getKey(), FifoTopicConfig.withLanes(one.getValue(), lanes));
       }
     }
     if (brokers.isEmpty()) {
       createTopic(admin, topic, lanes);
     } else {
-      QueueLayout recorded = LayoutRecord.read(admin, topic);
+      QueueLayout recorded = QueueLayoutRecord.read(admin, topic);
       if (!recorded.queuesByMaster().isEmpty()) {
-        LayoutRecord.write(admin, topic, recorded); // for name servers that lack it
+        QueueLayoutRecord.write(admin, topic, recorded); // for name servers that lack it
       }
     }
     return true;
@@ -271,24 +277,25 @@ final class RocketAdmin implements TopicAdmin {
 
   private void createTopic(DefaultMQAdminExt admin, String topic, int lanes) throws Exception {
     Set<String> masters = clusterMasters(admin);
-    if (!LayoutRecord.read(admin, topic).queuesByMaster().isEmpty()) {
+    if (!QueueLayoutRecord.read(admin, topic).queuesByMaster().isEmpty()) {
       // Clears the layout record left by a deleted topic of the same name.
-      LayoutRecord.write(admin, topic, QueueLayout.NONE);
+      QueueLayoutRecord.write(admin, topic, QueueLayout.NONE);
     }
     for (String master : masters) {
       admin.createAndUpdateTopicConfig(
-          master, OrderedTopic.newConfig(topic, settings.queuesPerBroker(), lanes));
+          master, FifoTopicConfig.newConfig(topic, settings.queuesPerBroker(), lanes));
     }
     // Waits until all masters have registered the topic: a proxy that is asked earlier would
     // spread the lanes over only some of them.
     long end = System.nanoTime() + settings.connectTimeout().toNanos();
-    while (Brokers.ofTopic(admin, topic).size() < masters.size() && System.nanoTime() - end < 0) {
+    while (RocketBrokerLookup.brokersOfTopic(admin, topic).size() < masters.size()
+        && System.nanoTime() - end < 0) {
       RocketClient.pauseBeforeRetry();
     }
   }
 
   private Set<String> clusterMasters(DefaultMQAdminExt admin) throws Exception {
-    return Brokers.mastersOfCluster(admin, settings.cluster());
+    return RocketBrokerLookup.mastersOfCluster(admin, settings.cluster());
   }
 
   /** The topics with a stored number of lanes. */
@@ -298,9 +305,9 @@ final class RocketAdmin implements TopicAdmin {
         "Listing the topics",
         admin -> {
           Set<String> recorded =
-              LaneRecord.recordedTopics(
+              LaneCountRecord.recordedTopics(
                   admin,
-                  Brokers.availableMasters(
+                  RocketBrokerLookup.availableMasters(
                       admin.examineBrokerClusterInfo().getBrokerAddrTable().values()));
           return admin.fetchAllTopicList().getTopicList().stream()
               .filter(recorded::contains)
@@ -331,7 +338,7 @@ final class RocketAdmin implements TopicAdmin {
           try {
             return prepareGroupAtMasters(admin, topic, group)::contains;
           } catch (MQBrokerException e) {
-            Brokers.rethrowUnlessForbidden(e);
+            RocketBrokerLookup.rethrowUnlessForbidden(e);
             log.warn(
                 "Whether group {} keeps order and starts with the oldest message of topic {} cannot"
                     + " be verified: {}. Grant Get on both and List on Group:*, or create the"
@@ -350,23 +357,24 @@ final class RocketAdmin implements TopicAdmin {
    */
   private List<String> prepareGroupAtMasters(DefaultMQAdminExt admin, String topic, String group)
       throws Exception {
-    Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
+    Collection<BrokerData> brokers = RocketBrokerLookup.brokersOfTopic(admin, topic);
     if (brokers.isEmpty()) {
       return List.of();
     }
     Map<String, SubscriptionGroupConfig> differing =
-        new GroupSetup(admin, group).ensureGroup(Brokers.mastersOfSameClusters(admin, brokers));
+        new OrderedGroupSetup(admin, group)
+            .ensureGroup(RocketBrokerLookup.mastersOfSameClusters(admin, brokers));
     boolean normal = false;
-    for (String master : Brokers.availableMasters(brokers)) {
-      new GroupPositions(admin, master).ensureOldestStartPositions(topic, group);
+    for (String master : RocketBrokerLookup.availableMasters(brokers)) {
+      new BrokerGroupClient(admin, master).ensureOldestStartPositions(topic, group);
       normal |=
-          OrderedTopic.messageTypeOf(admin.examineTopicConfig(master, topic))
-              .equals(NormalTopics.TYPE);
+          FifoTopicConfig.messageTypeOf(admin.examineTopicConfig(master, topic))
+              .equals(NormalTopicTracker.TYPE);
     }
-    MissingPromises.describe(topic, normal, group, differing)
+    MissingGuaranteeWarning.describe(topic, normal, group, differing)
         .filter(warningThrottle::allows)
         .ifPresent(line -> log.warn("{}", line));
-    List<String> headless = Brokers.namesWithoutMaster(brokers);
+    List<String> headless = RocketBrokerLookup.namesWithoutMaster(brokers);
     if (!headless.isEmpty()) {
       log.warn(
           "Brokers {} of topic {} have no master. The members of group {} read them when they are"
@@ -386,17 +394,18 @@ final class RocketAdmin implements TopicAdmin {
     return runExclusiveChange(
         "Storing the start of group " + group + " in topic " + topic,
         admin ->
-            new FirstPositions(admin, topic, group)
+            new StartPositionWriter(admin, topic, group)
                 .storeStartIfNewGroup(requireBrokers(topic), startTime));
   }
 
   @Override
-  public void startGroupWatch(RocketMember member, RocketMessages messages, GroupNews news) {
+  public void startRetryAndLossMonitor(
+      RocketGroupMember member, RocketMessageConverter messages, RetryAndLossMailbox news) {
     String topic = RocketNames.toBrokerTopic(member.topic().name());
     String group = RocketNames.toBrokerGroup(member.group());
-    RetryTopics topics =
-        runRequest("Watching group " + group, admin -> new RetryTopics(admin, topic, group));
-    new GroupWatch(topics, member, messages, news, watchSchedule).start();
+    GroupRetryTopics topics =
+        runRequest("Watching group " + group, admin -> new GroupRetryTopics(admin, topic, group));
+    new RetryAndLossMonitor(topics, member, messages, news, checkScheduler).start();
   }
 
   @Override
@@ -407,9 +416,9 @@ final class RocketAdmin implements TopicAdmin {
         runRequest(
             "Counting what is left of topic " + asked + " for group " + reader,
             admin ->
-                new GroupBacklog(admin, asked, reader)
+                new RocketBacklogQuery(admin, asked, reader)
                     .fetchBacklog(
-                        LayoutRecord.requireAllRecordedBrokers(
+                        QueueLayoutRecord.requireAllRecordedBrokers(
                             admin, asked, requireBrokers(asked))));
     return new Backlog(
         topic, group, left.messages(), left.lanes(), left.quality(), left.age(), left.heldBack());
@@ -417,12 +426,12 @@ final class RocketAdmin implements TopicAdmin {
 
   @Override
   public Optional<BacklogCursor> openCursor(
-      SubscribedTopic topic, String group, RocketMessages messages) {
+      SubscribedTopic topic, String group, RocketMessageConverter messages) {
     String asked = RocketNames.toBrokerTopic(topic.name());
     String reader = RocketNames.toBrokerGroup(group);
     String what = "Reading what is left of topic " + asked + " for group " + reader;
-    RocketCursor cursor =
-        new RocketCursor(
+    RocketBacklogCursor cursor =
+        new RocketBacklogCursor(
             topic,
             messages,
             (queue, offset) -> runRequest(what, admin -> queue.read(offset, CURSOR_PAGE_SIZE)));
@@ -431,7 +440,8 @@ final class RocketAdmin implements TopicAdmin {
         admin ->
             cursor.open(
                 admin,
-                LayoutRecord.requireAllRecordedBrokers(admin, asked, Brokers.ofTopic(admin, asked)),
+                QueueLayoutRecord.requireAllRecordedBrokers(
+                    admin, asked, RocketBrokerLookup.brokersOfTopic(admin, asked)),
                 reader));
   }
 
@@ -443,8 +453,9 @@ final class RocketAdmin implements TopicAdmin {
         "Listing the groups of topic " + asked,
         admin -> {
           Set<String> groups = new TreeSet<>();
-          for (String master : Brokers.requireMasters(Brokers.ofTopic(admin, asked))) {
-            Brokers.internalApi(admin)
+          for (String master :
+              RocketBrokerLookup.requireMasters(RocketBrokerLookup.brokersOfTopic(admin, asked))) {
+            RocketBrokerLookup.internalApi(admin)
                 .queryTopicConsumeByWho(master, asked, settings.connectTimeout().toMillis())
                 .getGroupList()
                 .forEach(name -> groups.add(RocketNames.fromBrokerName(name)));
@@ -465,7 +476,7 @@ final class RocketAdmin implements TopicAdmin {
                   .map(Long::valueOf)
                   .ifPresent(limits::add);
             } catch (MQBrokerException e) {
-              Brokers.rethrowUnlessForbidden(e);
+              RocketBrokerLookup.rethrowUnlessForbidden(e);
             }
           }
           return limits.build().min();
@@ -521,7 +532,7 @@ final class RocketAdmin implements TopicAdmin {
 
   /** The brokers of a topic that must exist. */
   private Collection<BrokerData> requireBrokers(String topic) throws Exception {
-    Collection<BrokerData> brokers = Brokers.ofTopic(admin, topic);
+    Collection<BrokerData> brokers = RocketBrokerLookup.brokersOfTopic(admin, topic);
     if (brokers.isEmpty()) {
       throw new TransportException(
           Verdict.REFUSED,

@@ -4,8 +4,8 @@ package io.bowline.rocketmq.engine.audit;
 import io.bowline.audit.Durability;
 import io.bowline.audit.Fact;
 import io.bowline.audit.TopicAudit;
-import io.bowline.rocketmq.engine.broker.Brokers;
-import io.bowline.rocketmq.engine.broker.OrderedTopic;
+import io.bowline.rocketmq.engine.broker.FifoTopicConfig;
+import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
 import io.bowline.transport.TransportException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,17 +21,17 @@ public final class RocketAudit {
   private RocketAudit() {}
 
   /** Findings about the brokers; UNVERIFIABLE if one refuses to report its settings. */
-  public static TopicAudit auditTopic(String topic, Supplier<List<BrokerFacts>> brokerLookup) {
-    Fact<List<BrokerFacts>> brokers = fetchUnlessRefused(brokerLookup);
+  public static TopicAudit auditTopic(String topic, Supplier<List<RocketBrokerInfo>> brokerLookup) {
+    Fact<List<RocketBrokerInfo>> brokers = fetchUnlessRefused(brokerLookup);
     return new TopicAudit(
         topic,
-        brokers.value().map(BrokerFindings::durability).orElse(Durability.UNVERIFIED),
-        brokers.then(all -> Fact.of(BrokerFindings.retentionOf(all))),
-        new BrokerFindings(topic, brokers).checkAll());
+        brokers.value().map(RocketBrokerChecks::durability).orElse(Durability.UNVERIFIED),
+        brokers.then(all -> Fact.of(RocketBrokerChecks.retentionOf(all))),
+        new RocketBrokerChecks(topic, brokers).checkAll());
   }
 
-  private static Fact<List<BrokerFacts>> fetchUnlessRefused(
-      Supplier<List<BrokerFacts>> brokerLookup) {
+  private static Fact<List<RocketBrokerInfo>> fetchUnlessRefused(
+      Supplier<List<RocketBrokerInfo>> brokerLookup) {
     try {
       return Fact.of(brokerLookup.get());
     } catch (TransportException e) {
@@ -44,20 +44,20 @@ public final class RocketAudit {
     }
   }
 
-  public static List<BrokerFacts> readBrokerFacts(
+  public static List<RocketBrokerInfo> readBrokerFacts(
       DefaultMQAdminExt admin, String topic, Collection<BrokerData> brokers) throws Exception {
-    List<BrokerFacts> facts = new ArrayList<>();
-    Controllers controllers = new Controllers(admin);
+    List<RocketBrokerInfo> facts = new ArrayList<>();
+    ControllerSettingsReader controllers = new ControllerSettingsReader(admin);
     for (BrokerData broker : brokers) {
-      String master = Brokers.requireMaster(broker);
+      String master = RocketBrokerLookup.requireMaster(broker);
       Properties settings = admin.getBrokerConfig(master);
       facts.add(
-          new BrokerFacts(
+          new RocketBrokerInfo(
               broker.getBrokerName(),
               broker.getBrokerAddrs().size(),
               settings,
               controllers.allowsUncleanElection(settings),
-              OrderedTopic.messageTypeOf(admin.examineTopicConfig(master, topic))));
+              FifoTopicConfig.messageTypeOf(admin.examineTopicConfig(master, topic))));
     }
     return facts;
   }

@@ -22,18 +22,18 @@ final class NameServerRecords {
 
   /** The value at one name server; empty text if it has none. */
   static String read(DefaultMQAdminExt admin, String namespace, String topic) throws Exception {
-    return Brokers.lookUpOptional(
+    return RocketBrokerLookup.lookUpOptional(
             ResponseCode.QUERY_NOT_FOUND,
             () ->
-                Brokers.internalApi(admin)
-                    .getKVConfigValue(namespace, topic, Brokers.REQUEST_TIMEOUT_MILLIS))
+                RocketBrokerLookup.internalApi(admin)
+                    .getKVConfigValue(namespace, topic, RocketBrokerLookup.REQUEST_TIMEOUT_MILLIS))
         .orElse("");
   }
 
   /** Writes the record to each name server that answers; at least one must. */
   static void write(DefaultMQAdminExt admin, String namespace, String topic, String value)
       throws Exception {
-    MQClientAPIImpl api = Brokers.internalApi(admin);
+    MQClientAPIImpl api = RocketBrokerLookup.internalApi(admin);
     List<String> servers = api.getNameServerAddressList();
     TransportException last = null;
     int written = 0;
@@ -71,7 +71,7 @@ final class NameServerRecords {
             .invokeSync(
                 server,
                 RemotingCommand.createRequestCommand(RequestCode.PUT_KV_CONFIG, header),
-                Brokers.REQUEST_TIMEOUT_MILLIS);
+                RocketBrokerLookup.REQUEST_TIMEOUT_MILLIS);
     if (answer.getCode() != ResponseCode.SUCCESS) {
       throw new TransportException(
           Verdict.REFUSED, "answer " + answer.getCode() + " " + answer.getRemark());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.connect;
 
-import io.bowline.engine.Causes;
+import io.bowline.engine.CauseChain;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.io.IOException;
@@ -71,16 +71,17 @@ final class CertificateCheck {
 
   /** Why a handshake failed, as a clause whose subject is the proxy. */
   static String describeHandshakeFailure(Throwable failure) {
-    Throwable expired = Causes.find(failure, CertificateExpiredException.class).orElse(null);
+    Throwable expired = CauseChain.find(failure, CertificateExpiredException.class).orElse(null);
     if (expired != null) {
       return "has a certificate that expired (" + expired.getMessage() + "): renew it there";
     }
-    Throwable early = Causes.find(failure, CertificateNotYetValidException.class).orElse(null);
+    Throwable early = CauseChain.find(failure, CertificateNotYetValidException.class).orElse(null);
     if (early != null) {
       return "has a certificate that is not valid yet (" + early.getMessage() + ")";
     }
-    if (RocketVerdicts.isCertificateRejected(failure)) {
-      CertificateException other = Causes.find(failure, CertificateException.class).orElse(null);
+    if (RocketErrorClassifier.isCertificateRejected(failure)) {
+      CertificateException other =
+          CauseChain.find(failure, CertificateException.class).orElse(null);
       String text = String.valueOf((other == null ? failure : other).getMessage());
       return text.contains("certification path") || text.contains("trustAnchors")
           ? "has a certificate of an authority that is not trusted here ("

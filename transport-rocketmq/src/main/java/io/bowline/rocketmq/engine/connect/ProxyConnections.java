@@ -25,7 +25,7 @@ public final class ProxyConnections {
    */
   private static final long MIN_RECONNECT_INTERVAL_NANOS = 1_000_000_000;
 
-  private final Channels channels;
+  private final GrpcChannelFactory channelFactory;
   private final Map<ProxyAddress, Connection> connectionsByProxy = new HashMap<>();
   private boolean closed;
 
@@ -82,8 +82,8 @@ public final class ProxyConnections {
     }
   }
 
-  ProxyConnections(Channels channels) {
-    this.channels = channels;
+  ProxyConnections(GrpcChannelFactory channelFactory) {
+    this.channelFactory = channelFactory;
   }
 
   /** The connection for the next request. Throws REFUSED after {@link #close}. */
@@ -104,7 +104,7 @@ public final class ProxyConnections {
     }
     dropUnusable();
     int turn = last == null ? 0 : last.firstAddressIndex + 1;
-    Connection next = new Connection(channels.open(proxy.endpoints, turn), turn);
+    Connection next = new Connection(channelFactory.open(proxy.endpoints, turn), turn);
     connectionsByProxy.put(proxy, next);
     return next;
   }

@@ -32,8 +32,8 @@ public final class ProxySessions {
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(10);
   private static final Duration UNREGISTER_TIMEOUT = Duration.ofSeconds(1);
 
-  private final ProxyCalls calls;
-  private final Workers workers;
+  private final ProxyRpcClient calls;
+  private final RocketExecutors workers;
   private final Settings clientSettings;
   private final Duration requestTimeout;
   private final Map<ProxyAddress, Session> sessions = new HashMap<>();
@@ -45,7 +45,10 @@ public final class ProxySessions {
    * @param requestTimeout how long a proxy may take to answer
    */
   public ProxySessions(
-      ProxyCalls calls, Workers workers, Settings clientSettings, Duration requestTimeout) {
+      ProxyRpcClient calls,
+      RocketExecutors workers,
+      Settings clientSettings,
+      Duration requestTimeout) {
     this.calls = calls;
     this.workers = workers;
     this.clientSettings = clientSettings;
@@ -63,9 +66,9 @@ public final class ProxySessions {
 
   /** Passes on the failure of a registration only if the proxy was not reached. */
   public static CompletableFuture<Settings> ignoreRefusal(Throwable failure) {
-    return RocketVerdicts.isUnavailable(failure)
-            || RocketVerdicts.isDeadlineExceeded(failure)
-            || RocketVerdicts.unwrap(failure) instanceof TransportException
+    return RocketErrorClassifier.isUnavailable(failure)
+            || RocketErrorClassifier.isDeadlineExceeded(failure)
+            || RocketErrorClassifier.unwrap(failure) instanceof TransportException
         ? CompletableFuture.failedFuture(failure)
         : CompletableFuture.completedFuture(Settings.getDefaultInstance());
   }
@@ -174,7 +177,7 @@ public final class ProxySessions {
       failSession(
           status.isOk()
               ? Status.ABORTED.withDescription("the proxy ended the session")
-              : RocketVerdicts.withExplanation(status, proxy));
+              : RocketErrorClassifier.withExplanation(status, proxy));
     }
 
     private void replyNotImplemented(TelemetryCommand.Builder reply) {
@@ -202,10 +205,10 @@ public final class ProxySessions {
       }
       var unused =
           calls
-              .call(proxy, Rpc.HEARTBEAT, request.build(), requestTimeout)
+              .call(proxy, ProxyRpcMethod.HEARTBEAT, request.build(), requestTimeout)
               .whenComplete(
                   (answer, failure) -> {
-                    if (failure != null && RocketVerdicts.isClientUnknownToProxy(failure)) {
+                    if (failure != null && RocketErrorClassifier.isClientUnknownToProxy(failure)) {
                       end();
                     }
                   });
@@ -219,7 +222,8 @@ public final class ProxySessions {
         request.setGroup(clientSettings.getSubscription().getGroup());
       }
       return calls
-          .call(proxy, Rpc.NOTIFY_CLIENT_TERMINATION, request.build(), UNREGISTER_TIMEOUT)
+          .call(
+              proxy, ProxyRpcMethod.NOTIFY_CLIENT_TERMINATION, request.build(), UNREGISTER_TIMEOUT)
           .exceptionally(failure -> List.of());
     }
 

@@ -62,7 +62,7 @@ public record QueueLayout(Map<String, Integer> queuesByMaster, boolean hasProxyP
   }
 
   /** Selects the queue of a message group as the proxy's SendMessageQueueSelector does. */
-  private Queue queueSelectedByProxy(String messageGroup) {
+  private MasterQueue queueSelectedByProxy(String messageGroup) {
     return queueAt(
         new TreeMap<>(queuesByMaster),
         Hashing.consistentHash(messageGroup.hashCode(), queueCount()));
@@ -72,13 +72,13 @@ public record QueueLayout(Map<String, Integer> queuesByMaster, boolean hasProxyP
     return queuesByMaster.values().stream().mapToInt(Integer::intValue).sum();
   }
 
-  private record Queue(String master, int number) {}
+  private record MasterQueue(String master, int number) {}
 
-  private static Queue queueAt(Map<String, Integer> masters, int index) {
+  private static MasterQueue queueAt(Map<String, Integer> masters, int index) {
     int left = index;
     for (Map.Entry<String, Integer> master : masters.entrySet()) {
       if (left < master.getValue()) {
-        return new Queue(master.getKey(), left);
+        return new MasterQueue(master.getKey(), left);
       }
       left -= master.getValue();
     }

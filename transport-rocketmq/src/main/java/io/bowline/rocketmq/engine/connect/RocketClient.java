@@ -41,21 +41,21 @@ public final class RocketClient {
 
   private final RocketSettings settings;
   private final ClientServiceProvider serviceProvider = loadServiceProvider();
-  private final Workers workers = new Workers();
+  private final RocketExecutors workers = new RocketExecutors();
   private final ProxyAddress configuredProxyAddress;
-  private final Login login;
+  private final RocketCredentialsCache login;
   private final ProxyConnections sendingConnections;
-  private final SharedConnections consumingConnections;
-  private final ProxyCalls calls;
+  private final ProxyConnectionPool consumingConnections;
+  private final ProxyRpcClient rpcClient;
 
   public RocketClient(RocketSettings settings) {
     this.settings = settings;
     configuredProxyAddress = new ProxyAddress(new Endpoints(settings.endpoints()));
-    login = new Login(settings, workers);
-    Channels channels = new Channels(settings, workers);
+    login = new RocketCredentialsCache(settings, workers);
+    GrpcChannelFactory channels = new GrpcChannelFactory(settings, workers);
     sendingConnections = new ProxyConnections(channels);
-    consumingConnections = new SharedConnections(channels);
-    calls = new ProxyCalls(settings, login, sendingConnections);
+    consumingConnections = new ProxyConnectionPool(channels);
+    rpcClient = new ProxyRpcClient(settings, login, sendingConnections);
   }
 
   /**
@@ -81,20 +81,20 @@ public final class RocketClient {
     return settings;
   }
 
-  public Workers workers() {
+  public RocketExecutors workers() {
     return workers;
   }
 
-  public Login login() {
+  public RocketCredentialsCache login() {
     return login;
   }
 
   /** Returns the client through which sends and look-ups make their signed requests to proxies. */
-  public ProxyCalls calls() {
-    return calls;
+  public ProxyRpcClient rpcClient() {
+    return rpcClient;
   }
 
-  public SharedConnections consumingConnections() {
+  public ProxyConnectionPool consumingConnections() {
     return consumingConnections;
   }
 
@@ -129,25 +129,25 @@ public final class RocketClient {
     try {
       probeProxy();
     } catch (TransportException e) {
-      Throwable cause = RocketVerdicts.unwrap(e.getCause() == null ? e : e.getCause());
+      Throwable cause = RocketErrorClassifier.unwrap(e.getCause() == null ? e : e.getCause());
       if (cause instanceof LinkageError unfit) {
-        throw ClientJar.incompatibleJarFailure(unfit);
+        throw RocketClientJarCheck.incompatibleJarFailure(unfit);
       }
-      if (RocketVerdicts.isLoginRefused(cause)) {
+      if (RocketErrorClassifier.isLoginRefused(cause)) {
         throw new TransportException(
             Verdict.REFUSED,
             "RocketMQ at %s does not accept these credentials: %s"
-                .formatted(settings.endpoints(), RocketVerdicts.describe(cause)),
+                .formatted(settings.endpoints(), RocketErrorClassifier.describe(cause)),
             cause);
       }
-      if (!RocketVerdicts.isAnswerFromProxy(cause)) {
+      if (!RocketErrorClassifier.isAnswerFromProxy(cause)) {
         throw new TransportException(
             Verdict.UNKNOWN,
             "No RocketMQ proxy answered at %s within %s (%s, TLS %s); the address must name the"
                     .formatted(
                         settings.endpoints(),
                         Durations.format(settings.connectTimeout()),
-                        RocketVerdicts.describe(cause),
+                        RocketErrorClassifier.describe(cause),
                         settings.sslEnabled() ? "on: ssl=false turns it off" : "off")
                 + " gRPC port of a proxy, 8081 by default",
             e);
@@ -164,7 +164,7 @@ public final class RocketClient {
     try {
       topicExists(PROBE_TOPIC);
     } catch (TransportException e) {
-      if (e.getCause() == null || !RocketVerdicts.isDeniedByGrpcStatus(e.getCause())) {
+      if (e.getCause() == null || !RocketErrorClassifier.isDeniedByGrpcStatus(e.getCause())) {
         throw e;
       }
       HeartbeatRequest request =
@@ -172,7 +172,11 @@ public final class RocketClient {
       awaitRequest(
           "checking the credentials",
           () ->
-              calls.call(configuredProxyAddress, Rpc.HEARTBEAT, request, settings.lookupTimeout()));
+              rpcClient.call(
+                  configuredProxyAddress,
+                  ProxyRpcMethod.HEARTBEAT,
+                  request,
+                  settings.lookupTimeout()));
     }
   }
 
@@ -194,7 +198,7 @@ public final class RocketClient {
           "asking " + host + " for its certificate",
           () -> CompletableFuture.runAsync(handshake, workers.blockingExecutor));
     } catch (TransportException e) {
-      Throwable cause = RocketVerdicts.unwrap(e.getCause() == null ? e : e.getCause());
+      Throwable cause = RocketErrorClassifier.unwrap(e.getCause() == null ? e : e.getCause());
       if (cause instanceof TransportException refused) {
         throw refused;
       }
@@ -203,20 +207,20 @@ public final class RocketClient {
   }
 
   /** Asks a proxy for the masters of a topic. */
-  public CompletableFuture<Route> fetchRoute(String topic) {
+  public CompletableFuture<ProxyTopicRoute> fetchRoute(String topic) {
     return fetchRoute(topic, settings.namespace());
   }
 
-  private CompletableFuture<Route> fetchRoute(String topic, String namespace) {
+  private CompletableFuture<ProxyTopicRoute> fetchRoute(String topic, String namespace) {
     QueryRouteRequest request =
         QueryRouteRequest.newBuilder()
             .setTopic(Resource.newBuilder().setResourceNamespace(namespace).setName(topic))
             .setEndpoints(configuredProxyAddress.endpoints.toProtobuf())
             .build();
-    return calls
+    return rpcClient
         .inNamespace(namespace)
-        .call(configuredProxyAddress, Rpc.QUERY_ROUTE, request, settings.lookupTimeout())
-        .thenApply(answers -> Route.of(answers.get(0).getMessageQueuesList()));
+        .call(configuredProxyAddress, ProxyRpcMethod.QUERY_ROUTE, request, settings.lookupTimeout())
+        .thenApply(answers -> ProxyTopicRoute.of(answers.get(0).getMessageQueuesList()));
   }
 
   /** Whether a topic exists. Throws as {@link #awaitRequest}. */
@@ -229,7 +233,7 @@ public final class RocketClient {
       awaitRequest("asking for topic " + topic, () -> fetchRoute(topic, namespace));
       return true;
     } catch (TransportException e) {
-      if (e.getCause() != null && RocketVerdicts.isNotFound(e.getCause())) {
+      if (e.getCause() != null && RocketErrorClassifier.isNotFound(e.getCause())) {
         return false;
       }
       throw e;
@@ -247,7 +251,7 @@ public final class RocketClient {
       try {
         return request.get().get(end - System.nanoTime(), TimeUnit.NANOSECONDS);
       } catch (ExecutionException e) {
-        if (!RocketVerdicts.isDeadlineExceeded(e) || System.nanoTime() - end >= 0) {
+        if (!RocketErrorClassifier.isDeadlineExceeded(e) || System.nanoTime() - end >= 0) {
           throw requestFailure(operation, e);
         }
         log.debug("No answer yet when {}, retrying", operation, e);
@@ -262,9 +266,9 @@ public final class RocketClient {
 
   private TransportException requestFailure(String operation, Throwable cause) {
     return new TransportException(
-        RocketVerdicts.verdictOf(cause, false),
+        RocketErrorClassifier.verdictOf(cause, false),
         "RocketMQ at %s: %s failed: %s"
-            .formatted(settings.endpoints(), operation, RocketVerdicts.describe(cause)),
+            .formatted(settings.endpoints(), operation, RocketErrorClassifier.describe(cause)),
         cause);
   }
 

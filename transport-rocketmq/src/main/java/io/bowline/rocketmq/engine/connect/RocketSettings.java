@@ -2,7 +2,7 @@
 package io.bowline.rocketmq.engine.connect;
 
 import io.bowline.engine.Durations;
-import io.bowline.engine.TypedText;
+import io.bowline.engine.SettingTextCleaner;
 import io.bowline.transport.BrokerAddress;
 import io.bowline.transport.BrokerEvents;
 import io.bowline.transport.Credentials;
@@ -110,7 +110,8 @@ public final class RocketSettings {
                 + new TreeSet<>(DEFAULTS.keySet()));
       }
     }
-    return new RocketSettings(config.properties(TypedText.cleanValues(config.properties())));
+    return new RocketSettings(
+        config.properties(SettingTextCleaner.cleanValues(config.properties())));
   }
 
   /** The proxies in the client's format: {@code host:port;host:port}. */

@@ -14,17 +14,17 @@ import apache.rocketmq.v2.ReceiveMessageRequest;
 import apache.rocketmq.v2.Resource;
 import apache.rocketmq.v2.Settings;
 import apache.rocketmq.v2.SubscriptionEntry;
-import io.bowline.rocketmq.engine.broker.GroupSetup;
+import io.bowline.rocketmq.engine.broker.OrderedGroupSetup;
+import io.bowline.rocketmq.engine.connect.GrpcMessageConverter;
 import io.bowline.rocketmq.engine.connect.ProxyAddress;
-import io.bowline.rocketmq.engine.connect.ProxyCalls;
 import io.bowline.rocketmq.engine.connect.ProxyConnections;
+import io.bowline.rocketmq.engine.connect.ProxyRpcClient;
+import io.bowline.rocketmq.engine.connect.ProxyRpcMethod;
 import io.bowline.rocketmq.engine.connect.ProxySessions;
+import io.bowline.rocketmq.engine.connect.ProxyTopicRoute;
 import io.bowline.rocketmq.engine.connect.RocketClient;
+import io.bowline.rocketmq.engine.connect.RocketErrorClassifier;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
-import io.bowline.rocketmq.engine.connect.RocketVerdicts;
-import io.bowline.rocketmq.engine.connect.Route;
-import io.bowline.rocketmq.engine.connect.Rpc;
-import io.bowline.rocketmq.engine.connect.WireMessages;
 import io.bowline.rocketmq.engine.message.MessagePosition;
 import io.bowline.rocketmq.engine.message.RocketTags;
 import io.bowline.transport.TagFilter;
@@ -54,7 +54,7 @@ public final class ProxyConsumer {
   private final Resource group;
   private final FilterExpression filter;
   private final ProxyConnections connections;
-  private final ProxyCalls calls;
+  private final ProxyRpcClient rpcClient;
   private final ProxySessions sessions;
 
   /** Creates a member, which must be closed. Topic and group are RocketMQ's own names. */
@@ -72,24 +72,24 @@ public final class ProxyConsumer {
     announced
         .getSubscriptionBuilder()
         .setGroup(this.group)
-        .setLongPollingTimeout(WireMessages.toProtoDuration(settings.longPollTimeout()))
+        .setLongPollingTimeout(GrpcMessageConverter.toProtoDuration(settings.longPollTimeout()))
         .addSubscriptions(
             SubscriptionEntry.newBuilder().setTopic(this.topic).setExpression(filter));
     // The group's own settings replace the order and the limit of attempts that are set here.
     // But a proxy reads those from any one master, and if that is down, its defaults would
     // deliver without order and with a limit of attempts.
     announced.getSubscriptionBuilder().setFifo(true);
-    announced.getBackoffPolicyBuilder().setMaxAttempts(GroupSetup.UNREACHABLE_RETRY_LIMIT);
+    announced.getBackoffPolicyBuilder().setMaxAttempts(OrderedGroupSetup.UNREACHABLE_RETRY_LIMIT);
     connections = client.consumingConnections().acquire();
-    calls = new ProxyCalls(settings, client.login(), connections);
-    sessions = new ProxySessions(calls, client.workers(), announced.build(), REQUEST_TIMEOUT);
+    rpcClient = new ProxyRpcClient(settings, client.login(), connections);
+    sessions = new ProxySessions(rpcClient, client.workers(), announced.build(), REQUEST_TIMEOUT);
   }
 
   /**
    * Registers at the proxies of a route; one must accept. Throws as {@link
    * RocketClient#awaitRequest}.
    */
-  public void join(Route route) {
+  public void join(ProxyTopicRoute route) {
     TransportException last = null;
     for (ProxyAddress proxy : Set.copyOf(route.proxiesByMaster().values())) {
       try {
@@ -112,7 +112,7 @@ public final class ProxyConsumer {
             () -> sessions.ensureRegistered(proxy));
         return;
       } catch (TransportException e) {
-        if (tried == MAX_JOIN_ATTEMPTS || !RocketVerdicts.isGroupMissing(e)) {
+        if (tried == MAX_JOIN_ATTEMPTS || !RocketErrorClassifier.isGroupMissing(e)) {
           throw e;
         }
         RocketClient.pauseBeforeRetry();
@@ -129,11 +129,13 @@ public final class ProxyConsumer {
             .setMessageQueue(from)
             .setFilterExpression(filter)
             .setBatchSize(maxMessages)
-            .setLongPollingTimeout(WireMessages.toProtoDuration(await))
-            .setInvisibleDuration(WireMessages.toProtoDuration(client.settings().invisibleTime()))
+            .setLongPollingTimeout(GrpcMessageConverter.toProtoDuration(await))
+            .setInvisibleDuration(
+                GrpcMessageConverter.toProtoDuration(client.settings().invisibleTime()))
             .build();
-    return registerAndCall(ProxyAddress.of(from), Rpc.RECEIVE, request, await.plus(REQUEST_TIMEOUT))
-        .thenApply(answers -> WireMessages.decodeMessages(answers, from));
+    return registerAndCall(
+            ProxyAddress.of(from), ProxyRpcMethod.RECEIVE, request, await.plus(REQUEST_TIMEOUT))
+        .thenApply(answers -> GrpcMessageConverter.decodeMessages(answers, from));
   }
 
   /**
@@ -148,11 +150,11 @@ public final class ProxyConsumer {
             request
                 .addEntriesBuilder()
                 .setMessageId(view.getMessageId().toString())
-                .setReceiptHandle(WireMessages.receiptHandle(view)));
+                .setReceiptHandle(GrpcMessageConverter.receiptHandle(view)));
     var answered =
         registerAndCall(
-            WireMessages.deliveringProxy(views.get(0)),
-            Rpc.ACKNOWLEDGE,
+            GrpcMessageConverter.deliveringProxy(views.get(0)),
+            ProxyRpcMethod.ACKNOWLEDGE,
             request.build(),
             REQUEST_TIMEOUT);
     if (views.size() == 1) {
@@ -163,7 +165,7 @@ public final class ProxyConsumer {
             .thenApply(answers -> acknowledgedReceiptHandles(answers.get(0)))
             .exceptionallyCompose(
                 failure ->
-                    RocketVerdicts.isAnswerFromProxy(failure)
+                    RocketErrorClassifier.isAnswerFromProxy(failure)
                         ? CompletableFuture.completedFuture(Set.of())
                         : CompletableFuture.failedFuture(failure));
     return views.stream()
@@ -180,7 +182,7 @@ public final class ProxyConsumer {
 
   private CompletableFuture<Void> acknowledgeUnlessConfirmed(
       Set<String> acknowledgedHandles, MessageView view) {
-    return acknowledgedHandles.contains(WireMessages.receiptHandle(view))
+    return acknowledgedHandles.contains(GrpcMessageConverter.receiptHandle(view))
         ? CompletableFuture.completedFuture(null)
         : acknowledge(List.of(view)).get(0);
   }
@@ -192,17 +194,17 @@ public final class ProxyConsumer {
             .setGroup(group)
             .setTopic(topic)
             .setMessageId(view.getMessageId().toString())
-            .setReceiptHandle(WireMessages.receiptHandle(view))
-            .setInvisibleDuration(WireMessages.toProtoDuration(invisibleTime))
+            .setReceiptHandle(GrpcMessageConverter.receiptHandle(view))
+            .setInvisibleDuration(GrpcMessageConverter.toProtoDuration(invisibleTime))
             .build();
     return registerAndCall(
-            WireMessages.deliveringProxy(view),
-            Rpc.CHANGE_INVISIBLE_DURATION,
+            GrpcMessageConverter.deliveringProxy(view),
+            ProxyRpcMethod.CHANGE_INVISIBLE_DURATION,
             request,
             REQUEST_TIMEOUT)
         .thenAccept(
             answers ->
-                WireMessages.replaceReceiptHandle(
+                GrpcMessageConverter.replaceReceiptHandle(
                     view, MessagePosition.correctRenewedHandle(answers.get(0).getReceiptHandle())));
   }
 
@@ -211,14 +213,14 @@ public final class ProxyConsumer {
    * members that it knows, and forgets them when it restarts.
    */
   private <Q, A> CompletableFuture<List<A>> registerAndCall(
-      ProxyAddress proxy, Rpc<Q, A> rpc, Q request, Duration timeout) {
+      ProxyAddress proxy, ProxyRpcMethod<Q, A> rpc, Q request, Duration timeout) {
     return sessions
         .ensureRegistered(proxy)
         .exceptionallyCompose(ProxySessions::ignoreRefusal)
-        .thenCompose(registered -> calls.call(proxy, rpc, request, timeout))
+        .thenCompose(registered -> rpcClient.call(proxy, rpc, request, timeout))
         .whenComplete(
             (answers, failure) -> {
-              if (failure != null && RocketVerdicts.isClientUnknownToProxy(failure)) {
+              if (failure != null && RocketErrorClassifier.isClientUnknownToProxy(failure)) {
                 sessions.endSession(proxy);
               }
             });
@@ -226,8 +228,8 @@ public final class ProxyConsumer {
 
   /** Whether no later receive can succeed after this failure. */
   public boolean isFatal(Throwable cause) {
-    return RocketVerdicts.isFatalForReceiving(cause)
-        && !(RocketVerdicts.isLoginRefused(cause) && client.login().isRenewable());
+    return RocketErrorClassifier.isFatalForReceiving(cause)
+        && !(RocketErrorClassifier.isLoginRefused(cause) && client.login().isRenewable());
   }
 
   /** Leaves the group. Called once. */

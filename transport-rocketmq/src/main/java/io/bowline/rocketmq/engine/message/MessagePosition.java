@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.message;
 
-import io.bowline.rocketmq.engine.connect.WireMessages;
+import io.bowline.rocketmq.engine.connect.GrpcMessageConverter;
 import java.util.regex.Pattern;
 import org.apache.rocketmq.client.apis.message.MessageView;
 
@@ -27,7 +27,7 @@ public record MessagePosition(String queue, long offset, String messageId) {
    * @param groupOffset the group's position in the queue when the broker read it. For a message of
    *     a retry topic, or with another handle format, its own offset
    */
-  public record Popped(
+  public record ReceiptHandleInfo(
       MessagePosition position, String popTime, boolean ordered, long groupOffset) {}
 
   /** The topic kind in the handles of messages that are not from a retry topic. */
@@ -46,14 +46,14 @@ public record MessagePosition(String queue, long offset, String messageId) {
    * Reads the receipt handle: start offset, pop time, invisible time, revive queue, topic kind,
    * broker, queue, offset. A message with another handle format gets a position of its own.
    */
-  public static Popped fromReceiptHandle(MessageView view) {
+  public static ReceiptHandleInfo fromReceiptHandle(MessageView view) {
     String id = view.getMessageId().toString();
-    String handle = WireMessages.receiptHandle(view);
+    String handle = GrpcMessageConverter.receiptHandle(view);
     String[] parts = handle.split(" ", -1);
     if (parts.length < 8
         || !QUEUE_NUMBER_PATTERN.matcher(parts[6]).matches()
         || !OFFSET_PATTERN.matcher(parts[7]).matches()) {
-      return new Popped(new MessagePosition(id, 0, id), handle, false, 0);
+      return new ReceiptHandleInfo(new MessagePosition(id, 0, id), handle, false, 0);
     }
     boolean retry = !parts[4].equals(NON_RETRY_TOPIC_KIND);
     // A retry topic has the same queue numbers and offsets as its topic.
@@ -61,7 +61,7 @@ public record MessagePosition(String queue, long offset, String messageId) {
     long offset = Long.parseLong(parts[7]);
     long from =
         retry || !OFFSET_PATTERN.matcher(parts[0]).matches() ? offset : Long.parseLong(parts[0]);
-    return new Popped(
+    return new ReceiptHandleInfo(
         new MessagePosition(queue, offset, id),
         parts[1],
         parts[3].equals(ORDERED_GROUP_REVIVE_QUEUE_ID),

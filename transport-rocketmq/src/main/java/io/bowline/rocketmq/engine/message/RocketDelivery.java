@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param topic as the subscription named it
  * @param lane from the message group
  * @param headers as the producer set them; unmodifiable
- * @param properties what else the message has: see {@link RocketMessages}
+ * @param properties what else the message has: see {@link RocketMessageConverter}
  * @param size of body, key and headers, in bytes
  * @param orderKey the key, or the queue for {@link #withQueueAsOrderKey}
  */

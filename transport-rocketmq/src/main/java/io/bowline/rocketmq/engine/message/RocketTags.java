@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.rocketmq.engine.message;
 
+import io.bowline.engine.LogSafeText;
 import io.bowline.engine.ReplayGroups;
-import io.bowline.engine.UserText;
 import io.bowline.message.DeadLetterHeaders;
 import io.bowline.message.StampCodec;
 import io.bowline.transport.Outgoing;
@@ -42,7 +42,7 @@ public final class RocketTags {
     }
     throw TransportException.ofMessage(
         "%s was not sent: RocketMQ allows no | and no control character in a tag, but it is '%s'; choose another"
-            .formatted(message, UserText.escape(tag)),
+            .formatted(message, LogSafeText.escape(tag)),
         null);
   }
 
@@ -63,7 +63,7 @@ public final class RocketTags {
   static boolean isTagInherited(Outgoing message) {
     return message
             .raw()
-            .filter(raw -> raw.properties().containsKey(RocketMessages.TAG_PROPERTY))
+            .filter(raw -> raw.properties().containsKey(RocketMessageConverter.TAG_PROPERTY))
             .isPresent()
         && !message.copiesTagHeader();
   }

@@ -3,14 +3,14 @@ package io.bowline.rocketmq.engine.receive;
 
 import io.bowline.message.StampCodec;
 import io.bowline.message.Watermark;
-import io.bowline.rocketmq.engine.broker.QueueLosses;
-import io.bowline.rocketmq.engine.group.GroupNews;
-import io.bowline.rocketmq.engine.group.RocketMember;
+import io.bowline.rocketmq.engine.broker.RocketMessageLosses;
+import io.bowline.rocketmq.engine.group.RetryAndLossMailbox;
+import io.bowline.rocketmq.engine.group.RocketGroupMember;
 import io.bowline.rocketmq.engine.message.MessagePosition;
 import io.bowline.rocketmq.engine.message.RocketDelivery;
-import io.bowline.rocketmq.engine.message.RocketMessages;
-import io.bowline.rocketmq.engine.receive.UnsettledMessages.Held;
-import io.bowline.rocketmq.engine.receive.UnsettledMessages.State;
+import io.bowline.rocketmq.engine.message.RocketMessageConverter;
+import io.bowline.rocketmq.engine.receive.UnsettledMessageTracker.LeasedMessage;
+import io.bowline.rocketmq.engine.receive.UnsettledMessageTracker.MessageState;
 import io.bowline.transport.Delivery;
 import io.bowline.transport.LaneListener;
 import io.bowline.transport.LanePausing;
@@ -45,15 +45,15 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   private static final String RETRY_TOPIC_BLOCKED_REASON =
       "its RocketMQ retry topic delivers nothing more until its batch is settled";
 
-  private final RocketMember member;
-  private final Receivers receivers;
-  private final Intake intakeLimits;
-  private final GroupNews groupWatchMailbox;
+  private final RocketGroupMember member;
+  private final LongPollReceiver receiver;
+  private final RocketReceiveLimits receiveLimits;
+  private final RetryAndLossMailbox retryAndLossMailbox;
   private final LaneListener laneListener;
-  private final RocketMessages messageConverter;
-  private final UnsettledMessages heldMessages = new UnsettledMessages();
-  private final InvisibleLeases<Held> leases;
-  private final Settlements settlements;
+  private final RocketMessageConverter messageConverter;
+  private final UnsettledMessageTracker heldMessages = new UnsettledMessageTracker();
+  private final MessageLeaseTracker<LeasedMessage> leases;
+  private final AckAndRenewalSender ackAndRenewalSender;
   private boolean lanesAssigned;
 
   /** The held messages that are not accepted. */
@@ -87,25 +87,25 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   private boolean closed;
 
   public RocketSubscription(
-      RocketMember member,
-      Receivers receivers,
-      Intake intakeLimits,
-      GroupNews groupWatchMailbox,
-      RocketMessages messageConverter,
+      RocketGroupMember member,
+      LongPollReceiver receiver,
+      RocketReceiveLimits receiveLimits,
+      RetryAndLossMailbox retryAndLossMailbox,
+      RocketMessageConverter messageConverter,
       LaneListener laneListener) {
     this.member = member;
-    this.receivers = receivers;
-    this.intakeLimits = intakeLimits;
-    this.groupWatchMailbox = groupWatchMailbox;
+    this.receiver = receiver;
+    this.receiveLimits = receiveLimits;
+    this.retryAndLossMailbox = retryAndLossMailbox;
     this.messageConverter = messageConverter;
     this.laneListener = laneListener;
-    leases = new InvisibleLeases<>(member.invisibleTime());
-    settlements = new Settlements(member, heldMessages, leases);
+    leases = new MessageLeaseTracker<>(member.invisibleTime());
+    ackAndRenewalSender = new AckAndRenewalSender(member, heldMessages, leases);
   }
 
   public void start() {
     updateDemand(0);
-    intakeLimits.memory().trackUsage(heldMessages.undelivered()::bytes);
+    receiveLimits.memory().trackUsage(heldMessages.undelivered()::bytes);
     log.info("Reading {} with {}", member.topicAndGroup(), member.invisibleTime());
   }
 
@@ -125,9 +125,9 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       deliveries = handOut(max, capacityOfLane);
     }
     if (deliveries.isEmpty()) {
-      settlements.awaitAcks();
+      ackAndRenewalSender.awaitAcks();
     } else {
-      settlements.awaitAcksIfTooMany();
+      ackAndRenewalSender.awaitAcksIfTooMany();
     }
     throwFatalFailureIfEmpty(deliveries);
     return deliveries;
@@ -143,7 +143,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   }
 
   private void throwFatalFailureIfEmpty(List<Delivery> deliveries) {
-    TransportException broken = receivers.fatalFailure();
+    TransportException broken = receiver.fatalFailure();
     if (broken != null && deliveries.isEmpty()) {
       throw broken;
     }
@@ -153,17 +153,18 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   private boolean awaitMessageOrRenewal(IntUnaryOperator capacityOfLane, long deadlineNanos) {
     long now = System.nanoTime();
     long left = deadlineNanos - now;
-    if (left <= 0 || receivers.fatalFailure() != null || Thread.currentThread().isInterrupted()) {
+    if (left <= 0 || receiver.fatalFailure() != null || Thread.currentThread().isInterrupted()) {
       return false;
     }
-    long ready = groupWatchMailbox.retryBatch().hasNext(capacityOfLane) ? 0 : Long.MAX_VALUE;
+    long ready = retryAndLossMailbox.retryBatch().hasNext(capacityOfLane) ? 0 : Long.MAX_VALUE;
     if (heldMessages.undelivered().size() > 0) {
-      ready = Math.min(ready, UndeliveredMessages.LANE_STALLED_AFTER.toNanos());
+      ready = Math.min(ready, UndeliveredMessageBuffer.LANE_STALLED_AFTER.toNanos());
     }
     long due = Math.min(ready, leases.nanosUntilNextRenewal(now));
     try {
-      long wait = Math.max(1, Math.min(left, Math.min(due, settlements.nanosUntilAckRetry(now))));
-      Receivers.Batch batch = receivers.pollBatch(wait);
+      long wait =
+          Math.max(1, Math.min(left, Math.min(due, ackAndRenewalSender.nanosUntilAckRetry(now))));
+      LongPollReceiver.ReceivedBatch batch = receiver.pollBatch(wait);
       if (batch != null) {
         registerBatch(batch);
       }
@@ -180,14 +181,14 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    */
   private void processPendingWork() {
     reportLosses();
-    removeFromUnsettledCount(settlements.processAnswers());
-    for (Receivers.Batch batch = receivers.pollBatch();
+    removeFromUnsettledCount(ackAndRenewalSender.processAnswers());
+    for (LongPollReceiver.ReceivedBatch batch = receiver.pollBatch();
         batch != null;
-        batch = receivers.pollBatch()) {
+        batch = receiver.pollBatch()) {
       registerBatch(batch);
     }
     long now = System.nanoTime();
-    for (Held lost : leases.removeExpiredOrFailed(now)) {
+    for (LeasedMessage lost : leases.removeExpiredOrFailed(now)) {
       member.warnOncePerMinute(
           "lost",
           "{} at {} will be redelivered: its lease of {} expired without a renewal",
@@ -196,15 +197,15 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
           member.invisibleTime());
       endLeases(heldMessages.onLeaseLost(lost));
     }
-    settlements.renewDueLeases(now);
-    settlements.retryAcksIfDue(now);
-    settlements.sendAcks();
+    ackAndRenewalSender.renewDueLeases(now);
+    ackAndRenewalSender.retryAcksIfDue(now);
+    ackAndRenewalSender.sendAcks();
   }
 
   private void reportLosses() {
-    for (Loss loss = groupWatchMailbox.pollLoss();
+    for (Loss loss = retryAndLossMailbox.pollLoss();
         loss != null;
-        loss = groupWatchMailbox.pollLoss()) {
+        loss = retryAndLossMailbox.pollLoss()) {
       reportLossOnce(loss);
     }
   }
@@ -219,12 +220,12 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     }
   }
 
-  private void registerBatch(Receivers.Batch batch) {
-    List<Held> accepted = new ArrayList<>();
+  private void registerBatch(LongPollReceiver.ReceivedBatch batch) {
+    List<LeasedMessage> accepted = new ArrayList<>();
     Set<String> queues = new HashSet<>();
     receivedSinceLastDemand += batch.views().size();
     for (MessageView view : batch.views()) {
-      MessagePosition.Popped popped = MessagePosition.fromReceiptHandle(view);
+      MessagePosition.ReceiptHandleInfo popped = MessagePosition.fromReceiptHandle(view);
       if (allDeliveriesOrdered && !popped.ordered()) {
         allDeliveriesOrdered = false;
         member.repairGroupInBackground();
@@ -239,23 +240,23 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       if (view.getMessageGroup().isEmpty()) {
         read = orderUngroupedMessage(read, popped);
       }
-      UnsettledMessages.Arrival arrival =
+      UnsettledMessageTracker.ReceiveOutcome arrival =
           heldMessages.addReceived(popped, view, read, batch.receivedAtNanos());
-      Held held = heldMessages.findAt(popped.position());
+      LeasedMessage held = heldMessages.findAt(popped.position());
       if (held == null) {
         throw new IllegalStateException("Not held after its arrival: " + popped.position());
       }
       leases.startLease(held, batch.receivedAtNanos());
-      if (arrival != UnsettledMessages.Arrival.KNOWN) {
+      if (arrival != UnsettledMessageTracker.ReceiveOutcome.KNOWN) {
         unsettledCount++;
       }
-      if (held.state == State.ACCEPTED) {
+      if (held.state == MessageState.ACCEPTED) {
         accepted.add(held);
       }
     }
     endLeases(heldMessages.dropSuperseded());
     removeFromUnsettledCount(accepted);
-    accepted.forEach(settlements::acknowledgeAccepted);
+    accepted.forEach(ackAndRenewalSender::acknowledgeAccepted);
   }
 
   /**
@@ -264,7 +265,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    * arbitrary.
    */
   private RocketDelivery orderUngroupedMessage(
-      RocketDelivery delivery, MessagePosition.Popped popped) {
+      RocketDelivery delivery, MessagePosition.ReceiptHandleInfo popped) {
     boolean ours =
         delivery.headers().containsKey(StampCodec.HEADER)
             || delivery.headers().containsKey(Watermark.HEADER);
@@ -278,11 +279,11 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    * Reports a loss if the first message of a queue's batch is not at the group's position, unless a
    * filter may have left out the others.
    */
-  private void reportLossIfOffsetsSkipped(MessagePosition.Popped firstOfBatch) {
+  private void reportLossIfOffsetsSkipped(MessagePosition.ReceiptHandleInfo firstOfBatch) {
     MessagePosition place = firstOfBatch.position();
     if (firstOfBatch.groupOffset() < place.offset() && !member.filteredByBroker()) {
       reportLossOnce(
-          QueueLosses.byRetention(
+          RocketMessageLosses.byRetention(
               member.topic(), place.queue(), firstOfBatch.groupOffset(), place.offset()));
     }
   }
@@ -293,7 +294,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
    */
   private void handleRedeliveryAfterAck(MessagePosition position, long receivedAtNanos) {
     if (heldMessages.forgetAckIfPositionReset(
-        position, receivedAtNanos, receivers.lastFailureNanos())) {
+        position, receivedAtNanos, receiver.lastFailureNanos())) {
       member.warnOncePerMinute(
           "reset",
           "The position of {} was reset: {} and others are processed again",
@@ -312,7 +313,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   private List<Delivery> handOut(int max, IntUnaryOperator capacityOfLane) {
     long now = System.nanoTime();
-    List<Delivery> deliveries = groupWatchMailbox.retryBatch().handOut(max, capacityOfLane);
+    List<Delivery> deliveries = retryAndLossMailbox.retryBatch().handOut(max, capacityOfLane);
     if (deliveries.isEmpty()) {
       heldMessages.handOut(max, capacityOfLane, now).forEach(held -> deliveries.add(held.delivery));
     } else {
@@ -335,8 +336,8 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   }
 
   private void updateDemand(int messagesInStalledLanes) {
-    receivers.updateDemand(
-        intakeLimits.remainingCapacity(
+    receiver.updateDemand(
+        receiveLimits.remainingCapacity(
             unsettledCount, heldMessages.undelivered(), messagesInStalledLanes),
         receivedSinceLastDemand);
     receivedSinceLastDemand = 0;
@@ -349,12 +350,12 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   @Override
   public Optional<String> laneLimit(int lane) {
-    return intakeLimits
+    return receiveLimits
         .describeReachedLimit(unsettledCount, heldMessages.undelivered())
         .or(() -> heldMessages.queueBlockedBy(lane).map(RocketSubscription::describeBlockedQueue))
         .or(
             () ->
-                groupWatchMailbox.retryBatch().hasUnacceptedInLane(lane)
+                retryAndLossMailbox.retryBatch().hasUnacceptedInLane(lane)
                     ? Optional.of(RETRY_TOPIC_BLOCKED_REASON)
                     : Optional.empty());
   }
@@ -367,14 +368,14 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
 
   @Override
   public Optional<String> readFailure() {
-    return receivers.describeFailure();
+    return receiver.describeFailure();
   }
 
   @Override
   public boolean accept(Delivery delivery) {
-    Held held = findLeasedOrDrop(delivery);
+    LeasedMessage held = findLeasedOrDrop(delivery);
     if (held == null) {
-      return groupWatchMailbox.retryBatch().accept(delivery);
+      return retryAndLossMailbox.retryBatch().accept(delivery);
     }
     heldMessages.accept(held);
     removeFromUnsettledCount(List.of(held));
@@ -382,7 +383,7 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       heldMessages.remove(held);
       leases.endLease(held);
     } else {
-      settlements.acknowledgeAccepted(held);
+      ackAndRenewalSender.acknowledgeAccepted(held);
     }
     return true;
   }
@@ -390,12 +391,13 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
   /** Whether this member could still accept a delivery. */
   public boolean isUnsettled(Delivery delivery) {
     return findLeasedOrDrop(delivery) != null
-        || groupWatchMailbox.retryBatch().isUnsettled(delivery);
+        || retryAndLossMailbox.retryBatch().isUnsettled(delivery);
   }
 
   /** The held message of a delivery; null, and dropped, if it is settled or lost. */
-  private @Nullable Held findLeasedOrDrop(Delivery delivery) {
-    Held held = delivery instanceof RocketDelivery ours ? heldMessages.findHandedOut(ours) : null;
+  private @Nullable LeasedMessage findLeasedOrDrop(Delivery delivery) {
+    LeasedMessage held =
+        delivery instanceof RocketDelivery ours ? heldMessages.findHandedOut(ours) : null;
     if (held == null || closed) {
       return null;
     }
@@ -408,13 +410,13 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
     return null;
   }
 
-  private void endLeases(List<Held> ended) {
+  private void endLeases(List<LeasedMessage> ended) {
     ended.forEach(leases::endLease);
     removeFromUnsettledCount(ended);
   }
 
-  private void removeFromUnsettledCount(List<Held> settled) {
-    for (Held each : settled) {
+  private void removeFromUnsettledCount(List<LeasedMessage> settled) {
+    for (LeasedMessage each : settled) {
       if (each.countedAsUnsettled) {
         each.countedAsUnsettled = false;
         unsettledCount--;
@@ -463,25 +465,25 @@ public final class RocketSubscription implements Subscription, LanePausing, Loss
       return;
     }
     closed = true;
-    intakeLimits.memory().close();
-    receivers.stop();
+    receiveLimits.memory().close();
+    receiver.stop();
     boolean interrupted = Thread.interrupted();
     try {
-      groupWatchMailbox.closeAndAwaitUnlock(member.closeTimeout());
-      if (!receivers.awaitReceivesEnded(member.closeTimeout())) {
+      retryAndLossMailbox.closeAndAwaitUnlock(member.closeTimeout());
+      if (!receiver.awaitReceivesEnded(member.closeTimeout())) {
         log.warn("{}: a receive did not end in {}", member.topicAndGroup(), member.closeTimeout());
       }
     } catch (InterruptedException e) {
       interrupted = true;
     }
     try {
-      for (Receivers.Batch batch = receivers.pollBatch();
+      for (LongPollReceiver.ReceivedBatch batch = receiver.pollBatch();
           batch != null;
-          batch = receivers.pollBatch()) {
+          batch = receiver.pollBatch()) {
         registerBatch(batch);
       }
       reportLosses();
-      int handedBack = settlements.flushAcksAndReleaseLeases();
+      int handedBack = ackAndRenewalSender.flushAcksAndReleaseLeases();
       log.info("Left {}, returned {} messages", member.topicAndGroup(), handedBack);
     } finally {
       member.consumer().close(); // else heartbeats keep the member in the group

@@ -6,18 +6,18 @@ import apache.rocketmq.v2.Publishing;
 import apache.rocketmq.v2.SendMessageResponse;
 import apache.rocketmq.v2.Settings;
 import io.bowline.engine.Durations;
+import io.bowline.rocketmq.engine.connect.GrpcMessageConverter;
 import io.bowline.rocketmq.engine.connect.ProxyAddress;
-import io.bowline.rocketmq.engine.connect.ProxyCalls;
+import io.bowline.rocketmq.engine.connect.ProxyRpcClient;
+import io.bowline.rocketmq.engine.connect.ProxyRpcMethod;
 import io.bowline.rocketmq.engine.connect.ProxySessions;
 import io.bowline.rocketmq.engine.connect.RocketClient;
+import io.bowline.rocketmq.engine.connect.RocketErrorClassifier;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
-import io.bowline.rocketmq.engine.connect.RocketVerdicts;
-import io.bowline.rocketmq.engine.connect.Rpc;
-import io.bowline.rocketmq.engine.connect.WireMessages;
-import io.bowline.rocketmq.engine.message.RocketMessages;
-import io.bowline.rocketmq.engine.route.Placement;
-import io.bowline.rocketmq.engine.route.TopicRoute;
-import io.bowline.rocketmq.engine.route.TopicRoutes;
+import io.bowline.rocketmq.engine.message.RocketMessageConverter;
+import io.bowline.rocketmq.engine.route.LaneQueuePlacement;
+import io.bowline.rocketmq.engine.route.TopicRouteCache;
+import io.bowline.rocketmq.engine.route.TopicRouteTracker;
 import io.bowline.transport.TransportException;
 import io.bowline.transport.Verdict;
 import java.util.List;
@@ -30,17 +30,17 @@ import org.jspecify.annotations.Nullable;
 /** Sends each message by one request, to the proxy of its lane. Thread-safe. */
 public final class ProxyProducer {
   private final RocketSettings settings;
-  private final TopicRoutes routes;
-  private final ProxyCalls calls;
+  private final TopicRouteCache routes;
+  private final ProxyRpcClient rpcClient;
   private final ProxySessions sessions;
-  private final ConnectionState connection;
+  private final RocketConnectionTracker connection;
   private volatile long lastAnswerNanos = System.nanoTime();
 
-  public ProxyProducer(RocketClient client, TopicRoutes routes) {
+  public ProxyProducer(RocketClient client, TopicRouteCache routes) {
     this.routes = routes;
     settings = client.settings();
-    calls = client.calls();
-    connection = new ConnectionState(settings.events());
+    rpcClient = client.rpcClient();
+    connection = new RocketConnectionTracker(settings.events());
     // The producer announces no topics: a proxy refuses the whole session if one of them is not
     // permitted, and only transactional messages need them.
     Settings announced =
@@ -48,23 +48,23 @@ public final class ProxyProducer {
             .newClientSettings(ClientType.PRODUCER)
             .setPublishing(Publishing.newBuilder().setValidateMessageType(true))
             .build();
-    sessions = new ProxySessions(calls, client.workers(), announced, settings.lookupTimeout());
+    sessions = new ProxySessions(rpcClient, client.workers(), announced, settings.lookupTimeout());
   }
 
   /** Prepares the request for a message of a lane. */
-  Request newRequest(Message message, int lane) {
-    return new Request(message, lane);
+  SendRequest newRequest(Message message, int lane) {
+    return new SendRequest(message, lane);
   }
 
   /** One request; it is never repeated. */
-  final class Request {
+  final class SendRequest {
     private final Message message;
     private final int lane;
     private final long sentAtNanos = System.nanoTime();
     private @Nullable CompletableFuture<?> call;
     private boolean abandoned;
 
-    private Request(Message message, int lane) {
+    private SendRequest(Message message, int lane) {
       this.message = message;
       this.lane = lane;
     }
@@ -76,14 +76,14 @@ public final class ProxyProducer {
      * @param onFailed receives the failure instead
      */
     void send(Consumer<String> onConfirmed, Consumer<Throwable> onFailed) {
-      TopicRoute route = routes.routeOf(message.getTopic());
+      TopicRouteTracker route = routes.routeOf(message.getTopic());
       var unused =
           route
               .placementForSending()
               .thenCompose(placement -> sendTo(requireProxy(placement), route))
               .whenComplete(
                   (answers, failure) -> {
-                    if (failure == null || RocketVerdicts.isAnswerFromProxy(failure)) {
+                    if (failure == null || RocketErrorClassifier.isAnswerFromProxy(failure)) {
                       lastAnswerNanos = System.nanoTime();
                     }
                     connection.onSendEnded(failure);
@@ -91,20 +91,20 @@ public final class ProxyProducer {
                       onConfirmed.accept(answers.get(0).getEntries(0).getMessageId());
                       return;
                     }
-                    if (!(RocketVerdicts.unwrap(failure) instanceof TransportException)) {
+                    if (!(RocketErrorClassifier.unwrap(failure) instanceof TransportException)) {
                       route.markPossiblyStale();
                     }
                     onFailed.accept(failure);
                   });
     }
 
-    private ProxyAddress requireProxy(Placement placement) {
+    private ProxyAddress requireProxy(LaneQueuePlacement placement) {
       return placement
-          .proxyFor(RocketMessages.messageGroupOf(lane))
+          .proxyFor(RocketMessageConverter.messageGroupOf(lane))
           .orElseThrow(() -> laneNotWritableFailure(placement));
     }
 
-    private TransportException laneNotWritableFailure(Placement placement) {
+    private TransportException laneNotWritableFailure(LaneQueuePlacement placement) {
       String why =
           placement.awaitedMasters().isEmpty()
               ? "its queue is not writable at present"
@@ -122,7 +122,7 @@ public final class ProxyProducer {
      * more.
      */
     private CompletableFuture<List<SendMessageResponse>> sendTo(
-        ProxyAddress proxy, TopicRoute route) {
+        ProxyAddress proxy, TopicRouteTracker route) {
       CompletableFuture<Integer> limit =
           sessions
               .ensureRegistered(proxy)
@@ -157,10 +157,10 @@ public final class ProxyProducer {
             null);
       }
       var started =
-          calls.call(
+          rpcClient.call(
               proxy,
-              Rpc.SEND,
-              WireMessages.toSendRequest(message, settings),
+              ProxyRpcMethod.SEND,
+              GrpcMessageConverter.toSendRequest(message, settings),
               settings.sendRequestTimeout());
       call = started;
       return started;

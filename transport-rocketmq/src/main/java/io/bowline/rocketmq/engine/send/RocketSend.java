@@ -30,7 +30,7 @@ final class RocketSend {
   final Message rocketMessage;
 
   /** The request that carries the message. Written before the phase changes to SENT. */
-  private ProxyProducer.@Nullable Request request;
+  private ProxyProducer.@Nullable SendRequest request;
 
   private final SendCallback callback;
   private final AtomicReference<Phase> phase = new AtomicReference<>(Phase.WAITING);
@@ -60,7 +60,7 @@ final class RocketSend {
   }
 
   /** Records that the client is about to get the message; false if the send has already ended. */
-  boolean tryMarkSent(ProxyProducer.Request carryingRequest) {
+  boolean tryMarkSent(ProxyProducer.SendRequest carryingRequest) {
     request = carryingRequest;
     return phase.compareAndSet(Phase.QUEUED, Phase.SENT);
   }
@@ -76,13 +76,13 @@ final class RocketSend {
   }
 
   /** Reports the outcome of a send to its callback when the send ends. */
-  interface End {
+  interface OutcomeReporter {
     /**
      * Reports the outcome.
      *
      * @param sent the request, if the client has had the message
      */
-    void report(SendCallback callback, ProxyProducer.@Nullable Request sent);
+    void report(SendCallback callback, ProxyProducer.@Nullable SendRequest sent);
   }
 
   /**
@@ -90,7 +90,7 @@ final class RocketSend {
    *
    * @param afterReport runs after the report, and before the next send of the key starts
    */
-  void endOnce(End outcome, Runnable afterReport) {
+  void endOnce(OutcomeReporter outcome, Runnable afterReport) {
     Phase before = phase.getAndSet(Phase.ENDED);
     if (before == Phase.ENDED) {
       return;

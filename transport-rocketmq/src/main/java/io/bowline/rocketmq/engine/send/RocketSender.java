@@ -2,11 +2,11 @@
 package io.bowline.rocketmq.engine.send;
 
 import io.bowline.engine.Threads;
-import io.bowline.rocketmq.engine.broker.NormalTopics;
+import io.bowline.rocketmq.engine.broker.NormalTopicTracker;
+import io.bowline.rocketmq.engine.connect.RocketErrorClassifier;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
-import io.bowline.rocketmq.engine.connect.RocketVerdicts;
-import io.bowline.rocketmq.engine.message.RocketMessages;
-import io.bowline.rocketmq.engine.send.SendPacing.Ticket;
+import io.bowline.rocketmq.engine.message.RocketMessageConverter;
+import io.bowline.rocketmq.engine.send.RocketSendPacer.SendTicket;
 import io.bowline.transport.Outgoing;
 import io.bowline.transport.Receipt;
 import io.bowline.transport.SendCallback;
@@ -34,16 +34,16 @@ public final class RocketSender {
   private static final Duration MAX_DEADLINE_CHECK_INTERVAL = Duration.ofMillis(100);
 
   private final RocketSettings settings;
-  private final RocketMessages messageConverter;
+  private final RocketMessageConverter messageConverter;
   private final ProxyProducer producer;
-  private final NormalTopics normalTopics;
-  private final KeySends sendsByKey = new KeySends();
+  private final NormalTopicTracker normalTopics;
+  private final PerKeySendSequencer sendsByKey = new PerKeySendSequencer();
 
   /** Topics that have existed, for which "not found" means that their brokers are unavailable. */
   private final Set<String> existingTopics = ConcurrentHashMap.newKeySet();
 
   /** Paces all sends that have not ended. Their number is bounded by the producer's window. */
-  private final SendPacing<RocketSend> pacing;
+  private final RocketSendPacer<RocketSend> pacer;
 
   private final ExecutorService sendExecutor =
       Threads.newPool("bowline-rocketmq-sending", 1, Duration.ofMinutes(1));
@@ -54,12 +54,12 @@ public final class RocketSender {
   private volatile boolean closed;
 
   public RocketSender(
-      RocketSettings settings, RocketMessages messageConverter, ProxyProducer producer) {
+      RocketSettings settings, RocketMessageConverter messageConverter, ProxyProducer producer) {
     this.settings = settings;
     this.messageConverter = messageConverter;
     this.producer = producer;
-    normalTopics = new NormalTopics(messageConverter.serviceProvider());
-    pacing = new SendPacing<>(settings.confirmTimeout(), System.nanoTime());
+    normalTopics = new NormalTopicTracker(messageConverter.serviceProvider());
+    pacer = new RocketSendPacer<>(settings.confirmTimeout(), System.nanoTime());
     long every =
         Math.max(
             1,
@@ -87,8 +87,8 @@ public final class RocketSender {
       callback.failed(toSendFailure(message, e));
       return;
     }
-    Ticket<RocketSend> ticket =
-        pacing.add(send, message.topic(), message.lane(), message.body().length, System.nanoTime());
+    SendTicket<RocketSend> ticket =
+        pacer.add(send, message.topic(), message.lane(), message.body().length, System.nanoTime());
     sendsByKey.startOrEnqueue(message, ended -> onEarlierKeySendsEnded(ticket, ended));
   }
 
@@ -98,15 +98,15 @@ public final class RocketSender {
   }
 
   /** Starts a send, as far as the pacing allows, after the earlier sends of its key have ended. */
-  private void onEarlierKeySendsEnded(Ticket<RocketSend> ticket, Runnable onEnded) {
+  private void onEarlierKeySendsEnded(SendTicket<RocketSend> ticket, Runnable onEnded) {
     if (!ticket.send.tryQueue(onEnded)) {
       onEnded.run();
-    } else if (pacing.tryStart(ticket, System.nanoTime())) {
+    } else if (pacer.tryStart(ticket, System.nanoTime())) {
       scheduleRequest(ticket);
     }
   }
 
-  private void scheduleRequest(Ticket<RocketSend> ticket) {
+  private void scheduleRequest(SendTicket<RocketSend> ticket) {
     try {
       sendExecutor.execute(() -> sendRequest(ticket));
     } catch (RejectedExecutionException e) {
@@ -116,9 +116,9 @@ public final class RocketSender {
   }
 
   /** Calls the client, unless the time limit passed while the message waited. */
-  private void sendRequest(Ticket<RocketSend> ticket) {
+  private void sendRequest(SendTicket<RocketSend> ticket) {
     Outgoing message = ticket.send.message;
-    ProxyProducer.Request request =
+    ProxyProducer.SendRequest request =
         producer.newRequest(
             normalTopics.adaptToTopicType(ticket.send.rocketMessage), message.lane());
     if (ticket.send.tryMarkSent(request)) {
@@ -131,7 +131,7 @@ public final class RocketSender {
     }
   }
 
-  private void onRequestFailed(Ticket<RocketSend> ticket, Throwable failure) {
+  private void onRequestFailed(SendTicket<RocketSend> ticket, Throwable failure) {
     RocketSend send = ticket.send;
     if (normalTopics.recordTypeFromRefusal(send.rocketMessage.getTopic(), failure)
         && send.tryRequeue()) {
@@ -139,22 +139,23 @@ public final class RocketSender {
     } else {
       endSend(
           ticket,
-          RocketVerdicts.isAnswerFromProxy(failure),
+          RocketErrorClassifier.isAnswerFromProxy(failure),
           (callback, sent) -> callback.failed(toSendFailure(send.message, failure)));
     }
   }
 
-  private void endSend(Ticket<RocketSend> ticket, boolean answered, RocketSend.End outcome) {
+  private void endSend(
+      SendTicket<RocketSend> ticket, boolean answered, RocketSend.OutcomeReporter outcome) {
     ticket.send.endOnce(
         outcome,
         () ->
-            pacing
+            pacer
                 .endAndStartNext(ticket, answered, System.nanoTime())
                 .forEach(this::scheduleRequest));
   }
 
   private void failOverdue() {
-    for (Ticket<RocketSend> ticket : pacing.findOverdue(System.nanoTime())) {
+    for (SendTicket<RocketSend> ticket : pacer.findOverdue(System.nanoTime())) {
       failUnanswered(ticket, "within " + settings.confirmTimeout());
     }
   }
@@ -164,12 +165,12 @@ public final class RocketSender {
    * waiting for a connection.
    */
   public void dropWithdrawnSends() {
-    pacing.unfinishedTickets().stream()
+    pacer.unfinishedTickets().stream()
         .filter(ticket -> ticket.send.isWithdrawn())
         .forEach(ticket -> failUnanswered(ticket, "before its relay withdrew it"));
   }
 
-  private void failUnanswered(Ticket<RocketSend> ticket, String timePhrase) {
+  private void failUnanswered(SendTicket<RocketSend> ticket, String timePhrase) {
     endSend(
         ticket,
         false,
@@ -194,16 +195,16 @@ public final class RocketSender {
   }
 
   private TransportException toSendFailure(Outgoing message, Throwable failure) {
-    if (RocketVerdicts.unwrap(failure) instanceof TransportException ours) {
+    if (RocketErrorClassifier.unwrap(failure) instanceof TransportException ours) {
       return ours;
     }
     String text =
         "%s was not confirmed by RocketMQ at %s: %s"
-            .formatted(message, settings.endpoints(), RocketVerdicts.describe(failure));
-    return RocketVerdicts.isMessageFault(failure)
+            .formatted(message, settings.endpoints(), RocketErrorClassifier.describe(failure));
+    return RocketErrorClassifier.isMessageFault(failure)
         ? TransportException.ofMessage(text, failure)
         : new TransportException(
-            RocketVerdicts.verdictOf(failure, existingTopics.contains(message.topic())),
+            RocketErrorClassifier.verdictOf(failure, existingTopics.contains(message.topic())),
             text,
             failure);
   }
@@ -212,14 +213,14 @@ public final class RocketSender {
   public void close() {
     closed = true;
     try {
-      pacing.awaitAllEnded();
+      pacer.awaitAllEnded();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
     deadlineTimer.shutdown();
     sendExecutor.shutdownNow();
     producer.close();
-    pacing
+    pacer
         .unfinishedTickets()
         .forEach(ticket -> failUnanswered(ticket, "before the transport was closed"));
   }

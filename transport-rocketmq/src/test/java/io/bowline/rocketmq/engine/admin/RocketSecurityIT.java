@@ -26,7 +26,7 @@ import io.bowline.rocketmq.FakeProxy;
 import io.bowline.rocketmq.Reading;
 import io.bowline.rocketmq.RocketTransportProvider;
 import io.bowline.rocketmq.SecuredRocket;
-import io.bowline.rocketmq.engine.connect.RocketVerdicts;
+import io.bowline.rocketmq.engine.connect.RocketErrorClassifier;
 import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.testkit.Disclosure;
 import io.bowline.testkit.Patience;
@@ -453,7 +453,7 @@ final class RocketSecurityIT {
         () -> {
           TransportException failed = failure(transport, topic);
           assertEquals(Verdict.NOT_STORED, failed.verdict(), failed.getMessage());
-          return RocketVerdicts.isCertificateRejected(failed);
+          return RocketErrorClassifier.isCertificateRejected(failed);
         });
   }
 

@@ -12,7 +12,7 @@ import io.bowline.rocketmq.FakeProxy;
 import io.bowline.rocketmq.Reading;
 import io.bowline.rocketmq.RocketTransportProvider;
 import io.bowline.rocketmq.SecuredRocket;
-import io.bowline.rocketmq.engine.group.WatchSchedule;
+import io.bowline.rocketmq.engine.group.BrokerCheckScheduler;
 import io.bowline.testkit.Patience;
 import io.bowline.testkit.faults.FaultProxy;
 import io.bowline.testkit.tls.TestCertificates;
@@ -219,7 +219,7 @@ final class RocketConnectionsTest {
   @Test
   void idleMembersShareAConnectionAndOpenOneReceiveEach() {
     fake.holdsReceivesOf("broker-a");
-    int count = SharedConnections.MAX_MEMBERS_PER_CONNECTION;
+    int count = ProxyConnectionPool.MAX_MEMBERS_PER_CONNECTION;
     try (Transport transport = open(config.properties(Map.of("await", "20s")))) {
       List<Subscription> members =
           Stream.generate(() -> transport.subscribe(SPEC, Reading.ANY_LANE)).limit(count).toList();
@@ -261,7 +261,9 @@ final class RocketConnectionsTest {
   void expiringKeysAreRenewedWithoutARefusal() {
     AtomicReference<Credentials> keys =
         new AtomicReference<>(Credentials.of("old", "secret").expiry(Instant.now().plusSeconds(2)));
-    Login login = new Login(RocketSettings.of(config.credentials(keys::get)), new Workers());
+    RocketCredentialsCache login =
+        new RocketCredentialsCache(
+            RocketSettings.of(config.credentials(keys::get)), new RocketExecutors());
     keys.set(Credentials.of("new", "secret"));
     Patience.until(
         "the new keys are used",
@@ -298,7 +300,7 @@ final class RocketConnectionsTest {
 
   @Test
   void theRoutineChecksOfManyMembersTakeTurns() {
-    WatchSchedule schedule = new WatchSchedule(new Workers());
+    BrokerCheckScheduler schedule = new BrokerCheckScheduler(new RocketExecutors());
     long now = System.nanoTime();
     List<Long> millis =
         Stream.generate(() -> schedule.reserveSlotDelayNanos(now) / 1_000_000).limit(3).toList();

@@ -5,17 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.bowline.rocketmq.Views;
-import io.bowline.rocketmq.engine.message.MessagePosition.Popped;
+import io.bowline.rocketmq.engine.message.MessagePosition.ReceiptHandleInfo;
 import org.junit.jupiter.api.Test;
 
 final class MessagePositionTest {
-  private static Popped of(String handle) {
+  private static ReceiptHandleInfo of(String handle) {
     return MessagePosition.fromReceiptHandle(Views.withHandle(handle));
   }
 
   @Test
   void aHandleShowsThatTheBrokerSkippedOffsets() {
-    Popped popped = of("10 1700 30000 999 0 broker-a 3 60 4711");
+    ReceiptHandleInfo popped = of("10 1700 30000 999 0 broker-a 3 60 4711");
 
     assertEquals(10, popped.groupOffset());
     assertEquals(60, popped.position().offset());

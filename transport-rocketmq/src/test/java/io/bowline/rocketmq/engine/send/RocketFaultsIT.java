@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.bowline.rocketmq.Operator;
 import io.bowline.rocketmq.Reading;
 import io.bowline.rocketmq.RocketTransportProvider;
+import io.bowline.rocketmq.engine.connect.ProxyTopicRoute;
 import io.bowline.rocketmq.engine.connect.RocketClient;
 import io.bowline.rocketmq.engine.connect.RocketSettings;
-import io.bowline.rocketmq.engine.connect.Route;
 import io.bowline.rocketmq.engine.group.ProxyConsumer;
 import io.bowline.rocketmq.engine.message.RocketNames;
 import io.bowline.testkit.Patience;
@@ -257,8 +257,8 @@ final class RocketFaultsIT {
     way.freezePresent();
     Map<String, CompletableFuture<Receipt>> sends = new LinkedHashMap<>();
     int atOnce =
-        SendPacing.MIN_IN_FLIGHT_LIMIT_BYTES
-            / SendPacing.REQUEST_OVERHEAD_BYTES
+        RocketSendPacer.MIN_IN_FLIGHT_LIMIT_BYTES
+            / RocketSendPacer.REQUEST_OVERHEAD_BYTES
             / 2; // none waits unsent
     for (int i = 0; i < atOnce; i++) {
       sends.put("frozen" + i, transport.send(message("frozen" + i)));
@@ -274,7 +274,7 @@ final class RocketFaultsIT {
     TransportConfig config = TransportConfig.of(address).connectTimeout(Patience.limit());
     RocketClient client = new RocketClient(RocketSettings.of(config));
     String name = RocketNames.toBrokerTopic(topic);
-    Route route = client.fetchRoute(name).join();
+    ProxyTopicRoute route = client.fetchRoute(name).join();
     ProxyConsumer member = new ProxyConsumer(client, name, "reader", TagFilter.ALL);
     way.freeze();
     long before = way.connections();
@@ -305,7 +305,7 @@ final class RocketFaultsIT {
     }
     Map<String, String> outcomes = outcomes(sends);
     assertTrue(!those(outcomes, Verdict.NOT_STORED.name()).isEmpty(), outcomes::toString);
-    assertEquals(Set.of(ConnectionState.THROTTLED_EVENT_CAUSE), blockedBy);
+    assertEquals(Set.of(RocketConnectionTracker.THROTTLED_EVENT_CAUSE), blockedBy);
     assertKept(outcomes);
   }
 }

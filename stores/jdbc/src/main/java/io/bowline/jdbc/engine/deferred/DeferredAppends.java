@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.deferred;
 
-import io.bowline.jdbc.engine.outbox.OutboxAppend.Condition;
+import io.bowline.jdbc.engine.outbox.OutboxRowInserter.SqlCondition;
 import io.bowline.jdbc.engine.sql.Dialect;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.message.Message;
@@ -53,7 +53,7 @@ public final class DeferredAppends {
    * The deferred messages. Written messages stay in the list, since a rollback to a savepoint may
    * undo the write but not the append.
    */
-  private final List<Entry> deferredMessages = new ArrayList<>();
+  private final List<DeferredMessage> deferredMessages = new ArrayList<>();
 
   private final Set<String> deferredKeys = new HashSet<>();
 
@@ -64,15 +64,16 @@ public final class DeferredAppends {
    */
   private @Nullable Long markOfFirstWrittenMessage;
 
-  private @Nullable DeferredAppends outerAppends;
+  private @Nullable DeferredAppends outerTransactionAppends;
   private boolean suspended;
-  private @Nullable Marking rollbackDetection;
+  private @Nullable RollbackDetection rollbackDetection;
   private long deferredBytes;
   private @Nullable Exception writeFailure;
 
-  private record Entry(long rollbackDetectionMark, DeferrableOutbox outbox, Message message) {}
+  private record DeferredMessage(
+      long rollbackDetectionMark, DeferringOutboxAppender outbox, Message message) {}
 
-  private record Marking(AppendMarks marks, Dialect dialect) {}
+  private record RollbackDetection(AppendRollbackDetector detector, Dialect dialect) {}
 
   /** Creates the deferred appends for the transaction of this connection. */
   public DeferredAppends(Connection connection) {
@@ -81,15 +82,15 @@ public final class DeferredAppends {
 
   /** Defers this thread's appends on the connection, until {@link #unbindFromThread}. */
   public void bindToThread() {
-    outerAppends = CURRENT.get();
+    outerTransactionAppends = CURRENT.get();
     CURRENT.set(this);
   }
 
   public void unbindFromThread() {
-    if (outerAppends == null) {
+    if (outerTransactionAppends == null) {
       CURRENT.remove();
     } else {
-      CURRENT.set(outerAppends);
+      CURRENT.set(outerTransactionAppends);
     }
   }
 
@@ -109,7 +110,7 @@ public final class DeferredAppends {
   private static @Nullable DeferredAppends findForConnection(Connection connection) {
     DeferredAppends found = CURRENT.get();
     while (found != null && !connection.equals(found.connection)) {
-      found = found.outerAppends;
+      found = found.outerTransactionAppends;
     }
     return found;
   }
@@ -121,10 +122,11 @@ public final class DeferredAppends {
    */
   public static boolean hasDeferredAppendRow(Transaction transaction, String messageId)
       throws SQLException {
-    for (DeferredAppends one = CURRENT.get(); one != null; one = one.outerAppends) {
-      for (Entry entry : one.deferredMessages) {
+    for (DeferredAppends one = CURRENT.get(); one != null; one = one.outerTransactionAppends) {
+      for (DeferredMessage entry : one.deferredMessages) {
         if (one.rollbackDetection != null
-            && one.rollbackDetection.marks instanceof AppendMarks.Rows rows
+            && one.rollbackDetection.detector
+                instanceof AppendRollbackDetector.PlaceholderRowDetector rows
             && entry.message.id().orElseThrow().equals(messageId)
             && rows.isMarkStillInTransaction(transaction, entry.rollbackDetectionMark)) {
           return true;
@@ -142,7 +144,7 @@ public final class DeferredAppends {
   static boolean tryDefer(
       Connection connection,
       Transaction transaction,
-      DeferrableOutbox outbox,
+      DeferringOutboxAppender outbox,
       List<Message> messages)
       throws SQLException {
     DeferredAppends own = findForConnection(connection);
@@ -159,14 +161,14 @@ public final class DeferredAppends {
             .flatMap(one -> one.key().stream())
             .anyMatch(current.deferredKeys::contains)
         && current.deferredMessages.stream()
-            .anyMatch(entry -> entry.outbox.name.equals(outbox.name))) {
+            .anyMatch(entry -> entry.outbox.outboxName.equals(outbox.outboxName))) {
       current.writePending(false);
     }
     return false;
   }
 
   private boolean tryAddDeferredMessages(
-      Transaction transaction, DeferrableOutbox outbox, List<Message> messages)
+      Transaction transaction, DeferringOutboxAppender outbox, List<Message> messages)
       throws SQLException {
     Dialect dialect = transaction.dialect();
     long more = messages.stream().mapToLong(DeferredAppends::estimateBytes).sum();
@@ -177,14 +179,14 @@ public final class DeferredAppends {
     }
     if (rollbackDetection == null) {
       rollbackDetection =
-          new Marking(
+          new RollbackDetection(
               dialect.supportsTransactionLocalSettings()
-                  ? new AppendMarks.Settings()
-                  : new AppendMarks.Rows(),
+                  ? new AppendRollbackDetector.SettingCounterDetector()
+                  : new AppendRollbackDetector.PlaceholderRowDetector(),
               dialect);
     }
     List<Long> added =
-        rollbackDetection.marks.markDeferredMessages(transaction, outbox.name, messages);
+        rollbackDetection.detector.markDeferredMessages(transaction, outbox.outboxName, messages);
     while (!deferredMessages.isEmpty()
         && deferredMessages.get(deferredMessages.size() - 1).rollbackDetectionMark
             >= added.get(0)) {
@@ -192,7 +194,8 @@ public final class DeferredAppends {
       deferredBytes -= estimateBytes(deferredMessages.remove(deferredMessages.size() - 1).message);
     }
     for (int at = 0; at < messages.size(); at++) {
-      deferredMessages.add(new Entry(added.get(at), outbox, withCopiedBody(messages.get(at))));
+      deferredMessages.add(
+          new DeferredMessage(added.get(at), outbox, withCopiedBody(messages.get(at))));
       messages.get(at).key().ifPresent(deferredKeys::add);
     }
     deferredBytes += more;
@@ -238,19 +241,19 @@ public final class DeferredAppends {
     try {
       if (!isAboutToCommit
           && markOfFirstWrittenMessage != null
-          && !rollbackDetection.marks.isMarkStillInTransaction(
+          && !rollbackDetection.detector.isMarkStillInTransaction(
               new Transaction(connection, rollbackDetection.dialect), markOfFirstWrittenMessage)) {
         return;
       }
-      Optional<Condition> marked =
+      Optional<SqlCondition> marked =
           isAboutToCommit && deferredMessages.size() == 1
-              ? rollbackDetection.marks.markExistsSqlCondition(
+              ? rollbackDetection.detector.markExistsSqlCondition(
                   deferredMessages.get(0).rollbackDetectionMark)
               : Optional.empty();
       if (marked.isEmpty()) {
         writeMessagesNotRolledBack(
             removeAndReturnSurvivingMarks(rollbackDetection, isAboutToCommit));
-      } else if (!writeOnlyMessageIf(rollbackDetection.marks, marked.get())) {
+      } else if (!writeSoleMessageIf(rollbackDetection.detector, marked.get())) {
         // Fails if anything but a rollback to a savepoint has removed the mark that the
         // deferred append left in the transaction.
         removeAndReturnSurvivingMarks(rollbackDetection, false);
@@ -261,23 +264,24 @@ public final class DeferredAppends {
     }
   }
 
-  private Set<Long> removeAndReturnSurvivingMarks(Marking detection, boolean isAboutToCommit)
-      throws SQLException {
+  private Set<Long> removeAndReturnSurvivingMarks(
+      RollbackDetection detection, boolean isAboutToCommit) throws SQLException {
     Transaction transaction = new Transaction(connection, detection.dialect);
     if (isAboutToCommit) {
-      detection.marks.allowCommit(transaction);
+      detection.detector.allowCommit(transaction);
     }
-    return detection.marks.removeAndReturnSurvivingMarks(
-        transaction, deferredMessages.stream().map(Entry::rollbackDetectionMark).toList());
+    return detection.detector.removeAndReturnSurvivingMarks(
+        transaction,
+        deferredMessages.stream().map(DeferredMessage::rollbackDetectionMark).toList());
   }
 
   /**
    * Writes the only deferred message, unless its append was rolled back. The mark that the append
    * left in the transaction is not removed, which saves a round trip.
    */
-  private boolean writeOnlyMessageIf(AppendMarks marks, Condition notRolledBack)
+  private boolean writeSoleMessageIf(AppendRollbackDetector marks, SqlCondition notRolledBack)
       throws SQLException {
-    Entry only = deferredMessages.get(0);
+    DeferredMessage only = deferredMessages.get(0);
     return only.outbox.allowCommitAndAppendIf(connection, marks, notRolledBack, only.message);
   }
 
@@ -286,12 +290,12 @@ public final class DeferredAppends {
    * order in all transactions. Each append sorts its own keys.
    */
   private void writeMessagesNotRolledBack(Set<Long> survivingMarks) throws SQLException {
-    Map<String, List<Entry>> byOutbox = new TreeMap<>();
-    for (Entry entry : deferredMessages) {
+    Map<String, List<DeferredMessage>> byOutbox = new TreeMap<>();
+    for (DeferredMessage entry : deferredMessages) {
       if (survivingMarks.contains(entry.rollbackDetectionMark)) {
         markOfFirstWrittenMessage =
             Objects.requireNonNullElse(markOfFirstWrittenMessage, entry.rollbackDetectionMark);
-        String counters = entry.outbox.keySequenceSource + " " + entry.outbox.name;
+        String counters = entry.outbox.keySequenceSource + " " + entry.outbox.outboxName;
         byOutbox.computeIfAbsent(counters, any -> new ArrayList<>()).add(entry);
       }
     }
@@ -300,8 +304,10 @@ public final class DeferredAppends {
       deferredKeys.clear();
       deferredBytes = 0;
     }
-    for (List<Entry> some : byOutbox.values()) {
-      some.get(0).outbox.appendNow(connection, some.stream().map(Entry::message).toList());
+    for (List<DeferredMessage> some : byOutbox.values()) {
+      some.get(0)
+          .outbox
+          .appendNow(connection, some.stream().map(DeferredMessage::message).toList());
     }
   }
 }

@@ -4,8 +4,8 @@ package io.bowline.jdbc.engine.durable;
 import io.bowline.engine.Threads;
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.jdbc.JdbcStoreException;
-import io.bowline.jdbc.engine.outbox.OutboxTransaction;
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.outbox.OutboxTransactionRunner;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.message.Message;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -20,11 +20,11 @@ import java.util.concurrent.LinkedBlockingQueue;
  * written together by the next one. Thread-safe.
  */
 public final class DurableWriter implements AutoCloseable {
-  private final H2File file;
-  private final Transactions transactions;
+  private final H2FileDataSource file;
+  private final JdbcTransactionRunner transactions;
   private final JdbcOutbox outbox;
   private final boolean syncsToDisk;
-  private final LinkedBlockingQueue<Storing> pendingWrites = new LinkedBlockingQueue<>();
+  private final LinkedBlockingQueue<WriteRequest> pendingWrites = new LinkedBlockingQueue<>();
   private final CompletableFuture<Void> writerTask;
   private boolean closed;
 
@@ -33,12 +33,12 @@ public final class DurableWriter implements AutoCloseable {
    *
    * @param stopsWriter whether the thread ends after it
    */
-  private record Storing(
+  private record WriteRequest(
       List<Message> messages, CompletableFuture<List<String>> writtenIds, boolean stopsWriter) {}
 
-  public DurableWriter(H2File file, JdbcOutbox outbox, boolean syncsToDisk) {
+  public DurableWriter(H2FileDataSource file, JdbcOutbox outbox, boolean syncsToDisk) {
     this.file = file;
-    this.transactions = new Transactions(file);
+    this.transactions = new JdbcTransactionRunner(file);
     this.outbox = outbox;
     this.syncsToDisk = syncsToDisk;
     this.writerTask =
@@ -51,7 +51,7 @@ public final class DurableWriter implements AutoCloseable {
    * waits for the write, and keeps its interrupt flag.
    */
   public List<String> storeAndAwaitWrite(List<Message> messages) {
-    Storing storing = new Storing(messages, new CompletableFuture<>(), false);
+    WriteRequest storing = new WriteRequest(messages, new CompletableFuture<>(), false);
     synchronized (this) {
       if (closed) {
         throw storeFailure(messages, new SQLException("The producer is closed", "08003"), false);
@@ -69,8 +69,8 @@ public final class DurableWriter implements AutoCloseable {
   }
 
   private void runWriteLoop() {
-    List<Storing> together = new ArrayList<>();
-    while (together.stream().noneMatch(Storing::stopsWriter)) {
+    List<WriteRequest> together = new ArrayList<>();
+    while (together.stream().noneMatch(WriteRequest::stopsWriter)) {
       together.clear();
       try {
         together.add(pendingWrites.take());
@@ -82,9 +82,9 @@ public final class DurableWriter implements AutoCloseable {
     }
   }
 
-  private void writeBatch(List<Storing> batch) {
+  private void writeBatch(List<WriteRequest> batch) {
     List<Runnable> committed = new ArrayList<>();
-    for (Storing one : batch) {
+    for (WriteRequest one : batch) {
       try {
         List<String> ids = appendAndCommit(one.messages);
         committed.add(() -> one.writtenIds.complete(ids));
@@ -107,7 +107,7 @@ public final class DurableWriter implements AutoCloseable {
 
   private List<String> appendAndCommit(List<Message> messages) {
     try {
-      return OutboxTransaction.runWithRetries(
+      return OutboxTransactionRunner.runWithRetries(
           transactions, connection -> outbox.append(connection, messages));
     } catch (SQLException failure) {
       throw storeFailure(messages, failure, false);
@@ -139,7 +139,7 @@ public final class DurableWriter implements AutoCloseable {
         return;
       }
       closed = true;
-      pendingWrites.add(new Storing(List.of(), new CompletableFuture<>(), true));
+      pendingWrites.add(new WriteRequest(List.of(), new CompletableFuture<>(), true));
     }
     try {
       writerTask.join();

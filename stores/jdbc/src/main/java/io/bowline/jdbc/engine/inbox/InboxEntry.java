@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
-import io.bowline.jdbc.engine.sql.InboxTimeIndex.Locator;
+import io.bowline.jdbc.engine.sql.InboxTimeIndex.RowLocator;
 import io.bowline.jdbc.engine.sql.RowKey;
 import io.bowline.message.Received;
-import io.bowline.message.engine.DerivedId;
-import io.bowline.message.engine.InboxIds;
+import io.bowline.message.engine.DerivedMessageId;
+import io.bowline.message.engine.InboxDedupeIds;
 import java.util.Optional;
 
 /**
- * How a message is recorded in an inbox. Messages with a {@link DerivedId} share their base id with
- * others, and older versions of Bowline know them by the base id alone. So the first message of a
- * base id takes the row that older versions read and write too, and each further message gets a row
- * of its own. Pure.
+ * How a message is recorded in an inbox. Messages with a {@link DerivedMessageId} share their base
+ * id with others, and older versions of Bowline know them by the base id alone. So the first
+ * message of a base id takes the row that older versions read and write too, and each further
+ * message gets a row of its own. Pure.
  */
 final class InboxEntry {
   /** The most characters of a base id that leave room for the suffix in {@code message_id}. */
@@ -26,14 +26,14 @@ final class InboxEntry {
   private final String group;
   private final String id;
   private final Optional<String> cloudEventId;
-  private final Optional<DerivedId> derivedId;
+  private final Optional<DerivedMessageId> derivedId;
 
-  InboxEntry(Received message, String group, InboxIds ids) {
+  InboxEntry(Received message, String group, InboxDedupeIds ids) {
     this.cloudEventId = ids.eventId();
     this.message = message;
     this.id = ids.ownId();
     this.group = group;
-    this.derivedId = DerivedId.parse(id);
+    this.derivedId = DerivedMessageId.parse(id);
     this.baseIdRowKey = RowKey.of(message.topic(), group, baseId());
   }
 
@@ -43,11 +43,11 @@ final class InboxEntry {
    */
   Optional<InboxEntry> cloudEventEntry() {
     return cloudEventId.map(
-        shared -> new InboxEntry(message, group, new InboxIds(shared, Optional.empty())));
+        shared -> new InboxEntry(message, group, new InboxDedupeIds(shared, Optional.empty())));
   }
 
   private String baseId() {
-    return derivedId.map(DerivedId::baseId).orElse(id);
+    return derivedId.map(DerivedMessageId::baseId).orElse(id);
   }
 
   /** The row key for this message if another message was the first with its base id. */
@@ -55,12 +55,12 @@ final class InboxEntry {
     return RowKey.of(message.topic(), group, id, "further");
   }
 
-  Locator baseIdRowLocator() {
-    return new Locator(baseIdRowKey, messageIdColumnValue());
+  RowLocator baseIdRowLocator() {
+    return new RowLocator(baseIdRowKey, messageIdColumnValue());
   }
 
-  Locator fullIdRowLocator() {
-    return new Locator(fullIdRowKey(), messageIdColumnValue());
+  RowLocator fullIdRowLocator() {
+    return new RowLocator(fullIdRowKey(), messageIdColumnValue());
   }
 
   boolean hasDerivedId() {
@@ -88,6 +88,8 @@ final class InboxEntry {
   }
 
   private static String derivedSuffix(String id) {
-    return DerivedId.parse(id).map(parts -> id.substring(parts.baseId().length())).orElse("");
+    return DerivedMessageId.parse(id)
+        .map(parts -> id.substring(parts.baseId().length()))
+        .orElse("");
   }
 }

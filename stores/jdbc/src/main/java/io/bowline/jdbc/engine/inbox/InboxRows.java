@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
-import static io.bowline.jdbc.engine.sql.InboxInsert.toHex;
+import static io.bowline.jdbc.engine.sql.InboxInsertBatch.toHex;
 
 import io.bowline.dedupe.DedupeKey;
 import io.bowline.engine.OncePerMinute;
-import io.bowline.jdbc.engine.sql.AgedRows;
-import io.bowline.jdbc.engine.sql.AgedRows.Time;
 import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.IdList;
-import io.bowline.jdbc.engine.sql.InboxInsert;
+import io.bowline.jdbc.engine.sql.InboxInsertBatch;
 import io.bowline.jdbc.engine.sql.InboxTimeIndex;
-import io.bowline.jdbc.engine.sql.InboxTimeIndex.Locator;
+import io.bowline.jdbc.engine.sql.InboxTimeIndex.RowLocator;
+import io.bowline.jdbc.engine.sql.PurgeableRows;
+import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.TransactionCheck.Evidence;
+import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
 import io.bowline.message.Received;
-import io.bowline.message.engine.DerivedId;
-import io.bowline.message.engine.InboxIds;
+import io.bowline.message.engine.DerivedMessageId;
+import io.bowline.message.engine.InboxDedupeIds;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLTransactionRollbackException;
@@ -42,28 +42,28 @@ import org.slf4j.LoggerFactory;
  * Merging them into a row per lane under a lock would make all messages of the lane wait for that
  * lock.
  */
-public final class InboxRows implements InboxRun.Claim {
+public final class InboxRows implements InboxTransactionRunner.MessageRecorder {
   private static final Logger log = LoggerFactory.getLogger(InboxRows.class);
 
   public static final String TABLE_NAME = "bowline_inbox";
-  public static final Table TABLE = new Table(TABLE_NAME, InboxInsert.COLUMNS);
+  public static final RequiredTable TABLE = new RequiredTable(TABLE_NAME, InboxInsertBatch.COLUMNS);
 
   private static final String SERIALIZATION_FAILURE_SQL_STATE = "40001";
   private static final String READ_COLUMNS = "message_id, done_at, group_key, message_key";
 
-  private static final AgedRows PURGEABLE_ROWS_BY_AGE =
-      AgedRows.of(TABLE_NAME, Time.millisColumn("done_at"), "message_key")
+  private static final PurgeableRows PURGEABLE_ROWS_BY_AGE =
+      PurgeableRows.of(TABLE_NAME, TimeColumn.millisColumn("done_at"), "message_key")
           .withOwnerColumns("topic");
 
   private final String group;
   private final byte[] groupKey;
 
-  /** The group key in the rows of older versions, which record no {@link DerivedId}. */
+  /** The group key in the rows of older versions, which record no {@link DerivedMessageId}. */
   private final byte[] legacyGroupKey;
 
   private final OncePerMinute warningLimiter = new OncePerMinute();
 
-  private record Row(
+  private record InboxRow(
       String rowKeyHex, String messageId, long processedAtMillis, boolean writtenByOlderVersion) {}
 
   public InboxRows(String group) {
@@ -85,7 +85,7 @@ public final class InboxRows implements InboxRun.Claim {
     List<InboxEntry> entries = messages.stream().map(this::toEntry).toList();
     Set<InboxEntry> fresh =
         new HashSet<>(insertAbsentEntries(transaction, entries, entry -> entry.baseIdRowKey));
-    List<Locator> asked = new ArrayList<>();
+    List<RowLocator> asked = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
         asked.add(entry.baseIdRowLocator());
@@ -94,7 +94,7 @@ public final class InboxRows implements InboxRun.Claim {
       }
     }
     // Reads after the inserts above: on MariaDB the first read fixes the transaction's snapshot.
-    Map<String, Row> rows = readRows(transaction, asked);
+    Map<String, InboxRow> rows = readRows(transaction, asked);
     List<InboxEntry> further = new ArrayList<>();
     for (InboxEntry entry : entries) {
       if (!fresh.contains(entry)) {
@@ -111,7 +111,7 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   private InboxEntry toEntry(Received message) {
-    return new InboxEntry(message, group, InboxIds.of(message));
+    return new InboxEntry(message, group, InboxDedupeIds.of(message));
   }
 
   /** Records the CloudEvents among new messages, and leaves out those that were recorded before. */
@@ -133,7 +133,8 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   /** Whether the existing row for the first message of a base id records this message. */
-  private boolean isRecordedInBaseRow(@Nullable Row row, InboxEntry entry) throws SQLException {
+  private boolean isRecordedInBaseRow(@Nullable InboxRow row, InboxEntry entry)
+      throws SQLException {
     if (row == null) {
       throw new SQLTransactionRollbackException(
           "The row of message %s in table %s was changed by a concurrent transaction"
@@ -156,31 +157,32 @@ public final class InboxRows implements InboxRun.Claim {
   }
 
   /** Reads these rows, by their keys in hexadecimal; missing rows are left out. */
-  private Map<String, Row> readRows(Transaction transaction, List<Locator> locators)
+  private Map<String, InboxRow> readRows(Transaction transaction, List<RowLocator> locators)
       throws SQLException {
-    Map<String, Row> rows = new HashMap<>();
-    for (Row row : InboxTimeIndex.read(transaction, READ_COLUMNS, this::toRow, locators)) {
+    Map<String, InboxRow> rows = new HashMap<>();
+    for (InboxRow row : InboxTimeIndex.read(transaction, READ_COLUMNS, this::toRow, locators)) {
       rows.put(row.rowKeyHex, row);
     }
     return rows;
   }
 
-  private Row toRow(ResultSet row) throws SQLException {
+  private InboxRow toRow(ResultSet row) throws SQLException {
     boolean released = Arrays.equals(row.getBytes(3), legacyGroupKey);
-    return new Row(toHex(row.getBytes(4)), row.getString(1), row.getLong(2), released);
+    return new InboxRow(toHex(row.getBytes(4)), row.getString(1), row.getLong(2), released);
   }
 
   @Override
-  public Optional<Evidence> recordExistenceCheck(Transaction transaction, List<Received> messages) {
+  public Optional<NoRollbackEvidence> recordExistenceCheck(
+      Transaction transaction, List<Received> messages) {
     return Optional.of(() -> isFirstMessageRecorded(transaction, messages));
   }
 
   private boolean isFirstMessageRecorded(Transaction transaction, List<Received> messages)
       throws SQLException {
     InboxEntry entry = toEntry(messages.get(0));
-    Map<String, Row> rows =
+    Map<String, InboxRow> rows =
         readRows(transaction, List.of(entry.baseIdRowLocator(), entry.fullIdRowLocator()));
-    Row first = rows.get(toHex(entry.baseIdRowKey));
+    InboxRow first = rows.get(toHex(entry.baseIdRowKey));
     return (first != null && entry.matchesStoredId(first.messageId))
         || rows.containsKey(toHex(entry.fullIdRowKey()));
   }
@@ -193,8 +195,8 @@ public final class InboxRows implements InboxRun.Claim {
         new InboxEntry(
             Received.of(named, null, Map.of(), new byte[0]),
             message.group(),
-            new InboxIds(message.messageId(), Optional.empty()));
-    Map<String, Row> rows =
+            new InboxDedupeIds(message.messageId(), Optional.empty()));
+    Map<String, InboxRow> rows =
         new InboxRows(message.group())
             .readRows(transaction, List.of(entry.baseIdRowLocator(), entry.fullIdRowLocator()));
     return Optional.ofNullable(rows.get(toHex(entry.baseIdRowKey)))
@@ -213,37 +215,38 @@ public final class InboxRows implements InboxRun.Claim {
       throws SQLException {
     List<byte[]> keys = entries.stream().map(rowKeyOf).toList();
     // Of entries with equal keys, only the first can be new.
-    Map<InboxInsert.Row, InboxEntry> rows = new LinkedHashMap<>();
+    Map<InboxInsertBatch.Row, InboxEntry> rows = new LinkedHashMap<>();
     byte[] last = null;
     for (int at : RowKey.indexesInLockOrder(keys)) {
       InboxEntry entry = entries.get(at);
       if (!Arrays.equals(last, keys.get(at))) {
         last = keys.get(at);
         rows.put(
-            new InboxInsert.Row(
+            new InboxInsertBatch.Row(
                 last, RowKey.truncateName(entry.message.topic()), entry.messageIdColumnValue()),
             entry);
       }
     }
     List<InboxEntry> inserted = new ArrayList<>();
-    for (List<InboxInsert.Row> some :
-        IdList.partition(List.copyOf(rows.keySet()), InboxInsert.MAX_ROWS_PER_STATEMENT)) {
+    for (List<InboxInsertBatch.Row> some :
+        SqlInClause.partition(
+            List.copyOf(rows.keySet()), InboxInsertBatch.MAX_ROWS_PER_STATEMENT)) {
       insertAbsentRows(transaction, some).forEach(row -> inserted.add(rows.get(row)));
     }
     return inserted;
   }
 
-  private List<InboxInsert.Row> insertAbsentRows(
-      Transaction transaction, List<InboxInsert.Row> rows) throws SQLException {
+  private List<InboxInsertBatch.Row> insertAbsentRows(
+      Transaction transaction, List<InboxInsertBatch.Row> rows) throws SQLException {
     Dialect dialect = transaction.dialect();
     if (rows.size() > 1) {
-      InboxInsert all = new InboxInsert(groupKey, RowKey.truncateName(group), rows);
+      InboxInsertBatch all = new InboxInsertBatch(groupKey, RowKey.truncateName(group), rows);
       Set<String> keys = dialect.insertAbsentAndReturnKeys(transaction, all).orElse(null);
       if (keys != null) {
         return rows.stream().filter(row -> keys.contains(toHex(row.key()))).toList();
       }
     }
-    List<InboxInsert.Row> inserted = new ArrayList<>();
+    List<InboxInsertBatch.Row> inserted = new ArrayList<>();
     String insert =
         "insert into "
             + TABLE_NAME
@@ -252,7 +255,7 @@ public final class InboxRows implements InboxRun.Claim {
             + ") values (?, ?, ?, ?, ?, "
             + dialect.nowMillisSql()
             + ")";
-    for (InboxInsert.Row row : rows) {
+    for (InboxInsertBatch.Row row : rows) {
       if (transaction.insertIfAbsent(
           insert, row.key(), groupKey, row.topic(), RowKey.truncateName(group), row.messageId())) {
         inserted.add(row);
@@ -265,23 +268,24 @@ public final class InboxRows implements InboxRun.Claim {
    * Describes the group's inbox rows for the purge, as two sets: rows written by older versions of
    * Bowline, and rows in the current format.
    */
-  public List<AgedRows> purgeableRows() {
-    AgedRows all =
+  public List<PurgeableRows> purgeableRows() {
+    PurgeableRows all =
         PURGEABLE_ROWS_BY_AGE.withExtraColumns("message_id").withDeletion(InboxRows::deleteExpired);
     return List.of(
         all.where("group_key = ?", legacyGroupKey), all.where("group_key = ?", groupKey));
   }
 
   private static int deleteExpired(
-      Transaction transaction, List<AgedRows.Row> rows, long cutoffMillis) throws SQLException {
+      Transaction transaction, List<PurgeableRows.ExpiredRow> rows, long cutoffMillis)
+      throws SQLException {
     if (rows.isEmpty() || !InboxTimeIndex.exists(transaction)) {
       return PURGEABLE_ROWS_BY_AGE.deleteIfExpired(transaction, rows, cutoffMillis);
     }
-    List<Locator> expired =
+    List<RowLocator> expired =
         rows.stream()
             .map(
                 row ->
-                    new Locator(
+                    new RowLocator(
                         (byte[]) row.primaryKeyValues().get(0), row.extraColumnValues().get(0)))
             .toList();
     return InboxTimeIndex.delete(transaction, expired, cutoffMillis);

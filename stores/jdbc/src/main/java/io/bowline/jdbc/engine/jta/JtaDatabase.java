@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.jta;
 
-import io.bowline.jdbc.engine.sql.Transactions;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
 import io.bowline.jdbc.engine.sql.UnsafeDatabase;
 import jakarta.transaction.Status;
 import jakarta.transaction.SystemException;
@@ -15,7 +15,7 @@ import javax.sql.DataSource;
 public final class JtaDatabase {
   final TransactionManager manager;
   private final DataSource pool;
-  private final Enlistment enlistment = new Enlistment();
+  private final JtaEnlistmentCheck enlistment = new JtaEnlistmentCheck();
 
   public JtaDatabase(TransactionManager manager, DataSource pool) {
     this.manager = manager;
@@ -24,7 +24,7 @@ public final class JtaDatabase {
 
   /** The pool, for work that must not join the thread's transaction. */
   public DataSource suspendingDataSource() {
-    return new SuspendingSource(manager, pool);
+    return new JtaSuspendingDataSource(manager, pool);
   }
 
   /**
@@ -45,7 +45,7 @@ public final class JtaDatabase {
       }
       return connection;
     } catch (Throwable failure) {
-      Transactions.closeAfterFailure(connection, failure);
+      JdbcTransactionRunner.closeAfterFailure(connection, failure);
       throw failure;
     }
   }

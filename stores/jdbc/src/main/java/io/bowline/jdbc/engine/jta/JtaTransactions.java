@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.jta;
 
 import io.bowline.jdbc.ManagedTransactions;
-import io.bowline.jdbc.engine.sql.SqlFailure;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import jakarta.transaction.HeuristicMixedException;
 import jakarta.transaction.RollbackException;
 import jakarta.transaction.Status;
@@ -32,7 +32,8 @@ public final class JtaTransactions implements ManagedTransactions {
    * The callback that runs before the commit of the innermost transaction that this thread has
    * begun through this class.
    */
-  private static final ThreadLocal<@Nullable Ending> CURRENT_COMMIT_CALLBACK = new ThreadLocal<>();
+  private static final ThreadLocal<@Nullable CommitSynchronization> CURRENT_COMMIT_CALLBACK =
+      new ThreadLocal<>();
 
   private final JtaDatabase database;
   private final TransactionManager manager;
@@ -61,8 +62,8 @@ public final class JtaTransactions implements ManagedTransactions {
 
   /** Runs work in a new transaction, on a thread that has none. */
   void runInNewTransaction(Work work) throws Exception {
-    Ending outer = CURRENT_COMMIT_CALLBACK.get();
-    Ending ending = new Ending();
+    CommitSynchronization outer = CURRENT_COMMIT_CALLBACK.get();
+    CommitSynchronization ending = new CommitSynchronization();
     manager.begin();
     try {
       CURRENT_COMMIT_CALLBACK.set(ending);
@@ -106,7 +107,7 @@ public final class JtaTransactions implements ManagedTransactions {
 
   @Override
   public void beforeCommit(Connection connection, Work check) throws Exception {
-    Ending ending = CURRENT_COMMIT_CALLBACK.get();
+    CommitSynchronization ending = CURRENT_COMMIT_CALLBACK.get();
     if (ending == null) {
       check.in(connection);
     } else {
@@ -126,7 +127,7 @@ public final class JtaTransactions implements ManagedTransactions {
    * Runs the check after the callbacks that the work has registered, and then closes the
    * connection: pools warn of one that is still open at the commit.
    */
-  private final class Ending implements Synchronization {
+  private final class CommitSynchronization implements Synchronization {
     private @Nullable Connection connection;
     private @Nullable Work beforeCommitCheck;
     private @Nullable Exception checkFailure;
@@ -196,9 +197,9 @@ public final class JtaTransactions implements ManagedTransactions {
   private static Exception exposeSuppressedSqlFailure(RollbackException failure) {
     Optional<SQLException> suppressed =
         Arrays.stream(failure.getSuppressed())
-            .flatMap(one -> SqlFailure.findSqlException(one).stream())
+            .flatMap(one -> SqlFailureKind.findSqlException(one).stream())
             .findFirst();
-    if (suppressed.isEmpty() || SqlFailure.findSqlException(failure).isPresent()) {
+    if (suppressed.isEmpty() || SqlFailureKind.findSqlException(failure).isPresent()) {
       return failure;
     }
     SQLException sql = suppressed.get();

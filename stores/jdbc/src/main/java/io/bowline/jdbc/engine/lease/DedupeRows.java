@@ -3,10 +3,10 @@ package io.bowline.jdbc.engine.lease;
 
 import io.bowline.dedupe.Claim;
 import io.bowline.dedupe.DedupeKey;
-import io.bowline.jdbc.engine.sql.AgedRows;
-import io.bowline.jdbc.engine.sql.AgedRows.Time;
+import io.bowline.jdbc.engine.sql.PurgeableRows;
+import io.bowline.jdbc.engine.sql.PurgeableRows.TimeColumn;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import java.nio.ByteBuffer;
 import java.sql.SQLException;
@@ -29,7 +29,7 @@ public final class DedupeRows {
   public static final String COLUMNS =
       "message_key, topic, group_name, message_id, token, done, until_at";
 
-  public static final Table REQUIRED_TABLE = new Table(TABLE_NAME, COLUMNS);
+  public static final RequiredTable REQUIRED_TABLE = new RequiredTable(TABLE_NAME, COLUMNS);
 
   private static final int STATE_CLAIMED = 0;
   private static final int STATE_DONE = 1;
@@ -61,7 +61,7 @@ public final class DedupeRows {
    * @param claimToken of its claim
    * @param leaseEndOrDoneAtMillis when its lease ends, or when it was done
    */
-  public record Found(
+  public record DedupeRow(
       boolean done, long leaseLeftMillis, String claimToken, long leaseEndOrDoneAtMillis) {
     public boolean isExpiredClaim() {
       return !done && leaseLeftMillis <= 0;
@@ -112,7 +112,7 @@ public final class DedupeRows {
         == 1;
   }
 
-  public Optional<Found> findRow(DedupeKey message) throws SQLException {
+  public Optional<DedupeRow> findRow(DedupeKey message) throws SQLException {
     String select =
         "select done, until_at - %s, token, until_at from %s where message_key = ?"
             .formatted(nowMillisSql, TABLE_NAME);
@@ -121,7 +121,7 @@ public final class DedupeRows {
         row -> {
           boolean done = row.getInt(1) == STATE_DONE;
           long until = done ? row.getLong(4) % TIME_COLUMN_RANGE_PER_GROUP : row.getLong(4);
-          return new Found(done, row.getLong(2), row.getString(3), until);
+          return new DedupeRow(done, row.getLong(2), row.getString(3), until);
         },
         rowKey(message));
   }
@@ -129,13 +129,16 @@ public final class DedupeRows {
   /** When a message was processed; empty if no row records that. */
   public Optional<Instant> findProcessedAt(DedupeKey message) throws SQLException {
     return findRow(message)
-        .filter(Found::done)
+        .filter(DedupeRow::done)
         .map(row -> Instant.ofEpochMilli(row.leaseEndOrDoneAtMillis));
   }
 
-  /** Shortens a lease that ends later than its length from now, as {@link LeaseOwner} describes. */
-  public void shortenOverlongLease(DedupeKey message, Found found) throws SQLException {
-    long longest = LeaseOwner.latestEndMillis(found.claimToken, found.leaseLeftMillis, 0);
+  /**
+   * Shortens a lease that ends later than its length from now, as {@link LeaseOwnerCodec}
+   * describes.
+   */
+  public void shortenOverlongLease(DedupeKey message, DedupeRow found) throws SQLException {
+    long longest = LeaseOwnerCodec.latestEndMillis(found.claimToken, found.leaseLeftMillis, 0);
     if (!found.done && longest < found.leaseLeftMillis) {
       transaction.update(setLeaseSql(), longest, rowKey(message), found.claimToken);
     }
@@ -181,7 +184,7 @@ public final class DedupeRows {
    * Describes for the purge the rows of a group's processed messages, and those of any other group
    * that shares its range of {@code until_at} values.
    */
-  public static AgedRows processedRowsOf(String topic, String group) {
+  public static PurgeableRows processedRowsOf(String topic, String group) {
     return purgeableRowsFrom(timeColumnOffsetOfGroup(topic, group));
   }
 
@@ -189,13 +192,13 @@ public final class DedupeRows {
    * Describes for the purge the rows of messages that any group reserved but never completed,
    * together with the rows of earlier versions of Bowline.
    */
-  public static AgedRows abandonedAndLegacyRows() {
+  public static PurgeableRows abandonedAndLegacyRows() {
     return purgeableRowsFrom(0);
   }
 
-  private static AgedRows purgeableRowsFrom(long timeColumnOffset) {
-    return AgedRows.of(
-            TABLE_NAME, Time.scaledColumn("until_at", timeColumnOffset, 1), "message_key")
+  private static PurgeableRows purgeableRowsFrom(long timeColumnOffset) {
+    return PurgeableRows.of(
+            TABLE_NAME, TimeColumn.scaledColumn("until_at", timeColumnOffset, 1), "message_key")
         .withOwnerColumns("topic", "group_name");
   }
 }

@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.Pending;
 import java.sql.SQLException;
@@ -63,7 +63,7 @@ public final class OutboxRows {
 
   /** Moves rows to another lane. */
   void moveToLane(List<Long> ids, int lane) throws SQLException {
-    IdList.updateInParts(transaction, MOVE_TO_LANE, ids, lane);
+    SqlInClause.updateInParts(transaction, MOVE_TO_LANE, ids, lane);
   }
 
   public List<Integer> findLanesWithRows(String relay) throws SQLException {
@@ -83,7 +83,7 @@ public final class OutboxRows {
             ? 0
             : transaction.queryLong(
                 withFirstRowOfLaneSubquery(dialect, SELECT_OLDEST_APPEND_TIME), outboxName);
-    if (rows > 0 && oldest == 0 && !new OutboxLanes(transaction, outboxName).hasLanes()) {
+    if (rows > 0 && oldest == 0 && !new OutboxLeaseRows(transaction, outboxName).hasLanes()) {
       oldest =
           transaction.queryLong(
               dialect.withLimit(SELECT_OLDEST_BEFORE_LANES_EXIST, "1"), outboxName);
@@ -92,7 +92,7 @@ public final class OutboxRows {
         Duration.ofMillis(oldest == 0 ? 0 : Math.max(0, transaction.queryNowMillis() - oldest));
     int parked = (int) transaction.countWithLimit(SELECT_PARKED_TO_COUNT, outboxName, limit);
     if (parked >= MIN_PARKED_KEYS_TO_SUGGEST_INDEX) {
-      ParkedKeys.ROWS_BY_KEY_INDEX.warnOnceIfMissing(transaction);
+      ParkedKeySql.ROWS_BY_KEY_INDEX.warnOnceIfMissing(transaction);
     }
     return new Pending(rows, age, parked);
   }

@@ -3,8 +3,8 @@ package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.JdbcMessageSearch.Found;
 import io.bowline.jdbc.JdbcMessageSearch.Place;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Table;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.outbox.engine.store.OutboxMessages;
 import java.sql.ResultSet;
@@ -50,7 +50,7 @@ public final class OutboxSearch {
   public static List<String> listOutboxNames(Transaction transaction, int maxNames)
       throws SQLException {
     Set<String> names = new TreeSet<>();
-    for (Table table :
+    for (RequiredTable table :
         List.of(
             OutboxTables.LANE_LEASES, OutboxTables.PENDING_MESSAGES, OutboxTables.PARKED_KEYS)) {
       String query = "select outbox from " + table.name() + " where outbox > ? order by outbox";

@@ -3,11 +3,11 @@ package io.bowline.jdbc.engine.outbox;
 
 import io.bowline.jdbc.ManagedTransactions;
 import io.bowline.jdbc.engine.sequence.KeySequenceRows;
-import io.bowline.jdbc.engine.sql.LockWait;
-import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.LockWaitTimeout;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.message.MessageInterceptor;
-import io.bowline.message.engine.MessageInterceptors;
-import io.bowline.outbox.engine.store.OutboxBound;
+import io.bowline.message.engine.MessageInterceptorChain;
+import io.bowline.outbox.engine.store.OutboxSizeLimit;
 import io.bowline.telemetry.Telemetry;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,19 +26,19 @@ import org.jspecify.annotations.Nullable;
  * @param schedulingEnabled whether messages may be scheduled, and relays release them
  */
 public record OutboxSettings(
-    OutboxBound pendingLimit,
+    OutboxSizeLimit pendingLimit,
     @Nullable String keySequenceSource,
     @Nullable Duration sentRetention,
     @Nullable ManagedTransactions transactionManager,
-    LockWait lockWait,
+    LockWaitTimeout lockWait,
     Telemetry telemetry,
     Map<String, Duration> keyIdleTimeByTopic,
     boolean schedulingEnabled,
-    MessageInterceptors interceptors) {
+    MessageInterceptorChain interceptors) {
   /** The longest time for which sent messages are kept: 10 years. Longer settings are capped. */
   private static final Duration MAX_SENT_MESSAGE_RETENTION = Duration.ofDays(3_650);
 
-  public OutboxSettings withPendingLimit(OutboxBound newLimit) {
+  public OutboxSettings withPendingLimit(OutboxSizeLimit newLimit) {
     return new OutboxSettings(
         newLimit,
         keySequenceSource,
@@ -100,7 +100,7 @@ public record OutboxSettings(
         interceptors);
   }
 
-  public OutboxSettings withLockWait(LockWait newLockWait) {
+  public OutboxSettings withLockWait(LockWaitTimeout newLockWait) {
     return new OutboxSettings(
         pendingLimit,
         keySequenceSource,
@@ -177,28 +177,28 @@ public record OutboxSettings(
   }
 
   /** The tables that an append needs. */
-  public Table[] tablesForAppend() {
+  public RequiredTable[] tablesForAppend() {
     return keySequenceSource == null
-        ? new Table[] {OutboxTables.PENDING_MESSAGES}
-        : new Table[] {OutboxTables.PENDING_MESSAGES, KeySequenceRows.TABLE};
+        ? new RequiredTable[] {OutboxTables.PENDING_MESSAGES}
+        : new RequiredTable[] {OutboxTables.PENDING_MESSAGES, KeySequenceRows.TABLE};
   }
 
   /** The tables that scheduling a message needs. */
-  public Table[] tablesForScheduling() {
+  public RequiredTable[] tablesForScheduling() {
     return keySequenceSource == null
-        ? new Table[] {OutboxTables.SCHEDULED}
-        : new Table[] {OutboxTables.SCHEDULED, KeySequenceRows.TABLE};
+        ? new RequiredTable[] {OutboxTables.SCHEDULED}
+        : new RequiredTable[] {OutboxTables.SCHEDULED, KeySequenceRows.TABLE};
   }
 
   /** The tables that relays need to send; the table of scheduled messages is not among them. */
-  public Table[] tablesForRelay() {
-    List<Table> needed = new ArrayList<>(List.of(tablesForAppend()));
+  public RequiredTable[] tablesForRelay() {
+    List<RequiredTable> needed = new ArrayList<>(List.of(tablesForAppend()));
     needed.addAll(
         List.of(
             OutboxTables.LANE_LEASES, OutboxTables.RELAY_REGISTRATIONS, OutboxTables.PARKED_KEYS));
     if (sentRetention != null) {
       needed.add(OutboxTables.SENT_MESSAGES);
     }
-    return needed.toArray(Table[]::new);
+    return needed.toArray(RequiredTable[]::new);
   }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.outbox;
 
-import io.bowline.jdbc.engine.sql.Script;
-import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.RequiredTable;
+import io.bowline.jdbc.engine.sql.SchemaScript;
 import io.bowline.outbox.engine.store.OutboxMessages;
 
 /** The tables of outboxes. */
@@ -16,37 +16,37 @@ public final class OutboxTables {
    */
   public static final int DEFERRED_APPENDS_LANE = OutboxMessages.LANE_COUNT;
 
-  public static final Table PENDING_MESSAGES =
-      new Table(
+  public static final RequiredTable PENDING_MESSAGES =
+      new RequiredTable(
           "bowline_outbox",
           "id, outbox, lane, line_key, key_number, topic, key_name, message_id, message,"
               + " appended_at");
-  static final Table LANE_LEASES =
-      new Table("bowline_outbox_lane", "outbox, lane, owner, epoch, free_at");
-  static final Table RELAY_REGISTRATIONS =
-      new Table("bowline_outbox_relay", "outbox, relay, alive_until");
-  public static final Table PARKED_KEYS =
-      new Table(
+  static final RequiredTable LANE_LEASES =
+      new RequiredTable("bowline_outbox_lane", "outbox, lane, owner, epoch, free_at");
+  static final RequiredTable RELAY_REGISTRATIONS =
+      new RequiredTable("bowline_outbox_relay", "outbox, relay, alive_until");
+  public static final RequiredTable PARKED_KEYS =
+      new RequiredTable(
           "bowline_outbox_parked",
           "outbox, line_key, lane, topic, key_name, message_id, reason, parked_at");
 
-  public static final Table SENT_MESSAGES =
-      new Table(
+  public static final RequiredTable SENT_MESSAGES =
+      new RequiredTable(
           "bowline_outbox_sent",
           "id, outbox, lane, line_key, key_number, topic, key_name, message_id, message,"
               + " appended_at, sent_at");
 
-  public static final Table SENT_LANE_NUMBERS =
-      new Table(
+  public static final RequiredTable SENT_LANE_NUMBERS =
+      new RequiredTable(
           "bowline_outbox_number",
           "chain_key, lane_number, outbox, message_id, recorded",
-          Script.RESEND);
-  public static final Table SCHEDULED =
-      new Table(
+          SchemaScript.RESEND);
+  public static final RequiredTable SCHEDULED =
+      new RequiredTable(
           "bowline_outbox_scheduled",
           "message_key, id, outbox, lane, line_key, topic, key_name, message_id, message_size,"
               + " message, due_at, scheduled_at",
-          Script.SCHEDULED);
+          SchemaScript.SCHEDULED);
 
   private OutboxTables() {}
 

@@ -2,9 +2,9 @@
 package io.bowline.jdbc.engine.sequence;
 
 import io.bowline.jdbc.engine.sql.Dialect;
-import io.bowline.jdbc.engine.sql.IdList;
+import io.bowline.jdbc.engine.sql.RequiredTable;
 import io.bowline.jdbc.engine.sql.RowKey;
-import io.bowline.jdbc.engine.sql.Table;
+import io.bowline.jdbc.engine.sql.SqlInClause;
 import io.bowline.jdbc.engine.sql.Transaction;
 import io.bowline.sequence.SequenceKey;
 import java.nio.ByteBuffer;
@@ -25,8 +25,8 @@ import java.util.Set;
 
 /** The counters of keys in table {@code bowline_key_sequence}. */
 public final class KeySequenceRows {
-  public static final Table TABLE =
-      new Table(
+  public static final RequiredTable TABLE =
+      new RequiredTable(
           "bowline_key_sequence", "sequence_key, source, topic, key_name, last_number, drawn_at");
   private static final String SELECT_LAST_NUMBERS =
       "select sequence_key, last_number from " + TABLE.name() + " where sequence_key in (%s)";
@@ -45,13 +45,13 @@ public final class KeySequenceRows {
   private static final int MAX_KEYS_PER_STATEMENT = 256;
 
   /** A key and how many numbers it needs. */
-  private static final class Assignment {
+  private static final class KeyNumberRequest {
     final SequenceKey key;
     final byte[] rowKey;
     int numbersNeeded;
     long nextNumber;
 
-    Assignment(String source, SequenceKey key) {
+    KeyNumberRequest(String source, SequenceKey key) {
       this.key = key;
       rowKey = RowKey.of(source, key.topic(), key.key());
     }
@@ -72,19 +72,19 @@ public final class KeySequenceRows {
   /** The next numbers of these keys. Locks their rows until the transaction ends. */
   public static List<Long> assignNextNumbers(
       Transaction transaction, String source, List<SequenceKey> keys) throws SQLException {
-    Map<SequenceKey, Assignment> assignments = new LinkedHashMap<>();
-    List<Assignment> asked = new ArrayList<>(keys.size());
+    Map<SequenceKey, KeyNumberRequest> assignments = new LinkedHashMap<>();
+    List<KeyNumberRequest> asked = new ArrayList<>(keys.size());
     for (SequenceKey key : keys) {
-      Assignment assignment =
-          assignments.computeIfAbsent(key, fresh -> new Assignment(source, fresh));
+      KeyNumberRequest assignment =
+          assignments.computeIfAbsent(key, fresh -> new KeyNumberRequest(source, fresh));
       assignment.numbersNeeded++;
       asked.add(assignment);
     }
     // Counters are always locked in the same order, so that two batches with common keys do not
     // deadlock.
-    List<Assignment> sorted = new ArrayList<>(assignments.values());
+    List<KeyNumberRequest> sorted = new ArrayList<>(assignments.values());
     sorted.sort((one, other) -> Arrays.compare(one.rowKey, other.rowKey));
-    for (List<Assignment> some : IdList.partition(sorted, MAX_KEYS_PER_STATEMENT)) {
+    for (List<KeyNumberRequest> some : SqlInClause.partition(sorted, MAX_KEYS_PER_STATEMENT)) {
       incrementCounters(transaction, source, some);
     }
     return asked.stream().map(assignment -> assignment.nextNumber++).toList();
@@ -95,7 +95,7 @@ public final class KeySequenceRows {
    * number of a key.
    */
   public static List<Object> bindValuesForNextNumber(String source, SequenceKey key) {
-    Assignment one = new Assignment(source, key);
+    KeyNumberRequest one = new KeyNumberRequest(source, key);
     one.numbersNeeded = 1;
     return one.bindValues(source);
   }
@@ -103,13 +103,13 @@ public final class KeySequenceRows {
   /** Locks the row of a key until the transaction ends, and creates it if it is missing. */
   public static void lockOrCreateCounter(Transaction transaction, String source, SequenceKey key)
       throws SQLException {
-    incrementCounters(transaction, source, List.of(new Assignment(source, key)));
+    incrementCounters(transaction, source, List.of(new KeyNumberRequest(source, key)));
   }
 
   /** Creates the row of a key if it is missing; one that exists is not locked. */
   public static void createCounterIfMissing(Transaction transaction, String source, SequenceKey key)
       throws SQLException {
-    Assignment none = new Assignment(source, key);
+    KeyNumberRequest none = new KeyNumberRequest(source, key);
     if (transaction
         .queryFirst(SELECT_LAST_NUMBERS.formatted("?"), row -> true, none.rowKey)
         .isPresent()) {
@@ -133,9 +133,9 @@ public final class KeySequenceRows {
   public static Set<SequenceKey> tryLockCounters(
       Transaction transaction, String source, Collection<SequenceKey> keys) throws SQLException {
     Map<ByteBuffer, SequenceKey> byRow = new HashMap<>();
-    keys.forEach(key -> byRow.put(ByteBuffer.wrap(new Assignment(source, key).rowKey), key));
+    keys.forEach(key -> byRow.put(ByteBuffer.wrap(new KeyNumberRequest(source, key).rowKey), key));
     return new HashSet<>(
-        IdList.queryInParts(
+        SqlInClause.queryInParts(
             transaction,
             SELECT_LAST_NUMBERS + " for update skip locked",
             row -> Objects.requireNonNull(byRow.get(ByteBuffer.wrap(row.getBytes(1)))),
@@ -145,7 +145,7 @@ public final class KeySequenceRows {
   /** The last number of a key; 0 if it has no row. */
   public static long readLastNumber(Transaction transaction, String source, SequenceKey key)
       throws SQLException {
-    byte[] row = new Assignment(source, key).rowKey;
+    byte[] row = new KeyNumberRequest(source, key).rowKey;
     return transaction
         .queryFirst(SELECT_LAST_NUMBERS.formatted("?"), found -> found.getLong(2), row)
         .orElse(0L);
@@ -154,7 +154,7 @@ public final class KeySequenceRows {
   /** Lowers the counter of a key by one, and locks it; false if the key has none. */
   public static boolean decrementCounter(Transaction transaction, String source, SequenceKey key)
       throws SQLException {
-    return transaction.update(DECREMENT_COUNTER, new Assignment(source, key).rowKey) > 0;
+    return transaction.update(DECREMENT_COUNTER, new KeyNumberRequest(source, key).rowKey) > 0;
   }
 
   /** Raises the existing counter of a key to this number, if it is lower. */
@@ -162,11 +162,11 @@ public final class KeySequenceRows {
       Transaction transaction, String source, SequenceKey key, long minLastNumber)
       throws SQLException {
     transaction.update(
-        RAISE_COUNTER, minLastNumber, new Assignment(source, key).rowKey, minLastNumber);
+        RAISE_COUNTER, minLastNumber, new KeyNumberRequest(source, key).rowKey, minLastNumber);
   }
 
   private static void incrementCounters(
-      Transaction transaction, String source, List<Assignment> assignmentsInLockOrder)
+      Transaction transaction, String source, List<KeyNumberRequest> assignmentsInLockOrder)
       throws SQLException {
     Object[] values =
         assignmentsInLockOrder.stream().flatMap(one -> one.bindValues(source).stream()).toArray();
@@ -186,7 +186,7 @@ public final class KeySequenceRows {
     queryNextNumbers(transaction, assignmentsInLockOrder);
   }
 
-  private static void queryNextNumbers(Transaction transaction, List<Assignment> assignments)
+  private static void queryNextNumbers(Transaction transaction, List<KeyNumberRequest> assignments)
       throws SQLException {
     String marks = String.join(", ", Collections.nCopies(assignments.size(), "?"));
     Object[] keys = assignments.stream().map(assignment -> assignment.rowKey).toArray();
@@ -197,13 +197,13 @@ public final class KeySequenceRows {
     }
   }
 
-  private static void readNextNumbers(ResultSet rows, List<Assignment> assignments)
+  private static void readNextNumbers(ResultSet rows, List<KeyNumberRequest> assignments)
       throws SQLException {
     Map<ByteBuffer, Long> last = new HashMap<>();
     while (rows.next()) {
       last.put(ByteBuffer.wrap(rows.getBytes(1)), rows.getLong(2));
     }
-    for (Assignment assignment : assignments) {
+    for (KeyNumberRequest assignment : assignments) {
       Long counted = last.get(ByteBuffer.wrap(assignment.rowKey));
       if (counted == null) {
         throw new IllegalStateException(

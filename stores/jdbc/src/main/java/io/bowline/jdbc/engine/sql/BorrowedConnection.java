@@ -28,7 +28,7 @@ public final class BorrowedConnection {
   }
 
   /** Provides the default isolation level, which is needed to begin a transaction. */
-  interface Preparation {
+  interface IsolationLevelReader {
     /** The default isolation level of connections; asking each one would cost a round trip. */
     int defaultIsolation() throws SQLException;
   }
@@ -36,17 +36,20 @@ public final class BorrowedConnection {
   /**
    * Prepares a connection for a transaction at READ COMMITTED.
    *
-   * @param preparation runs outside a transaction of the caller, and leaves none open
+   * @param isolationReader runs outside a transaction of the caller, and leaves none open
    * @throws IllegalStateException if a transaction of the caller is open on it
    */
   static BorrowedConnection beginReadCommitted(
-      Connection connection, Dialect dialect, TimeLimits limits, Preparation preparation)
+      Connection connection,
+      Dialect dialect,
+      TransactionTimeouts limits,
+      IsolationLevelReader isolationReader)
       throws SQLException {
     BorrowedConnection borrowed = new BorrowedConnection(connection, dialect);
     try {
       borrowed.setNetworkTimeout(Math.toIntExact(limits.networkTimeout().toMillis()));
       borrowed.requireNoOpenTransaction();
-      borrowed.beginTransaction(preparation.defaultIsolation(), limits);
+      borrowed.beginTransaction(isolationReader.defaultIsolation(), limits);
       return borrowed;
     } catch (Throwable failure) {
       borrowed.restoreSettings();
@@ -67,11 +70,12 @@ public final class BorrowedConnection {
 
   private void requireNoOpenTransaction() throws SQLException {
     if (!originalAutoCommit) {
-      CallersTransaction.requireNoOpenTransaction(connection, dialect);
+      CallerTransactionGuard.requireNoOpenTransaction(connection, dialect);
     }
   }
 
-  private void beginTransaction(int defaultIsolation, TimeLimits limits) throws SQLException {
+  private void beginTransaction(int defaultIsolation, TransactionTimeouts limits)
+      throws SQLException {
     if (originalAutoCommit) {
       connection.setAutoCommit(false);
     }
@@ -80,7 +84,7 @@ public final class BorrowedConnection {
           dialect.beginReadCommitted(connection, defaultIsolation, limits);
       transaction = new Transaction(connection, dialect, limits.statementSeconds(), settings);
     } catch (SQLException | RuntimeException failure) {
-      Transactions.abort(connection); // some of the settings may be in force
+      JdbcTransactionRunner.abort(connection); // some of the settings may be in force
       throw failure;
     }
   }

@@ -30,6 +30,6 @@ public record DatabaseAddress(String url, String catalog) {
 
   @Override
   public String toString() {
-    return (catalog.isEmpty() ? "" : "schema " + catalog + " at ") + RedactedAddress.redactUrl(url);
+    return (catalog.isEmpty() ? "" : "schema " + catalog + " at ") + JdbcUrlRedactor.redactUrl(url);
   }
 }

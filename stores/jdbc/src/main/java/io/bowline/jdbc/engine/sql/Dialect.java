@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 
 /**
  * Everything that differs between databases. To support another one, extend this class, add a file
- * for each {@link Script}, and list the class in {@link Dialects}. Stateless.
+ * for each {@link SchemaScript}, and list the class in {@link Dialects}. Stateless.
  */
 public abstract class Dialect {
   /**
@@ -75,7 +75,7 @@ public abstract class Dialect {
   // Settings
 
   /** What is unsafe about the settings of this session, and about Bowline's tables in it. */
-  List<Hazard> findUnsafeSettings(Connection connection) throws SQLException {
+  List<UnsafeDatabaseSetting> findUnsafeSettings(Connection connection) throws SQLException {
     return List.of();
   }
 
@@ -131,7 +131,7 @@ public abstract class Dialect {
       Object... values)
       throws SQLException {
     String delete = "delete from %s where %s and %s in (%%s)".formatted(table, condition, column);
-    return IdList.updateInParts(transaction, delete, keys, values);
+    return SqlInClause.updateInParts(transaction, delete, keys, values);
   }
 
   /**
@@ -252,12 +252,12 @@ public abstract class Dialect {
    * Inserts those rows that do not exist, in their order and by one statement. It waits for other
    * transactions that have inserted one of them.
    *
-   * @return the {@linkplain InboxInsert#toHex keys} of the new rows; empty if the statement
+   * @return the {@linkplain InboxInsertBatch#toHex keys} of the new rows; empty if the statement
    *     inserted nothing because a row exists, so that they must be inserted one by one
    */
   public Optional<Set<String>> insertAbsentAndReturnKeys(
-      Transaction transaction, InboxInsert insert) throws SQLException {
-    String sql = "insert" + InboxInsert.INTO_CLAUSE + insert.valuesClause(nowMillisSql());
+      Transaction transaction, InboxInsertBatch insert) throws SQLException {
+    String sql = "insert" + InboxInsertBatch.INTO_CLAUSE + insert.valuesClause(nowMillisSql());
     return transaction.insertIfAbsent(sql, insert.parameters())
         ? Optional.of(insert.hexKeys())
         : Optional.empty();
@@ -274,10 +274,10 @@ public abstract class Dialect {
 
   /**
    * How to cancel a statement, where the driver's own time limit must not be used: see {@link
-   * TimedStatement}.
+   * StatementTimeoutProxy}.
    */
-  Optional<TimedStatement.Cancel> statementCanceller(Connection connection, Statement statement)
-      throws SQLException {
+  Optional<StatementTimeoutProxy.CancelRequest> statementCanceller(
+      Connection connection, Statement statement) throws SQLException {
     return Optional.empty();
   }
 
@@ -294,7 +294,7 @@ public abstract class Dialect {
    *     one
    */
   abstract TransactionSettings beginReadCommitted(
-      Connection connection, int defaultIsolation, TimeLimits limits) throws SQLException;
+      Connection connection, int defaultIsolation, TransactionTimeouts limits) throws SQLException;
 
   /**
    * Has the database end the current transaction if its client is silent for this long. Otherwise a
@@ -322,13 +322,14 @@ public abstract class Dialect {
    * @param evidence exists only if the transaction that has set it goes on; it may be missing even
    *     then
    */
-  record Flag(String raiseFlagSql, TransactionCheck.Evidence evidence) {}
+  record TransactionAliveFlag(
+      String raiseFlagSql, TransactionIntegrityCheck.NoRollbackEvidence evidence) {}
 
   /**
    * Returns a flag that a transaction can raise to show later, without a round trip, that it is
    * still open; empty if this connection has no such flag, or it is raised already.
    */
-  Optional<Flag> availableTransactionAliveFlag(Connection connection) {
+  Optional<TransactionAliveFlag> availableTransactionAliveFlag(Connection connection) {
     return Optional.empty();
   }
 
@@ -356,9 +357,9 @@ public abstract class Dialect {
   }
 
   /**
-   * For a {@link PollStart}: a query for the time, the id of the oldest open transaction and the
-   * next id. It has a row only if a table has a number of rows, which are its parameters. Empty if
-   * the database soon removes the index entries of deleted rows.
+   * For a {@link PollStartTracker}: a query for the time, the id of the oldest open transaction and
+   * the next id. It has a row only if a table has a number of rows, which are its parameters. Empty
+   * if the database soon removes the index entries of deleted rows.
    */
   public Optional<String> oldestOpenTransactionQuery() {
     return Optional.empty();
@@ -375,7 +376,7 @@ public abstract class Dialect {
   }
 
   /** Restores a setting of a session. */
-  interface Undo extends AutoCloseable {
+  interface SettingRestorer extends AutoCloseable {
     @Override
     void close() throws SQLException;
   }
@@ -384,7 +385,7 @@ public abstract class Dialect {
    * Has statements wait this long for locks, where the time limit of a statement does not apply to
    * that wait.
    */
-  Undo setLockTimeout(Connection connection, int seconds) throws SQLException {
+  SettingRestorer setLockTimeout(Connection connection, int seconds) throws SQLException {
     return () -> {};
   }
 
@@ -405,7 +406,7 @@ public abstract class Dialect {
    *
    * @param savepointName an SQL identifier for the mark
    */
-  abstract TransactionCheck.Evidence markTransactionToDetectEnd(
+  abstract TransactionIntegrityCheck.NoRollbackEvidence markTransactionToDetectEnd(
       Connection connection, String savepointName) throws SQLException;
 
   /**

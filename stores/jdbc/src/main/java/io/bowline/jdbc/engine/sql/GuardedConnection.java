@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The connection that user code gets in a transaction of Bowline. It reports to a {@link
- * TransactionCheck} what may end the transaction, also if the code ignores the failure. A handler
- * cannot commit or roll back, and its statements that commit implicitly are refused.
+ * TransactionIntegrityCheck} what may end the transaction, also if the code ignores the failure. A
+ * handler cannot commit or roll back, and its statements that commit implicitly are refused.
  */
 public final class GuardedConnection {
   private static final List<Class<?>> PROXIED_TYPES =
@@ -32,7 +32,7 @@ public final class GuardedConnection {
 
   private final Connection connection;
   private final Dialect dialect;
-  private final TransactionCheck transactionCheck;
+  private final TransactionIntegrityCheck transactionCheck;
   private final boolean lentToHandler;
   private final boolean hasTransactionManager;
   private final Connection connectionProxy;
@@ -42,7 +42,7 @@ public final class GuardedConnection {
   private GuardedConnection(
       Connection connection,
       Dialect dialect,
-      TransactionCheck transactionCheck,
+      TransactionIntegrityCheck transactionCheck,
       boolean lentToHandler,
       boolean hasTransactionManager) {
     this.connection = connection;
@@ -60,7 +60,7 @@ public final class GuardedConnection {
   public static GuardedConnection forHandler(
       Connection connection,
       Dialect dialect,
-      TransactionCheck check,
+      TransactionIntegrityCheck check,
       boolean hasTransactionManager) {
     return new GuardedConnection(connection, dialect, check, true, hasTransactionManager);
   }
@@ -70,7 +70,7 @@ public final class GuardedConnection {
    * refused.
    */
   public static Connection observingProxy(
-      Connection connection, Dialect dialect, TransactionCheck check) {
+      Connection connection, Dialect dialect, TransactionIntegrityCheck check) {
     return new GuardedConnection(connection, dialect, check, false, false).connectionProxy;
   }
 
@@ -80,7 +80,7 @@ public final class GuardedConnection {
    */
   static Connection withoutGuard(Connection possiblyGuarded) {
     return Proxy.isProxyClass(possiblyGuarded.getClass())
-            && Proxy.getInvocationHandler(possiblyGuarded) instanceof Guard guard
+            && Proxy.getInvocationHandler(possiblyGuarded) instanceof JdbcCallInterceptor guard
         ? (Connection) guard.target
         : possiblyGuarded;
   }
@@ -108,18 +108,18 @@ public final class GuardedConnection {
 
   private <T> T newProxy(Class<T> type, Object target, String preparedFirstWord) {
     ClassLoader loader = GuardedConnection.class.getClassLoader();
-    Guard guard = new Guard(target, preparedFirstWord);
+    JdbcCallInterceptor guard = new JdbcCallInterceptor(target, preparedFirstWord);
     return type.cast(Proxy.newProxyInstance(loader, new Class<?>[] {type}, guard));
   }
 
   /** Intercepts the calls on a connection, or on an object obtained from it. */
-  private final class Guard implements InvocationHandler {
+  private final class JdbcCallInterceptor implements InvocationHandler {
     private final Object target;
 
     /** The first word of the statement, if the target is a prepared one; otherwise empty. */
     private final String firstWordOfPreparedSql;
 
-    Guard(Object target, String firstWordOfPreparedSql) {
+    JdbcCallInterceptor(Object target, String firstWordOfPreparedSql) {
       this.target = target;
       this.firstWordOfPreparedSql = firstWordOfPreparedSql;
     }
@@ -141,13 +141,13 @@ public final class GuardedConnection {
         case "unwrap" ->
             first instanceof Class<?> type && type.isInstance(proxy)
                 ? proxy
-                : unwrapUnobserved(method, args);
+                : unwrapToUnguardedObject(method, args);
         default -> checkAndInvoke(method, args, first);
       };
     }
 
-    private @Nullable Object unwrapUnobserved(Method method, @Nullable Object @Nullable [] args)
-        throws Throwable {
+    private @Nullable Object unwrapToUnguardedObject(
+        Method method, @Nullable Object @Nullable [] args) throws Throwable {
       if (handlerReturned) {
         return answerAfterHandlerReturned(method);
       }
@@ -173,8 +173,8 @@ public final class GuardedConnection {
           firstArgument instanceof String text && (executes || name.startsWith("prepare"))
               ? text
               : null;
-      String word = sql == null ? firstWordOfPreparedSql : SqlText.firstWord(sql);
-      if (sql != null && SqlText.endsTransaction(dialect, sql)) {
+      String word = sql == null ? firstWordOfPreparedSql : SqlKeywordScanner.firstWord(sql);
+      if (sql != null && SqlKeywordScanner.endsTransaction(dialect, sql)) {
         beforeTransactionEnds(word, "The statement '" + sql.strip().split("\\s", 2)[0] + " …'");
       } else if (name.equals("commit") || (name.equals("rollback") && firstArgument == null)) {
         beforeTransactionEnds(name, name + "()");

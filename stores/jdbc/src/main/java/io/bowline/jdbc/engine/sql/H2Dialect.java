@@ -127,7 +127,7 @@ final class H2Dialect extends Dialect {
    */
   @Override
   TransactionSettings beginReadCommitted(
-      Connection connection, int defaultIsolation, TimeLimits limits) throws SQLException {
+      Connection connection, int defaultIsolation, TransactionTimeouts limits) throws SQLException {
     int before = connection.getTransactionIsolation();
     if (before == Connection.TRANSACTION_READ_COMMITTED) {
       return TransactionSettings.NONE;
@@ -141,7 +141,8 @@ final class H2Dialect extends Dialect {
    * would apply to all later ones of the session.
    */
   @Override
-  Optional<TimedStatement.Cancel> statementCanceller(Connection connection, Statement statement) {
+  Optional<StatementTimeoutProxy.CancelRequest> statementCanceller(
+      Connection connection, Statement statement) {
     return Optional.of(statement::cancel);
   }
 
@@ -150,7 +151,7 @@ final class H2Dialect extends Dialect {
    * whatever the limit of the statement is.
    */
   @Override
-  Undo setLockTimeout(Connection connection, int seconds) throws SQLException {
+  SettingRestorer setLockTimeout(Connection connection, int seconds) throws SQLException {
     Connection session = GuardedConnection.withoutGuard(connection);
     String before = queryText(session, "select lock_timeout()").orElseThrow();
     if (Long.parseLong(before) == seconds * 1_000L) {
@@ -165,8 +166,8 @@ final class H2Dialect extends Dialect {
    * transaction has an id from its first change on.
    */
   @Override
-  TransactionCheck.Evidence markTransactionToDetectEnd(Connection connection, String name)
-      throws SQLException {
+  TransactionIntegrityCheck.NoRollbackEvidence markTransactionToDetectEnd(
+      Connection connection, String name) throws SQLException {
     if (queryText(connection, SELECT_TRANSACTION_ID).isEmpty()) {
       execute(connection, FORCE_TRANSACTION_ID);
     }

@@ -26,7 +26,7 @@ public final class InboxTimeIndex {
    *
    * @param messageId its {@code message_id}, or another one with the same base id
    */
-  public record Locator(byte[] rowKey, String messageId) {}
+  public record RowLocator(byte[] rowKey, String messageId) {}
 
   private InboxTimeIndex() {}
 
@@ -46,15 +46,15 @@ public final class InboxTimeIndex {
 
   /** Reads columns of those of these rows that exist, on any database and with either index. */
   public static <T> List<T> read(
-      Transaction transaction, String columns, RowReader<T> reader, List<Locator> rows)
+      Transaction transaction, String columns, RowReader<T> reader, List<RowLocator> rows)
       throws SQLException {
     if (rows.isEmpty()) {
       return List.of();
     }
     String select = "select " + columns + " from bowline_inbox where ";
-    List<byte[]> keys = rows.stream().map(Locator::rowKey).toList();
+    List<byte[]> keys = rows.stream().map(RowLocator::rowKey).toList();
     if (!(transaction.dialect() instanceof PostgresqlDialect)) {
-      return IdList.queryInParts(transaction, select + "message_key in (%s)", reader, keys);
+      return SqlInClause.queryInParts(transaction, select + "message_key in (%s)", reader, keys);
     }
     String id = rows.get(0).messageId;
     if (rows.stream()
@@ -64,26 +64,26 @@ public final class InboxTimeIndex {
               + " = "
               + indexedIdPrefixSql("?")
               + " and message_key in (%s)";
-      return IdList.queryInParts(transaction, select + ofId, reader, keys, id);
+      return SqlInClause.queryInParts(transaction, select + ofId, reader, keys, id);
     }
     return transaction.queryList(
         lookUpEachRowSql(columns),
         reader,
-        transaction.toTextArray(keys, InboxInsert::toHex),
-        transaction.toTextArray(rows, Locator::messageId));
+        transaction.toTextArray(keys, InboxInsertBatch::toHex),
+        transaction.toTextArray(rows, RowLocator::messageId));
   }
 
   /**
    * Deletes those of these rows that were written up to this time, and returns their number. Only
    * for a table on which the index {@link #exists}.
    */
-  public static int delete(Transaction transaction, List<Locator> rows, long upToMillis)
+  public static int delete(Transaction transaction, List<RowLocator> rows, long upToMillis)
       throws SQLException {
     String found = lookUpEachRowSql("ctid as place, done_at") + " where done_at <= ?";
     return transaction.update(
         "delete from bowline_inbox where ctid = any (array(select place from (" + found + ") x))",
-        transaction.toTextArray(rows, row -> InboxInsert.toHex(row.rowKey)),
-        transaction.toTextArray(rows, Locator::messageId),
+        transaction.toTextArray(rows, row -> InboxInsertBatch.toHex(row.rowKey)),
+        transaction.toTextArray(rows, RowLocator::messageId),
         upToMillis);
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
-import io.bowline.jdbc.engine.sql.Hazard.Severity;
+import io.bowline.jdbc.engine.sql.UnsafeDatabaseSetting.Severity;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
@@ -210,47 +210,48 @@ final class MysqlDialect extends Dialect {
   }
 
   @Override
-  List<Hazard> findUnsafeSettings(Connection connection) throws SQLException {
+  List<UnsafeDatabaseSetting> findUnsafeSettings(Connection connection) throws SQLException {
     Transaction session = new Transaction(connection, this);
-    List<Hazard> found =
-        session.queryList(SELECT_NON_INNODB_TABLES, MysqlDialect::readEngineHazard);
-    session.queryFirst(SELECT_SETTINGS, MysqlDialect::readSettingHazards).ifPresent(found::addAll);
+    List<UnsafeDatabaseSetting> found =
+        session.queryList(SELECT_NON_INNODB_TABLES, MysqlDialect::readUnsafeTableEngine);
+    session.queryFirst(SELECT_SETTINGS, MysqlDialect::readUnsafeSettings).ifPresent(found::addAll);
     return found;
   }
 
-  private static Hazard readEngineHazard(ResultSet row) throws SQLException {
+  private static UnsafeDatabaseSetting readUnsafeTableEngine(ResultSet row) throws SQLException {
     String text =
         "table %1$s has the engine %2$s, but Bowline needs the transactions and row locks of"
             + " InnoDB. Run: alter table %1$s engine=InnoDB";
-    return Hazard.ofUnsafeTable(
+    return UnsafeDatabaseSetting.ofUnsafeTable(
         row.getString(1), text.formatted(row.getString(1), row.getString(2)));
   }
 
-  private static List<Hazard> readSettingHazards(ResultSet row) throws SQLException {
-    List<Hazard> found = new ArrayList<>();
+  private static List<UnsafeDatabaseSetting> readUnsafeSettings(ResultSet row) throws SQLException {
+    List<UnsafeDatabaseSetting> found = new ArrayList<>();
     List<String> modes = List.of(String.valueOf(row.getString(1)).split(",", -1));
     if (modes.contains("EMPTY_STRING_IS_NULL")) {
       String text =
           "sql_mode has EMPTY_STRING_IS_NULL, so empty names cannot be stored. Remove that mode for"
               + " Bowline's connections";
       found.add(
-          new Hazard(text, Severity.FATAL, table -> table.matches(TABLES_WITH_EMPTY_TEXTS_REGEX)));
+          new UnsafeDatabaseSetting(
+              text, Severity.FATAL, table -> table.matches(TABLES_WITH_EMPTY_TEXTS_REGEX)));
     }
     if (modes.contains("ORACLE")) {
       String text =
           "sql_mode has ORACLE, which reserves the name of a column of the retry store. Remove that"
               + " mode for Bowline's connections";
-      found.add(new Hazard(text, Severity.FATAL, "bowline_retry_message"::equals));
+      found.add(new UnsafeDatabaseSetting(text, Severity.FATAL, "bowline_retry_message"::equals));
     }
     double limit = row.getDouble(2); // the default limit does not fit a long
     // Bowline lifts sql_select_limit only in its own transactions, so the limit stays in force
     // in the application's.
-    if (limit < IdList.MAX_IDS_PER_QUERY) {
+    if (limit < SqlInClause.MAX_IDS_PER_QUERY) {
       String text =
           "sql_select_limit is %d, which would hide rows from Bowline. Raise it to at least %d";
       found.add(
-          new Hazard(
-              text.formatted((long) limit, IdList.MAX_IDS_PER_QUERY),
+          new UnsafeDatabaseSetting(
+              text.formatted((long) limit, SqlInClause.MAX_IDS_PER_QUERY),
               Severity.FATAL,
               table -> true));
     }
@@ -259,10 +260,10 @@ final class MysqlDialect extends Dialect {
           "innodb_flush_log_at_trx_commit is %d, so a crash can undo commits whose messages were"
               + " acknowledged or sent. Set it to 1";
       found.add(
-          new Hazard(
+          new UnsafeDatabaseSetting(
               text.formatted(row.getInt(3)),
               row.getInt(3) == 0 ? Severity.RISK : Severity.WARNING,
-              Hazard.TABLES_NEEDING_DURABLE_COMMITS::contains));
+              UnsafeDatabaseSetting.TABLES_NEEDING_DURABLE_COMMITS::contains));
     }
     return found;
   }
@@ -330,7 +331,7 @@ final class MysqlDialect extends Dialect {
       Object... values)
       throws SQLException {
     int deleted = 0;
-    for (List<?> some : IdList.partition(keys, MAX_KEYS_PER_DELETE)) {
+    for (List<?> some : SqlInClause.partition(keys, MAX_KEYS_PER_DELETE)) {
       String type =
           some.get(0) instanceof byte[] ? "binary(" + RowKey.LENGTH_BYTES + ")" : "signed";
       String wanted =
@@ -381,13 +382,13 @@ final class MysqlDialect extends Dialect {
    */
   @Override
   public Optional<Set<String>> insertAbsentAndReturnKeys(
-      Transaction transaction, InboxInsert insert) throws SQLException {
+      Transaction transaction, InboxInsertBatch insert) throws SQLException {
     if (!returnsInsertedRows(transaction.metaData())) {
       return Optional.of(insertAndFindNewKeys(transaction, insert));
     }
     String sql =
         "insert ignore"
-            + InboxInsert.INTO_CLAUSE
+            + InboxInsertBatch.INTO_CLAUSE
             + insert.valuesClause(nowMillisSql())
             + " returning message_key";
     return Optional.of(
@@ -404,21 +405,22 @@ final class MysqlDialect extends Dialect {
    * Inserts inbox rows, and returns the keys of the new ones. If only some rows are new, they are
    * recognized by the time of the statement, which {@code last_insert_id} keeps.
    */
-  private Set<String> insertAndFindNewKeys(Transaction transaction, InboxInsert insert)
+  private Set<String> insertAndFindNewKeys(Transaction transaction, InboxInsertBatch insert)
       throws SQLException {
     String values = insert.valuesClause("last_insert_id(" + nowMillisSql() + ")");
     int count =
-        transaction.update("insert ignore" + InboxInsert.INTO_CLAUSE + values, insert.parameters());
+        transaction.update(
+            "insert ignore" + InboxInsertBatch.INTO_CLAUSE + values, insert.parameters());
     if (count == 0 || count == insert.rows().size()) {
       return count == 0 ? Set.of() : insert.hexKeys();
     }
     List<String> ofThatTime =
-        IdList.queryInParts(
+        SqlInClause.queryInParts(
             transaction,
             "select message_key from bowline_inbox where done_at = last_insert_id()"
                 + " and message_key in (%s)",
             MysqlDialect::readHexKey,
-            insert.rows().stream().map(InboxInsert.Row::key).toList());
+            insert.rows().stream().map(InboxInsertBatch.Row::key).toList());
     if (ofThatTime.size() != count) {
       throw new SQLTransactionRollbackException(
           "Another transaction recorded messages of this batch in the same millisecond", "40001");
@@ -427,7 +429,7 @@ final class MysqlDialect extends Dialect {
   }
 
   private static String readHexKey(ResultSet row) throws SQLException {
-    return InboxInsert.toHex(row.getBytes(1));
+    return InboxInsertBatch.toHex(row.getBytes(1));
   }
 
   /**
@@ -449,8 +451,8 @@ final class MysqlDialect extends Dialect {
    * since it leaves the time limit to the server.
    */
   @Override
-  Optional<TimedStatement.Cancel> statementCanceller(Connection connection, Statement statement)
-      throws SQLException {
+  Optional<StatementTimeoutProxy.CancelRequest> statementCanceller(
+      Connection connection, Statement statement) throws SQLException {
     return isFromMysqlDriver(statement) ? Optional.of(statement::cancel) : Optional.empty();
   }
 
@@ -466,7 +468,7 @@ final class MysqlDialect extends Dialect {
   boolean isInTransaction(Connection connection) throws SQLException {
     try (Statement statement = connection.createStatement()) {
       statement.execute(
-          Middleware.hasDruidSqlFirewall(connection)
+          JdbcMiddlewareDetector.hasDruidSqlFirewall(connection)
               ? nextTransactionSettingSql(connection, "read_only = 0")
               : "set transaction read write");
       return false;
@@ -485,7 +487,7 @@ final class MysqlDialect extends Dialect {
    */
   @Override
   TransactionSettings beginReadCommitted(
-      Connection connection, int defaultIsolation, TimeLimits limits) throws SQLException {
+      Connection connection, int defaultIsolation, TransactionTimeouts limits) throws SQLException {
     String set =
         idleTimeoutSql(limits.idleTimeout())
             + (limits.includesApplicationStatements() ? "" : DISABLE_SAFE_MODE);
@@ -508,7 +510,7 @@ final class MysqlDialect extends Dialect {
 
   @Override
   public String isolationStatement(Connection connection, String level) throws SQLException {
-    return Middleware.hasDruidSqlFirewall(connection)
+    return JdbcMiddlewareDetector.hasDruidSqlFirewall(connection)
         ? nextTransactionSettingSql(connection, "isolation = '" + level.replace(' ', '-') + "'")
         : super.isolationStatement(connection, level);
   }
@@ -546,10 +548,10 @@ final class MysqlDialect extends Dialect {
    * Druid's SQL firewall allows savepoints only through the driver.
    */
   @Override
-  TransactionCheck.Evidence markTransactionToDetectEnd(Connection connection, String savepointName)
-      throws SQLException {
+  TransactionIntegrityCheck.NoRollbackEvidence markTransactionToDetectEnd(
+      Connection connection, String savepointName) throws SQLException {
     Savepoint ofDriver =
-        Middleware.hasDruidSqlFirewall(connection)
+        JdbcMiddlewareDetector.hasDruidSqlFirewall(connection)
                 && driverSendsSavepointRelease(connection.getMetaData())
             ? connection.setSavepoint(savepointName)
             : null;

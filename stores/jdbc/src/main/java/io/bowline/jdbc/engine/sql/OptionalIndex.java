@@ -36,7 +36,8 @@ public final class OptionalIndex {
 
   /** The name of the script resource that creates the index. */
   public String scriptName(Dialect dialect) {
-    return Script.resourceName(name.replaceFirst("^bowline", "index").replace('_', '-'), dialect);
+    return SchemaScript.resourceName(
+        name.replaceFirst("^bowline", "index").replace('_', '-'), dialect);
   }
 
   /** Whether the index exists and queries can use it. Each call asks the database. */

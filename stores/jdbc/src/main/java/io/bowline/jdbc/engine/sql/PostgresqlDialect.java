@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
-import io.bowline.jdbc.engine.sql.Hazard.Severity;
+import io.bowline.jdbc.engine.sql.UnsafeDatabaseSetting.Severity;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
@@ -98,8 +98,9 @@ final class PostgresqlDialect extends Dialect {
       findDriverMethod("getParameterStatus", String.class);
 
   /**
-   * The setting that serves as a {@link Flag}. It only applies to transactions that begin later, so
-   * a value that ends with the current one has no effect. Servers report it from version 14 on.
+   * The setting that serves as a {@link TransactionAliveFlag}. It only applies to transactions that
+   * begin later, so a value that ends with the current one has no effect. Servers report it from
+   * version 14 on.
    */
   private static final String TRANSACTION_ALIVE_FLAG_SETTING = "default_transaction_read_only";
 
@@ -232,28 +233,28 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  List<Hazard> findUnsafeSettings(Connection connection) throws SQLException {
+  List<UnsafeDatabaseSetting> findUnsafeSettings(Connection connection) throws SQLException {
     Transaction session = new Transaction(connection, this);
-    List<Hazard> found = new ArrayList<>(findSettingHazards(session));
+    List<UnsafeDatabaseSetting> found = new ArrayList<>(findUnsafeServerSettings(session));
     if (!canReadCatalog(session)) {
       String text =
           "this account may not read pg_class, so it is unknown whether a table is unlogged, which"
               + " a crash would empty. Run: grant select on pg_catalog.pg_class to the account";
-      found.add(new Hazard(text, Severity.LIMIT, table -> true));
+      found.add(new UnsafeDatabaseSetting(text, Severity.LIMIT, table -> true));
       return found;
     }
     for (String table : session.queryList(SELECT_UNLOGGED_TABLES, row -> row.getString(1))) {
       String text =
           "table %1$s is unlogged, so a crash or failover empties it. Run: alter table %1$s set"
               + " logged";
-      found.add(Hazard.ofUnsafeTable(table, text.formatted(table)));
+      found.add(UnsafeDatabaseSetting.ofUnsafeTable(table, text.formatted(table)));
     }
     for (String table : session.queryList(SELECT_SELDOM_VACUUMED_TABLES, row -> row.getString(1))) {
       String text =
           "table %1$s is large, so it is vacuumed seldom, and each poll reads past its deleted"
               + " rows. Run: alter table %1$s set (autovacuum_vacuum_scale_factor = 0,"
               + " autovacuum_vacuum_threshold = 5000, vacuum_index_cleanup = on)";
-      found.add(new Hazard(text.formatted(table), Severity.WARNING, table::equals));
+      found.add(new UnsafeDatabaseSetting(text.formatted(table), Severity.WARNING, table::equals));
     }
     return found;
   }
@@ -266,8 +267,9 @@ final class PostgresqlDialect extends Dialect {
         .orElseThrow();
   }
 
-  private static List<Hazard> findSettingHazards(Transaction session) throws SQLException {
-    List<Hazard> found = new ArrayList<>();
+  private static List<UnsafeDatabaseSetting> findUnsafeServerSettings(Transaction session)
+      throws SQLException {
+    List<UnsafeDatabaseSetting> found = new ArrayList<>();
     List<String> settings =
         session
             .queryFirst(SELECT_SETTINGS, row -> List.of(row.getString(1), row.getString(2)))
@@ -277,19 +279,20 @@ final class PostgresqlDialect extends Dialect {
       String text =
           "synchronous_commit is off, so a crash can undo a transaction whose message the outbox"
               + " has sent. Turn it on for the transactions that append";
-      found.add(new Hazard(text, Severity.RISK, "bowline_outbox"::equals));
+      found.add(new UnsafeDatabaseSetting(text, Severity.RISK, "bowline_outbox"::equals));
     }
     // SQL_ASCII stores the driver's bytes as they are.
     if (settings.get(1).equals("SQL_ASCII")) {
       String text =
           "server_encoding is SQL_ASCII, whose columns count bytes. An id or key outside ASCII must"
               + " have at most 255 of them in UTF-8, or its message cannot be recorded";
-      found.add(new Hazard(text, Severity.LIMIT, table -> true));
+      found.add(new UnsafeDatabaseSetting(text, Severity.LIMIT, table -> true));
     } else if (!settings.get(1).equals("UTF8")) {
       String text =
           "server_encoding is %s, so a message whose id or key does not fit that encoding cannot be"
               + " recorded, and waits. Use a database with UTF8";
-      found.add(new Hazard(text.formatted(settings.get(1)), Severity.RISK, table -> true));
+      found.add(
+          new UnsafeDatabaseSetting(text.formatted(settings.get(1)), Severity.RISK, table -> true));
     }
     return found;
   }
@@ -388,10 +391,10 @@ final class PostgresqlDialect extends Dialect {
   /** Passes the rows as arrays, so that the server plans one statement for batches of all sizes. */
   @Override
   public Optional<Set<String>> insertAbsentAndReturnKeys(
-      Transaction transaction, InboxInsert insert) throws SQLException {
+      Transaction transaction, InboxInsertBatch insert) throws SQLException {
     String sql =
         "insert"
-            + InboxInsert.INTO_CLAUSE
+            + InboxInsertBatch.INTO_CLAUSE
             + "select decode(k, 'hex'), ?, t, ?, i, "
             + nowMillisSql()
             + " from unnest(?, ?, ?) as r (k, t, i) on conflict do nothing returning"
@@ -402,14 +405,15 @@ final class PostgresqlDialect extends Dialect {
             row -> row.getString(1),
             insert.groupKey(),
             insert.group(),
-            transaction.toTextArray(insert.rows(), row -> InboxInsert.toHex(row.key())),
-            transaction.toTextArray(insert.rows(), InboxInsert.Row::topic),
-            transaction.toTextArray(insert.rows(), InboxInsert.Row::messageId));
+            transaction.toTextArray(insert.rows(), row -> InboxInsertBatch.toHex(row.key())),
+            transaction.toTextArray(insert.rows(), InboxInsertBatch.Row::topic),
+            transaction.toTextArray(insert.rows(), InboxInsertBatch.Row::messageId));
     return Optional.of(Set.copyOf(inserted));
   }
 
   @Override
-  Optional<TimedStatement.Cancel> statementCanceller(Connection connection, Statement statement) {
+  Optional<StatementTimeoutProxy.CancelRequest> statementCanceller(
+      Connection connection, Statement statement) {
     Method cancel = CANCEL_QUERY;
     return cancel == null
         ? Optional.empty()
@@ -465,7 +469,7 @@ final class PostgresqlDialect extends Dialect {
 
   @Override
   TransactionSettings beginReadCommitted(
-      Connection connection, int defaultIsolation, TimeLimits limits) throws SQLException {
+      Connection connection, int defaultIsolation, TransactionTimeouts limits) throws SQLException {
     Duration idle = limits.idleTimeout();
     if (defaultIsolation != Connection.TRANSACTION_READ_COMMITTED) {
       // With some settings the driver sends a savepoint or a query ahead of combined statements,
@@ -493,11 +497,11 @@ final class PostgresqlDialect extends Dialect {
   }
 
   @Override
-  Optional<Flag> availableTransactionAliveFlag(Connection connection) {
+  Optional<TransactionAliveFlag> availableTransactionAliveFlag(Connection connection) {
     return hasReportedValue(connection, TRANSACTION_ALIVE_FLAG_SETTING, "off")
             && !hasInboxApplicationName(connection)
         ? Optional.of(
-            new Flag(
+            new TransactionAliveFlag(
                 RAISE_TRANSACTION_ALIVE_FLAG,
                 () ->
                     isTransactionAliveFlagRaised(connection)
@@ -606,8 +610,8 @@ final class PostgresqlDialect extends Dialect {
    * id.
    */
   @Override
-  TransactionCheck.Evidence markTransactionToDetectEnd(Connection connection, String name)
-      throws SQLException {
+  TransactionIntegrityCheck.NoRollbackEvidence markTransactionToDetectEnd(
+      Connection connection, String name) throws SQLException {
     Optional<String> begun = queryText(connection, SELECT_TRANSACTION_START);
     return () -> begun.equals(queryText(connection, SELECT_TRANSACTION_START));
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.sql;
 
-import io.bowline.engine.NameDigest;
-import io.bowline.engine.UserText;
+import io.bowline.engine.LogSafeText;
+import io.bowline.engine.RowKeyDigest;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -13,7 +13,7 @@ import java.util.stream.IntStream;
  */
 public final class RowKey {
   /** The length of a key in bytes. */
-  static final int LENGTH_BYTES = NameDigest.LENGTH_BYTES;
+  static final int LENGTH_BYTES = RowKeyDigest.LENGTH_BYTES;
 
   /** The most characters of a name in a column, which only people read. */
   private static final int MAX_COLUMN_CHARS = 255;
@@ -25,7 +25,7 @@ public final class RowKey {
 
   /** The key for these names in this order; a number counts as its digits. */
   public static byte[] of(Object... names) {
-    return NameDigest.of(names);
+    return RowKeyDigest.of(names);
   }
 
   /**
@@ -60,7 +60,7 @@ public final class RowKey {
             ", ",
             distinct.stream()
                 .limit(MAX_NAMES_IN_ERROR)
-                .map(name -> UserText.truncateAndEscape(name, MAX_COLUMN_CHARS))
+                .map(name -> LogSafeText.truncateAndEscape(name, MAX_COLUMN_CHARS))
                 .toList());
     return distinct.size() > MAX_NAMES_IN_ERROR
         ? first + " and " + (distinct.size() - MAX_NAMES_IN_ERROR) + " more"

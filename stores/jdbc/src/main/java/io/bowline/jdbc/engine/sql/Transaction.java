@@ -24,7 +24,7 @@ public final class Transaction {
   private final Connection connection;
   private final Dialect dialect;
   private final int statementTimeoutSeconds;
-  private final Dialect.Undo sessionSettingsRestorer;
+  private final Dialect.SettingRestorer sessionSettingsRestorer;
   private final boolean canCommitEarlyAndRestart;
   private List<String> statementsToSendWithNext;
 
@@ -36,9 +36,12 @@ public final class Transaction {
 
   private record DeferredQuery(String sql, RowConsumer consumer) {}
 
-  /** A transaction whose statements may take {@link Transactions#STATEMENT_TIMEOUT_SECONDS}. */
+  /**
+   * A transaction whose statements may take {@link
+   * JdbcTransactionRunner#STATEMENT_TIMEOUT_SECONDS}.
+   */
   public Transaction(Connection connection, Dialect dialect) {
-    this(connection, dialect, Transactions.STATEMENT_TIMEOUT_SECONDS);
+    this(connection, dialect, JdbcTransactionRunner.STATEMENT_TIMEOUT_SECONDS);
   }
 
   /** A transaction whose statements may take this many seconds. */
@@ -72,7 +75,7 @@ public final class Transaction {
         new Transaction(
             connection,
             dialect,
-            Transactions.STATEMENT_TIMEOUT_SECONDS,
+            JdbcTransactionRunner.STATEMENT_TIMEOUT_SECONDS,
             dialect.setIdleTimeout(connection, idleTimeout));
     transaction.statementsToSendWithNext =
         concatLists(setupStatements, transaction.statementsToSendWithNext);
@@ -96,7 +99,7 @@ public final class Transaction {
 
   /** The address of the database, without secrets. */
   String redactedAddress() {
-    return RedactedAddress.of(connection);
+    return JdbcUrlRedactor.of(connection);
   }
 
   public DatabaseAddress databaseAddress() throws SQLException {
@@ -131,18 +134,18 @@ public final class Transaction {
     }
   }
 
-  private interface Outcome<T> {
+  private interface ResultReader<T> {
     T readFrom(Statement executed) throws SQLException;
   }
 
   /** Runs a statement, in one round trip with the settings that are not sent yet. */
-  private <T> T runStatement(String sql, Object[] values, Outcome<T> resultReader)
+  private <T> T runStatement(String sql, Object[] values, ResultReader<T> resultReader)
       throws SQLException {
     return runStatement(sql, values, false, resultReader);
   }
 
   private <T> T runStatement(
-      String sql, Object[] values, boolean alsoCommits, Outcome<T> resultReader)
+      String sql, Object[] values, boolean alsoCommits, ResultReader<T> resultReader)
       throws SQLException {
     List<String> settings = statementsToSendWithNext;
     String all = settings.isEmpty() ? sql : String.join("; ", concatLists(settings, List.of(sql)));
@@ -319,12 +322,13 @@ public final class Transaction {
   /**
    * Sets a flag that shows later that this transaction is still open. The flag is set with the next
    * statement, if the database has one that ends with the transaction and that the driver knows
-   * without asking. The result is {@link Dialect.Flag#evidence}.
+   * without asking. The result is {@link Dialect.TransactionAliveFlag#evidence}.
    */
-  public TransactionCheck.Evidence raiseTransactionAliveFlag() throws SQLException {
-    Optional<Dialect.Flag> flag = dialect.availableTransactionAliveFlag(connection);
+  public TransactionIntegrityCheck.NoRollbackEvidence raiseTransactionAliveFlag()
+      throws SQLException {
+    Optional<Dialect.TransactionAliveFlag> flag = dialect.availableTransactionAliveFlag(connection);
     if (flag.isEmpty()) {
-      return TransactionCheck.Evidence.NONE;
+      return TransactionIntegrityCheck.NoRollbackEvidence.NONE;
     }
     applyOrDeferSetting(flag.get().raiseFlagSql());
     return flag.get().evidence();
@@ -378,7 +382,7 @@ public final class Transaction {
       sessionSettingsRestorer.close();
     } catch (SQLException | RuntimeException failure) {
       log.debug("The settings of a session could not be restored, so it is ended", failure);
-      Transactions.abort(connection);
+      JdbcTransactionRunner.abort(connection);
     }
   }
 
@@ -396,7 +400,8 @@ public final class Transaction {
       throws SQLException {
     try {
       bindParameters(statement, values);
-      return TimedStatement.withTimeout(connection, dialect, statement, statementTimeoutSeconds);
+      return StatementTimeoutProxy.withTimeout(
+          connection, dialect, statement, statementTimeoutSeconds);
     } catch (SQLException e) {
       statement.close();
       throw e;

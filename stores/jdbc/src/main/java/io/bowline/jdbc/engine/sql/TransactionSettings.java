@@ -14,7 +14,7 @@ import java.util.List;
  */
 record TransactionSettings(
     List<String> deferredStatements,
-    Dialect.Undo sessionSettingsRestorer,
+    Dialect.SettingRestorer sessionSettingsRestorer,
     boolean canCommitEarlyAndRestart) {
   static final TransactionSettings NONE = new TransactionSettings(List.of(), () -> {}, false);
 
@@ -32,7 +32,7 @@ record TransactionSettings(
    * Describes settings that were already applied to the whole database session, and must be
    * restored after the transaction.
    */
-  static TransactionSettings sessionScoped(Dialect.Undo undo) {
+  static TransactionSettings sessionScoped(Dialect.SettingRestorer undo) {
     return new TransactionSettings(List.of(), undo, false);
   }
 }

@@ -32,22 +32,28 @@ public final class UnsafeDatabase extends IllegalStateException {
     if (tables.isEmpty()) {
       return List.of();
     }
-    List<Hazard> all = dialect.findUnsafeSettings(connection);
-    List<Hazard> own = all.stream().filter(hazard -> hazard.affectsAny(tables)).toList();
-    if (own.stream().anyMatch(Hazard::isFatal)) {
+    List<UnsafeDatabaseSetting> all = dialect.findUnsafeSettings(connection);
+    List<UnsafeDatabaseSetting> own =
+        all.stream().filter(hazard -> hazard.affectsAny(tables)).toList();
+    if (own.stream().anyMatch(UnsafeDatabaseSetting::isFatal)) {
       throw refusalError(
-          connection, all.stream().filter(Hazard::isFatal).map(Hazard::description).toList());
+          connection,
+          all.stream()
+              .filter(UnsafeDatabaseSetting::isFatal)
+              .map(UnsafeDatabaseSetting::description)
+              .toList());
     }
     List<String> risks = new ArrayList<>();
-    for (Hazard risk : own) {
-      String verdict = risk.severity() == Hazard.Severity.LIMIT ? "has a limit" : "is a risk";
+    for (UnsafeDatabaseSetting risk : own) {
+      String verdict =
+          risk.severity() == UnsafeDatabaseSetting.Severity.LIMIT ? "has a limit" : "is a risk";
       String text =
           "The database at %s %s: %s"
-              .formatted(RedactedAddress.of(connection), verdict, risk.description());
+              .formatted(JdbcUrlRedactor.of(connection), verdict, risk.description());
       if (WARNING_LIMITER.allows(text)) {
         log.warn("{}", text);
       }
-      if (risk.severity() == Hazard.Severity.RISK) {
+      if (risk.severity() == UnsafeDatabaseSetting.Severity.RISK) {
         risks.add(text + ", and restart this service");
       }
     }
@@ -58,6 +64,6 @@ public final class UnsafeDatabase extends IllegalStateException {
       throws SQLException {
     return new UnsafeDatabase(
         "The database at %s is refused: %s"
-            .formatted(RedactedAddress.of(connection), String.join("; ", reasons)));
+            .formatted(JdbcUrlRedactor.of(connection), String.join("; ", reasons)));
   }
 }

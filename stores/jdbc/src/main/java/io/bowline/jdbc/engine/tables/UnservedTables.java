@@ -6,10 +6,10 @@ import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.engine.outbox.OutboxRows;
 import io.bowline.jdbc.engine.sql.DatabaseAddress;
 import io.bowline.jdbc.engine.sql.Dialects;
-import io.bowline.jdbc.engine.sql.SqlFailure;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import io.bowline.jdbc.engine.sql.Transaction;
-import io.bowline.jdbc.engine.sql.Transactions;
-import io.bowline.jdbc.engine.tables.OutboxLocator.Location;
+import io.bowline.jdbc.engine.tables.OutboxTableLocator.TableLocation;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,41 +43,43 @@ public final class UnservedTables {
   private static final int MAX_REPORTED_TABLES = 10;
 
   private final String outboxName;
-  private final Transactions transactions;
-  private final OutboxLocator locator = new OutboxLocator();
+  private final JdbcTransactionRunner transactions;
+  private final OutboxTableLocator locator = new OutboxTableLocator();
   private final OncePerMinute warningLimiter = new OncePerMinute();
 
   /**
    * The result of the last check for relays, for each outbox table that routing has led an append
    * to. Guarded by its own monitor.
    */
-  private final Map<Location, Finding> relayStatusByTable = new BoundedMap<>(MAX_TRACKED_TABLES);
+  private final Map<TableLocation, RelayCheckResult> relayStatusByTable =
+      new BoundedMap<>(MAX_TRACKED_TABLES);
 
-  private volatile @Nullable Location tableWithoutRouting;
+  private volatile @Nullable TableLocation tableWithoutRouting;
   private volatile boolean checkIsDue;
   private volatile List<String> missingRelayWarnings = List.of();
 
-  private enum Relays {
+  private enum RelayPresence {
     RUNNING,
     NONE,
     UNKNOWN
   }
 
-  private record Finding(DatabaseAddress address, Relays relayStatus, long checkedAtNanos) {}
+  private record RelayCheckResult(
+      DatabaseAddress address, RelayPresence relayStatus, long checkedAtNanos) {}
 
-  public UnservedTables(String outboxName, Transactions transactions) {
+  public UnservedTables(String outboxName, JdbcTransactionRunner transactions) {
     this.outboxName = outboxName;
     this.transactions = transactions;
   }
 
   /** Runs statements that write messages, and records the table that they have written to. */
-  public <T> T runWriteAndRecordTable(Transaction transaction, Transactions.Work<T> write)
-      throws SQLException {
-    Supplier<Location> located = locator.locateWithNextStatement(transaction);
+  public <T> T writeAndTrackTargetTable(
+      Transaction transaction, JdbcTransactionRunner.TransactionWork<T> write) throws SQLException {
+    Supplier<TableLocation> located = locator.locateWithNextStatement(transaction);
     T result = write.runIn(transaction);
-    Location table = located.get();
+    TableLocation table = located.get();
     if (!table.equals(tableWithoutRouting) && !wasRecentlyCheckedForRelays(table)) {
-      Finding finding = checkForRunningRelays(transaction, table);
+      RelayCheckResult finding = checkForRunningRelays(transaction, table);
       synchronized (relayStatusByTable) {
         relayStatusByTable.put(table, finding);
       }
@@ -86,14 +88,14 @@ public final class UnservedTables {
     return result;
   }
 
-  private boolean wasRecentlyCheckedForRelays(Location table) {
+  private boolean wasRecentlyCheckedForRelays(TableLocation table) {
     synchronized (relayStatusByTable) {
-      Finding last = relayStatusByTable.get(table);
+      RelayCheckResult last = relayStatusByTable.get(table);
       return last != null && System.nanoTime() - last.checkedAtNanos < RECHECK_AFTER.toNanos();
     }
   }
 
-  private Finding checkForRunningRelays(Transaction transaction, Location table)
+  private RelayCheckResult checkForRunningRelays(Transaction transaction, TableLocation table)
       throws SQLException {
     DatabaseAddress address = table.address();
     boolean isPostgresql = transaction.dialect().equals(Dialects.POSTGRESQL);
@@ -113,22 +115,23 @@ public final class UnservedTables {
                     row -> row.getBoolean(1),
                     "bowline_outbox_relay")
                 .orElseThrow();
-    return new Finding(
-        address, mayRead ? queryRelays(transaction) : Relays.UNKNOWN, System.nanoTime());
+    return new RelayCheckResult(
+        address, mayRead ? queryRelays(transaction) : RelayPresence.UNKNOWN, System.nanoTime());
   }
 
-  private Relays queryRelays(Transaction transaction) throws SQLException {
+  private RelayPresence queryRelays(Transaction transaction) throws SQLException {
     try {
       return transaction.queryLong(
                   COUNT_LIVE_RELAYS_SQL_PREFIX + transaction.dialect().nowMillisSql(), outboxName)
               > 0
-          ? Relays.RUNNING
-          : Relays.NONE;
+          ? RelayPresence.RUNNING
+          : RelayPresence.NONE;
     } catch (SQLException failure) {
-      if (transaction.dialect().failureEndsTransaction() || !SqlFailure.isAccessDenied(failure)) {
+      if (transaction.dialect().failureEndsTransaction()
+          || !SqlFailureKind.isAccessDenied(failure)) {
         throw failure;
       }
-      return Relays.UNKNOWN;
+      return RelayPresence.UNKNOWN;
     }
   }
 
@@ -152,7 +155,7 @@ public final class UnservedTables {
       synchronized (relayStatusByTable) {
         relayStatusByTable.remove(tableWithoutRouting);
         relayStatusByTable.values().stream()
-            .filter(one -> one.relayStatus != Relays.RUNNING)
+            .filter(one -> one.relayStatus != RelayPresence.RUNNING)
             .limit(MAX_REPORTED_TABLES)
             .map(this::describeProblem)
             .forEach(found::add);
@@ -164,13 +167,14 @@ public final class UnservedTables {
         .forEach(problem -> log.warn("{}. Logged once a minute", problem));
   }
 
-  private Optional<Finding> checkDefaultTable(Transaction transaction) throws SQLException {
-    Supplier<Location> located = locator.locateWithNextStatement(transaction);
+  private Optional<RelayCheckResult> checkDefaultTable(Transaction transaction)
+      throws SQLException {
+    Supplier<TableLocation> located = locator.locateWithNextStatement(transaction);
     boolean isEmpty = new OutboxRows(transaction, outboxName).countUpTo(1) == 0;
     tableWithoutRouting = located.get();
     locator.detectSeveralOutboxTables(transaction);
-    Finding finding = isEmpty ? null : checkForRunningRelays(transaction, located.get());
-    if (finding == null || finding.relayStatus != Relays.NONE) {
+    RelayCheckResult finding = isEmpty ? null : checkForRunningRelays(transaction, located.get());
+    if (finding == null || finding.relayStatus != RelayPresence.NONE) {
       return Optional.empty();
     }
     checkIsDue = true;
@@ -178,15 +182,15 @@ public final class UnservedTables {
     return waited.compareTo(RECHECK_AFTER) < 0 ? Optional.empty() : Optional.of(finding);
   }
 
-  private String describeMissingRelay(Finding ofDefaultTable) {
+  private String describeMissingRelay(RelayCheckResult ofDefaultTable) {
     return "Messages of outbox %s wait in %s, where no relay is running. Check that an instance has its relay turned on, and reaches the broker"
         .formatted(outboxName, ofDefaultTable.address);
   }
 
-  private String describeProblem(Finding finding) {
+  private String describeProblem(RelayCheckResult finding) {
     String appended =
         "Messages of outbox %s were appended in %s".formatted(outboxName, finding.address);
-    return finding.relayStatus == Relays.NONE
+    return finding.relayStatus == RelayPresence.NONE
         ? appended
             + ", where no relay was running, so they are not sent. Run a relay there: name each"
             + " database in a bean of type BowlineDatabases, or let all schemas share one outbox"

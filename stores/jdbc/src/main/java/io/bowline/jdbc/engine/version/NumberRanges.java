@@ -2,7 +2,7 @@
 package io.bowline.jdbc.engine.version;
 
 import io.bowline.message.LaneNumber.Range;
-import io.bowline.message.engine.NumberSet;
+import io.bowline.message.engine.NumberRangeSet;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -69,7 +69,7 @@ public record NumberRanges(List<Range> ranges) {
     if (from > to) {
       return this;
     }
-    NumberSet set = NumberSet.of(ranges);
+    NumberRangeSet set = NumberRangeSet.of(ranges);
     set.add(from, to);
     return new NumberRanges(set.ranges());
   }
@@ -79,7 +79,7 @@ public record NumberRanges(List<Range> ranges) {
     if (!contains(number)) {
       return this;
     }
-    NumberSet set = NumberSet.of(ranges);
+    NumberRangeSet set = NumberRangeSet.of(ranges);
     set.remove(number, number);
     return new NumberRanges(set.ranges());
   }

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Received;
-import io.bowline.message.engine.InboxIds;
+import io.bowline.message.engine.InboxDedupeIds;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +20,7 @@ final class InboxEntryTest {
     Received message =
         Received.of(
             new Received.Origin("orders", 0, "7", "orders/0/7"), null, Map.of(), new byte[0]);
-    return new InboxEntry(message, "billing", new InboxIds(id, Optional.empty()));
+    return new InboxEntry(message, "billing", new InboxDedupeIds(id, Optional.empty()));
   }
 
   private static InboxEntry derived(String base, long timestamp, int fingerprint) {

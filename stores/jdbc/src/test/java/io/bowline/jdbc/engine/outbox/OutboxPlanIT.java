@@ -103,9 +103,9 @@ final class OutboxPlanIT {
     String outbox = "'" + name + "'";
     for (String plan :
         List.of(
-            plan(ScheduledRows.SELECT_EARLIEST_DUE.formatted("0") + " limit 1", outbox),
+            plan(ScheduledMessageRows.SELECT_EARLIEST_DUE.formatted("0") + " limit 1", outbox),
             plan(
-                DueRows.SELECT_DUE_AFTER + " limit 500",
+                DueMessageMover.SELECT_DUE_AFTER + " limit 500",
                 outbox,
                 "999999999999",
                 "-1",
@@ -119,7 +119,8 @@ final class OutboxPlanIT {
   @Test
   void aLaneIsReadAndLookedIntoByItsIndex() throws SQLException {
     assertFirstRowsAreFoundByIndex();
-    assertByIndex(plan(LaneScan.SUM_IDS, "'" + name + "'", "7", Long.toString(Long.MAX_VALUE)));
+    assertByIndex(
+        plan(OutboxLaneReader.SUM_IDS, "'" + name + "'", "7", Long.toString(Long.MAX_VALUE)));
   }
 
   @Test
@@ -142,12 +143,12 @@ final class OutboxPlanIT {
     for (String plan :
         List.of(
             plan(
-                ConfirmedDeletion.DELETE_IF_UNCHANGED,
+                JdbcConfirmedRowDeleter.DELETE_IF_UNCHANGED,
                 "'{1,2}'",
                 "'{1,2}'",
                 "'{m,n}'",
                 "'" + name + "'"),
-            plan(StoredRow.SELECT_BY_IDS.formatted("1, 2")))) {
+            plan(OutboxRowDecodeResult.SELECT_BY_IDS.formatted("1, 2")))) {
       assertTrue(plan.contains("bowline_outbox_pkey"), plan);
       assertFalse(plan.contains("bowline_outbox_next"), plan);
     }
@@ -159,7 +160,7 @@ final class OutboxPlanIT {
     List<String> plans =
         List.of(
             plan(
-                LaneQueries.singleLaneQuery(dialect, ""),
+                OutboxLaneQueries.singleLaneQuery(dialect, ""),
                 "1",
                 outbox,
                 outbox,
@@ -170,18 +171,18 @@ final class OutboxPlanIT {
                 "0",
                 "100"),
             plan(
-                withOutboxConditionAndLimit(dialect, LaneScan.SELECT_PARKED_STATE_AFTER),
+                withOutboxConditionAndLimit(dialect, OutboxLaneReader.SELECT_PARKED_STATE_AFTER),
                 outbox,
                 "7",
                 "1",
                 "100"),
             plan(
-                withOutboxConditionAndLimit(dialect, OutboxParking.SELECT_ROW_IDS_OF_KEY),
+                withOutboxConditionAndLimit(dialect, ParkedKeyRows.SELECT_ROW_IDS_OF_KEY),
                 outbox,
                 "-8",
                 "'k'",
                 "100"),
-            plan(LaneQueries.lanesWithRowsQuery(dialect).formatted("7, 8"), outbox, "0"),
+            plan(OutboxLaneQueries.lanesWithRowsQuery(dialect).formatted("7, 8"), outbox, "0"),
             plan(
                 withFirstRowOfLaneSubquery(dialect, OutboxRows.SELECT_RELAY_LANES_WITH_ROWS),
                 outbox,
@@ -192,7 +193,7 @@ final class OutboxPlanIT {
     if (dialect.supportsArrays()) {
       String plan =
           plan(
-              LaneQueries.multiLaneArrayQuery(dialect),
+              OutboxLaneQueries.multiLaneArrayQuery(dialect),
               "'{7}'",
               "'{1}'",
               "'{0}'",

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.version;
 
-import static io.bowline.testkit.engine.Mutations.tryParse;
+import static io.bowline.testkit.engine.InputFuzzer.tryParse;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.bowline.jdbc.engine.sql.RedactedAddress;
+import io.bowline.jdbc.engine.sql.JdbcUrlRedactor;
 import io.bowline.message.Message;
 import io.bowline.outbox.engine.store.OutboxCodec;
 import io.bowline.testkit.Seed;
-import io.bowline.testkit.engine.Mutations;
+import io.bowline.testkit.engine.InputFuzzer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @ExtendWith(Seed.class)
 class DamagedRowsTest {
-  private final Mutations mutations = new Mutations(Seed.value(), 5_000);
+  private final InputFuzzer mutations = new InputFuzzer(Seed.value(), 5_000);
 
   @Test
   void anAcceptedOutboxRowIsWrittenAndReadUnchanged() {
@@ -64,7 +64,7 @@ class DamagedRowsTest {
         "//a.example:3306/shop",
         text ->
             assertFalse(
-                RedactedAddress.redactUrl("jdbc:mariadb:" + text + "?user=a&password=secret")
+                JdbcUrlRedactor.redactUrl("jdbc:mariadb:" + text + "?user=a&password=secret")
                     .contains("secret")));
   }
 }

@@ -4,7 +4,7 @@ package io.bowline.jdbc.engine.version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.bowline.jdbc.engine.version.VersionRule.Step;
+import io.bowline.jdbc.engine.version.VersionGuardPolicy.Decision;
 import io.bowline.message.Stamp.KeyNumber;
 import io.bowline.testkit.Seed;
 import java.util.ArrayList;
@@ -29,16 +29,16 @@ final class VersionRulePropertiesTest {
 
   /** One stream, and what became of its messages. */
   private final class Model {
-    final VersionRule rule;
+    final VersionGuardPolicy rule;
     final List<KeyNumber> sent = new ArrayList<>();
     final TreeSet<Long> voided = new TreeSet<>();
     final TreeSet<Long> lost = new TreeSet<>();
     final List<Long> applied = new ArrayList<>();
-    VersionState state = VersionState.NEW;
+    VersionGuardKeyState state = VersionGuardKeyState.NEW;
     long now = 1;
 
     Model(boolean acceptsHoles) {
-      rule = new VersionRule(VersionRule.Epochs.APART, false, WAITS, acceptsHoles);
+      rule = new VersionGuardPolicy(VersionGuardPolicy.EpochMode.APART, false, WAITS, acceptsHoles);
     }
 
     /**
@@ -70,7 +70,7 @@ final class VersionRulePropertiesTest {
 
     /** Whether it is settled: it took effect, or never will. */
     boolean deliver(KeyNumber number) {
-      Step step = rule.decide(state, number, 1, now, true, NumberRanges.NONE);
+      Decision step = rule.decide(state, number, 1, now, true, NumberRanges.NONE);
       switch (step.verdict()) {
         case APPLY, APPLY_PAST_HOLE -> {
           if (random.nextInt(4) == 0) {
@@ -92,7 +92,7 @@ final class VersionRulePropertiesTest {
       return true;
     }
 
-    private void took(long number, Step step) {
+    private void took(long number, Decision step) {
       long before = applied.isEmpty() ? 0 : applied.get(applied.size() - 1);
       assertTrue(number > before, () -> number + " twice or late: " + reported());
       for (long n = before + 1; n < number; n++) {
@@ -111,8 +111,8 @@ final class VersionRulePropertiesTest {
 
   /** As a database keeps it. */
   private static final class VersionStateText {
-    static VersionState copy(VersionState state) {
-      return new VersionState(
+    static VersionGuardKeyState copy(VersionGuardKeyState state) {
+      return new VersionGuardKeyState(
           state.epoch(),
           state.lastNumber(),
           NumberRanges.parse(state.skippedNumbers().format()),

@@ -27,7 +27,7 @@ import java.util.function.Predicate;
 
 /**
  * Starts and controls a child JVM with the test's class path. The child's main class uses a {@link
- * Parent} to read its settings and to report, and ends when standard input ends.
+ * ParentProcessChannel} to read its settings and to report, and ends when standard input ends.
  */
 public final class ChildJvm {
   /** The line that a child prints when it is ready. */
@@ -45,7 +45,7 @@ public final class ChildJvm {
   private final Deque<String> diagnosticLines = new ArrayDeque<>();
   private final List<Thread> outputReaders = new ArrayList<>();
   private final CompletableFuture<Boolean> readySignal = new CompletableFuture<>();
-  private volatile long lastReportedCount;
+  private volatile long reportedProgress;
 
   /** The settings of a child; their text form contains no secret. */
   public interface Settings {
@@ -144,7 +144,7 @@ public final class ChildJvm {
     if (line.equals(READY_LINE)) {
       readySignal.complete(true);
     } else if (line.startsWith(PROGRESS_PREFIX)) {
-      lastReportedCount = Long.parseLong(line.substring(PROGRESS_PREFIX.length()));
+      reportedProgress = Long.parseLong(line.substring(PROGRESS_PREFIX.length()));
     } else if (!tryHandleLine.test(line)) {
       addDiagnostic(line);
     }
@@ -174,8 +174,8 @@ public final class ChildJvm {
    * The last progress count that the child reported, such as its number of handled messages; 0
    * before the first report.
    */
-  public long lastReportedCount() {
-    return lastReportedCount;
+  public long reportedProgress() {
+    return reportedProgress;
   }
 
   /**

@@ -22,19 +22,19 @@ public final class IdProcess {
   private static final int IDS_PER_BATCH = 100;
   private static final long BATCH_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-  private final IdSettings settings;
-  private final Parent parent;
+  private final IdProcessSettings settings;
+  private final ParentProcessChannel parent;
   private final CountDownLatch stopRequested = new CountDownLatch(1);
 
-  private IdProcess(IdSettings settings, Parent parent) {
+  private IdProcess(IdProcessSettings settings, ParentProcessChannel parent) {
     this.settings = settings;
     this.parent = parent;
   }
 
   /** Generates ids until this process is asked to stop, is killed, or its parent has ended. */
   public static void main(String[] arguments) throws Exception {
-    Parent parent = Parent.takeOverStandardStreams();
-    IdProcess process = new IdProcess(IdSettings.read(parent.input()), parent);
+    ParentProcessChannel parent = ParentProcessChannel.takeOverStandardStreams();
+    IdProcess process = new IdProcess(IdProcessSettings.read(parent.input()), parent);
     Thread drawing = new Thread(process::generateIds, "drawing");
     drawing.start();
     if (parent.awaitStopRequest()) {
@@ -66,7 +66,7 @@ public final class IdProcess {
   }
 
   private MessageIds openIdsWithRetries() throws ReflectiveOperationException {
-    Opener opener = Parent.newInstance(settings.openerClassName(), Opener.class);
+    Opener opener = ParentProcessChannel.newInstance(settings.openerClassName(), Opener.class);
     Clock clock = Clock.offset(Clock.systemUTC(), Duration.ofMillis(settings.clockSkewMillis()));
     while (true) {
       try {

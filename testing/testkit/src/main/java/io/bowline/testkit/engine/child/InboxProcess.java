@@ -27,11 +27,11 @@ public final class InboxProcess {
   private static final String GROUP = "billing";
   private static final int KEYS = 20;
 
-  private final InboxSettings settings;
-  private final Parent parent;
+  private final InboxProcessSettings settings;
+  private final ParentProcessChannel parent;
   private final Set<String> handledIds = new HashSet<>();
 
-  private InboxProcess(InboxSettings settings, Parent parent) {
+  private InboxProcess(InboxProcessSettings settings, ParentProcessChannel parent) {
     this.settings = settings;
     this.parent = parent;
   }
@@ -41,8 +41,8 @@ public final class InboxProcess {
    * parent has ended.
    */
   public static void main(String[] arguments) throws Exception {
-    Parent parent = Parent.takeOverStandardStreams();
-    InboxProcess process = new InboxProcess(InboxSettings.read(parent.input()), parent);
+    ParentProcessChannel parent = ParentProcessChannel.takeOverStandardStreams();
+    InboxProcess process = new InboxProcess(InboxProcessSettings.read(parent.input()), parent);
     try (Bowline bowline = Bowline.connect("memory://inbox")) {
       bowline.admin().ensure(TopicSpec.of(process.settings.topic()).lanes(4).groups(GROUP));
       ReliableConsumer consumer = process.startConsumer(bowline);
@@ -57,7 +57,7 @@ public final class InboxProcess {
 
   private ReliableConsumer startConsumer(Bowline bowline) throws ReflectiveOperationException {
     InboxKills.Opener opener =
-        Parent.newInstance(settings.openerClassName(), InboxKills.Opener.class);
+        ParentProcessChannel.newInstance(settings.openerClassName(), InboxKills.Opener.class);
     Handler inbox = opener.open(settings.databaseAddress(), GROUP, this::applyEffect);
     return bowline
         .consumer(settings.topic(), GROUP)

@@ -22,11 +22,11 @@ final class MemberProcess {
   static final String SETTLED_PREFIX = "settled ";
   private static final Duration POLL_WAIT = Duration.ofMillis(200);
 
-  private final MemberSettings settings;
-  private final Parent parent;
+  private final MemberProcessSettings settings;
+  private final ParentProcessChannel parent;
   private int acceptsLeft;
 
-  private MemberProcess(MemberSettings settings, Parent parent) {
+  private MemberProcess(MemberProcessSettings settings, ParentProcessChannel parent) {
     this.settings = settings;
     this.parent = parent;
     this.acceptsLeft = settings.deliveriesToAccept();
@@ -34,8 +34,8 @@ final class MemberProcess {
 
   /** Runs until it is killed, or standard input ends. */
   public static void main(String[] arguments) throws IOException {
-    Parent parent = Parent.takeOverStandardStreams();
-    MemberSettings settings = MemberSettings.read(parent.input());
+    ParentProcessChannel parent = ParentProcessChannel.takeOverStandardStreams();
+    MemberProcessSettings settings = MemberProcessSettings.read(parent.input());
     Thread watch =
         new Thread(
             () -> {

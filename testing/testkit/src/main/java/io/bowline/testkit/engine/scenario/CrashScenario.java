@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.bowline.message.Message;
 import io.bowline.testkit.BrokerFixture;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.broker.Member;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.broker.RecordingGroupMember;
 import io.bowline.testkit.engine.child.ChildJvm;
-import io.bowline.testkit.engine.scenario.ServiceSettings.Pace;
+import io.bowline.testkit.engine.scenario.ServiceProcessSettings.ConsumerTuning;
 import io.bowline.transport.TopicSpec;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,35 +26,43 @@ import java.util.List;
 public final class CrashScenario {
   private static final String TEXT_BEFORE_FATAL_MESSAGE = "before";
   private static final String TEXT_AFTER_FATAL_MESSAGE = "behind";
-  private static final Pace CONSUMER_SETTINGS = new Pace(1, Duration.ZERO, 1, 1);
+  private static final ConsumerTuning CONSUMER_SETTINGS =
+      new ConsumerTuning(1, Duration.ZERO, 1, 1);
 
-  private final Environment env;
-  private final ServiceSettings settings;
-  private final Place place;
-  private final Place deadLetterPlace;
+  private final BrokerTestEnvironment env;
+  private final ServiceProcessSettings settings;
+  private final TopicAndGroups topicAndGroups;
+  private final TopicAndGroups deadLetterTopic;
 
   /**
    * Creates a topic that contains the crashing message, with one message of the same key before it
    * and one after it.
    */
-  public CrashScenario(Environment env, BrokerFixture fixture, String address) {
+  public CrashScenario(BrokerTestEnvironment env, BrokerFixture fixture, String address) {
     this.env = env;
-    this.place = env.createTopic(1);
-    this.deadLetterPlace =
-        new Place(
-            CrashingProcess.deadLetterTopicOf(place.topic()), List.of(place.topic() + "-reader"));
+    this.topicAndGroups = env.createTopic(1);
+    this.deadLetterTopic =
+        new TopicAndGroups(
+            CrashingProcess.deadLetterTopicOf(topicAndGroups.topic()),
+            List.of(topicAndGroups.topic() + "-reader"));
     env.transport()
         .admin()
-        .ensure(new TopicSpec(deadLetterPlace.topic(), 1, deadLetterPlace.groups()));
+        .ensure(new TopicSpec(deadLetterTopic.topic(), 1, deadLetterTopic.groups()));
     Path journal = createJournal();
     env.addCleanup(() -> deleteFiles(journal));
     this.settings =
-        new ServiceSettings(
-            address, fixture.config(), "fatal", journal, List.of(place), CONSUMER_SETTINGS, 0);
+        new ServiceProcessSettings(
+            address,
+            fixture.config(),
+            "fatal",
+            journal,
+            List.of(topicAndGroups),
+            CONSUMER_SETTINGS,
+            0);
     List<Message> messages =
         List.of(TEXT_BEFORE_FATAL_MESSAGE, CrashingProcess.FATAL_TEXT, TEXT_AFTER_FATAL_MESSAGE)
             .stream()
-            .map(text -> Message.to(place.topic()).key("k").text(text))
+            .map(text -> Message.to(topicAndGroups.topic()).key("k").text(text))
             .toList();
     env.sendByNewProducer("shop", messages);
   }
@@ -110,7 +118,7 @@ public final class CrashScenario {
   private boolean wasHandled(String text) {
     try {
       return Files.readString(settings.journal())
-          .contains(" " + text + EffectWriter.COMPLETE_LINE_SUFFIX);
+          .contains(" " + text + EffectJournalWriter.COMPLETE_LINE_SUFFIX);
     } catch (IOException e) {
       throw new UncheckedIOException("Reading " + settings.journal(), e);
     }
@@ -121,7 +129,7 @@ public final class CrashScenario {
     assertTrue(
         wasHandled(TEXT_BEFORE_FATAL_MESSAGE) && wasHandled(TEXT_AFTER_FATAL_MESSAGE),
         "what is before and behind was handled");
-    Member reader = env.startAcceptingMember(deadLetterPlace);
+    RecordingGroupMember reader = env.startAcceptingMember(deadLetterTopic);
     env.awaitTexts(reader, CrashingProcess.FATAL_TEXT);
     assertEquals(1, reader.receivedTexts().size(), () -> "dead letters: " + reader.receivedTexts());
   }

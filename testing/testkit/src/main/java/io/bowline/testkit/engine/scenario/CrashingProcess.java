@@ -5,8 +5,8 @@ import io.bowline.consumer.ConsumerBuilder;
 import io.bowline.consumer.ReliableConsumer;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
-import io.bowline.testkit.engine.broker.Environment.Place;
-import io.bowline.testkit.engine.child.Parent;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
+import io.bowline.testkit.engine.child.ParentProcessChannel;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
@@ -44,11 +44,12 @@ public final class CrashingProcess {
    * ended.
    */
   public static void main(String[] arguments) throws IOException {
-    Parent parent = Parent.takeOverStandardStreams();
-    ServiceSettings settings = ServiceSettings.read(parent.input());
-    Place place = settings.consumedTopics().get(0);
-    try (EffectWriter effects = new EffectWriter(settings.journal(), settings.name());
-        AttemptFile attempts = new AttemptFile(attemptsFile(settings.journal()));
+    ParentProcessChannel parent = ParentProcessChannel.takeOverStandardStreams();
+    ServiceProcessSettings settings = ServiceProcessSettings.read(parent.input());
+    TopicAndGroups place = settings.consumedTopics().get(0);
+    try (EffectJournalWriter effects =
+            new EffectJournalWriter(settings.journal(), settings.name());
+        FileAttemptStore attempts = new FileAttemptStore(attemptsFile(settings.journal()));
         Transport transport = Transports.open(settings.config())) {
       Connected broker = new Connected(transport, settings.config(), opened -> {});
       // Readiness is reported before the consumer starts, since its first message may crash the
@@ -66,7 +67,7 @@ public final class CrashingProcess {
     }
   }
 
-  private static void handleOrCrash(Received message, EffectWriter effects) {
+  private static void handleOrCrash(Received message, EffectJournalWriter effects) {
     effects.recordStarted(message);
     if (message.text().equals(FATAL_TEXT)) {
       Runtime.getRuntime().halt(CRASH_EXIT_STATUS);

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A gap store that forwards its calls over a socket to the {@link SharedGapStore} of another
+ * A gap store that forwards its calls over a socket to the {@link GapStoreServer} of another
  * process. Thread-safe.
  */
 final class RemoteGapStore implements GapStore, AutoCloseable {
@@ -37,9 +37,9 @@ final class RemoteGapStore implements GapStore, AutoCloseable {
   @Override
   public synchronized Claim claim(GroupLane lane) {
     try {
-      writeRequestHeader(SharedGapStore.CLAIM_REQUEST, lane);
+      writeRequestHeader(GapStoreServer.CLAIM_REQUEST, lane);
       out.flush();
-      return new Claim(lane, in.readLong(), ChainBytes.read(in));
+      return new Claim(lane, in.readLong(), ChainStateStreamCodec.read(in));
     } catch (IOException e) {
       throw new UncheckedIOException("Claiming " + lane, e);
     }
@@ -48,9 +48,9 @@ final class RemoteGapStore implements GapStore, AutoCloseable {
   @Override
   public synchronized boolean save(Claim claim, List<ChainState> changedChains) {
     try {
-      writeRequestHeader(SharedGapStore.SAVE_REQUEST, claim.lane());
+      writeRequestHeader(GapStoreServer.SAVE_REQUEST, claim.lane());
       out.writeLong(claim.number());
-      ChainBytes.write(out, changedChains);
+      ChainStateStreamCodec.write(out, changedChains);
       out.flush();
       return in.readBoolean();
     } catch (IOException e) {

@@ -10,8 +10,8 @@ import io.bowline.producer.ReliableProducer;
 import io.bowline.producer.SendException;
 import io.bowline.producer.SendReport;
 import io.bowline.testkit.SendLedger;
-import io.bowline.testkit.engine.broker.Environment;
-import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
 import io.bowline.transport.Receipt;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -32,24 +32,28 @@ import org.jspecify.annotations.Nullable;
 public final class SendScenario {
   private static final int BODY_CHARS = 100;
 
-  private final Environment env;
-  private final Place place;
+  private final BrokerTestEnvironment env;
+  private final TopicAndGroups topicAndGroups;
   private final ReliableProducer producer;
   private final int keyCount;
   private final Random random;
   private final SendLedger ledger;
   private final List<String> unexpectedResults = new CopyOnWriteArrayList<>();
-  private final String idPrefix = Environment.uniqueName() + "-";
+  private final String idPrefix = BrokerTestEnvironment.uniqueTopicName() + "-";
   private volatile int totalSendLimit;
   private volatile boolean stopped;
   private volatile @Nullable Throwable senderFailure;
 
   /** The number of keys, the random seed and the producer's order. */
-  public record Keys(int count, long seed, Order order) {}
+  public record KeySettings(int count, long seed, Order order) {}
 
-  public SendScenario(Environment env, Place place, ReliableProducer producer, Keys keys) {
+  public SendScenario(
+      BrokerTestEnvironment env,
+      TopicAndGroups topicAndGroups,
+      ReliableProducer producer,
+      KeySettings keys) {
     this.env = env;
-    this.place = place;
+    this.topicAndGroups = topicAndGroups;
     this.producer = producer;
     this.keyCount = keys.count();
     this.random = new Random(keys.seed());
@@ -73,7 +77,7 @@ public final class SendScenario {
     String key = random.nextInt(10) == 0 ? null : "k" + random.nextInt(keyCount);
     String start = "m" + number + " of " + key + " ";
     String text = start + "x".repeat(Math.max(0, BODY_CHARS - start.length()));
-    Message message = Message.to(place.topic()).id(id).text(text);
+    Message message = Message.to(topicAndGroups.topic()).id(id).text(text);
     ledger.called(id, key, text);
     CompletableFuture<Receipt> answer = producer.send(key == null ? message : message.key(key));
     CompletableFuture<Receipt> unused =
@@ -125,7 +129,7 @@ public final class SendScenario {
   }
 
   /** Ends the thread of {@link #startSending} soon. */
-  void stop() {
+  void stopSending() {
     stopped = true;
   }
 
@@ -166,7 +170,7 @@ public final class SendScenario {
 
   /** Waits until every send has ended, at most this long. */
   public void awaitAllCompleted(Duration timeout) {
-    if (!env.holdsWithin(timeout, () -> ledger.unended() == 0)) {
+    if (!env.becomesTrueWithin(timeout, () -> ledger.unended() == 0)) {
       throw new AssertionError("Some sends did not end within " + timeout + ": " + ledger);
     }
   }
@@ -179,13 +183,13 @@ public final class SendScenario {
     }
   }
 
-  public SendReport close(Duration timeout) {
+  public SendReport closeProducer(Duration timeout) {
     return producer.close(timeout);
   }
 
   /** Closes the producer, reads the topic, and compares it with the ledger. */
-  public void closeAndVerifyLedger(SendReading reading, Duration closeTimeout) {
-    closeAndVerifyLedger(() -> reading.readIntoLedger(place, ledger), closeTimeout);
+  public void closeAndVerifyLedger(SentMessageReader reader, Duration closeTimeout) {
+    closeAndVerifyLedger(() -> reader.readIntoLedger(topicAndGroups, ledger), closeTimeout);
   }
 
   /**

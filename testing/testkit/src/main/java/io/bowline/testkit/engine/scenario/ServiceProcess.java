@@ -6,9 +6,9 @@ import io.bowline.consumer.ReliableConsumer;
 import io.bowline.gap.GapStore;
 import io.bowline.message.Received;
 import io.bowline.retry.Retry;
-import io.bowline.testkit.engine.broker.Environment.Place;
+import io.bowline.testkit.engine.broker.BrokerTestEnvironment.TopicAndGroups;
 import io.bowline.testkit.engine.child.ChildJvm;
-import io.bowline.testkit.engine.child.Parent;
+import io.bowline.testkit.engine.child.ParentProcessChannel;
 import io.bowline.transport.Connected;
 import io.bowline.transport.Transport;
 import io.bowline.transport.Transports;
@@ -26,19 +26,20 @@ import java.util.concurrent.locks.LockSupport;
 final class ServiceProcess {
   private static final long MAX_BYTES_IN_MEMORY = 64L << 20;
 
-  private final ServiceSettings settings;
-  private final EffectWriter effects;
+  private final ServiceProcessSettings settings;
+  private final EffectJournalWriter journalWriter;
 
-  private ServiceProcess(ServiceSettings settings, EffectWriter effects) {
+  private ServiceProcess(ServiceProcessSettings settings, EffectJournalWriter journalWriter) {
     this.settings = settings;
-    this.effects = effects;
+    this.journalWriter = journalWriter;
   }
 
   /** Consumes messages until this process is asked to stop, is killed, or its parent has ended. */
   public static void main(String[] arguments) throws IOException {
-    Parent parent = Parent.takeOverStandardStreams();
-    ServiceSettings settings = ServiceSettings.read(parent.input());
-    try (EffectWriter effects = new EffectWriter(settings.journal(), settings.name());
+    ParentProcessChannel parent = ParentProcessChannel.takeOverStandardStreams();
+    ServiceProcessSettings settings = ServiceProcessSettings.read(parent.input());
+    try (EffectJournalWriter effects =
+            new EffectJournalWriter(settings.journal(), settings.name());
         Transport transport = Transports.open(settings.config())) {
       List<ReliableConsumer> consumers =
           new ServiceProcess(settings, effects).startConsumers(transport);
@@ -58,14 +59,14 @@ final class ServiceProcess {
         settings.gapStorePort() == 0
             ? Optional.empty()
             : Optional.of(new RemoteGapStore(settings.gapStorePort()));
-    for (Place place : settings.consumedTopics()) {
+    for (TopicAndGroups place : settings.consumedTopics()) {
       ConsumerBuilder consumer =
           new ConsumerBuilder(broker, place.topic(), place.group())
-              .concurrency(settings.pace().concurrency())
-              .maxInMemory(settings.pace().maxInMemory(), MAX_BYTES_IN_MEMORY)
-              .maxSpan(settings.pace().maxSpan())
+              .concurrency(settings.tuning().concurrency())
+              .maxInMemory(settings.tuning().maxInMemory(), MAX_BYTES_IN_MEMORY)
+              .maxSpan(settings.tuning().maxSpan())
               .retry(Retry.forever())
-              .onGap(effects::recordGap);
+              .onGap(journalWriter::recordGap);
       store.ifPresent(consumer::gapStore);
       consumers.add(consumer.start(this::handleMessage));
     }
@@ -73,11 +74,11 @@ final class ServiceProcess {
   }
 
   private void handleMessage(Received message) {
-    effects.recordStarted(message);
+    journalWriter.recordStarted(message);
     // Some messages take twice as long as others, so that later ones of other keys end before
     // earlier ones.
-    long nanos = settings.pace().handlerTime().toNanos();
+    long nanos = settings.tuning().handlerTime().toNanos();
     LockSupport.parkNanos(message.id().hashCode() % 2 == 0 ? nanos : 2 * nanos);
-    effects.recordFinished(message);
+    journalWriter.recordFinished(message);
   }
 }

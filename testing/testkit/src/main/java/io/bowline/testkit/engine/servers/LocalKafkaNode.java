@@ -49,7 +49,7 @@ public final class LocalKafkaNode {
       broker.heartbeat.interval.ms=200
       """;
 
-  private final ServerFolder folder;
+  private final ServerWorkspace folder;
   private final Map<String, String> nodeSpecificSettings = new LinkedHashMap<>();
   private final ServerProcess process;
 
@@ -57,9 +57,9 @@ public final class LocalKafkaNode {
    * A network listener of a Kafka node, with the port that it binds and the port that it advertises
    * to clients.
    */
-  public record Listener(String name, String protocol, int port, int advertisedPort) {
-    public static Listener plaintext(String name, int port) {
-      return new Listener(name, "PLAINTEXT", port, port);
+  public record ListenerConfig(String name, String protocol, int port, int advertisedPort) {
+    public static ListenerConfig plaintext(String name, int port) {
+      return new ListenerConfig(name, "PLAINTEXT", port, port);
     }
 
     private String addressAt(int port) {
@@ -75,8 +75,11 @@ public final class LocalKafkaNode {
    * @param extraSettings further settings, which take precedence
    */
   public LocalKafkaNode(
-      int nodeId, String voters, List<Listener> listeners, Map<String, String> extraSettings) {
-    folder = ServerFolder.create("kafka-" + nodeId);
+      int nodeId,
+      String voters,
+      List<ListenerConfig> listeners,
+      Map<String, String> extraSettings) {
+    folder = ServerWorkspace.create("kafka-" + nodeId);
     nodeSpecificSettings.put("node.id", Integer.toString(nodeId));
     nodeSpecificSettings.put("controller.quorum.voters", voters);
     nodeSpecificSettings.put("log.dirs", folder.path().resolve("data").toString());
@@ -99,14 +102,15 @@ public final class LocalKafkaNode {
             Map.of("LC_ALL", "C.UTF-8"));
   }
 
-  private static String formatListeners(List<Listener> listeners, boolean useAdvertisedPorts) {
+  private static String formatListeners(
+      List<ListenerConfig> listeners, boolean useAdvertisedPorts) {
     return listeners.stream()
         .filter(each -> !useAdvertisedPorts || !each.name.equals("CONTROLLER"))
         .map(each -> each.addressAt(useAdvertisedPorts ? each.advertisedPort : each.port))
         .collect(Collectors.joining(","));
   }
 
-  private static String plaintextAddress(List<Listener> listeners) {
+  private static String plaintextAddress(List<ListenerConfig> listeners) {
     return listeners.stream()
         .filter(each -> each.name.equals("PLAINTEXT"))
         .map(each -> "127.0.0.1:" + each.port)
@@ -149,7 +153,7 @@ public final class LocalKafkaNode {
     return process;
   }
 
-  public ServerFolder folder() {
+  public ServerWorkspace folder() {
     return folder;
   }
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  *
  * @param version of the server, such as {@code 4.0.5}
  */
-public record LocalRabbitInstallation(ServerRoot root, String version) {
+public record LocalRabbitInstallation(ServerFileSystemRoot root, String version) {
   private static final String SERVER_EXECUTABLE = "usr/lib/rabbitmq/bin/rabbitmq-server";
   private static final String VERSIONS_FOLDER = "usr/lib/rabbitmq/lib";
   private static final String VERSION_PREFIX = "rabbitmq_server-";
@@ -25,18 +25,18 @@ public record LocalRabbitInstallation(ServerRoot root, String version) {
 
   /** The RabbitMQ installed on this machine by its package manager. */
   public static Optional<LocalRabbitInstallation> findSystemPackage() {
-    return findUnder(ServerRoot.HOST_FILE_SYSTEM);
+    return findUnder(ServerFileSystemRoot.HOST_FILE_SYSTEM);
   }
 
   /** The RabbitMQ in a folder created by {@code scripts/rabbitmq-4}, if this user can run it. */
   public static Optional<LocalRabbitInstallation> inFolder(Path folder) {
-    return ServerRoot.inFolder(folder, "rabbitmq-version")
+    return ServerFileSystemRoot.inFolder(folder, "rabbitmq-version")
         .flatMap(LocalRabbitInstallation::findUnder);
   }
 
   /** The error for a machine without RabbitMQ. */
   public static RuntimeException notInstalledError() {
-    return MissingServer.failOrSkipException(
+    return MissingServerPolicy.failOrSkipException(
         "RabbitMQ", "scripts/rabbitmq-4 or scripts/rabbitmq-3");
   }
 
@@ -46,10 +46,10 @@ public record LocalRabbitInstallation(ServerRoot root, String version) {
     if (chosen != null && !chosen.isEmpty()) {
       return Path.of(chosen).toAbsolutePath();
     }
-    return ServerArtifact.userCache().resolve("rabbitmq-4").toAbsolutePath();
+    return ServerJarUnpacker.userCacheFolder().resolve("rabbitmq-4").toAbsolutePath();
   }
 
-  private static Optional<LocalRabbitInstallation> findUnder(ServerRoot root) {
+  private static Optional<LocalRabbitInstallation> findUnder(ServerFileSystemRoot root) {
     Path versions = root.path().resolve(VERSIONS_FOLDER);
     if (!Files.isExecutable(root.path().resolve(SERVER_EXECUTABLE))
         || !Files.isDirectory(versions)) {

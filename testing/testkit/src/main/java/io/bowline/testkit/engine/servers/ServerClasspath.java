@@ -43,7 +43,7 @@ public record ServerClasspath(String module, String jars) {
         .map(file -> new ServerClasspath(module, readClasspathFile(file)))
         .or(
             () ->
-                ServerArtifact.findAndUnpackJars(module)
+                ServerJarUnpacker.findAndUnpackJars(module)
                     .map(all -> new ServerClasspath(module, toClasspath(all))))
         .orElseThrow(
             () ->
@@ -90,7 +90,7 @@ public record ServerClasspath(String module, String jars) {
 
   /** Returns a supplier of the java command that runs a main class with the server's jars. */
   public Supplier<List<String>> javaCommand(
-      ServerFolder folder, List<String> options, String mainClass, List<String> arguments) {
+      ServerWorkspace folder, List<String> options, String mainClass, List<String> arguments) {
     JavaCommand java = JavaCommand.of(jars, mainClass, arguments).options(options);
     return () -> java.toList(folder.path().resolve(module + ".args"));
   }

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.shop;
+
+import java.util.concurrent.atomic.LongAdder;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Writes and counts invoices, which are the effect of the orders' messages. */
+final class CountingInvoiceWriter {
+  private final JdbcTemplate jdbc;
+  private final LongAdder createdCount = new LongAdder();
+
+  CountingInvoiceWriter(JdbcTemplate jdbc) {
+    this.jdbc = jdbc;
+  }
+
+  void create(PlacedOrder order) {
+    jdbc.update("insert into invoices values (?, ?)", order.id(), order.cents());
+    createdCount.increment();
+  }
+
+  long count() {
+    return createdCount.sum();
+  }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.measure;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.ToDoubleFunction;
+
+/** Computes medians over repeated measurements. */
+public final class MedianCalculator {
+  private MedianCalculator() {}
+
+  /** The median of one metric over all measurements. */
+  public static <T> double of(List<T> measurements, ToDoubleFunction<T> metric) {
+    return median(measurements.stream().mapToDouble(metric).sorted().toArray());
+  }
+
+  /**
+   * Divides the contestant's rate by the baseline's in each round, and formats the median, lowest
+   * and highest ratio.
+   */
+  public static String formatRateRatios(
+      List<MeasurementResult> contestantResults, List<MeasurementResult> baselineResults) {
+    double[] ratios = new double[contestantResults.size()];
+    for (int i = 0; i < ratios.length; i++) {
+      ratios[i] =
+          contestantResults.get(i).messagesPerSecond() / baselineResults.get(i).messagesPerSecond();
+    }
+    Arrays.sort(ratios);
+    return String.format(
+        Locale.ROOT, "%.2f (%.2f to %.2f)", median(ratios), ratios[0], ratios[ratios.length - 1]);
+  }
+
+  private static double median(double[] sorted) {
+    int middle = sorted.length / 2;
+    return sorted.length % 2 == 1 ? sorted[middle] : (sorted[middle - 1] + sorted[middle]) / 2;
+  }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.benchmarks.headline;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.benchmarks.measure.BenchmarkOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The command that renews the headline figures. */
+final class BenchmarkResultsUpdaterTest {
+  private static final Path REPOSITORY = Path.of(System.getProperty("bowline.root", ".."));
+  private static final List<String> FILES =
+      List.of("README.md", "benchmarks/RESULTS.md", "benchmarks/headline.svg");
+  private static final String PRINTED =
+      """
+      ### pipelined, window 1,000
+      | 100 | Bowline | 5 | 9.11 (9.10 to 9.12) | 1 |
+      | 1,024 | Spring | 500 | 1.00 (1.00 to 1.00) | 1 |
+      | 1,024 | bare | 1,000 | 2.00 (1.90 to 2.10) | 1 |
+      | 1,024 | Bowline, pipelined order | 5 | 9.21 (9.20 to 9.22) | 1 |
+      | 1,024 | Bowline | 9,310 | 18.62 (18.60 to 18.64) | 1 |
+      """;
+
+  @TempDir Path copy;
+
+  @BeforeEach
+  void copyPages() throws IOException {
+    Files.createDirectory(copy.resolve("benchmarks"));
+    for (String file : FILES) {
+      Files.copy(REPOSITORY.resolve(file), copy.resolve(file));
+    }
+  }
+
+  @Test
+  void aRowIsRenewedInResultsAndChartAndTheOthersStay() throws Exception {
+    BenchmarkResultsUpdater.Runner runner =
+        arguments -> {
+          BenchmarkOptions options = BenchmarkOptions.parse(arguments.toArray(String[]::new));
+          assertEquals(List.of(1024), options.bodySizes());
+          assertEquals(9, options.rounds());
+          assertTrue(options.isSelected("pipelined, window 1,000", "bare"));
+          assertFalse(options.isSelected("one by one", "Bowline"));
+          return PRINTED;
+        };
+    new BenchmarkResultsUpdater(copy, runner)
+        .measureAndUpdateResults(List.of("send-rabbitmq", "--rounds", "9"));
+    assertEquals(
+        Files.readString(REPOSITORY.resolve("README.md")),
+        Files.readString(copy.resolve("README.md")));
+    assertTrue(Files.readString(copy.resolve(FILES.get(1))).contains("--rounds 9`\n\n" + PRINTED));
+    assertTrue(Files.readString(copy.resolve(FILES.get(2))).contains(">9.31<"));
+  }
+
+  @Test
+  void theReadmeRepeatsRenewedFigures() throws Exception {
+    String printed =
+        """
+        ### A trickle
+        | Bowline, 1 instance | 701.2 | 702.0 | 703.0 | 704.0 | 705 | 706 |
+        | Bowline, 3 instances | 801.0 | 802.0 | 803.0 | 804.0 | 805 | 806 |
+        """;
+
+    new BenchmarkResultsUpdater(copy, arguments -> printed)
+        .measureAndUpdateResults(List.of("trickle"));
+
+    String readme = Files.readString(copy.resolve("README.md"));
+    assertTrue(readme.contains("| 701 ms, and 95 % within 702 ms | three instances: 801 ms"));
+    assertTrue(readme.contains("| 706 round trips"));
+  }
+
+  @Test
+  void theChartHasAtMostEightRowsAndBeginsWithTheSpringService() {
+    List<ChartBarSpec> rows =
+        PublishedBenchmark.ALL.stream().flatMap(run -> run.chartRows().stream()).toList();
+    assertTrue(rows.size() <= 8, rows::toString);
+    assertEquals("Bowline's starter", rows.get(0).bowlineLinePrefix());
+  }
+
+  /** Fails too if the README or the chart is not in step with the results. */
+  @Test
+  void aFailedBenchmarkIsReportedAndChangesNothing() throws IOException {
+    BenchmarkResultsUpdater headline = new BenchmarkResultsUpdater(copy, arguments -> "");
+    assertThrows(
+        IllegalStateException.class,
+        () -> headline.measureAndUpdateResults(List.of("consume-kafka")));
+    assertThrows(
+        IllegalArgumentException.class,
+        () -> headline.measureAndUpdateResults(List.of("no-such-row")));
+    for (String file : FILES) {
+      assertEquals(
+          Files.readString(REPOSITORY.resolve(file)), Files.readString(copy.resolve(file)), file);
+    }
+  }
+}

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.access;
+
+import static io.bowline.cli.terminal.WrongUsage.wrapIllegalArgument;
+
+import io.bowline.cli.repair.Outboxes;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.gap.GapStore;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.JdbcRetryStore;
+import io.bowline.retrystore.RetryStore;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Function;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The command-line options that say how to connect to one store. */
+public final class StoreConnectionOptions implements CloseableStoreOptions {
+
+  @Parameters(
+      index = "0",
+      paramLabel = "STORE",
+      description = {
+        "The store: jdbc:postgresql://…, jdbc:mariadb://…, jdbc:mysql://… or jdbc:h2:…",
+        "For outboxes and gaps also: mongodb://…/DATABASE.",
+        "Only for gaps: redis://…"
+      })
+  private String address = "";
+
+  @Option(
+      names = "--store-user",
+      paramLabel = "USER",
+      description = "The user of the database, if it is not in the address.")
+  private @Nullable String user;
+
+  @Option(
+      names = "--store-password-file",
+      paramLabel = "FILE",
+      description = "A file with the password; or set " + Terminal.STORE_PASSWORD_VARIABLE + ".")
+  private @Nullable Path passwordFile;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "SPAN",
+      defaultValue = "10s",
+      description = "The longest wait for a connection, ${DEFAULT-VALUE} by default.")
+  private Duration timeout = Duration.ofSeconds(10);
+
+  private final Terminal terminal;
+  private @Nullable StoreConnector connector;
+
+  public StoreConnectionOptions(Terminal terminal) {
+    this.terminal = terminal;
+  }
+
+  /** Runs a query on a gap store. */
+  public <T> T queryGapStore(Function<GapStore, T> query) {
+    return connector().gaps(query);
+  }
+
+  /**
+   * Opens a SQL database, without using it yet.
+   *
+   * @param featureNameForError what the error names as missing in another kind of store
+   */
+  public DataSource database(String featureNameForError) {
+    return connector().database(featureNameForError);
+  }
+
+  /** Returns a connector for a second store, which is not sent the credentials of the first. */
+  public StoreConnector connectorForOtherStore(String url, @Nullable Path otherPasswordFile) {
+    return new StoreConnector(
+        url,
+        Optional.empty(),
+        wrapIllegalArgument(() -> Password.readAndRegisterSecret(otherPasswordFile, "", terminal)),
+        timeout);
+  }
+
+  /** Opens the outboxes, without using them yet. */
+  public Outboxes outboxes() {
+    return connector().outboxes();
+  }
+
+  /** Opens an outbox with its scheduled messages, without using it yet. */
+  public JdbcOutbox openSchedulingOutbox(String name) {
+    return wrapIllegalArgument(
+        () -> JdbcOutbox.in(database("scheduled messages"), name).scheduling());
+  }
+
+  /** Opens a retry store, without using it yet. */
+  public RetryStore openRetryStore() {
+    return JdbcRetryStore.in(database("retry store"));
+  }
+
+  public StoreConnector connector() {
+    if (connector == null) {
+      connector =
+          new StoreConnector(
+              address,
+              Optional.ofNullable(user),
+              wrapIllegalArgument(
+                  () ->
+                      Password.readAndRegisterSecret(
+                          passwordFile, Terminal.STORE_PASSWORD_VARIABLE, terminal)),
+              timeout);
+    }
+    return connector;
+  }
+
+  @Override
+  public void close() {
+    if (connector != null) {
+      connector.close();
+    }
+  }
+}

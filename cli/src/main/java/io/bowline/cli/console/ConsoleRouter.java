@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.console;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Routes each request to the page or action of its path, and renders pages in the shared layout.
+ * Thread-safe.
+ */
+final class ConsoleRouter implements AutoCloseable {
+  private static final List<Map.Entry<String, String>> NAVIGATION_LINKS =
+      List.of(
+          Map.entry("/", "Overview"),
+          Map.entry("/dead-letters", "Dead letters"),
+          Map.entry("/keys", "Keys"),
+          Map.entry("/outbox", "Outbox"),
+          Map.entry("/gaps", "Gaps"),
+          Map.entry("/audit", "Audit"));
+
+  private final HtmlTemplates templates = new HtmlTemplates();
+  private final Map<String, Function<PageContext, PageView>> pagesByPath = new HashMap<>();
+  private final Map<String, Function<HttpRequestParameters, ChangePlan.Request>>
+      changeActionsByPath = new HashMap<>();
+  private final String rootPath;
+  private final PageFormatter formatter;
+  private final LazyBrokerConnection broker;
+  private final ConsoleStores stores;
+  private final ConsoleBacklogPoller monitor;
+  private final @Nullable OperatorChangeWorkflow changeWorkflow;
+
+  /**
+   * @param rootPath precedes the path of every link
+   */
+  ConsoleRouter(ConsoleSettings settings, String rootPath) {
+    this.rootPath = rootPath;
+    formatter = new PageFormatter(settings.withoutSecrets());
+    broker =
+        new LazyBrokerConnection(formatter.formatAddress(settings.address()), settings.connect());
+    stores = new ConsoleStores(settings.stores(), formatter);
+    monitor = new ConsoleBacklogPoller(broker, settings.named());
+    changeWorkflow =
+        settings.operator().isPresent() ? new OperatorChangeWorkflow(this::clearCaches) : null;
+
+    DeadLetterAccess dead =
+        new DeadLetterAccess(
+            broker, new DeadLetterGroupFinder(broker, settings.named().deadLetters()));
+    DeadLetterPages letters = new DeadLetterPages(dead, monitor);
+    ConsoleDeadLetterActions letterChanges = new ConsoleDeadLetterActions(dead);
+    pagesByPath.put("/dead-letters", letters::indexView);
+    pagesByPath.put("/dead-letters/causes", letters::causesView);
+    pagesByPath.put("/dead-letters/list", letters::listView);
+    pagesByPath.put("/dead-letters/letter", letters::letterView);
+    changeActionsByPath.put("/dead-letters/replay", letterChanges::replayRequest);
+    changeActionsByPath.put("/dead-letters/correct", letterChanges::correctRequest);
+    changeActionsByPath.put("/dead-letters/discard", letterChanges::discardRequest);
+
+    RetryKeyPages keys = new RetryKeyPages(stores, monitor);
+    pagesByPath.put("/keys", keys::indexView);
+    pagesByPath.put("/keys/key", keys::keyView);
+    changeActionsByPath.put("/keys/retry", keys::retryRequest);
+    changeActionsByPath.put("/keys/skip", keys::skipRequest);
+    changeActionsByPath.put("/keys/edit", keys::editRequest);
+
+    OutboxPages outboxes = new OutboxPages(stores, settings.named().keySequences());
+    pagesByPath.put("/outbox", outboxes::indexView);
+    pagesByPath.put("/outbox/key", outboxes::keyView);
+    changeActionsByPath.put("/outbox/retry", outboxes::retryRequest);
+    changeActionsByPath.put("/outbox/correct", outboxes::correctRequest);
+    changeActionsByPath.put("/outbox/drop", outboxes::dropRequest);
+
+    GapPages gaps = new GapPages(stores, monitor, outboxes);
+    pagesByPath.put("/gaps", gaps::indexView);
+    changeActionsByPath.put("/gaps/resend", gaps::resendRequest);
+    changeActionsByPath.put("/gaps/dismiss", gaps::dismissRequest);
+
+    AuditPage audit = new AuditPage(broker, monitor);
+    pagesByPath.put("/audit", audit::view);
+    pagesByPath.put(
+        "/",
+        new OverviewPage(
+                monitor,
+                List.of(
+                    letters::overviewTile,
+                    keys::overviewTile,
+                    outboxes::overviewTile,
+                    gaps::overviewTile,
+                    audit::overviewTile))
+            ::view);
+    pagesByPath.put("/change", page -> requireChangesAllowed().view(page));
+    monitor.start(settings.every());
+  }
+
+  private void clearCaches() {
+    broker.queryCache.clearCache();
+    stores.all().forEach(store -> store.queryCache().clearCache());
+  }
+
+  private OperatorChangeWorkflow requireChangesAllowed() {
+    if (changeWorkflow == null) {
+      throw new Refusal(403, "This console is read-only. Start it with --allow-changes.");
+    }
+    return changeWorkflow;
+  }
+
+  /** Answers an HTTP request that has passed the access check. */
+  ConsoleResponse handleRequest(
+      String method, String path, HttpRequestParameters parameters, String user) {
+    PageContext page = new PageContext(parameters, formatter);
+    String state = monitor.reportConnectionState(page);
+    int status = 200;
+    PageView view;
+    try {
+      boolean changing = path.equals("/confirm") || changeActionsByPath.containsKey(path);
+      if (!method.equals(changing ? "POST" : "GET")) {
+        throw new Refusal(405, "Pages are read by GET, and changes are made by POST.");
+      }
+      Optional<ConsoleResponse> direct =
+          changing
+              ? Optional.of(proposeOrConfirm(path, parameters, user))
+              : templates.serveStaticFile(path);
+      if (direct.isPresent()) {
+        return direct.get();
+      }
+      view = pagesByPath.getOrDefault(path, ConsoleRouter::refuseUnknownPage).apply(page);
+    } catch (Refusal | IllegalArgumentException refused) {
+      status = refused instanceof Refusal refusal ? refusal.httpStatus() : 400;
+      view =
+          new PageView(
+              "refused",
+              "Not possible",
+              PageView.model("reason", formatter.formatFailure(refused)));
+    }
+    return ConsoleResponse.of(status, "text/html", renderInLayout(view, page, path, state));
+  }
+
+  private ConsoleResponse proposeOrConfirm(
+      String path, HttpRequestParameters parameters, String user) {
+    OperatorChangeWorkflow allowed = requireChangesAllowed();
+    Function<HttpRequestParameters, ChangePlan.Request> action = changeActionsByPath.get(path);
+    return ConsoleResponse.redirect(
+        rootPath,
+        action == null
+            ? allowed.startConfirmedChange(parameters, user)
+            : allowed.startDryRun(action.apply(parameters), user));
+  }
+
+  private static PageView refuseUnknownPage(PageContext page) {
+    throw new Refusal(404, "There is no such page.");
+  }
+
+  private String renderInLayout(
+      PageView view, PageContext page, String path, String connectionState) {
+    Map<String, Object> model = page.layoutModel();
+    model.putAll(
+        PageView.model(
+            "root",
+            rootPath,
+            "title",
+            view.title(),
+            "broker",
+            broker.queryCache.displayAddress(),
+            "state",
+            connectionState,
+            "stateLevel",
+            connectionState.equals("connected")
+                ? "good"
+                : connectionState.equals("cut off") ? "bad" : "none",
+            "changes",
+            changeWorkflow != null,
+            "sections",
+            NAVIGATION_LINKS.stream()
+                .map(
+                    one ->
+                        PageView.model(
+                            "path",
+                            one.getKey(),
+                            "name",
+                            one.getValue(),
+                            "current",
+                            (path + "/").startsWith(one.getKey() + "/")))
+                .toList()));
+    model.putAll(view.model());
+    return templates.render(view.template(), model);
+  }
+
+  @Override
+  public void close() {
+    monitor.close();
+    Optional.ofNullable(changeWorkflow).ifPresent(OperatorChangeWorkflow::close);
+    stores.close();
+    broker.close();
+  }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.console;
+
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * The stores of a console. Links name one by its index, so that they contain no address.
+ * Thread-safe.
+ */
+final class ConsoleStores implements AutoCloseable {
+  private final List<CachedStore> all;
+
+  /** A store, with the cache that runs its queries in the background. */
+  record CachedStore(int index, Store store, AsyncQueryCache queryCache) {
+    boolean isSql() {
+      return store.kind() == Store.Kind.SQL;
+    }
+  }
+
+  ConsoleStores(List<Store> stores, PageFormatter shown) {
+    all =
+        IntStream.range(0, stores.size())
+            .mapToObj(
+                i ->
+                    new CachedStore(
+                        i,
+                        stores.get(i),
+                        new AsyncQueryCache(shown.formatAddress(stores.get(i).address()))))
+            .toList();
+  }
+
+  List<CachedStore> all() {
+    return all;
+  }
+
+  List<CachedStore> sqlAndMongoStores() {
+    return all.stream().filter(one -> one.store.kind() != Store.Kind.REDIS).toList();
+  }
+
+  CachedStore selectedBy(HttpRequestParameters parameters) {
+    return all.get(parameters.parseIndex("store", all.size()));
+  }
+
+  @Override
+  public void close() {
+    all.forEach(one -> one.queryCache.close());
+  }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.find;
+
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.ProgressLine;
+import io.bowline.cli.text.Spans;
+import io.bowline.message.Received;
+import io.bowline.message.Watermark;
+import io.bowline.replay.ReplayReport.End;
+import io.bowline.replay.engine.BacklogCursorReader;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.Delivery;
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/** Reads topics to their end, within one time limit for all. Confined to one thread. */
+final class TimeLimitedTopicReader {
+  private final ProgressLine progress;
+  private final Duration timeLimit;
+  private final long startNanos = System.nanoTime();
+
+  TimeLimitedTopicReader(ProgressLine progress, Duration timeLimit) {
+    this.progress = progress;
+    this.timeLimit = timeLimit;
+  }
+
+  Duration timeLeft() {
+    Duration left = timeLimit.minusNanos(System.nanoTime() - startNanos);
+    return left.isNegative() ? Duration.ZERO : left;
+  }
+
+  void showProgress(String topic, long done, long total) {
+    progress.show("searching " + CommandOutput.escapeControls(topic), done, total);
+  }
+
+  /** Passes each message to a visitor, and fails if the time ends first. */
+  void read(String topic, BacklogCursor cursor, Consumer<Received> visitor) {
+    Predicate<Delivery> messages =
+        delivery -> {
+          Received message = delivery.asReceived();
+          if (!Watermark.is(message)) {
+            visitor.accept(message);
+          }
+          return true;
+        };
+    End end =
+        BacklogCursorReader.read(
+            cursor,
+            () -> timeLeft().isZero(),
+            messages,
+            done -> showProgress(topic, done, cursor.size()));
+    if (end == End.TIMEOUT) {
+      throw timeoutFailure();
+    }
+  }
+
+  IllegalStateException timeoutFailure() {
+    return new IllegalStateException(
+        "the time ended; allow more with --within, now " + Spans.shown(timeLimit));
+  }
+}

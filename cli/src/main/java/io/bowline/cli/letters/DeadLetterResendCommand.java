@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.letters;
+
+import io.bowline.cli.terminal.CommandOutput;
+import io.bowline.cli.terminal.Terminal;
+import io.bowline.cli.terminal.TextTable;
+import io.bowline.replay.ReplayBuilder;
+import io.bowline.replay.ReplayReport;
+import io.bowline.replay.ReplayReport.Fate;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** A command that sends dead letters back to their topics. */
+abstract class DeadLetterResendCommand extends DeadLetterChangeCommand<ReplayReport> {
+  DeadLetterResendCommand(Terminal terminal) {
+    super(terminal);
+  }
+
+  @Override
+  final ReplayReport applyChange(ReplayBuilder selected, Consumer<String> onLetterId) {
+    return selected
+        .onResult(entry -> onLetterId.accept(entry.id()))
+        .run(deadLetterOptions.timeLimit());
+  }
+
+  @Override
+  final boolean isComplete(ReplayReport report) {
+    return report.complete();
+  }
+
+  @Override
+  final boolean printAndCheckReport(ReplayReport report) {
+    output.printResult(toJson(report), () -> printReport(report));
+    report.warnings().forEach(warning -> output.printToStderr("WARNING: " + warning));
+    boolean intact = deadLetterOptions.checkNoLossOrReordering(report);
+    boolean done =
+        deadLetterOptions.checkDoneOrWarn(report.end(), report.complete(), report.trouble());
+    return done && intact && !hasUnreplayedSelection(report);
+  }
+
+  private boolean hasUnreplayedSelection(ReplayReport report) {
+    return !Set.of(Fate.REPLAYED, Fate.NOT_SELECTED, Fate.OTHER_GROUP)
+        .containsAll(report.counts().keySet());
+  }
+
+  private void printReport(ReplayReport report) {
+    if (!report.entries().isEmpty()) {
+      TextTable table = new TextTable("ID", "TOPIC", report.dryRun() ? "WOULD BE" : "WAS");
+      report
+          .entries()
+          .forEach(
+              entry -> table.addRow(entry.id(), entry.topic().orElse("-"), entry.fate().name()));
+      output.print(table);
+    }
+    if (report.entries().size() == ReplayReport.MAX_ENTRIES) {
+      output.print("Only the first %d are named.".formatted(ReplayReport.MAX_ENTRIES));
+    }
+    Map<String, Long> others = DeadLetterCommandOptions.countsByFate(report);
+    others.remove(Fate.REPLAYED.name());
+    output.print(
+        "%d %sreplayed%s"
+            .formatted(
+                report.count(Fate.REPLAYED),
+                report.dryRun() ? "would be " : "",
+                others.isEmpty() ? "" : "; not replayed: " + others));
+  }
+
+  private Map<String, @Nullable Object> toJson(ReplayReport report) {
+    return CommandOutput.fields(
+        "dryRun",
+        report.dryRun(),
+        "end",
+        report.end().name(),
+        "unchecked",
+        deadLetterOptions.uncheckedToJson(report.end(), report.complete(), report.trouble()),
+        "complete",
+        report.complete(),
+        "warnings",
+        report.warnings().stream().map(output::hideSecrets).toList(),
+        "counts",
+        DeadLetterCommandOptions.countsByFate(report),
+        "comesAgain",
+        report.comesAgain(),
+        "outOfOrder",
+        report.outOfOrder(),
+        "losses",
+        DeadLetterCommandOptions.lossesToJson(report.losses()),
+        "trouble",
+        output.hideSecrets(report.trouble()),
+        "letters",
+        report.entries().stream()
+            .map(
+                entry ->
+                    CommandOutput.fields(
+                        "id", entry.id(),
+                        "topic", entry.topic().orElse(null),
+                        "fate", entry.fate().name()))
+            .toList());
+  }
+}

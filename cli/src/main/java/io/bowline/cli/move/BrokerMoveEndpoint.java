@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.cli.move;
+
+import io.bowline.Bowline;
+import io.bowline.cli.terminal.WrongUsage;
+import io.bowline.move.engine.BrokerIdentity;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Connected;
+import io.bowline.transport.GroupStarting;
+import io.bowline.transport.LetterQueues;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.Transport;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** The connection to the old or the new broker of {@code bowline move}. */
+record BrokerMoveEndpoint(Bowline bowline, Transport transport, BrokerIdentity identity) {
+  /**
+   * The source name of the messages that {@code bowline move} sends, and the prefix of the groups
+   * that it creates.
+   */
+  static final String MOVE_PRODUCER_SOURCE = "bowline.move";
+
+  static BrokerMoveEndpoint of(Bowline bowline) {
+    Connected connected = bowline.producer(MOVE_PRODUCER_SOURCE).broker();
+    BrokerIdentity identity =
+        BrokerIdentity.fetchFrom(connected)
+            .orElseThrow(
+                () ->
+                    new WrongUsage(
+                        "The transport for %s does not identify its cluster, so services would not notice a move"
+                            .formatted(connected.system())));
+    return new BrokerMoveEndpoint(bowline, connected.transport(), identity);
+  }
+
+  BrokerAdmin admin() {
+    return transport.admin();
+  }
+
+  /**
+   * Whether all groups read one shared log, as on Kafka, instead of queues of their own, as on
+   * RabbitMQ.
+   */
+  boolean hasSharedLog() {
+    return transport.capability(LetterQueues.class).isEmpty();
+  }
+
+  /** Gives a new group its position: at a time, or else after the newest message. */
+  void setInitialGroupPosition(String topic, String group, Optional<Instant> time) {
+    transport
+        .capability(GroupStarting.class)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "A move needs to choose where a group starts, which " + this + " cannot"))
+        .start(new SubscriptionSpec(topic, group, 1), time);
+  }
+
+  /** Returns the number of lanes of a topic; empty if the topic does not exist. */
+  OptionalInt laneCount(String topic) {
+    Provisioning found = admin().plan(TopicSpec.of(topic));
+    return found.parts().get(0).state() == Provisioning.Part.State.MISSING
+        ? OptionalInt.empty()
+        : OptionalInt.of(found.lanes());
+  }
+
+  @Override
+  public String toString() {
+    return identity.toString();
+  }
+}

@@ -1,5 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package io.bowline.cli.prove.check;
-
-/** A broken guarantee, with the number of the test message that shows it. */
-public record Contradiction(Promise promise, long message, String seen) {}

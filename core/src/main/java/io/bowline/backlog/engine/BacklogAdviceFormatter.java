@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.backlog.engine;
+
+import io.bowline.backlog.BacklogAdvice.Limit;
+import io.bowline.backlog.BacklogRates;
+import io.bowline.backlog.Team;
+import io.bowline.engine.Durations;
+import io.bowline.transport.TopicSpec;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Puts into words the advice on how to drain a backlog. Pure. */
+final class BacklogAdviceFormatter {
+  private final Team groupCapacity;
+  private final Duration drainWithin;
+  private final BacklogRates.Rates rates;
+  private final String brokerWithholdingReason;
+  private final Optional<String> growableTopic;
+
+  BacklogAdviceFormatter(
+      Team groupCapacity,
+      Duration drainWithin,
+      BacklogRates.Rates rates,
+      String brokerWithholdingReason,
+      Optional<String> growableTopic) {
+    this.growableTopic = growableTopic;
+    this.brokerWithholdingReason = brokerWithholdingReason;
+    this.groupCapacity = groupCapacity;
+    this.drainWithin = drainWithin;
+    this.rates = rates;
+  }
+
+  String describe(Limit limit, OptionalInt workers, OptionalInt members, OptionalInt lanes) {
+    if (limit == Limit.UNKNOWN) {
+      return "It was not measured for long enough to say what would help: the log says so later.";
+    }
+    return String.format(
+            Locale.ROOT,
+            "This member acknowledges %.1f messages a second, and the backlog %s by %.1f. ",
+            rates.served(),
+            rates.growth() > 0 ? "grows" : "shrinks",
+            Math.abs(rates.growth()))
+        + switch (limit) {
+          case NONE -> "It drains within " + Durations.format(drainWithin) + " as it goes.";
+          case WORKERS ->
+              "All workers are busy. " + describeScalingOptions(workers, members, lanes);
+          case LANES ->
+              "Workers wait for messages. " + describeScalingOptions(workers, members, lanes);
+          case KEYS -> describeKeyBottleneck();
+          case HELD_BACK -> describeWhyMessagesAreHeldBack();
+          case STANDSTILL ->
+              "Nothing is acknowledged, so more workers or members would not help: see health().";
+          case UNKNOWN -> "";
+        };
+  }
+
+  private String describeScalingOptions(
+      OptionalInt workers, OptionalInt members, OptionalInt lanes) {
+    List<String> ways = new ArrayList<>();
+    workers.ifPresent(more -> ways.add(describeMoreWorkers(more)));
+    members.ifPresent(
+        more -> {
+          if (more > 0 && lanes.isEmpty()) {
+            ways.add(more + " more members");
+          }
+        });
+    String now =
+        ways.isEmpty()
+            ? "Members alone cannot drain it within " + Durations.format(drainWithin) + "."
+            : "To drain it within "
+                + Durations.format(drainWithin)
+                + " takes "
+                + String.join(", or ", ways)
+                + ".";
+    return lanes.isEmpty() ? now : now + describeLaneShortage(members.orElse(0), lanes.getAsInt());
+  }
+
+  private String describeLaneShortage(int moreMembers, int neededLanes) {
+    return " It would take %s members, but the topic has %s lanes, and no more members get work."
+            .formatted(neededLanes, groupCapacity.lanes())
+        + (moreMembers > 0 ? " %s more members, batches".formatted(moreMembers) : " Batches")
+        + " and shedding help now. More lanes do not drain what is stored; "
+        + describeHowToAddLanes(neededLanes);
+  }
+
+  private String describeHowToAddLanes(int neededLanes) {
+    int factor =
+        Math.min(
+            (neededLanes - 1) / groupCapacity.lanes() + 1,
+            TopicSpec.MAX_LANES / groupCapacity.lanes());
+    return growableTopic.isEmpty() || factor < 2
+        ? "for later messages they need a new topic."
+        : "for later messages: bowline grow ADDRESS %s --lanes %s"
+            .formatted(growableTopic.get(), factor * groupCapacity.lanes());
+  }
+
+  private String describeMoreWorkers(int additionalWorkers) {
+    if (groupCapacity.members() == 0) {
+      return additionalWorkers + " more workers over all members (concurrency)";
+    }
+    int each =
+        groupCapacity.concurrency()
+            + (int) Math.ceil((double) additionalWorkers / groupCapacity.members());
+    return "concurrency %d instead of %d in each of %d members"
+        .formatted(each, groupCapacity.concurrency(), groupCapacity.members());
+  }
+
+  private String describeKeyBottleneck() {
+    return String.format(
+        Locale.ROOT,
+        "Messages wait behind earlier ones of their keys: there are %.0f in memory with %.0f keys,"
+            + " and %.0f %% of them have the same key. More workers, members or lanes do not help:"
+            + " make the handler faster, or split the key.",
+        rates.held(),
+        rates.lines(),
+        100 * rates.ofOneKey());
+  }
+
+  private String describeWhyMessagesAreHeldBack() {
+    if (!brokerWithholdingReason.isEmpty()) {
+      return "The broker holds messages back: " + brokerWithholdingReason + ".";
+    }
+    if (!groupCapacity.heldBack().isEmpty()) {
+      return "No handler is called: " + groupCapacity.heldBack() + ".";
+    }
+    return rates.served() >= BacklogAdvisor.SATURATION_THRESHOLD * groupCapacity.perSecond()
+        ? "The rate limit of " + groupCapacity.perSecond() + " a second holds messages back."
+        : "Messages wait in memory while few handlers are running: for a retry, if they failed.";
+  }
+}

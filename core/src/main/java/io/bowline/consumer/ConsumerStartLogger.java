@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer;
+
+import io.bowline.consumer.engine.ConsumerSettings;
+import io.bowline.consumer.engine.admission.Bulkheads;
+import io.bowline.engine.DeduplicatingHandler;
+import io.bowline.transport.TagFilter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Logs one line when a consumer starts, with its topic, group and delivery guarantees. */
+final class ConsumerStartLogger {
+  private static final Logger log = LoggerFactory.getLogger(ReliableConsumer.class);
+
+  private ConsumerStartLogger() {}
+
+  static void logConsumerStarted(ConsumerSettings settings, Object handler) {
+    TagFilter tags = settings.subscription().tags();
+    log.info(
+        "Consumer {} of {} started{}: at-least-once delivery{}, order {}, concurrency {}, {}",
+        settings.group(),
+        settings.topic(),
+        tags.passesAll() ? "" : ", for the tags " + tags,
+        handler instanceof DeduplicatingHandler || settings.bulkheads() != null
+            ? " with effects once"
+            : "",
+        describeOrdering(settings),
+        describeConcurrency(settings),
+        describeDeadLetters(settings));
+  }
+
+  private static String describeConcurrency(ConsumerSettings settings) {
+    Bulkheads.BulkheadSettings bulkheads = settings.bulkheads();
+    return bulkheads == null
+        ? String.valueOf(settings.concurrency())
+        : bulkheads.callsPerResource() + " for each database";
+  }
+
+  private static String describeDeadLetters(ConsumerSettings settings) {
+    if (settings.deadLetterTopic() != null) {
+      return "dead letters to " + settings.deadLetterTopic();
+    }
+    return settings.failureClasses().hasDeadLetterRoutePredicate()
+        ? "dead letters to the dead-letter exchange of its queue, if that has one"
+        : "no dead-letter topic";
+  }
+
+  private static String describeOrdering(ConsumerSettings settings) {
+    if (!settings.orderPerLane()) {
+      return "per key";
+    }
+    return settings.needsExclusiveLanes() ? "per lane" : "per lane as received";
+  }
+}

@@ -1,0 +1,535 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.attempt.AttemptStore;
+import io.bowline.backlog.BacklogLevel;
+import io.bowline.backlog.Team;
+import io.bowline.consumer.CircuitBreaker;
+import io.bowline.consumer.HandleContext;
+import io.bowline.consumer.engine.admission.Bulkheads;
+import io.bowline.consumer.engine.admission.CallAdmissionGate;
+import io.bowline.consumer.engine.admission.CircuitStateMachine;
+import io.bowline.consumer.engine.admission.TokenBucket;
+import io.bowline.consumer.engine.backlog.BacklogAlarm;
+import io.bowline.consumer.engine.backlog.BacklogMonitor;
+import io.bowline.consumer.engine.backlog.BacklogNotifier;
+import io.bowline.consumer.engine.backlog.LoadShedder;
+import io.bowline.consumer.engine.backlog.SheddingDiversion;
+import io.bowline.consumer.engine.batch.HandlerCallBatcher;
+import io.bowline.consumer.engine.batch.MultiKeyBatcher;
+import io.bowline.consumer.engine.batch.SingleKeyBatcher;
+import io.bowline.consumer.engine.failure.AttemptCounter;
+import io.bowline.consumer.engine.failure.DeadLetterCoordinator;
+import io.bowline.consumer.engine.failure.DeadLetterSender;
+import io.bowline.consumer.engine.failure.DedupeClaimTracker;
+import io.bowline.consumer.engine.failure.FailureHandler;
+import io.bowline.consumer.engine.failure.FailureHandlingComponents;
+import io.bowline.consumer.engine.failure.FailurePolicy;
+import io.bowline.consumer.engine.failure.OutOfTurnResender;
+import io.bowline.consumer.engine.failure.ParkedKeys;
+import io.bowline.consumer.engine.gap.GapStoreDependency;
+import io.bowline.consumer.engine.handling.Diversion;
+import io.bowline.consumer.engine.handling.DiversionChain;
+import io.bowline.consumer.engine.handling.HandlerAdapter;
+import io.bowline.consumer.engine.handling.HandlerObservations;
+import io.bowline.consumer.engine.handling.HandlerThreadPool;
+import io.bowline.consumer.engine.handling.InterceptorChain;
+import io.bowline.consumer.engine.handling.KeyQueueOperations;
+import io.bowline.consumer.engine.handling.VirtualThreads;
+import io.bowline.consumer.engine.health.ConsumerHealthMonitor;
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.held.RedeliveryTracker;
+import io.bowline.consumer.engine.stored.RetryStoreAssembler;
+import io.bowline.consumer.engine.stored.RetryStoreCoordinator;
+import io.bowline.consumer.engine.stored.RetryStoreSettings;
+import io.bowline.dedupe.DedupeStore;
+import io.bowline.engine.AtRisk;
+import io.bowline.engine.LeaseMargin;
+import io.bowline.engine.MemoryBudget;
+import io.bowline.move.engine.ConsumerBrokerChangeHold;
+import io.bowline.move.engine.PlacementStore;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.retry.SteadyClock;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Growable;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ThreadFactory;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Creates the parts of a consumer and connects them. */
+public final class ConsumerAssembler {
+  /** The most threads that call asynchronous handlers. */
+  public static final int MAX_CALLING_THREADS = 16;
+
+  /**
+   * Without a limit of its own, a consumer holds at most the heap's size divided by this number.
+   */
+  private static final int HEAP_SHARE_DIVISOR = 16;
+
+  private final Connected broker;
+  private final ConsumerSettings settings;
+  private final HandlerObservations observations;
+
+  /** The actions that close the parts created so far, the last one first, if the assembly fails. */
+  private final Deque<Runnable> cleanupActions = new ArrayDeque<>();
+
+  public ConsumerAssembler(Connected broker, ConsumerSettings settings) {
+    this.broker = broker;
+    this.settings = settings;
+    this.observations =
+        new HandlerObservations(
+            broker.telemetry(), new HandleContext.Receiver(broker.system(), settings.group()));
+  }
+
+  /** Creates a consumer that has not joined its group yet. */
+  public ReceiveEngine createEngine(
+      Function<InterceptorChain, HandlerAdapter> callFactory, HandlerCompatibilityCheck checks) {
+    try {
+      return assembleEngine(callFactory, checks);
+    } catch (RuntimeException | Error failure) {
+      cleanupActions.forEach(Runnable::run);
+      throw failure;
+    }
+  }
+
+  private ReceiveEngine assembleEngine(
+      Function<InterceptorChain, HandlerAdapter> callFactory, HandlerCompatibilityCheck checks) {
+    ParkedKeys parked = createParkedKeys();
+    HandlerAdapter call =
+        callFactory
+            .apply(new InterceptorChain(settings.group(), settings.interceptors(), observations))
+            .withChecks(checks::checksForCall);
+    requireNoBatchesWithDedupe(call);
+    SteadyClock clock = broker.machine().clock();
+    RetryStoreAssembler stored = createRetryStoreAssembler(clock);
+    HandlerThreadPool threads = createHandlerThreads(call.completionMode());
+    cleanupActions.push(threads::stop);
+    DeadLetterSender deadLetters = createDeadLetterSender(threads);
+    FailurePolicy handling =
+        new FailurePolicy(
+            settings.retry(), settings.failureClasses(), settings.deadLetterTopic() != null);
+    CallAdmissionGate gate = createAdmissionGate(clock, threads);
+    cleanupActions.push(gate::close);
+    ConsumerBrokerChangeHold hold = createBrokerChangeHold(checks);
+    StoreOutageDetector stores =
+        new StoreOutageDetector(describeConsumer(), settings.group(), broker.machine());
+    GroupMembershipGuard membership = new GroupMembershipGuard(stores, hold);
+    ConsumerHealthMonitor monitor = createHealthMonitor(clock, gate, stored, membership, checks);
+    MemoryBudget.MemoryQuota memory = createMemoryShare();
+    ConsumerMeters meters = createMeters(monitor, memory);
+    cleanupActions.push(meters::close);
+    meters.registerOldestMessageAgeGauge(clock);
+    meters.registerGroupWideGauge(
+        "bowline.consumer.purge.lag",
+        "seconds",
+        "How far the purges of its stores are behind",
+        checks::purgeLagSeconds);
+    meters.registerOnHoldGauge(hold::isOnHold);
+    meters.registerFencedLanesGauge(monitor::fencedLaneCount);
+    meters.registerParkedKeysGauge(() -> parked == null ? 0 : parked.size());
+    LoadShedder shed = createLoadShedder(threads, checks);
+    BacklogMonitor backlog = createBacklogMonitor(gate, shed);
+    meters.registerLagGauge(backlog::backlogMessages);
+    RedeliveryTracker earlier = new RedeliveryTracker();
+    AttemptCounter attempts = createAttemptCounter();
+    HandlerCallHooks hooks =
+        new HandlerCallHooks(
+            gate,
+            monitor,
+            meters.callMeters(),
+            attempts,
+            createDedupeClaims(threads, meters),
+            earlier);
+    FailureHandlingComponents failures =
+        new FailureHandlingComponents(
+            handling, deadLetters, parked, attempts, broker.machine().random());
+    KeyQueueOperations steps = KeyQueueOperations.of(call, settings.concurrency(), threads);
+    RetryStoreCoordinator retries =
+        stored == null
+            ? null
+            : stored.createCoordinator(
+                () ->
+                    RetryStoreAssembler.leaseLimits(
+                        settings.concurrency(), call.maxBatchSize(), memory.currentLimitBytes()),
+                steps,
+                gate,
+                meters,
+                monitor);
+    watchStoreDependencies(stores, retries, checks);
+    OutOfTurnResender early = new OutOfTurnResender(broker, settings.group(), steps);
+    KeyQueueRunner worker =
+        new KeyQueueRunner(
+            steps,
+            call,
+            settings.concurrency(),
+            createStages(call, steps, hooks, failures, early, retries, shed));
+    List<DeadLetterSender> copies =
+        Stream.of(deadLetters, shed == null ? null : shed.parkingSender())
+            .flatMap(Stream::ofNullable)
+            .toList();
+    ConsumerComponents parts =
+        new ConsumerComponents(
+            threads,
+            worker,
+            retries == null ? List.of() : List.of(retries),
+            parked,
+            stores,
+            gate,
+            monitor,
+            meters,
+            backlog,
+            broker.machine(),
+            earlier,
+            memory);
+    return new ReceiveEngine(
+        broker.transport(), settings, parts, retries, membership, copies, early);
+  }
+
+  private ConsumerBrokerChangeHold createBrokerChangeHold(HandlerCompatibilityCheck checks) {
+    RetryStoreSettings retries = settings.retryStore();
+    ConsumerSettings.SheddingSettings shedding = settings.shedding();
+    Optional<PlacementStore> ofLanes =
+        PlacementStore.of(retries == null ? null : retries.store())
+            .or(() -> PlacementStore.of(settings.gapSettings().store()));
+    Set<String> letterTopics =
+        Stream.of(settings.deadLetterTopic(), shedding == null ? null : shedding.parkingTopic())
+            .flatMap(Stream::ofNullable)
+            .collect(Collectors.toSet());
+    return new ConsumerBrokerChangeHold(
+        broker, settings.subscription(), ofLanes, checks.placementStore(), letterTopics);
+  }
+
+  private @Nullable RetryStoreAssembler createRetryStoreAssembler(SteadyClock clock) {
+    RetryStoreSettings said = settings.retryStore();
+    return said == null
+        ? null
+        : new RetryStoreAssembler(
+            broker,
+            settings.subscription(),
+            said,
+            settings.retry(),
+            settings.deadLetterTopic() != null,
+            clock);
+  }
+
+  private KeyQueueRunner.ProcessingStages createStages(
+      HandlerAdapter call,
+      KeyQueueOperations steps,
+      HandlerCallHooks hooks,
+      FailureHandlingComponents rules,
+      OutOfTurnResender early,
+      @Nullable RetryStoreCoordinator retries,
+      @Nullable LoadShedder shedder) {
+    DeadLetterCoordinator deadLetters = new DeadLetterCoordinator(steps, rules, hooks.gate());
+    List<Diversion> diverting = new ArrayList<>();
+    if (retries != null) {
+      diverting.add(retries);
+      if (rules.deadLetterSender() != null) {
+        diverting.add(retries.skippedMessageDiversion(deadLetters));
+      }
+    }
+    deadLetters
+        .parkedKeyDiversion(hooks.healthMonitor()::countParkedKeyMessage)
+        .ifPresent(diverting::add);
+    if (shedder != null) {
+      diverting.add(new SheddingDiversion(shedder, hooks.gate(), steps));
+    }
+    DiversionChain diversions = new DiversionChain(diverting);
+    FailureHandler failures = new FailureHandler(steps, rules, deadLetters, early, retries);
+    HandlerCallBatcher batching = null;
+    if (call.maxBatchSize() > 1) {
+      batching =
+          call.isAcrossKeys()
+              ? new MultiKeyBatcher(
+                  call.maxBatchSize(),
+                  steps,
+                  diversions,
+                  hooks.gate(),
+                  hooks.earlierDeliveries(),
+                  failures::deferralDelay)
+              : new SingleKeyBatcher(call.maxBatchSize(), steps, diversions, failures);
+    }
+    return new KeyQueueRunner.ProcessingStages(
+        createBulkheads(steps.threads(), retries), diversions, batching, hooks, failures);
+  }
+
+  private @Nullable Bulkheads createBulkheads(
+      HandlerThreadPool threads, @Nullable RetryStoreCoordinator retries) {
+    Bulkheads.BulkheadSettings rule = settings.bulkheads();
+    if (rule == null) {
+      return null;
+    }
+    Bulkheads bulkheads =
+        new Bulkheads(
+            rule,
+            broker.machine().clock()::nanos,
+            retries == null ? null : retries::tryStoreWaitingKey);
+    threads.runPeriodically(Bulkheads.CHECK_INTERVAL, bulkheads::moveBacklogOfSlowResources);
+    return bulkheads;
+  }
+
+  private void watchStoreDependencies(
+      StoreOutageDetector watch,
+      @Nullable RetryStoreCoordinator retries,
+      HandlerCompatibilityCheck checks) {
+    GapStoreDependency.of(settings.gapSettings()).ifPresent(watch::add);
+    if (retries != null) {
+      watch.add(retries.asStoreDependency());
+    }
+    checks.registerDatabaseListener(watch::add);
+  }
+
+  private CallAdmissionGate createAdmissionGate(SteadyClock clock, HandlerThreadPool threads) {
+    double perSecond = settings.maxCallsPerSecond();
+    CircuitBreaker breaker = settings.breaker();
+    TokenBucket limit =
+        Double.isInfinite(perSecond) ? null : new TokenBucket(perSecond, clock.nanos());
+    CircuitStateMachine circuit =
+        breaker == null
+            ? null
+            : new CircuitStateMachine(
+                breaker,
+                settings.breakerGiveUpAfter(),
+                settings.retry(),
+                settings.failureClasses(),
+                broker.machine().random());
+    return new CallAdmissionGate(
+        describeConsumer(),
+        limit,
+        circuit,
+        settings.sharedConcurrency(),
+        clock::nanos,
+        threads::runAfter);
+  }
+
+  private ConsumerHealthMonitor createHealthMonitor(
+      SteadyClock clock,
+      CallAdmissionGate gate,
+      @Nullable RetryStoreAssembler retryStoreAssembly,
+      GroupMembershipGuard membership,
+      HandlerCompatibilityCheck checks) {
+    long slowest = SteadyClock.nanos(Duration.ofNanos((long) (2e9 / settings.maxCallsPerSecond())));
+    long stuck = SteadyClock.nanos(settings.stuckAfter());
+    Supplier<List<String>> outside =
+        () -> {
+          List<String> reasons = new ArrayList<>(describeLostConnections());
+          reasons.addAll(membership.healthReasons());
+          reasons.addAll(checks.healthRisks());
+          reasons.addAll(AtRisk.of(broker.transport()));
+          if (retryStoreAssembly != null) {
+            reasons.addAll(
+                retryStoreAssembly.healthReasons(ConsumerHealthMonitor.stallThreshold(stuck)));
+          }
+          return reasons;
+        };
+    return new ConsumerHealthMonitor(
+        describeConsumer(), stuck, slowest, settings.concurrency(), clock::nanos, gate, outside);
+  }
+
+  private List<String> describeLostConnections() {
+    return broker.state().away().stream()
+        .map(
+            lost ->
+                "the connection '%s' to the broker has been lost since %s: %s"
+                    .formatted(lost.connection(), lost.since(), lost.why()))
+        .toList();
+  }
+
+  private MemoryBudget.MemoryQuota createMemoryShare() {
+    return settings.maxBytesInMemory().isPresent()
+        ? broker.state().memory().fixedQuota(settings.maxBytesInMemory().getAsLong())
+        : broker
+            .state()
+            .memory()
+            .newMessageQuota(ConsumerSettings.DEFAULT_MAX_BYTES, HEAP_SHARE_DIVISOR);
+  }
+
+  private ConsumerMeters createMeters(
+      ConsumerHealthMonitor monitor, MemoryBudget.MemoryQuota memory) {
+    ConsumerMeters meters =
+        new ConsumerMeters(broker.telemetry(), settings.group(), settings.topic());
+    meters.registerMemoryUsageGauges(monitor::heldMessageCount, monitor::heldBytes);
+    meters.registerMemoryLimitGauges(
+        settings.subscription().maxUnsettled(), memory::currentLimitBytes);
+    meters.registerHealthGauges(monitor::health);
+    return meters;
+  }
+
+  private BacklogMonitor createBacklogMonitor(
+      CallAdmissionGate gate, @Nullable LoadShedder shedder) {
+    Supplier<Backlog> question =
+        () -> broker.transport().admin().backlog(settings.topic(), settings.group());
+    BacklogMonitor.BacklogQuery asked =
+        new BacklogMonitor.BacklogQuery(
+            describeConsumer(), settings.group(), question, settings.lagCheckInterval());
+    ConsumerSettings.BacklogAlarmSettings alarm = settings.backlogAlarm();
+    if (alarm == null) {
+      return new BacklogMonitor(asked, broker.machine(), null, shedder);
+    }
+    BacklogAlarm notifying =
+        new BacklogAlarm(
+            describeConsumer(),
+            settings.topic(),
+            settings.group(),
+            alarm.policy(),
+            new BacklogNotifier(alarm.listener(), broker.machine()),
+            (owned, lanes) -> estimateGroupCapacity(gate, owned, lanes),
+            () -> broker.transport().capability(Growable.class).isPresent());
+    return new BacklogMonitor(asked, broker.machine(), notifying, shedder);
+  }
+
+  /**
+   * Estimates the group's capacity to work off a backlog. The number of members is derived from the
+   * fraction of the topic's lanes that this member owns.
+   */
+  private Team estimateGroupCapacity(
+      CallAdmissionGate gate, int ownedLaneCount, int topicLaneCount) {
+    CallAdmissionGate.State state = gate.state();
+    String heldBack =
+        state.pause() != null
+            ? "it is paused"
+            : state.openCircuit() != null ? "its circuit is open" : "";
+    int members =
+        ownedLaneCount == 0 ? 0 : Math.max(1, Math.round((float) topicLaneCount / ownedLaneCount));
+    return new Team(
+        settings.concurrency(),
+        members,
+        ownedLaneCount == 0 ? 0 : topicLaneCount,
+        settings.maxCallsPerSecond(),
+        heldBack);
+  }
+
+  private @Nullable LoadShedder createLoadShedder(
+      HandlerThreadPool threads, HandlerCompatibilityCheck checks) {
+    ConsumerSettings.SheddingSettings said = settings.shedding();
+    return said == null
+        ? null
+        : new LoadShedder(
+            describeConsumer(),
+            message -> checks.mayShed(message) && said.shedPredicate().test(message),
+            openDeadLetterOrParkingSender(
+                "parking", said.parkingTopic(), settings.group() + ".shed", threads),
+            new BacklogLevel(said.policy()));
+  }
+
+  private String describeConsumer() {
+    return "Consumer " + settings.group() + " of " + settings.topic();
+  }
+
+  private @Nullable ParkedKeys createParkedKeys() {
+    if (settings.maxParkedKeys() == 0) {
+      return null;
+    }
+    RetryStoreSettings stored = settings.retryStore();
+    if (stored != null && stored.acceptsNewKeys()) {
+      requireDeadLetterTopic("A parked message that is skipped goes to the dead letters");
+      return null;
+    }
+    requireDeadLetterTopic("parkKey sends the messages of a key after its dead letter");
+    return new ParkedKeys(settings.maxParkedKeys());
+  }
+
+  private @Nullable AttemptCounter createAttemptCounter() {
+    AttemptStore store = settings.attemptStore();
+    if (store == null) {
+      return null;
+    }
+    requireDeadLetterTopic("A message whose counted attempts are used up goes to the dead letters");
+    return new AttemptCounter(store, settings.retry(), settings.group());
+  }
+
+  private @Nullable DedupeClaimTracker createDedupeClaims(
+      HandlerThreadPool threads, ConsumerMeters meters) {
+    DedupeStore store = settings.dedupeStore();
+    if (store == null) {
+      return null;
+    }
+    DedupeClaimTracker claims =
+        new DedupeClaimTracker(
+            store,
+            settings.group(),
+            settings.identity(),
+            meters.dedupeMeters(),
+            threads::isStopped);
+    threads.runPeriodicallyOnOwnThread(LeaseMargin.renewAfter(store.lease()), claims::extendClaims);
+    return claims;
+  }
+
+  /**
+   * Rejects batches with a dedupe store: a batch succeeds or fails as a whole, but another member
+   * may have claimed some of its messages.
+   */
+  private void requireNoBatchesWithDedupe(HandlerAdapter call) {
+    DedupeStore store = settings.dedupeStore();
+    if (store != null) {
+
+      ConsumerSettingChecks.requirePositive("lease of " + store.memory(), store.lease());
+      if (call.maxBatchSize() > 1) {
+        throw new IllegalStateException(
+            describeConsumer()
+                + " is not started: a dedupe store claims messages one by one, and this handler"
+                + " takes batches of up to "
+                + call.maxBatchSize()
+                + ". Take an inbox for batches, or startBatches(1, …)");
+      }
+    }
+  }
+
+  private void requireDeadLetterTopic(String why) {
+    if (settings.deadLetterTopic() == null) {
+      throw new IllegalStateException(
+          why
+              + ", but consumer "
+              + settings.group()
+              + " of "
+              + settings.topic()
+              + " has no dead letters: add deadLetters(topic)");
+    }
+  }
+
+  private HandlerThreadPool createHandlerThreads(HandlerAdapter.CompletionMode kind) {
+    Boolean said = settings.virtualThreads();
+    boolean virtual = said == null ? VirtualThreads.areAvailableWithoutPinning() : said;
+    ThreadFactory threads = virtual ? VirtualThreads.threadFactory().orElseThrow() : Thread::new;
+    boolean blocking = kind == HandlerAdapter.CompletionMode.BLOCKING;
+    int most =
+        blocking ? settings.concurrency() : Math.min(settings.concurrency(), MAX_CALLING_THREADS);
+    return new HandlerThreadPool(broker.machine(), settings.group(), most, threads);
+  }
+
+  /**
+   * Creates the sender of dead letters, or returns null without a dead-letter topic. Its producer
+   * has a source of its own, named after the group.
+   */
+  private @Nullable DeadLetterSender createDeadLetterSender(HandlerThreadPool threads) {
+    String topic = settings.deadLetterTopic();
+    if (topic == null) {
+      return null;
+    }
+    return openDeadLetterOrParkingSender(
+        "dead-letter", topic, settings.group() + ".dead-letters", threads);
+  }
+
+  private DeadLetterSender openDeadLetterOrParkingSender(
+      String kind, String topic, String source, HandlerThreadPool threads) {
+    DeadLetterSender.SenderSettings copying =
+        new DeadLetterSender.SenderSettings(
+            kind, settings.group(), Clock.systemUTC(), observations, threads::execute);
+    DeadLetterSender sender =
+        new DeadLetterSender(topic, new ProducerBuilder(broker, source).open(), copying);
+    cleanupActions.push(sender::close);
+    return sender;
+  }
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.consumer.engine.admission.CallAdmissionGate;
+import io.bowline.consumer.engine.backlog.BacklogMonitor;
+import io.bowline.consumer.engine.failure.ParkedKeys;
+import io.bowline.consumer.engine.handling.HandlerThreadPool;
+import io.bowline.consumer.engine.health.ConsumerHealthMonitor;
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.held.ArrivalListener;
+import io.bowline.consumer.engine.held.RedeliveryTracker;
+import io.bowline.engine.MemoryBudget;
+import io.bowline.machine.Machine;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parts of a consumer that outlive its subscriptions. The engine hands them to each new poll
+ * loop, which gives its stages only those that they use.
+ */
+record ConsumerComponents(
+    HandlerThreadPool threads,
+    KeyQueueRunner queueRunner,
+    List<ArrivalListener> arrivalListeners,
+    @Nullable ParkedKeys parkedKeys,
+    StoreOutageDetector storeOutageDetector,
+    CallAdmissionGate gate,
+    ConsumerHealthMonitor healthMonitor,
+    ConsumerMeters meters,
+    BacklogMonitor backlogMonitor,
+    Machine machine,
+    RedeliveryTracker earlierDeliveries,
+    MemoryBudget.MemoryQuota memoryShare) {}

@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine;
+
+import io.bowline.consumer.DrainReport;
+import io.bowline.consumer.engine.admission.CallAdmissionGate;
+import io.bowline.consumer.engine.backlog.BacklogMonitor;
+import io.bowline.consumer.engine.gap.GapStoreDependency;
+import io.bowline.consumer.engine.health.ConsumerHealthMonitor;
+import io.bowline.consumer.engine.health.ConsumerMeters;
+import io.bowline.consumer.engine.held.AssignedLaneState;
+import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.RunnableMessageCounter;
+import io.bowline.consumer.engine.held.UnfinishedMessageSummary;
+import io.bowline.engine.RequiredStore;
+import io.bowline.machine.Machine;
+import io.bowline.retry.SteadyClock;
+import io.bowline.transport.Prefetching;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives up lanes, or the whole subscription: in a rebalance, when the consumer closes, after a
+ * failure, and when the member is cut off from a store. It decides how long handlers may finish
+ * before that. Confined to the polling thread.
+ */
+final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
+  private static final Logger log = LoggerFactory.getLogger(SubscriptionDrainer.class);
+
+  /** How long a member that gives up lanes waits for retries, once no other message is left. */
+  private static final Duration RETRY_GRACE = Duration.ofSeconds(1);
+
+  /**
+   * Up to this many redeliveries of handled messages are accepted rather than slowing down the
+   * hand-over of a lane.
+   */
+  private static final int MAX_TOLERATED_REDELIVERIES = 1_000;
+
+  private final ConsumerSettings settings;
+  private final CallAdmissionGate gate;
+  private final ConsumerHealthMonitor monitor;
+  private final ConsumerMeters meters;
+  private final BacklogMonitor backlog;
+  private final SubscriptionState subscriptionState;
+  private final DeliveryDispatcher dispatcher;
+  private final MessageAcknowledger acknowledger;
+  private final ConsumerMessageBuffer heldMessages;
+  private final StoreOutageDetector storeOutageDetector;
+  private final Clock clock;
+
+  private boolean closed;
+
+  /** The time by which every wait for handlers must end. */
+  private Instant leaveDeadline = Instant.MAX;
+
+  SubscriptionDrainer(
+      ConsumerSettings settings,
+      CallAdmissionGate gate,
+      ConsumerHealthMonitor monitor,
+      ConsumerMeters meters,
+      BacklogMonitor backlog,
+      StoreOutageDetector storeOutageDetector,
+      Machine machine,
+      SubscriptionState subscriptionState,
+      DeliveryDispatcher dispatcher,
+      MessageAcknowledger acknowledger) {
+    this.settings = settings;
+    this.gate = gate;
+    this.monitor = monitor;
+    this.meters = meters;
+    this.backlog = backlog;
+    this.subscriptionState = subscriptionState;
+    this.dispatcher = dispatcher;
+    this.acknowledger = acknowledger;
+    this.heldMessages = subscriptionState.heldMessages();
+    this.storeOutageDetector = storeOutageDetector;
+    this.clock = machine.clock();
+  }
+
+  /**
+   * Returns the unreachable store because of which this member should leave the group, if there is
+   * one.
+   */
+  Optional<RequiredStore> findStoreForcingLeave() {
+    return storeOutageDetector
+        .findUnreachableStore(this::currentStallState)
+        .filter(lost -> mayReturnMessages() && canStayOutOfGroup());
+  }
+
+  private RequiredStore.StalledConsumerState currentStallState() {
+    IntPredicate full =
+        lane ->
+            subscriptionState.laneFlowControl().applyAsInt(lane) == 0
+                || subscriptionState.lanePausing().laneLimit(lane).isPresent();
+    // The broker sends no further messages ahead to replace finished but unacknowledged ones,
+    // so a few that await the gap store stop their lane.
+    boolean unsaved =
+        heldMessages.lanesAwaitingGapStore().stream()
+            .anyMatch(lane -> subscriptionState.isPrefetching() || full.test(lane));
+    return new RequiredStore.StalledConsumerState(
+        heldMessages.listMessages().stream().anyMatch(InFlightMessage::isRunning), unsaved, full);
+  }
+
+  /**
+   * Whether this member may return its messages to the broker because a store is unreachable. Where
+   * the broker may limit deliveries, all must be in their first delivery. Otherwise they would pass
+   * from member to member if all members are cut off.
+   */
+  private boolean mayReturnMessages() {
+    return (subscriptionState.holdsLanesAlone() && !subscriptionState.isPrefetching())
+        || Stream.concat(
+                dispatcher.undispatchedDeliveries().stream(),
+                heldMessages.listMessages().stream().map(one -> one.delivery))
+            .allMatch(delivery -> delivery.attempt() == 1);
+  }
+
+  private boolean canStayOutOfGroup() {
+    return subscriptionState.prefetching().map(Prefetching::mayStayAway).orElse(true);
+  }
+
+  /**
+   * Finishes the messages of the leaving lanes for up to half of the time, and keeps the other half
+   * for handlers that are still running then. Other lanes are not polled meanwhile.
+   */
+  @Override
+  public Duration finishBeforeLeaving(IntPredicate isLaneLeaving, Duration timeout) {
+    if (closed || !(subscriptionState.isPrefetching() || wouldRedeliverMany(isLaneLeaving))) {
+      return timeout;
+    }
+    Instant start = clock.instant();
+    Instant deadline = deadlineAfter(timeout.dividedBy(2));
+    Instant graceEnds = deadlineAfter(RETRY_GRACE);
+    while (!gate.isPausedOrCircuitOpen() && clock.instant().isBefore(deadline)) {
+      int room = subscriptionState.laneFlowControl().remainingCapacity();
+      subscriptionState
+          .prefetching()
+          .ifPresent(ahead -> dispatcher.onDeliveriesPolled(ahead.takePrefetched(room)));
+      List<AssignedLaneState> left =
+          heldMessages.allLanes().stream()
+              .filter(lane -> isLaneLeaving.test(lane.lane) && lane.messageCount > 0)
+              .toList();
+      if (left.stream().anyMatch(lane -> RunnableMessageCounter.countInLane(lane) > 0)) {
+        graceEnds = deadlineAfter(RETRY_GRACE);
+      } else if ((left.isEmpty() && room > 0) || !clock.instant().isBefore(graceEnds)) {
+        break;
+      }
+      int share = Math.max(1, left.stream().mapToInt(lane -> lane.messageCount).sum() / 2);
+      acknowledger.awaitAndSettleAll(share);
+    }
+    Duration rest = timeout.minus(Duration.between(start, clock.instant()));
+    return rest.isNegative() ? Duration.ZERO : rest;
+  }
+
+  /**
+   * Whether many messages were handled ahead of unfinished ones that can be finished now, as with
+   * runs of one key. A broker that keeps one position for each lane would deliver them all again.
+   */
+  private boolean wouldRedeliverMany(IntPredicate isLaneLeaving) {
+    long ahead = 0;
+    for (AssignedLaneState lane : heldMessages.allLanes()) {
+      InFlightMessage oldest = lane.oldest();
+      if (oldest != null && !oldest.isFailing() && isLaneLeaving.test(lane.lane)) {
+        ahead += lane.arrivalsAfter(oldest) + 1 - lane.messageCount;
+      }
+    }
+    return subscriptionState.holdsLanesAlone() && ahead > MAX_TOLERATED_REDELIVERIES;
+  }
+
+  @Override
+  public void settleUntilIdle(List<AssignedLaneState> leavingLanes, Duration timeout) {
+    Instant deadline = deadlineAfter(timeout);
+    while (AssignedLaneState.runningCount(leavingLanes) > 0 && clock.instant().isBefore(deadline)) {
+      acknowledger.awaitAndSettleAll(1);
+    }
+    acknowledger.settleAll();
+  }
+
+  private Instant deadlineAfter(Duration wait) {
+    Instant then = clock.instant().plusNanos(SteadyClock.nanos(wait));
+    return then.isBefore(leaveDeadline) ? then : leaveDeadline;
+  }
+
+  /**
+   * Drains the subscription. First finishes prefetched messages, and those whose return would cause
+   * many redeliveries. Then starts no more handlers, acknowledges what finishes in time and leaves
+   * the group; reports what was not finished.
+   *
+   * @param settledEarlier how many messages earlier loops acknowledged
+   */
+  DrainReport drainAndLeaveGroup(Duration timeout, long settledEarlier) {
+    leaveDeadline = deadlineAfter(timeout);
+    // A transport that does not prefetch is not polled while messages are finished, so that may
+    // take only as long as in a rebalance.
+    Duration finishing =
+        subscriptionState.isPrefetching()
+            ? timeout
+            : Collections.min(List.of(timeout, settings.leaveWithin()));
+    runLoggingFailure(() -> finishBeforeLeaving(lane -> true, finishing));
+    closed = true;
+    List<InFlightMessage> arrived = heldMessages.listMessages();
+    List<AssignedLaneState> leaving = heldMessages.closeAllLanes();
+    runLoggingFailure(() -> awaitRunningHandlers(leaving));
+    List<InFlightMessage> inMemory = heldMessages.listMessages();
+    heldMessages.removeLanes(heldMessages.laneNumbers());
+    close(); // revokes the lanes, which acknowledges what has finished since
+    int returned =
+        (int) arrived.stream().filter(UnfinishedMessageSummary::willBeRedelivered).count();
+    UnfinishedMessageSummary left = new UnfinishedMessageSummary(inMemory);
+    return new DrainReport(
+        settledEarlier + acknowledger.settledCount(),
+        returned,
+        AssignedLaneState.runningCount(leaving),
+        left.countByLane(),
+        left.listForReport());
+  }
+
+  private void awaitRunningHandlers(List<AssignedLaneState> leavingLanes) {
+    while (AssignedLaneState.runningCount(leavingLanes) > 0
+        && clock.instant().isBefore(leaveDeadline)) {
+      acknowledger.awaitAndSettleAll(1);
+      // A prefetching subscription is not polled once no message is in memory, since it would
+      // fetch new ones.
+      if (heldMessages.messageCount() > 0 || !subscriptionState.isPrefetching()) {
+        subscriptionState.subscription().poll(0, Duration.ZERO);
+      }
+    }
+    acknowledger.settleAll();
+  }
+
+  private void runLoggingFailure(Runnable step) {
+    try {
+      step.run();
+    } catch (RuntimeException | Error broken) {
+      log.warn(
+          "The subscription of group {} to {} failed while it was closing; unacknowledged messages"
+              + " will be redelivered",
+          settings.group(),
+          settings.topic(),
+          broken);
+    }
+  }
+
+  /**
+   * Abandons the subscription after this failure.
+   *
+   * @param pauseUnlessClosing waits a moment, and returns false if the consumer is being closed
+   */
+  void abandonSubscription(Throwable failure, BooleanSupplier pauseUnlessClosing) {
+    boolean mayReturn = mayReturnMessages();
+    Optional<RequiredStore> failed =
+        GapStoreDependency.of(settings.gapSettings())
+            .filter(store -> subscriptionState.gapTracker().hasFailedClaim());
+    failed.ifPresent(storeOutageDetector::startWaitingFor);
+    dropAllLanes();
+    monitor.onSubscriptionFailed(failure, heldMessages);
+    failed.ifPresent(
+        store -> runLoggingFailure(() -> awaitGapStoreClaim(store, mayReturn, pauseUnlessClosing)));
+    close();
+  }
+
+  /**
+   * Stays in the group until this member can register in the gap store as the owner of its lane, or
+   * the store counts as unreachable. Joining anew before that would only cost a rebalance and a
+   * delivery of each message.
+   */
+  private void awaitGapStoreClaim(
+      RequiredStore store, boolean mayReturn, BooleanSupplier pauseUnlessClosing) {
+    do {
+      storeOutageDetector.startWaitingFor(store);
+      while (storeOutageDetector.hasUnansweredProbe(store)) {
+        monitor.onStayingOutOfGroup();
+        if ((storeOutageDetector.isUnreachable(store) && mayReturn && canStayOutOfGroup())
+            || !pauseUnlessClosing.getAsBoolean()) {
+          return;
+        }
+        subscriptionState.subscription().poll(0, Duration.ZERO);
+      }
+    } while (subscriptionState.gapTracker().retryClaimAndCheckFailed());
+  }
+
+  /**
+   * Leaves the group at once and waits for this unreachable store, without which no message can be
+   * finished.
+   */
+  void leaveForLostStore(RequiredStore lost) {
+    storeOutageDetector.startWaitingFor(lost);
+    dropAllLanes();
+    monitor.onStayingOutOfGroup();
+    close();
+  }
+
+  private void dropAllLanes() {
+    closed = true;
+    acknowledger.markAbandoned();
+    subscriptionState.assignments().lost(Set.copyOf(heldMessages.laneNumbers()));
+    meters.updateOldestMessageAge(heldMessages);
+    backlog.inMemoryBacklog().update(heldMessages, 0, acknowledger.settledCount());
+  }
+
+  void close() {
+    closed = true;
+    subscriptionState.gapTracker().stopTracking();
+    try {
+      subscriptionState.subscription().close();
+    } catch (RuntimeException | Error failure) {
+      log.warn("Leaving group {} of {} failed", settings.group(), settings.topic(), failure);
+    }
+  }
+}

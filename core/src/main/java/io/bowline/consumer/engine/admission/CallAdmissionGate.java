@@ -1,0 +1,531 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.admission;
+
+import io.bowline.consumer.engine.admission.AdmissionWaitQueue.WaitingCall;
+import io.bowline.consumer.engine.held.HandlerInvocation;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.engine.Durations;
+import io.bowline.engine.SharedConcurrency;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Every call of a handler passes this gate. While it is closed, queues wait here in order, without
+ * a thread; there are no more of them than messages in memory. Thread-safe.
+ *
+ * <p>A call is admitted only at the moment at which it starts. Waking a queue grants nothing: the
+ * queue waits for a free handler and asks again, since the gate may have closed meanwhile.
+ */
+public final class CallAdmissionGate {
+  private static final Logger log = LoggerFactory.getLogger(CallAdmissionGate.class);
+
+  /**
+   * What an operator can do about a circuit breaker that has stayed open beyond its outage limit,
+   * for the log and for health.
+   */
+  public static final String LONG_OPEN_CIRCUIT_ADVICE =
+      "Trial calls of messages that have failed before now use up their attempts. If a dependency"
+          + " is down, pause the consumer to prevent that. If the messages are bad, throw"
+          + " Unprocessable for them, or set the breaker's giveUpAfter so that all use up their"
+          + " attempts";
+
+  /**
+   * The shortest delay of a timer. The burst of the rate limit keeps the tokens that arrive
+   * meanwhile.
+   */
+  private static final long MIN_TIMER_DELAY_NANOS = Duration.ofMillis(1).toNanos();
+
+  /** How long a queue that was woken to probe may take, before another one is woken too. */
+  private static final long PROBE_START_TIMEOUT_NANOS = Duration.ofMillis(100).toNanos();
+
+  private final String consumerName;
+  private final @Nullable TokenBucket rateLimit;
+  private final @Nullable CircuitStateMachine circuit;
+  private final SharedConcurrency.@Nullable ConsumerPermits sharedConcurrency;
+  private final LongSupplier nanoClock;
+  private final DelayScheduler timer;
+  private final ReentrantLock lock = new ReentrantLock();
+  private final AdmissionWaitQueue waitQueue = new AdmissionWaitQueue();
+  private final OutageFailureClassifier recentFailures = new OutageFailureClassifier();
+  private @Nullable HandlerInvocation runningProbe;
+
+  /**
+   * The place that the running probe had in the wait queue; 0 if its message has been tried or
+   * delivered before.
+   */
+  private long untriedProbeWaitPosition;
+
+  private boolean isWakeUpScheduled;
+  private long wakeUpDueNanos;
+  private volatile boolean admitsWithoutLock;
+  private volatile boolean hasNoRecentFailures;
+  private volatile State state;
+
+  /** A timer that runs the gate's delayed tasks. */
+  public interface DelayScheduler {
+    /** Runs a task after a delay. */
+    void runAfter(Duration delay, Runnable task);
+  }
+
+  /**
+   * Whether calls of the handler may start.
+   *
+   * @param pause set during a pause
+   * @param openCircuit set while the circuit is open
+   * @param admittingSinceNanos when calls were last allowed again; initially the start
+   * @param isPastOutageLimit whether the circuit has been open for so long that its probes use
+   *     attempts
+   */
+  public record State(
+      @Nullable BlockReason pause,
+      @Nullable BlockReason openCircuit,
+      long admittingSinceNanos,
+      boolean isPastOutageLimit) {
+    public State(
+        @Nullable BlockReason pause, @Nullable BlockReason openCircuit, long admittingSinceNanos) {
+      this(pause, openCircuit, admittingSinceNanos, false);
+    }
+  }
+
+  /** Why calls may not start, and since when. */
+  public record BlockReason(String reason, long sinceNanos) {}
+
+  /**
+   * Creates the gate of one consumer.
+   *
+   * @param consumerName names the consumer in the log
+   * @param rateLimit null for no rate limit
+   * @param circuit null for no circuit breaker
+   * @param shared null if no other consumer shares the limit on running calls
+   */
+  public CallAdmissionGate(
+      String consumerName,
+      @Nullable TokenBucket rateLimit,
+      @Nullable CircuitStateMachine circuit,
+      @Nullable SharedConcurrency shared,
+      LongSupplier nanoClock,
+      DelayScheduler timer) {
+    this.consumerName = consumerName;
+    this.circuit = circuit;
+    this.rateLimit = rateLimit;
+    this.nanoClock = nanoClock;
+    this.timer = timer;
+    this.sharedConcurrency =
+        shared == null
+            ? null
+            : shared.addConsumer(() -> timer.runAfter(Duration.ZERO, this::wakeWaiting));
+    this.admitsWithoutLock = rateLimit == null && shared == null;
+    this.state = new State(null, null, nanoClock.getAsLong());
+  }
+
+  private void updateAdmitsWithoutLock() {
+    admitsWithoutLock =
+        !isPaused() && rateLimit == null && sharedConcurrency == null && !isCircuitOpen();
+  }
+
+  public boolean isCircuitOpen() {
+    return state.openCircuit() != null;
+  }
+
+  /**
+   * Whether the call may start now; it must then be followed by {@link #onCallEnded} or {@link
+   * #cancelCall}. If not, its queue belongs to the gate until it is passed to {@code wake}.
+   */
+  public boolean tryAdmit(HandlerInvocation call, Consumer<KeyQueue> wake) {
+    // Messages of revoked lanes end at once, and use no permit.
+    if (!admitsWithoutLock && call.firstMessage.lane.isOpen() && !tryAdmitInOrder(call, wake)) {
+      return false;
+    }
+    call.queue.admissionWaitPosition = 0;
+    call.breakerFailureCountAtAdmission = recentFailures.failureCount();
+    return true;
+  }
+
+  private boolean tryAdmitInOrder(HandlerInvocation call, Consumer<KeyQueue> wake) {
+    lock.lock();
+    try {
+      WaitingCall asking =
+          waitQueue.add(call, wake, recentFailures.hasNeverFailed(call.firstMessage));
+      if (!asking.equals(nextWaiting())) {
+        return false;
+      }
+      long now = nanoClock.getAsLong();
+      long wait = nanosUntilStart(asking, now);
+      if (wait > 0) {
+        scheduleWakeUp(wait);
+        return false;
+      }
+      if (sharedConcurrency != null && !sharedConcurrency.tryAcquire()) {
+        scheduleWakeUp(SharedConcurrency.PERMIT_OFFER_TIMEOUT.toNanos());
+        return false;
+      }
+      call.hasSharedConcurrencyPermit = sharedConcurrency != null;
+      waitQueue.remove(asking);
+      if (rateLimit != null) {
+        rateLimit.takeToken(now);
+      }
+      if (circuit != null && circuit.beginProbeIfOpen(asking.isUntried())) {
+        runningProbe = call;
+        untriedProbeWaitPosition =
+            asking.isUntried() && call.firstMessage.delivery.attempt() == 1 ? asking.position() : 0;
+      }
+      return true;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private @Nullable WaitingCall nextWaiting() {
+    return circuit == null || circuit.isClosed()
+        ? waitQueue.longestWaiting()
+        : waitQueue.chooseProbe(circuit.isNextProbeNewest());
+  }
+
+  /**
+   * Removes and returns the first waiting key queue whose next message can join the batch of an
+   * admitted call.
+   *
+   * @return null if there is none
+   */
+  public @Nullable KeyQueue takeWaitingQueueForBatch(Predicate<InFlightMessage> fitsInBatch) {
+    lock.lock();
+    try {
+      WaitingCall found = waitQueue.findUntriedCall(fitsInBatch);
+      if (found == null) {
+        return null;
+      }
+      waitQueue.remove(found);
+      found.call().queue.admissionWaitPosition = 0;
+      return found.call().queue;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** The time until the waiting call may start; 0 if it may start now. */
+  private long nanosUntilStart(WaitingCall waiting, long nowNanos) {
+    if (isPaused()) {
+      return CircuitStateMachine.UNKNOWN_WAIT;
+    }
+    return Math.max(
+        rateLimit == null ? 0 : rateLimit.nanosUntilAvailable(nowNanos),
+        circuit == null ? 0 : circuit.nanosUntilNextCall(nowNanos, waiting.isUntried()));
+  }
+
+  /**
+   * Wakes as many waiting key queues as could start a handler call now. A timer is set for the
+   * rest, since the woken queues may never ask to start.
+   */
+  private void wakeWaiting() {
+    wakeWaiting(false);
+  }
+
+  private void wakeWaiting(boolean newestFirst) {
+    List<WaitingCall> woken = new ArrayList<>();
+    lock.lock();
+    try {
+      long now = nanoClock.getAsLong();
+      boolean broken = isCircuitOpen();
+      int permits =
+          broken ? 1 : rateLimit == null ? Integer.MAX_VALUE : rateLimit.availableTokens(now);
+      int slots =
+          sharedConcurrency == null ? Integer.MAX_VALUE : sharedConcurrency.availablePermits();
+      int started = 0;
+      for (WaitingCall next = nextWaiting(); next != null; next = nextWaiting()) {
+        if (next.call().firstMessage.lane.isOpen()) {
+          long wait = nanosUntilStart(next, now);
+          if (wait == 0 && started == permits) {
+            wait =
+                broken || rateLimit == null
+                    ? PROBE_START_TIMEOUT_NANOS
+                    : rateLimit.nanosUntilNextToken();
+          } else if (wait == 0 && started == slots && sharedConcurrency != null) {
+            sharedConcurrency.wakeWhenPermitAvailable(started);
+            wait = SharedConcurrency.PERMIT_OFFER_TIMEOUT.toNanos();
+          }
+          if (wait > 0) {
+            scheduleWakeUp(wait);
+            break;
+          }
+          started++;
+        }
+        woken.add(next);
+        waitQueue.remove(next);
+      }
+    } finally {
+      lock.unlock();
+    }
+    if (newestFirst) {
+      Collections.reverse(woken);
+    }
+    woken.forEach(one -> one.wakeAction().accept(one.call().queue));
+  }
+
+  /**
+   * Sets a timer that wakes the waiting key queues after the delay. A pause and a probe of the
+   * circuit breaker need no timer, since their ends wake the queues.
+   */
+  private void scheduleWakeUp(long delayNanos) {
+    if (delayNanos == CircuitStateMachine.UNKNOWN_WAIT) {
+      return;
+    }
+    long delay = Math.max(delayNanos, MIN_TIMER_DELAY_NANOS);
+    long at = nanoClock.getAsLong() + delay;
+    if (!isWakeUpScheduled || at < wakeUpDueNanos) {
+      isWakeUpScheduled = true;
+      wakeUpDueNanos = at;
+      timer.runAfter(Duration.ofNanos(delay), () -> onTimerExpired(at));
+    }
+  }
+
+  private void onTimerExpired(long dueNanos) {
+    lock.lock();
+    try {
+      if (dueNanos != wakeUpDueNanos) {
+        return; // an earlier timer has replaced this one
+      }
+      isWakeUpScheduled = false;
+    } finally {
+      lock.unlock();
+    }
+    wakeWaiting();
+  }
+
+  public void pause(String why) {
+    lock.lock();
+    try {
+
+      BlockReason before = state.pause();
+      long since = before == null ? nanoClock.getAsLong() : before.sinceNanos();
+      state =
+          new State(new BlockReason(why, since), state.openCircuit(), state.admittingSinceNanos());
+      admitsWithoutLock = false;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Ends a pause, and returns whether there was one. */
+  public boolean resume() {
+    boolean was;
+    lock.lock();
+    try {
+      was = isPaused();
+      if (was) {
+        if (circuit != null) {
+          circuit.restartOutageTimer(nanoClock.getAsLong());
+        }
+        state = new State(null, state.openCircuit(), nanoClock.getAsLong());
+        updateAdmitsWithoutLock();
+      }
+    } finally {
+      lock.unlock();
+    }
+    wakeWaiting();
+    return was;
+  }
+
+  public boolean isPaused() {
+    return state.pause() != null;
+  }
+
+  /** Whether the consumer is paused, or its circuit is open. */
+  public boolean isPausedOrCircuitOpen() {
+    return isPaused() || isCircuitOpen();
+  }
+
+  /**
+   * A call of the handler has ended.
+   *
+   * @return whether a failure counts against its message: not if an outage may be its cause
+   */
+  public boolean onCallEnded(HandlerInvocation call, @Nullable Throwable failure) {
+    releaseSharedConcurrencyPermit(call);
+    if (call.handlerSkipped && rateLimit != null) {
+      returnRateLimitToken(rateLimit);
+    }
+    if (circuit == null || (failure == null && hasNoRecentFailures)) {
+      return true;
+    }
+    boolean counts = true;
+    boolean changed;
+    boolean newestFirst;
+    lock.lock();
+    try {
+      boolean closed = circuit.isClosed();
+      // Older messages may be bad, and would open the circuit again before the good ones had run.
+      newestFirst = failure == null && runningProbe == call && circuit.isRunningProbeNewest();
+      if (failure != null) {
+        counts = recordFailure(circuit, call, failure);
+      } else if (!call.handlerSkipped) {
+        recentFailures.onCallSucceeded(call);
+        circuit.onCallSucceeded(runningProbe == call, nanoClock.getAsLong());
+      }
+      changed = endProbe(call);
+      hasNoRecentFailures =
+          circuit.isClosedWithoutFailures() && recentFailures.hasSucceededSinceAllFailures();
+      if (closed != circuit.isClosed()) {
+        changed = true;
+        onCircuitChanged(circuit, failure);
+        updateAdmitsWithoutLock();
+      }
+      updateOutageLimitState(circuit);
+    } finally {
+      lock.unlock();
+    }
+    if (changed) {
+      wakeWaiting(newestFirst);
+    }
+    return counts;
+  }
+
+  /**
+   * Releases the permit of an admitted handler call that will have no result, and ends its circuit
+   * probe if it was one.
+   */
+  public void cancelCall(HandlerInvocation call) {
+    releaseSharedConcurrencyPermit(call);
+    boolean probed;
+    lock.lock();
+    try {
+      probed = endProbe(call);
+    } finally {
+      lock.unlock();
+    }
+    if (probed) {
+      wakeWaiting();
+    }
+  }
+
+  private void returnRateLimitToken(TokenBucket bucket) {
+    lock.lock();
+    try {
+      bucket.returnToken(nanoClock.getAsLong());
+    } finally {
+      lock.unlock();
+    }
+    wakeWaiting();
+  }
+
+  private void releaseSharedConcurrencyPermit(HandlerInvocation call) {
+    if (sharedConcurrency != null && call.hasSharedConcurrencyPermit) {
+      call.hasSharedConcurrencyPermit = false;
+      sharedConcurrency.release();
+    }
+  }
+
+  /**
+   * Releases all shared concurrency permits when the consumer has stopped, since calls that still
+   * run will not report their ends.
+   */
+  public void close() {
+    if (sharedConcurrency != null) {
+      sharedConcurrency.releaseAllAndLeave();
+    }
+  }
+
+  /**
+   * Ends the probe if this call was it, and returns whether it was. After an inconclusive probe the
+   * next one may follow at once.
+   */
+  private boolean endProbe(HandlerInvocation call) {
+    if (circuit == null || runningProbe != call) {
+      return false;
+    }
+    runningProbe = null;
+    circuit.onInconclusiveProbe();
+    return true;
+  }
+
+  private boolean recordFailure(
+      CircuitStateMachine circuit, HandlerInvocation call, Throwable failure) {
+    long now = nanoClock.getAsLong();
+    if (!call.firstMessage.lane.isOpen()
+        || !circuit.countsTowardsOpening(failure)
+        || circuit.tryIgnoreFailure(now)) {
+      return true;
+    }
+    boolean mayBeOutage = recentFailures.onCallFailed(call);
+    boolean closed = circuit.isClosed();
+    if (closed && !mayBeOutage) {
+      return true;
+    }
+    if (runningProbe == call && untriedProbeWaitPosition > 0) {
+      circuit.onNewMessageProbeFailed(untriedProbeWaitPosition, now);
+    }
+    boolean counts = circuit.onCallFailed(runningProbe == call, failure, now);
+    if (closed && circuit.shouldSpareLastAttempt(call, failure)) {
+      call.delayAfterUncountedFailure =
+          circuit.isClosed() ? circuit.delayAfterSparedAttempt() : Duration.ZERO;
+      return false;
+    }
+    if (!closed && circuit.isClosed()) {
+      recentFailures.treatAllAsBadMessages();
+    } else if (!closed && counts && circuit.shouldProbeWithSameMessage(call)) {
+      waitQueue.reserveFront(call.queue);
+    }
+    return counts;
+  }
+
+  private void updateOutageLimitState(CircuitStateMachine circuit) {
+    if (state.isPastOutageLimit() == circuit.isPastOutageLimit()) {
+      return;
+    }
+    state =
+        new State(
+            state.pause(),
+            state.openCircuit(),
+            state.admittingSinceNanos(),
+            circuit.isPastOutageLimit());
+    if (state.isPastOutageLimit()) {
+      log.warn(
+          "{} has had no successful call for {}, and its circuit breaker stays open. {}",
+          consumerName,
+          Durations.format(circuit.outageLimit()),
+          LONG_OPEN_CIRCUIT_ADVICE);
+    }
+  }
+
+  private void onCircuitChanged(CircuitStateMachine circuit, @Nullable Throwable failure) {
+    long now = nanoClock.getAsLong();
+    if (circuit.isClosed()) {
+      state = new State(state.pause(), null, now);
+      if (failure == null) {
+        log.info("{} continues: a probe was successful", consumerName);
+      } else {
+        log.warn(
+            "{} closed its circuit breaker: no probe has ended the failures with {} within {}, so"
+                + " the messages may be bad themselves. They use up their attempts now, as without"
+                + " a breaker. If a dependency is down, pause the consumer, and give the breaker a"
+                + " longer time before it gives up",
+            consumerName,
+            failure.getClass().getName(),
+            Durations.format(circuit.outageLimit()));
+      }
+    } else {
+      String last = failure == null ? "nothing" : failure.getClass().getName();
+      state = new State(state.pause(), new BlockReason(last, now), state.admittingSinceNanos());
+      log.warn(
+          "{} opened its circuit breaker after repeated failures of the handler, the last one {}."
+              + " Messages wait without using up attempts; the first probe follows in {} ms",
+          consumerName,
+          last,
+          Duration.ofNanos(circuit.nanosUntilNextCall(now, true)).toMillis());
+    }
+  }
+
+  /** Whether a pause or an open circuit blocks handler calls, for health checks. */
+  public State state() {
+    return state;
+  }
+}

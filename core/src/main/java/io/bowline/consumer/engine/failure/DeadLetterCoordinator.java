@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.failure;
+
+import static io.bowline.engine.Durations.format;
+
+import io.bowline.consumer.KeyParked;
+import io.bowline.consumer.engine.admission.CallAdmissionGate;
+import io.bowline.consumer.engine.handling.Diversion;
+import io.bowline.consumer.engine.handling.KeyQueueOperations;
+import io.bowline.consumer.engine.handling.SafeLogging;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import io.bowline.consumer.engine.held.KeyQueue;
+import io.bowline.consumer.engine.held.ProcessingOutcome;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.Plural;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Ends messages as dead letters, and parks their keys in memory if that is set. A queue waits until
+ * its dead letter is confirmed, however often that must be sent. Thread-safe.
+ */
+public final class DeadLetterCoordinator {
+  private static final Logger log = LoggerFactory.getLogger(DeadLetterCoordinator.class);
+
+  /** How often a message that would go to the dead letters checks whether a pause has ended. */
+  private static final Duration PAUSE_CHECK_INTERVAL = Duration.ofMillis(250);
+
+  private final KeyQueueOperations queueOperations;
+  private final FailureHandlingComponents failureComponents;
+  private final CallAdmissionGate gate;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
+
+  public DeadLetterCoordinator(
+      KeyQueueOperations queueOperations,
+      FailureHandlingComponents failureComponents,
+      CallAdmissionGate gate) {
+    this.queueOperations = queueOperations;
+    this.failureComponents = failureComponents;
+    this.gate = gate;
+  }
+
+  /**
+   * Diverts the messages of parked keys; empty if no key is ever parked in memory.
+   *
+   * @param onMessageDiverted called for each such message
+   */
+  public Optional<Diversion> parkedKeyDiversion(Runnable onMessageDiverted) {
+    return Optional.ofNullable(failureComponents.parkedKeys())
+        .map(keys -> new ParkedKeyDiversion(keys, onMessageDiverted));
+  }
+
+  /**
+   * Dead-letters the first message of a key queue, which has failed permanently. If its key should
+   * be parked but the limit is reached, the message is retried later instead.
+   */
+  void deadLetterUnlessParkLimitReached(KeyQueue queue, InFlightMessage front, Throwable failure) {
+    if (tryParkKeyIfEnabled(front)) {
+      sendDeadLetter(queue, front, failure);
+    } else {
+      retryLaterAtParkedKeyLimit(queue, front, failure);
+    }
+  }
+
+  /**
+   * Dead-letters the first message of a key queue without calling the handler, and takes over the
+   * queue.
+   */
+  public void deadLetterWithoutCall(KeyQueue queue, InFlightMessage front, Throwable reason) {
+    if (front.tryBeginWork()) {
+      front.attempts.blockKey();
+      sendDeadLetter(queue, front, reason);
+    } else {
+      queueOperations.dropFirstMessage(queue);
+    }
+  }
+
+  /** Whether the message may go to the dead letters, which also parks its key if that is set. */
+  private boolean tryParkKeyIfEnabled(InFlightMessage inFlight) {
+    ParkedKeys parked = failureComponents.parkedKeys();
+    String key = inFlight.delivery.key();
+    return parked == null || key == null || parked.tryPark(key, inFlight.message.id());
+  }
+
+  private void retryLaterAtParkedKeyLimit(
+      KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+    Duration delay = failureComponents.policy().permanentFailureRetryDelay();
+    queueOperations.pause(queue, inFlight, delay);
+    if (warningThrottle.allows("parked")) {
+      SafeLogging.run(
+          () ->
+              log.warn(
+                  "{} failed permanently, but the limit of {} parked keys is reached: it is retried"
+                      + " every {}, and later messages of its key wait. Fix the cause and unpark"
+                      + " keys, or set a higher limit by parkKey(maxKeys). Logged at most once a"
+                      + " minute",
+                  inFlight.describeForLog(),
+                  failureComponents.parkedKeys() == null
+                      ? 0
+                      : failureComponents.parkedKeys().maxKeys(),
+                  format(delay),
+                  failure));
+    }
+  }
+
+  private void sendDeadLetter(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+    DeadLetterSender sender = failureComponents.deadLetterSender();
+    CompletableFuture<?> copy =
+        sender == null ? inFlight.delivery.copyToDeadLetterRoute() : sender.send(inFlight, failure);
+    queueOperations.runStepAfterSend(
+        queue, copy, refused -> onDeadLetterCompleted(queue, inFlight, failure, refused));
+  }
+
+  private void onDeadLetterCompleted(
+      KeyQueue queue,
+      InFlightMessage inFlight,
+      Throwable failure,
+      @Nullable Throwable sendFailure) {
+    if (sendFailure == null) {
+      endAsDeadLetter(
+          queue,
+          inFlight,
+          failure,
+          failure instanceof KeyParked
+              ? ProcessingOutcome.KEY_PARKED
+              : ProcessingOutcome.DEAD_LETTERED);
+      return;
+    }
+    int sends = inFlight.attempts.countFailedDeadLetter();
+    Duration delay =
+        failureComponents.policy().deadLetterResendDelay(sends, failureComponents.random());
+    queueOperations.pause(queue, inFlight, delay, () -> retryDeadLetter(queue, inFlight, failure));
+
+    if (warningThrottle.allows("unconfirmed")) {
+      SafeLogging.run(
+          () ->
+              log.warn(
+                  "{} is not acknowledged, and later messages of its key wait, since its dead"
+                      + " letter was not confirmed by {}; retried in {}. Logged at most once a"
+                      + " minute",
+                  inFlight.describeForLog(),
+                  describeDestination(),
+                  format(delay),
+                  sendFailure));
+    }
+  }
+
+  private void endAsDeadLetter(
+      KeyQueue queue, InFlightMessage inFlight, Throwable failure, ProcessingOutcome ending) {
+    failureComponents.forgetAttempts(inFlight);
+    inFlight.finish(ending);
+    queueOperations.schedule(queue);
+    SafeLogging.run(() -> logDeadLetter(inFlight, failure));
+  }
+
+  private String describeDestination() {
+    DeadLetterSender sender = failureComponents.deadLetterSender();
+    return sender == null ? "the dead-letter route of its queue" : sender.topic();
+  }
+
+  private void logDeadLetter(InFlightMessage inFlight, Throwable failure) {
+    if (!(failure instanceof KeyParked)) {
+      log.warn(
+          "{} was dead-lettered after {} of its handler, to {}",
+          inFlight.describeForLog(),
+          Plural.of(inFlight.attempts.failedCalls(), "call"),
+          describeDestination(),
+          failure);
+    } else if (warningThrottle.allows("follows")) {
+      log.warn(
+          "{} was not handled: {}. {} parked; unpark a key after the cause is fixed."
+              + " Logged at most once a minute",
+          inFlight.describeForLog(),
+          failure.getMessage(),
+          Plural.of(
+              failureComponents.parkedKeys() == null
+                  ? 0
+                  : failureComponents.parkedKeys().keys().size(),
+              "key is",
+              "keys are"));
+    }
+  }
+
+  private void retryDeadLetter(KeyQueue queue, InFlightMessage inFlight, Throwable failure) {
+    if (failure instanceof KeyParked) { // its key may have been unparked since
+      queueOperations.schedule(queue);
+    } else if (inFlight.tryBeginWork()) {
+      sendDeadLetter(queue, inFlight, failure);
+    } else {
+      queueOperations.schedule(queue);
+    }
+  }
+
+  /** Sends messages to the dead letters behind an earlier one of their key. */
+  private final class ParkedKeyDiversion implements Diversion {
+    private final ParkedKeys parkedKeys;
+    private final Runnable onDiverted;
+
+    ParkedKeyDiversion(ParkedKeys parkedKeys, Runnable onDiverted) {
+      this.onDiverted = onDiverted;
+      this.parkedKeys = parkedKeys;
+    }
+
+    @Override
+    public boolean shouldDivert(InFlightMessage message) {
+      return message.deliverySource.isBroker() && deadLetteredPredecessorId(message) != null;
+    }
+
+    private @Nullable String deadLetteredPredecessorId(InFlightMessage inFlight) {
+      String key = inFlight.delivery.key();
+      String first = key == null ? null : parkedKeys.causingMessageId(key);
+      // The message that caused its key to be parked is not diverted because of that parking.
+      return inFlight.message.id().equals(first) ? null : first;
+    }
+
+    @Override
+    public void divert(KeyQueue queue, InFlightMessage front) {
+      String first = deadLetteredPredecessorId(front);
+      if (first == null) { // the key was unparked meanwhile
+        queueOperations.schedule(queue);
+      } else if (gate.isPaused() && front.lane.isOpen()) { // a revoked lane cannot pause
+        queueOperations.pause(queue, front, PAUSE_CHECK_INTERVAL);
+      } else {
+        onDiverted.run();
+        deadLetterWithoutCall(queue, front, new KeyParked(first));
+      }
+    }
+  }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.gap;
+
+import io.bowline.consumer.engine.handling.HandlerThreadPool;
+import io.bowline.retry.SteadyClock;
+
+/** What a consumer keeps about lost messages across its subscriptions. */
+public final class GapReportingComponents {
+  final GapSettings settings;
+  final SteadyClock clock;
+  final GapMeters meters;
+  final OpenGapView view;
+  final GapReporter reporter;
+  final BrokerLossTracker losses;
+
+  public GapReportingComponents(
+      GapSettings settings, SteadyClock clock, HandlerThreadPool threads, GapMeters meters) {
+    this.settings = settings;
+    this.clock = clock;
+    this.meters = meters;
+    view = new OpenGapView(clock);
+    reporter = new GapReporter(settings.listener(), threads, meters, view);
+    losses = new BrokerLossTracker(settings, reporter, view, clock);
+    meters.registerGauges(view);
+  }
+
+  /** The open gaps, for any thread. */
+  public OpenGapView view() {
+    return view;
+  }
+
+  /**
+   * Saves the remaining losses and finishes the gap listener's calls, before the consumer's handler
+   * threads are stopped.
+   */
+  public void close() {
+    losses.close();
+    view.close();
+    reporter.finishListenerCalls();
+  }
+}

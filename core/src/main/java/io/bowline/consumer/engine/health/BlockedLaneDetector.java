@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer.engine.health;
+
+import io.bowline.consumer.engine.health.HealthSnapshot.BlockedLane;
+import io.bowline.consumer.engine.held.AssignedLaneState;
+import io.bowline.consumer.engine.held.ConsumerMessageBuffer;
+import io.bowline.consumer.engine.held.InFlightMessage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the lanes that can take no more messages because of one key. A lane that is full while its
+ * keys wait for handlers is an ordinary backlog, and is not reported. It follows a {@link
+ * StuckMessageScanner}, whose times it reads. Confined to the polling thread.
+ */
+final class BlockedLaneDetector {
+  /** A key that fails for a shorter time is not reported: most retries succeed by then. */
+  static final long FAILING_THRESHOLD_NANOS = Duration.ofSeconds(2).toNanos();
+
+  /** A running call or a busy key is reported only after this time. */
+  static final long SLOW_THRESHOLD_NANOS = Duration.ofSeconds(10).toNanos();
+
+  /** Under a prefetch, a key with fewer messages in memory is not taken to fill its lane. */
+  private static final int MIN_MESSAGES_UNDER_PREFETCH = 10;
+
+  private static final String PREFETCH_LIMIT_TEXT =
+      "the broker sends the lane's messages only as fast as they are handled";
+
+  private final int concurrency;
+  private final StuckMessageScanner scan;
+
+  /** The lanes that one key filled at the last check. */
+  private Map<AssignedLaneState, LaneSaturation> lanesFilledByOneKey = new HashMap<>();
+
+  /**
+   * Since when one key has filled a lane.
+   *
+   * @param lastFailureClass the class of the last failure that was seen of the key
+   * @param failedAtNanos when that was
+   * @param arrivalsAtStart how many messages of the lane had arrived when the key began to fill it
+   */
+  private record LaneSaturation(
+      long sinceNanos,
+      @Nullable Class<?> lastFailureClass,
+      long failedAtNanos,
+      long arrivalsAtStart) {}
+
+  /** The messages of one key, or one message without a key. */
+  private static final class KeyMessageCount {
+    final InFlightMessage firstMessage;
+    int messageCount;
+
+    /** How many messages of the key are done, and wait for the gap store instead of a handler. */
+    int finishedCount;
+
+    KeyMessageCount(InFlightMessage firstMessage) {
+      this.firstMessage = firstMessage;
+    }
+
+    boolean fillsMostOfLane(AssignedLaneState lane) {
+      return messageCount > 1
+          && 2 * messageCount > lane.messageCount
+          && 2 * finishedCount <= messageCount;
+    }
+  }
+
+  BlockedLaneDetector(int concurrency, StuckMessageScanner scan) {
+    this.scan = scan;
+    this.concurrency = concurrency;
+  }
+
+  /**
+   * Returns the lanes that one key blocks, sorted by their numbers.
+   *
+   * @param reachedLimitOfLane the transport's limit that a lane has reached
+   * @param prefetches whether the broker sends only as much ahead as the handlers finish, so that a
+   *     lane waits before it reaches a limit
+   */
+  List<BlockedLane> findBlockedLanes(
+      ConsumerMessageBuffer held,
+      IntFunction<Optional<String>> reachedLimitOfLane,
+      boolean prefetches,
+      long nowNanos) {
+    Map<AssignedLaneState, LaneSaturation> before = lanesFilledByOneKey;
+    lanesFilledByOneKey = new HashMap<>();
+    boolean idle =
+        held.allLanes().stream().mapToInt(AssignedLaneState::runningCount).sum() < concurrency;
+    List<BlockedLane> waiting = new ArrayList<>();
+    for (AssignedLaneState lane : held.allLanes()) {
+      boolean full = lane.wasFullSinceHealthCheck;
+      lane.wasFullSinceHealthCheck = false;
+      String limit =
+          lane.messageCount == 0 ? null : reachedLimitOfLane.apply(lane.lane).orElse(null);
+      boolean limited = full || limit != null;
+      boolean paced = prefetches && idle && lane.messageCount >= MIN_MESSAGES_UNDER_PREFETCH;
+      if (lane.messageCount == 0 || !(limited || paced)) {
+        continue;
+      }
+      List<KeyMessageCount> runs = groupByKeyLargestFirst(lane);
+      KeyMessageCount longest = runs.get(0);
+      LaneSaturation crowd = null;
+      if (idle && (full || paced) && longest.fillsMostOfLane(lane)) {
+        crowd = updateFilledByOneKey(before.get(lane), longest.firstMessage, nowNanos);
+        lanesFilledByOneKey.put(lane, crowd);
+      }
+      KeyMessageCount blocked =
+          runs.stream().filter(run -> isBlocked(run, idle, nowNanos)).findFirst().orElse(null);
+      if (limited
+          && blocked != null
+          && (lane.waitingKeyCount() == 0 || 2 * blocked.messageCount > lane.messageCount)) {
+        waiting.add(diagnoseBlockingKey(blocked, full ? null : limit, nowNanos));
+      } else if (crowd != null
+          && nowNanos - crowd.sinceNanos >= SLOW_THRESHOLD_NANOS
+          && (limited || lane.arrivalCount() > crowd.arrivalsAtStart)) {
+        boolean fails =
+            crowd.lastFailureClass != null
+                && nowNanos - crowd.failedAtNanos < FAILING_THRESHOLD_NANOS;
+        BlockedLane.Cause cause = fails ? BlockedLane.Cause.ALL_FAILING : BlockedLane.Cause.BUSY;
+        waiting.add(
+            newBlockedLane(
+                longest,
+                full ? null : limit == null ? PREFETCH_LIMIT_TEXT : limit,
+                cause,
+                crowd.lastFailureClass,
+                crowd.sinceNanos));
+      }
+    }
+    waiting.sort(Comparator.comparingInt(BlockedLane::lane));
+    return waiting;
+  }
+
+  private static LaneSaturation updateFilledByOneKey(
+      @Nullable LaneSaturation before, InFlightMessage front, long nowNanos) {
+    Class<?> failure = front.attempts.lastFailureClass();
+    if (before == null) {
+      return new LaneSaturation(nowNanos, failure, nowNanos, front.lane.arrivalCount());
+    }
+    return failure == null
+        ? before
+        : new LaneSaturation(before.sinceNanos, failure, nowNanos, before.arrivalsAtStart);
+  }
+
+  /**
+   * Groups the messages of a lane by key: the largest group first, and of equal ones the oldest.
+   */
+  private static List<KeyMessageCount> groupByKeyLargestFirst(AssignedLaneState lane) {
+    Map<Object, KeyMessageCount> runs = new LinkedHashMap<>();
+    for (InFlightMessage inFlight = lane.oldest();
+        inFlight != null;
+        inFlight = inFlight.nextInLane) {
+      String key = inFlight.delivery.orderKey();
+      InFlightMessage front = inFlight;
+      KeyMessageCount run =
+          runs.computeIfAbsent(key == null ? inFlight : key, any -> new KeyMessageCount(front));
+      run.messageCount++;
+      run.finishedCount += inFlight.isDone() ? 1 : 0;
+    }
+    List<KeyMessageCount> sorted = new ArrayList<>(runs.values());
+    sorted.sort(Comparator.comparingInt((KeyMessageCount run) -> run.messageCount).reversed());
+    return sorted;
+  }
+
+  private boolean isBlocked(KeyMessageCount keyMessages, boolean hasIdleHandlers, long nowNanos) {
+    InFlightMessage front = keyMessages.firstMessage;
+    return scan.sawFailing(front)
+        ? nowNanos - scan.failingSinceNanos(front, nowNanos) >= FAILING_THRESHOLD_NANOS
+        : hasIdleHandlers
+            && front.isRunning()
+            && nowNanos - scan.runningSinceNanos(front, nowNanos) >= SLOW_THRESHOLD_NANOS;
+  }
+
+  private BlockedLane diagnoseBlockingKey(
+      KeyMessageCount keyMessages, @Nullable String reachedLimit, long nowNanos) {
+    InFlightMessage front = keyMessages.firstMessage;
+    if (!scan.sawFailing(front)) {
+      return newBlockedLane(
+          keyMessages,
+          reachedLimit,
+          BlockedLane.Cause.LONG_CALL,
+          null,
+          scan.runningSinceNanos(front, nowNanos));
+    }
+    BlockedLane.Cause cause =
+        front.attempts.awaitsDeadLetterResend()
+            ? BlockedLane.Cause.DEAD_LETTER
+            : front.attempts.failedCalls() == 0
+                ? BlockedLane.Cause.POSTPONED
+                : BlockedLane.Cause.FAILING;
+    return newBlockedLane(
+        keyMessages,
+        reachedLimit,
+        cause,
+        front.attempts.lastFailureClass(),
+        scan.failingSinceNanos(front, nowNanos));
+  }
+
+  private static BlockedLane newBlockedLane(
+      KeyMessageCount keyMessages,
+      @Nullable String reachedLimit,
+      BlockedLane.Cause cause,
+      @Nullable Class<?> failureClass,
+      long sinceNanos) {
+    InFlightMessage front = keyMessages.firstMessage;
+    return new BlockedLane(
+        front.lane.lane,
+        reachedLimit,
+        front.delivery.orderKey(),
+        keyMessages.messageCount,
+        front.message.id(),
+        front.awaitsRetryStore ? BlockedLane.Cause.STORE : cause,
+        failureClass == null ? "" : failureClass.getName(),
+        sinceNanos);
+  }
+}

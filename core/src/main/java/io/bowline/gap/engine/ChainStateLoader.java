@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.gap.engine;
+
+import io.bowline.gap.ChainState;
+import io.bowline.gap.Gap;
+import org.jspecify.annotations.Nullable;
+
+/** The chains in a gap store, of which a detector has only some in memory. */
+public interface ChainStateLoader {
+  /**
+   * The latest state of a chain; null if it has none.
+   *
+   * @throws RuntimeException if the store fails
+   */
+  @Nullable ChainState load(Gap.Chain chain);
+
+  /** Notes that a lane has one more chain. */
+  void onChainAdded(int lane);
+}

@@ -1,0 +1,232 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.move.engine;
+
+import io.bowline.retry.SteadyClock;
+import io.bowline.transport.Connected;
+import io.bowline.transport.SubscriptionSpec;
+import io.bowline.transport.TransportException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Decides whether a consumer may be a member of its group. It may not while its topic is on another
+ * broker. During a move it leaves once it has nothing to do, because RabbitMQ counts all messages
+ * of a group only while that has no member.
+ *
+ * <p>After the start, the store is asked on a thread of its own. If it fails, the last answer stays
+ * valid. Confined to the polling thread, except {@link #reason} and {@link #isOnHold}.
+ */
+public final class ConsumerBrokerChangeHold {
+  private static final Logger log = LoggerFactory.getLogger(ConsumerBrokerChangeHold.class);
+
+  /**
+   * A consumer that has left its group for a move to another broker rejoins after this many checks
+   * in a row found a backlog. A backlog of mere watermarks is removed by the move sooner than that.
+   */
+  private static final int BACKLOG_CHECKS_TO_REJOIN = 3;
+
+  /**
+   * The checks of the recorded broker for all consumers in this process whose only store is an
+   * inbox or a version guard.
+   */
+  private static final Set<TopicBrokerPlacementCheck> CHECKS_OF_INBOX_ONLY_CONSUMERS =
+      ConcurrentHashMap.newKeySet();
+
+  private enum MembershipAction {
+    WORK,
+    LEAVE_WHEN_IDLE,
+    LEAVE
+  }
+
+  private record HoldDecision(MembershipAction action, Optional<String> reason) {}
+
+  private static final HoldDecision NOT_HELD =
+      new HoldDecision(MembershipAction.WORK, Optional.empty());
+  private static final HoldDecision PLACEMENT_UNKNOWN =
+      new HoldDecision(
+          MembershipAction.LEAVE,
+          Optional.of("it waits until its store answers on which broker its topic is"));
+
+  private final @Nullable TopicBrokerPlacementCheck placementCheck;
+  private final Connected broker;
+  private final SubscriptionSpec spec;
+  private final SteadyClock clock;
+  private final boolean hasRetryOrGapStore;
+  private volatile boolean checkRunning;
+  private boolean sawClusterChange;
+  private int consecutiveChecksWithBacklog = BACKLOG_CHECKS_TO_REJOIN;
+  private volatile long nextCheckNanos;
+  private volatile HoldDecision lastHoldDecision = NOT_HELD;
+
+  /**
+   * @param laneStorePlacements the placements of a retry store or a gap store, which can serve only
+   *     one broker
+   * @param inboxPlacements the placements of an inbox, which may serve several brokers on purpose
+   */
+  public ConsumerBrokerChangeHold(
+      Connected broker,
+      SubscriptionSpec spec,
+      Optional<PlacementStore> laneStorePlacements,
+      Optional<PlacementStore> inboxPlacements,
+      Set<String> deadLetterAndShedTopics) {
+    TopicBrokerPlacement.GroupOrOutbox owner =
+        TopicBrokerPlacement.GroupOrOutbox.group(spec.group(), spec.topic());
+    this.placementCheck =
+        TopicBrokerPlacementCheck.of(
+            broker, laneStorePlacements.or(() -> inboxPlacements), owner, deadLetterAndShedTopics);
+    this.broker = broker;
+    this.spec = spec;
+    this.clock = broker.machine().clock();
+    this.hasRetryOrGapStore = laneStorePlacements.isPresent();
+  }
+
+  /**
+   * Whether the consumer must not join yet; waits for the broker and the store.
+   *
+   * @throws TransportException if the broker cannot be reached
+   */
+  public boolean mustWaitAtStart() {
+    if (placementCheck != null) {
+      placementCheck.identifyBroker();
+      if (!hasRetryOrGapStore) {
+        CHECKS_OF_INBOX_ONLY_CONSUMERS.add(placementCheck);
+      }
+      refreshHoldDecision(placementCheck);
+    }
+    return mustStayOutOfGroup(true);
+  }
+
+  /**
+   * Whether the consumer must be out of its group. Does not wait.
+   *
+   * @param idle whether it has no message in memory
+   */
+  public boolean mustStayOutOfGroup(boolean idle) {
+    TopicBrokerPlacementCheck by = placementCheck;
+    if (by != null && !checkRunning && isCheckDue(by)) {
+      checkRunning = true;
+      broker.machine().start(() -> refreshHoldDecision(by), "bowline-placement-" + spec.group());
+    }
+    MembershipAction action = lastHoldDecision.action;
+    return action == MembershipAction.LEAVE || (idle && action == MembershipAction.LEAVE_WHEN_IDLE);
+  }
+
+  private boolean isCheckDue(TopicBrokerPlacementCheck check) {
+    if (!sawClusterChange && check.clusterHasChanged()) {
+      sawClusterChange = true;
+      return true;
+    }
+    return clock.nanos() - nextCheckNanos >= 0;
+  }
+
+  /**
+   * Unregisters the consumer's check of its broker, after the consumer has ended or has failed to
+   * start.
+   */
+  public void close() {
+    if (placementCheck != null) {
+      CHECKS_OF_INBOX_ONLY_CONSUMERS.remove(placementCheck);
+    }
+  }
+
+  /**
+   * What the consumer's health reports about a move or another broker; empty if there is neither.
+   */
+  public Optional<String> reason() {
+    return lastHoldDecision.reason;
+  }
+
+  /** Whether the consumer is out of its group because of a move or another broker. */
+  public boolean isOnHold() {
+    HoldDecision now = lastHoldDecision;
+    return now.action != MembershipAction.WORK && !now.equals(PLACEMENT_UNKNOWN);
+  }
+
+  private void refreshHoldDecision(TopicBrokerPlacementCheck check) {
+    boolean usual = false;
+    try {
+      HoldDecision next =
+          check
+              .readOrRecordPlacement(spec.topic())
+              .map(placed -> decideAction(check, placed))
+              .orElse(NOT_HELD);
+      if (next.reason.isPresent() && !next.reason.equals(lastHoldDecision.reason)) {
+        log.warn("Consumer {} of {}: {}", spec.group(), spec.topic(), next.reason.get());
+      }
+      lastHoldDecision = next;
+      usual = next.reason.isEmpty();
+    } catch (RuntimeException failure) {
+      onCheckFailed(check, failure);
+    } finally {
+      nextCheckNanos = clock.nanos() + TopicBrokerPlacementCheck.readIntervalNanos(usual);
+      checkRunning = false;
+    }
+  }
+
+  /**
+   * Handles a failed check of which broker has the topic. It warns only until the store has
+   * answered once; after that, other users of the store or the broker report their failures.
+   */
+  private void onCheckFailed(TopicBrokerPlacementCheck check, RuntimeException failure) {
+    boolean unknown = !check.hasStoreAnswered();
+    log.atLevel(unknown && !lastHoldDecision.equals(PLACEMENT_UNKNOWN) ? Level.WARN : Level.DEBUG)
+        .setCause(failure)
+        .log(
+            "The broker of group {} of {} cannot be checked; it is retried",
+            spec.group(),
+            spec.topic());
+    if (unknown || lastHoldDecision.equals(PLACEMENT_UNKNOWN)) {
+      lastHoldDecision = unknown ? PLACEMENT_UNKNOWN : NOT_HELD;
+    }
+  }
+
+  private HoldDecision decideAction(
+      TopicBrokerPlacementCheck check, TopicBrokerPlacement placement) {
+    check.answerRollCall(placement);
+    if (check.isOnOtherBroker(placement)) {
+      return decideForOtherBroker(check, placement);
+    }
+    return placement.state() == TopicBrokerPlacement.MoveState.MOVING
+        ? new HoldDecision(
+            checkBacklogDrained() ? MembershipAction.LEAVE_WHEN_IDLE : MembershipAction.WORK,
+            Optional.of(check.describeProblem(placement)))
+        : NOT_HELD;
+  }
+
+  /**
+   * Decides for a consumer whose topic is recorded on another broker. It may work if this process
+   * also reads that broker, since no message is then left behind.
+   */
+  private HoldDecision decideForOtherBroker(
+      TopicBrokerPlacementCheck check, TopicBrokerPlacement placement) {
+    boolean mayReadBoth = !hasRetryOrGapStore && placement.otherBrokerOfMove() == null;
+    String why =
+        check.describeProblem(placement)
+            + (mayReadBoth
+                ? ". If the group is to read both brokers, use --keep-both instead"
+                : "");
+    return mayReadBoth
+            && !check.clusterHasChanged()
+            && CHECKS_OF_INBOX_ONLY_CONSUMERS.stream()
+                .anyMatch(one -> one.servesSamePlacement(check, placement))
+        ? new HoldDecision(
+            MembershipAction.WORK,
+            Optional.of("this process reads two brokers, in no common order: " + why))
+        : new HoldDecision(MembershipAction.LEAVE, Optional.of("it waits, because " + why));
+  }
+
+  private boolean checkBacklogDrained() {
+    try {
+      long left = broker.transport().admin().backlog(spec.topic(), spec.group()).messages();
+      consecutiveChecksWithBacklog = left == 0 ? 0 : consecutiveChecksWithBacklog + 1;
+      return consecutiveChecksWithBacklog < BACKLOG_CHECKS_TO_REJOIN;
+    } catch (TransportException uncounted) {
+      return false;
+    }
+  }
+}

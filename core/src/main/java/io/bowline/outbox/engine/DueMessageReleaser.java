@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UnreadableTable;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.OutboxStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Releases scheduled messages into their outbox for sending when they are due, and counts those
+ * that are still scheduled. One thread at a time calls {@link #releaseDueScheduledBatch}; the rest
+ * is thread-safe.
+ */
+final class DueMessageReleaser {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** The interval between calls of {@link #releaseDueScheduledBatch} that release no message. */
+  static final Duration IDLE_PAUSE = Duration.ofMillis(500);
+
+  /** The limit of a count of scheduled messages: reading a million slows sending noticeably. */
+  private static final long MAX_COUNTED_MESSAGES = 100_000;
+
+  private static final long COUNT_INTERVAL_NANOS = OutboxRelay.COUNTED_EVERY.toNanos();
+
+  private final OutboxStore store;
+  private final LongSupplier nanoClock;
+  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private long nextCountNanos;
+  private volatile long scheduledCount;
+  private volatile Duration oldestOverdueBy = Duration.ZERO;
+  private volatile @Nullable String failureReason;
+
+  DueMessageReleaser(OutboxStore store, LongSupplier nanoClock) {
+    this.store = store;
+    this.nanoClock = nanoClock;
+    this.nextCountNanos = nanoClock.getAsLong();
+  }
+
+  /**
+   * Moves a batch of due scheduled messages into the outbox, and returns whether there were any.
+   * Never throws.
+   */
+  boolean releaseDueScheduledBatch() {
+    boolean released = false;
+    try {
+      oldestOverdueBy = store.overdue();
+      released = !oldestOverdueBy.isZero() && store.releaseDue() > 0;
+      recountIfDue();
+      failureReason = null;
+    } catch (RuntimeException | Error thrown) {
+      failureReason =
+          thrown instanceof UnreadableTable table
+              ? "Scheduled messages are not released, since " + table.summary()
+              : "Scheduled messages cannot be read or released, see the log: "
+                  + thrown.getClass().getName();
+      if (warningLimiter.allows("release")) {
+        log.warn(
+            "Scheduled messages of outbox {} could not be read or released; it is retried, and"
+                + " nothing is lost. Logged at most once a minute",
+            store.name(),
+            thrown);
+      }
+    }
+    return released;
+  }
+
+  private void recountIfDue() {
+    long now = nanoClock.getAsLong();
+    if (now - nextCountNanos >= 0) {
+      nextCountNanos = now + COUNT_INTERVAL_NANOS; // a failed count also waits this long
+      scheduledCount = store.countScheduled(MAX_COUNTED_MESSAGES);
+    }
+  }
+
+  long scheduledCount() {
+    return scheduledCount;
+  }
+
+  Duration oldestOverdueBy() {
+    return oldestOverdueBy;
+  }
+
+  /** The problems of scheduled messages for the relay's health: a failure or a late release. */
+  List<String> healthProblems(Duration warnAfter) {
+    List<String> reasons = new ArrayList<>();
+    String failed = failureReason;
+    if (failed != null) {
+      reasons.add(failed);
+    }
+    Duration late = oldestOverdueBy;
+    if (late.compareTo(warnAfter) > 0) {
+      reasons.add(
+          "A scheduled message is overdue by "
+              + late
+              + ": check that relays have scheduling turned on, that the outbox drains, and that no"
+              + " open transaction locks the message or its key");
+    }
+    return reasons;
+  }
+}

@@ -1,0 +1,236 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine;
+
+import io.bowline.machine.Machine;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.engine.lane.RelayLane;
+import io.bowline.outbox.engine.lane.RelayWarningLog;
+import io.bowline.outbox.engine.leases.RelayLeaseCoordinator;
+import io.bowline.outbox.engine.sending.RelayDestination;
+import io.bowline.outbox.engine.store.RelayStore;
+import io.bowline.producer.engine.RelayProducer;
+import io.bowline.retry.SteadyClock;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Decides how long a closing relay keeps working before it releases its lanes. The last relay of an
+ * outbox sends the rows that wait. One with peers works until the messages in flight have results,
+ * since a lane that is being released sends nothing, and one offline topic would stop all others.
+ * For one closing, by one thread.
+ */
+final class RelayShutdownDrain {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** The closing time divided by this number is reserved for releasing the lanes. */
+  private static final int LANE_RELEASE_TIME_DIVISOR = 5;
+
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(5);
+  private static final Duration EMPTY_LANES_QUERY_INTERVAL = Duration.ofMillis(50);
+  private static final Duration MIN_COUNT_TIMEOUT = Duration.ofMillis(500);
+  private static final int MAX_COUNTED_ROWS = 100_000;
+
+  private final String relayId;
+  private final Machine machine;
+  private final SteadyClock clock;
+  private final Executor storeExecutor;
+  private final RelayProducer producer;
+  private final RelayStore store;
+  private final RelayWarningLog relayLog;
+  private final Runnable wakeReader;
+  private final RelayLeaseCoordinator leases;
+  private final List<RelayLane> lanes;
+  private final CountDownLatch drainEnded = new CountDownLatch(1);
+  private boolean outboxWasEmpty;
+
+  /**
+   * @param storeExecutor calls the store, which may take longer than the closing has
+   * @param wakeReader ends the pause of an idle reader
+   */
+  RelayShutdownDrain(
+      String relayId,
+      Machine machine,
+      SteadyClock clock,
+      Executor storeExecutor,
+      RelayProducer producer,
+      RelayStore store,
+      RelayWarningLog relayLog,
+      Runnable wakeReader,
+      RelayLeaseCoordinator leases,
+      List<RelayLane> lanes) {
+    this.relayId = relayId;
+    this.machine = machine;
+    this.clock = clock;
+    this.storeExecutor = storeExecutor;
+    this.producer = producer;
+    this.store = store;
+    this.relayLog = relayLog;
+    this.wakeReader = wakeReader;
+    this.leases = leases;
+    this.lanes = lanes;
+  }
+
+  /**
+   * Waits while a closing relay sends its remaining messages, until it should give up its lanes.
+   * The timeout is for the whole closing.
+   */
+  void awaitDrained(Duration timeout) {
+    if (timeout.compareTo(Duration.ZERO) > 0) {
+      long end = clock.nanos() + timeout.toNanos();
+      outboxWasEmpty =
+          callWithin(
+                  timeout.minus(timeout.dividedBy(LANE_RELEASE_TIME_DIVISOR)),
+                  () -> drainUnlessEmpty(end))
+              .orElse(false);
+    }
+    drainEnded.countDown();
+  }
+
+  /**
+   * Waits until the closing relay has sent what it should, and returns whether the outbox was empty
+   * from the start.
+   */
+  private boolean drainUnlessEmpty(long deadlineNanos) {
+    BooleanSupplier answered = producer.completionCheckOfOpenSends();
+    if (store.countPending(1).rows() == 0) {
+      return true;
+    }
+    // Only a new renewal of the leases shows whether another relay has just left.
+    if (awaitCondition(leases.triggerAndWatchRenewal()) && leases.isLastRelay()) {
+      awaitEmptyLanes(deadlineNanos);
+    }
+    awaitCondition(() -> leases.isLastRelay() || !leases.canSend() || answered.getAsBoolean());
+    return false;
+  }
+
+  /** Waits until each lane was empty once, since other processes may go on appending. */
+  private void awaitEmptyLanes(long deadlineNanos) {
+    wakeReader.run();
+    Set<Integer> emptied = new HashSet<>();
+    long progressAt = clock.nanos();
+    long confirms = countConfirms();
+    long sentAt = progressAt;
+    long confirmDelay = 0;
+    BooleanSupplier answered = producer.completionCheckOfOpenSends();
+    while (emptied.size() < lanes.size()
+        && leases.isLastRelay()
+        && leases.canSend()
+        && sleepUnlessEnded(EMPTY_LANES_QUERY_INTERVAL)) {
+      emptied.addAll(findEmptyLanes());
+      long now = clock.nanos();
+      long before = confirms;
+      confirms = countConfirms();
+      progressAt = confirms == before ? progressAt : now;
+      if (answered.getAsBoolean()) {
+        confirmDelay = now - sentAt;
+        sentAt = now;
+        answered = producer.completionCheckOfOpenSends();
+      }
+      boolean confirmsWouldBeLate = deadlineNanos - now < 2 * confirmDelay;
+      if (confirmsWouldBeLate
+          || (now - progressAt > RelayDestination.STALLED_AFTER_NANOS && hasFailures())) {
+        return;
+      }
+    }
+  }
+
+  private List<Integer> findEmptyLanes() {
+    List<Integer> kept =
+        IntStream.range(0, lanes.size())
+            .filter(lane -> lanes.get(lane).isLeasedAndNotReleasing())
+            .boxed()
+            .toList();
+    List<Integer> ready = store.findLanesWithRows(relayId);
+    return kept.stream().filter(lane -> !ready.contains(lane)).toList();
+  }
+
+  private long countConfirms() {
+    return lanes.stream().mapToLong(RelayLane::confirmCount).sum();
+  }
+
+  /**
+   * Whether the relay lacks lanes, or a read or a send has failed. A missing answer alone does not
+   * count, since the first send of a process may take seconds.
+   */
+  private boolean hasFailures() {
+    return leases.countLeasedLanes() < lanes.size()
+        || relayLog.recentFailureClassName().isPresent()
+        || lanes.stream()
+            .flatMap(lane -> lane.stalls().stream())
+            .anyMatch(stall -> stall.withCauseFrom(producer).cause() != null);
+  }
+
+  /** Warns if rows stay in an outbox that has no other relay. */
+  void warnOfRemainingRows(Duration timeLeft) {
+    if (outboxWasEmpty) {
+      return;
+    }
+    Duration timeout = Collections.max(List.of(timeLeft, MIN_COUNT_TIMEOUT));
+    long rows =
+        callWithin(timeout, this::countRowsIfNoRelayRemains)
+            .orElse(leases.isLastRelay() ? -1L : 0L);
+    if (rows != 0) {
+      log.warn(
+          "The last relay of outbox {} has closed. Messages that stay in it until a relay runs"
+              + " again: {}",
+          store.name(),
+          rows < 0
+              ? "unknown, since the store did not answer"
+              : rows + (rows == MAX_COUNTED_ROWS ? " or more" : ""));
+    }
+  }
+
+  /**
+   * Counts the waiting rows if no other relay runs. The store is asked for peers again, since
+   * relays that close together each assume that the other continues.
+   */
+  private long countRowsIfNoRelayRemains() {
+    boolean last = leases.isLastRelay() || leases.checkIfPeersHaveLeft();
+    return last ? store.countPending(MAX_COUNTED_ROWS).rows() : 0;
+  }
+
+  /** Waits until the condition holds; returns false if the time for draining ends first. */
+  private boolean awaitCondition(BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      if (!sleepUnlessEnded(CHECK_INTERVAL)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Sleeps for this time; returns false if the time for draining has ended. */
+  private boolean sleepUnlessEnded(Duration length) {
+    try {
+      return !machine.await(drainEnded, length);
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  private <T> Optional<T> callWithin(Duration timeout, Supplier<T> call) {
+    try {
+      return Optional.of(machine.get(CompletableFuture.supplyAsync(call, storeExecutor), timeout));
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException failure) {
+      log.debug("Relay {} of outbox {} goes on closing", relayId, store.name(), failure);
+    }
+    return Optional.empty();
+  }
+}

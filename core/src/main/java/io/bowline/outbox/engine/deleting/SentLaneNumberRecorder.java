@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.outbox.engine.deleting;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.UnreadableTable;
+import io.bowline.outbox.LaneLease;
+import io.bowline.outbox.OutboxRelay;
+import io.bowline.outbox.engine.store.RelayStore;
+import io.bowline.report.SentMark.SentChain;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Records the lane numbers of confirmed messages before their rows are deleted. The numbers only
+ * serve to repair a gap, so a failure to record them does not stop the relay. Every deletion passes
+ * through this class, but numbers are added only if the store keeps sent messages. Thread-safe.
+ */
+public final class SentLaneNumberRecorder {
+  private static final Logger log = LoggerFactory.getLogger(OutboxRelay.class);
+
+  /** The most lane numbers queued for recording: more than a relay has rows in memory. */
+  private static final int MAX_UNRECORDED_NUMBERS = 500_000;
+
+  /** How long no lane numbers are recorded after their table was found missing: 1 min. */
+  private static final long MISSING_TABLE_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  private final RelayStore store;
+  private final LongSupplier nanoClock;
+  private final BlockingQueue<ConfirmedLaneNumber> unrecordedNumbers =
+      new LinkedBlockingQueue<>(MAX_UNRECORDED_NUMBERS);
+  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private volatile long recordingPausedUntilNanos;
+  private volatile boolean tableWasMissing;
+
+  private record ConfirmedLaneNumber(SentChain chain, long number, String messageId) {}
+
+  public SentLaneNumberRecorder(RelayStore store, LongSupplier nanoClock) {
+    this.store = store;
+    this.nanoClock = nanoClock;
+    this.recordingPausedUntilNanos = nanoClock.getAsLong();
+  }
+
+  public void queueForRecording(SentChain chain, long number, String messageId) {
+    if (nanoClock.getAsLong() - recordingPausedUntilNanos >= 0) {
+      unrecordedNumbers.offer(new ConfirmedLaneNumber(chain, number, messageId));
+    }
+  }
+
+  /** Records the waiting numbers, and then deletes the rows. Returns the lost leases. */
+  Set<LaneLease> recordNumbersAndDeleteRows(Map<LaneLease, Map<Long, String>> rows) {
+    List<ConfirmedLaneNumber> taken = new ArrayList<>();
+    unrecordedNumbers.drainTo(taken);
+    Optional<RuntimeException> failure =
+        taken.isEmpty() ? Optional.empty() : tryRecordNumbers(taken);
+    try {
+      Set<LaneLease> lost = store.deleteConfirmed(rows);
+      failure
+          .flatMap(first -> tryRecordNumbers(taken))
+          .ifPresent(this::onRecordingFailed); // the store may be back
+      return lost;
+    } catch (RuntimeException outage) {
+      failure.ifPresent(first -> taken.forEach(unrecordedNumbers::offer));
+      throw outage;
+    }
+  }
+
+  private Optional<RuntimeException> tryRecordNumbers(List<ConfirmedLaneNumber> numbers) {
+    Map<SentChain, Map<Long, String>> chains = new HashMap<>();
+    for (ConfirmedLaneNumber one : numbers) {
+      chains.computeIfAbsent(one.chain, any -> new HashMap<>()).put(one.number, one.messageId);
+    }
+    try {
+      store.recordLaneNumbers(chains);
+      return Optional.empty();
+    } catch (RuntimeException failure) {
+      return Optional.of(failure);
+    }
+  }
+
+  private void onRecordingFailed(RuntimeException failure) {
+    if (failure instanceof UnreadableTable table) {
+      recordingPausedUntilNanos = nanoClock.getAsLong() + MISSING_TABLE_PAUSE_NANOS;
+      if (!tableWasMissing) {
+        tableWasMissing = true;
+        warnOfUnrecordedNumbers(table.summary());
+      }
+    } else if (warningLimiter.allows("numbers")) {
+      warnOfUnrecordedNumbers(failure + ". Logged at most once a minute");
+    }
+  }
+
+  private void warnOfUnrecordedNumbers(String cause) {
+    log.warn(
+        "Outbox {} keeps sent messages without their lane numbers, so a gap among them can be"
+            + " resent only by key or time: {}",
+        store.name(),
+        cause);
+  }
+}

@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.engine.LogSafeText;
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.LaneNumber;
+import io.bowline.message.Received;
+import io.bowline.message.Watermark;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Outgoing;
+import io.bowline.transport.Transport;
+import io.bowline.transport.engine.ExpiredPositionRecovery;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The dead letters of a group that were replayed or discarded where they are. A broker with one
+ * position for each lane cannot remove a letter from its middle, so a small record, the tombstone,
+ * is appended for it. Confined to one thread.
+ *
+ * <p>A tombstone is in the lane of its letter and after it. So neither the group's position nor
+ * retention removes it first, and a lost tombstone shows a letter again, but never hides another.
+ * It has the form of a watermark, which consumers skip, and names a group that does not exist, so
+ * that released versions do not list or replay it.
+ *
+ * <p>A {@linkplain ReplayPositionBackup position tombstone} settles all letters of its lane before
+ * a position.
+ */
+final class DeadLetterTombstones {
+  /**
+   * A replay adds no tombstones for settled dead letters beyond this number. It writes the
+   * remaining letters back instead, which removes all tombstones.
+   */
+  static final int MAX_WRITTEN_TOMBSTONES = 10_000;
+
+  /**
+   * The most tombstones of settled dead letters that are read, with room for those of concurrent
+   * replays. The letters of further tombstones are shown again.
+   */
+  private static final int MAX_READ_TOMBSTONES = 5 * MAX_WRITTEN_TOMBSTONES;
+
+  private static final String SETTLED_HEADER = DeadLetterHeaders.PREFIX + "settled";
+  private static final String SETTLED_BEFORE_HEADER = SETTLED_HEADER + "-before";
+  private static final Pattern POSITION_PATTERN = Pattern.compile("([0-9]{1,18}) (.+)");
+  private static final int MAX_ID_CHARS = 100;
+
+  private final String topic;
+  private final String tombstoneSourceName;
+  private final Set<String> settledLetters = new HashSet<>();
+
+  /**
+   * The broker's support for group positions that expire; null if it keeps them permanently, so
+   * that they need not be saved in the dead-letter topic.
+   */
+  private final @Nullable ExpiredPositionRecovery expiringPositions;
+
+  /**
+   * For each lane, the highest position before which a record in the topic declares all dead
+   * letters replayed or discarded.
+   */
+  private final Map<Integer, Long> settledBeforePositionByLane = new HashMap<>();
+
+  private final Map<Integer, Long> firstPositionByLane = new HashMap<>();
+  private @Nullable String topicLogId;
+
+  DeadLetterTombstones(ReplayRequest selection, Transport transport) {
+    this.expiringPositions = transport.capability(ExpiredPositionRecovery.class).orElse(null);
+    this.topic = selection.topic();
+    this.tombstoneSourceName = selection.group() + ".settled";
+  }
+
+  /**
+   * Remembers a record if it is a tombstone for settled dead letters of this group. For most
+   * letters no headers are decoded.
+   */
+  void recordIfTombstone(Delivery record) {
+    if (expiringPositions != null && !firstPositionByLane.containsKey(record.lane())) {
+      firstPositionByLane.put(record.lane(), numericPosition(record.asReceived()));
+    }
+    if (record.body().length > 0
+        || record.key() != null
+        || !tombstoneSourceName.equals(record.headers().get(DeadLetterHeaders.GROUP))) {
+      return;
+    }
+    String letter = record.headers().get(SETTLED_HEADER);
+    if (letter != null && settledLetters.size() < MAX_READ_TOMBSTONES) {
+      settledLetters.add(letter);
+    }
+    Matcher before =
+        POSITION_PATTERN.matcher(record.headers().getOrDefault(SETTLED_BEFORE_HEADER, ""));
+    if (expiringPositions != null && before.matches() && before.group(2).equals(topicLogId())) {
+      long position =
+          Math.min(Long.parseLong(before.group(1)), numericPosition(record.asReceived()));
+      settledBeforePositionByLane.merge(record.lane(), position, Math::max);
+    }
+  }
+
+  private String topicLogId() {
+    if (topicLogId == null) {
+      topicLogId = Objects.requireNonNull(expiringPositions).logId(topic);
+    }
+    return topicLogId;
+  }
+
+  /** The position of a record as a number. It works only for a broker whose positions expire. */
+  static long numericPosition(Received record) {
+    return Long.parseLong(record.origin().position());
+  }
+
+  /**
+   * How many single dead letters have a tombstone, which says that they were replayed or discarded.
+   */
+  int letterTombstoneCount() {
+    return settledLetters.size();
+  }
+
+  /**
+   * Whether no record has been read that declares dead letters of this group replayed or discarded.
+   */
+  boolean isEmpty() {
+    return settledLetters.isEmpty() && settledBeforePositionByLane.isEmpty();
+  }
+
+  /**
+   * Whether any record that was read so far may be a dead letter that is already replayed or
+   * discarded.
+   */
+  boolean mayHaveSeenSettledLetters() {
+    return !settledLetters.isEmpty()
+        || (!settledBeforePositionByLane.isEmpty() && !positionsForgottenByBroker().isEmpty());
+  }
+
+  /**
+   * By lane, the positions saved in tombstones that are ahead of where reading began, which means
+   * that the broker has forgotten them.
+   */
+  Map<Integer, Long> positionsForgottenByBroker() {
+    Map<Integer, Long> ahead = new HashMap<>(settledBeforePositionByLane);
+    ahead
+        .entrySet()
+        .removeIf(mark -> mark.getValue() <= firstPositionByLane.getOrDefault(mark.getKey(), 0L));
+    return ahead;
+  }
+
+  /**
+   * The position before which tombstones say that all dead letters of the lane are settled; 0 if
+   * none says so.
+   */
+  long settledBeforePosition(int lane) {
+    return settledBeforePositionByLane.getOrDefault(lane, 0L);
+  }
+
+  /** Whether a record is a dead letter, of any group, that no known tombstone has settled. */
+  boolean isUnsettledLetter(Received record) {
+    return !Watermark.is(record)
+        && (settledLetters.isEmpty() || !settledLetters.contains(identityOf(record)))
+        && (settledBeforePositionByLane.isEmpty()
+            || numericPosition(record) >= settledBeforePosition(record.origin().lane()));
+  }
+
+  /** Creates the record which says that this dead letter was replayed or discarded. */
+  Outgoing createLetterTombstone(Received letter, Instant now) {
+    Received.Origin at = letter.origin();
+    return createTombstoneRecord(at.lane(), at.position(), SETTLED_HEADER, identityOf(letter), now);
+  }
+
+  /**
+   * Creates the record which says that all dead letters of a lane before this position are settled.
+   */
+  Outgoing createPositionTombstone(int lane, long position, Instant now) {
+    return createTombstoneRecord(
+        lane, "before-" + position, SETTLED_BEFORE_HEADER, position + " " + topicLogId(), now);
+  }
+
+  private Outgoing createTombstoneRecord(
+      int lane, String name, String header, String value, Instant now) {
+    LaneNumber nothingSent = new LaneNumber(lane, 1, 0, List.of(), 0, LaneNumber.NOT_KNOWN);
+    Watermark last =
+        new Watermark(tombstoneSourceName, 1, nothingSent, now.toEpochMilli(), 1, true);
+    Map<String, String> headers =
+        Map.of(
+            Watermark.HEADER,
+            last.text(),
+            DeadLetterHeaders.GROUP,
+            tombstoneSourceName,
+            header,
+            value);
+    return new Outgoing(
+        tombstoneSourceName + "/" + lane + "/" + name, topic, lane, null, headers, new byte[0]);
+  }
+
+  /**
+   * Identifies a letter by lane, position and id. The id is needed because a mirror of the topic
+   * has other messages at the same positions.
+   */
+  private static String identityOf(Received letter) {
+    Received.Origin at = letter.origin();
+    return at.lane()
+        + "/"
+        + at.position()
+        + " "
+        + LogSafeText.truncateAndEscape(letter.id(), MAX_ID_CHARS);
+  }
+}

@@ -1,0 +1,172 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.message.Stamp;
+import io.bowline.message.Stamp.KeyNumber;
+import io.bowline.message.StampCodec;
+import io.bowline.message.engine.DeadLetterHeaderReader;
+import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.transport.TopicSpec;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides about a dead letter, and creates the message to send for it. Pure.
+ *
+ * @param runId the id of this run, which all its messages contain
+ * @param topic the topic of the dead letters
+ * @param group the group whose dead letters are replayed
+ * @param criteria the selected dead letters
+ * @param maxReplays how often one may be replayed in total
+ * @param action what happens to them
+ */
+public record ReplayRequest(
+    String runId,
+    String topic,
+    String group,
+    DeadLetterCriteria criteria,
+    int maxReplays,
+    ReplayAction action) {
+
+  /**
+   * What happens to the selected letters.
+   *
+   * @param discards whether they are removed instead of replayed
+   * @param correctedBody replaces their own, unless it is null
+   */
+  public record ReplayAction(
+      boolean discards, boolean onlyToGroup, byte @Nullable [] correctedBody) {}
+
+  /** The consumer group under which replays read the dead-letter topic. */
+  String readingGroup() {
+    return TopicSpec.replayGroup(group);
+  }
+
+  /**
+   * Whether this run has sent the message, or its replayed message was dead-lettered again: then
+   * all dead letters that existed when the run began are before it in its lane.
+   */
+  boolean wasSentByThisReplay(Received letter) {
+    return runId.equals(letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
+  }
+
+  /**
+   * The id of this group's earlier replay that wrote the letter back to the dead-letter topic;
+   * empty if a consumer wrote it.
+   */
+  Optional<String> idOfReplayThatWroteBack(Received letter) {
+    return letter
+        .stamp()
+        .filter(stamp -> stamp.source().equals(readingGroup()))
+        .map(stamp -> letter.headers().get(DeadLetterHeaders.REPLAY_RUN));
+  }
+
+  /**
+   * Whether the dead letter names another group, whose replay reads the topic from a position of
+   * its own.
+   */
+  boolean isOfOtherGroup(Received letter) {
+    return !letter.headers().getOrDefault(DeadLetterHeaders.GROUP, group).equals(group);
+  }
+
+  /**
+   * Decides whether a dead letter is replayed or discarded, or why it stays. It must not be one
+   * that this replay sent itself.
+   */
+  Fate decideFate(Received letter) {
+    Map<String, String> headers = letter.headers();
+    if (isOfOtherGroup(letter)) {
+      return Fate.OTHER_GROUP;
+    }
+    if (action.discards) {
+      return criteria.test(letter) ? Fate.REPLAYED : Fate.NOT_SELECTED;
+    }
+    String origin = headers.get(DeadLetterHeaders.TOPIC);
+    if (origin == null || origin.isBlank() || origin.equals(topic)) {
+      return Fate.NO_ORIGIN;
+    }
+    if (!criteria.test(letter)) {
+      return Fate.NOT_SELECTED;
+    }
+    if (action.onlyToGroup && !headers.getOrDefault(DeadLetterHeaders.DEATHS, "1").equals("1")) {
+      return Fate.NO_ORIGIN; // the group may not read that topic, and all others would skip it
+    }
+    return DeadLetterHeaderReader.replayCount(letter) < maxReplays
+        ? Fate.REPLAYED
+        : Fate.REPLAYED_TOO_OFTEN;
+  }
+
+  /** The message for its original topic, without the headers of the dead letter. */
+  Message copyForOriginalTopic(Received letter) {
+    String origin = letter.headers().getOrDefault(DeadLetterHeaders.TOPIC, topic);
+    Message message =
+        applyBodyAndGroupRestriction(Message.copyOf(letter, origin))
+            .withoutHeaders(name -> name.startsWith(DeadLetterHeaders.PREFIX))
+            .header(
+                DeadLetterHeaders.REPLAYS,
+                Integer.toString(DeadLetterHeaderReader.replayCount(letter) + 1))
+            .header(DeadLetterHeaders.REPLAY_RUN, runId);
+    Optional<String> first =
+        letter.headers().containsKey(DeadLetterHeaders.REPLAYED_STAMP)
+            ? Optional.empty()
+            : stampOfOriginal(letter);
+    return first
+        .map(stamp -> message.header(DeadLetterHeaders.REPLAYED_STAMP, stamp))
+        .orElse(message);
+  }
+
+  private Message applyBodyAndGroupRestriction(Message copy) {
+    Message corrected = action.correctedBody == null ? copy : copy.body(action.correctedBody);
+    return action.onlyToGroup ? restrictToGroup(corrected) : corrected;
+  }
+
+  Message restrictToGroup(Message replayed) {
+    return replayed.header(DeadLetterHeaders.REPLAY_FOR, group + " " + runId);
+  }
+
+  Message restrictToOtherGroups(Message replayed) {
+    return replayed.header(DeadLetterHeaders.REPLAY_NOT_FOR, group + " " + runId);
+  }
+
+  /** Describes the run and its selection, for the log of changes. */
+  @Override
+  public String toString() {
+    return "%s %s of %s for %s (%s)%s%s"
+        .formatted(
+            action.discards ? "discard" : "replay",
+            runId,
+            topic,
+            group,
+            criteria,
+            action.onlyToGroup ? " to that group only" : "",
+            action.correctedBody == null
+                ? ""
+                : " with a corrected body of " + action.correctedBody.length + " bytes");
+  }
+
+  /** Copies a dead letter that stays, so that it can be appended to the dead-letter topic again. */
+  Message copyForWriteBack(Received letter) {
+    return Message.copyOf(letter, topic).header(DeadLetterHeaders.REPLAY_RUN, runId);
+  }
+
+  private static Optional<String> stampOfOriginal(Received letter) {
+    Map<String, String> headers = letter.headers();
+    String source = headers.get(DeadLetterHeaders.SOURCE);
+    String epoch = headers.get(DeadLetterHeaders.EPOCH);
+    String number = headers.get(DeadLetterHeaders.NUMBER);
+    if (source == null || epoch == null) {
+      return Optional.empty();
+    }
+    try {
+      KeyNumber of = number == null ? null : new KeyNumber(Long.parseLong(number), 0, false);
+      Stamp stamp = new Stamp(letter.id(), source, Long.parseLong(epoch, 16), of);
+      return Optional.of(StampCodec.write(stamp));
+    } catch (IllegalArgumentException garbled) { // another client wrote these headers
+      return Optional.empty();
+    }
+  }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.message.DeadLetterHeaders;
+import io.bowline.message.Received;
+import io.bowline.replay.DiscardReport;
+import io.bowline.replay.ReplayReport;
+import io.bowline.replay.ReplayReport.Entry;
+import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.transport.Loss;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Counts the results of dead letters. A discard uses the runs of a replay, so it counts the letters
+ * that it removes as {@link Fate#REPLAYED}; its report does not show that. Confined to one thread.
+ */
+final class ReplayResultCollector {
+  private static final Logger log = LoggerFactory.getLogger(ReplayResultCollector.class);
+  private static final int MAX_REMEMBERED_TOPICS = 20;
+
+  private final ReplayRequest request;
+  private final Consumer<Entry> resultListener;
+  private final Map<Fate, Long> countsByFate = new EnumMap<>(Fate.class);
+  private final List<Entry> entries = new ArrayList<>();
+  private final List<Loss> losses = new ArrayList<>();
+  private final Set<String> replayTargetTopics = new TreeSet<>();
+  private long unacknowledgedCount;
+  private long outOfOrderCount;
+  private @Nullable String firstRefusal;
+
+  ReplayResultCollector(ReplayRequest request, Consumer<Entry> resultListener) {
+    this.request = request;
+    this.resultListener = resultListener;
+  }
+
+  void add(Received letter, Fate fate) {
+    countsByFate.merge(fate, 1L, Long::sum);
+    if (fate == Fate.NOT_SELECTED || fate == Fate.OTHER_GROUP) {
+      return;
+    }
+    Optional<String> topic = Optional.ofNullable(letter.headers().get(DeadLetterHeaders.TOPIC));
+    if (fate == Fate.REPLAYED && replayTargetTopics.size() < MAX_REMEMBERED_TOPICS) {
+      topic.ifPresent(replayTargetTopics::add);
+    }
+    Entry entry = new Entry(letter.id(), topic, fate);
+    if (entries.size() < ReplayReport.MAX_ENTRIES) {
+      entries.add(entry);
+    }
+    resultListener.accept(entry);
+  }
+
+  /** Notes why a topic refused a letter, if it is the first such one. */
+  void recordRefusal(@Nullable Throwable failure) {
+    if (firstRefusal == null && failure != null) {
+      firstRefusal = "Refused dead letters stay. The first refusal: " + failure.getMessage();
+      log.warn("Replay of {} for {}: {}", request.topic(), request.group(), firstRefusal);
+    }
+  }
+
+  long count(Fate fate) {
+    return countsByFate.getOrDefault(fate, 0L);
+  }
+
+  /** The first topics to which letters were replayed. */
+  Set<String> replayTargetTopics() {
+    return replayTargetTopics;
+  }
+
+  /** A letter was processed but not acknowledged. */
+  void countUnacknowledged() {
+    unacknowledgedCount++;
+  }
+
+  /** A letter came after a newer one of its key; returns whether it is the first such letter. */
+  boolean countOutOfOrderAndCheckFirst() {
+    return ++outOfOrderCount == 1;
+  }
+
+  /** Notes and logs a loss, unless it is known, as after a lane was assigned again. */
+  void recordLoss(Loss loss) {
+    boolean known =
+        losses.stream()
+            .anyMatch(
+                earlier ->
+                    earlier.lane() == loss.lane()
+                        && earlier.cause() == loss.cause()
+                        && earlier.incident() == loss.incident());
+    if (known) {
+      return;
+    }
+    if (losses.size() < ReplayReport.MAX_ENTRIES) {
+      losses.add(loss);
+    }
+    log.warn(
+        "Dead letters of {} for {} are lost in lane {} ({}, {}): {}",
+        request.topic(),
+        request.group(),
+        loss.lane(),
+        loss.cause(),
+        loss.messages() == 0 ? "their number is unknown" : "at most " + loss.messages(),
+        loss.detail());
+  }
+
+  /** The ids of the first letters that were replayed or discarded. */
+  List<String> replayedOrDiscardedIds() {
+    return entries.stream().filter(entry -> entry.fate() == Fate.REPLAYED).map(Entry::id).toList();
+  }
+
+  /** Describes the counts, for the log of changes. */
+  @Override
+  public String toString() {
+    return request.action().discards()
+        ? count(Fate.REPLAYED) + " discarded"
+        : countsByFate.toString();
+  }
+
+  DiscardReport discardReport(
+      boolean dryRun, DeadLetterPassResult ending, @Nullable String warning) {
+    ending.losses().forEach(this::recordLoss);
+    return new DiscardReport(
+        dryRun,
+        count(Fate.REPLAYED),
+        replayedOrDiscardedIds(),
+        unacknowledgedCount,
+        ending.isComplete(),
+        ending.endReason(),
+        ending.failureOrWarning() == null ? warning : ending.failureOrWarning(),
+        losses);
+  }
+
+  ReplayReport replayReport(boolean dryRun, DeadLetterPassResult ending, List<String> warnings) {
+    ending.losses().forEach(this::recordLoss);
+    List<String> all = new ArrayList<>(warnings);
+    Optional.ofNullable(ending.uncertainEndWarning()).ifPresent(all::add);
+    Optional.ofNullable(firstRefusal).ifPresent(all::add);
+    return new ReplayReport(
+        dryRun,
+        countsByFate,
+        entries,
+        unacknowledgedCount,
+        ending.endReason(),
+        ending.failureText(),
+        losses,
+        outOfOrderCount,
+        ending.isComplete(),
+        all);
+  }
+}

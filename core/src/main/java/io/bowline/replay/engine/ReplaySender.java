@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.replay.engine;
+
+import io.bowline.message.Message;
+import io.bowline.message.Received;
+import io.bowline.producer.ProducerBuilder;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.producer.SendException;
+import io.bowline.replay.ReplayReport.Fate;
+import io.bowline.transport.Connected;
+import io.bowline.transport.Receipt;
+import io.bowline.transport.TransportException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the dead letters of one replay, and keeps the later letters of a key behind one that was
+ * refused. The replay sends one letter of a key at a time. Confined to the replaying thread.
+ */
+final class ReplaySender implements AutoCloseable {
+  /** The most letters being sent, which is also how many may be replayed twice after a crash. */
+  static final int MAX_LETTERS_IN_FLIGHT = 100;
+
+  private static final int MAX_REFUSED_KEYS = 10_000;
+
+  private final ReplayRequest request;
+  private final ReplayResultCollector tally;
+  private final ReplayRoutePreparer routes;
+  private final ReliableProducer producer;
+  private final Set<String> refusedKeys = new HashSet<>();
+
+  ReplaySender(Connected broker, ReplayRequest request, ReplayResultCollector tally) {
+    this.request = request;
+    this.tally = tally;
+    this.routes = new ReplayRoutePreparer(broker.transport(), request);
+    this.producer =
+        new ProducerBuilder(broker, request.readingGroup()).window(10_000, 1L << 30).open();
+  }
+
+  /**
+   * Whether the letter belongs to another group that does not need this copy: see {@link
+   * ReplayRoutePreparer#isRedundantCopyOfOtherGroup}.
+   */
+  boolean isRedundantCopyOfOtherGroup(Received letter) {
+    return routes.isRedundantCopyOfOtherGroup(letter);
+  }
+
+  /**
+   * Returns REPLAYED if a selected letter can be passed to {@link #sendToOriginalTopic}, and
+   * otherwise why it stays.
+   */
+  Fate admitForReplay(Received letter) {
+    if (letter.key().filter(refusedKeys::contains).isPresent()) {
+      return Fate.KEY_WAITS;
+    }
+    Optional<TransportException> unroutable = routes.prepareRoute(letter);
+    unroutable.ifPresent(tally::recordRefusal);
+    return unroutable.isPresent() ? Fate.REFUSED : Fate.REPLAYED;
+  }
+
+  /**
+   * Sends a dead letter back to its original topic. Where the broker's tag filter could drop it,
+   * the group gets a copy that passes every filter. Plain clients cannot select that copy by its
+   * tag, so other groups get the usual one.
+   */
+  CompletableFuture<Receipt> sendToOriginalTopic(Received letter) {
+    Message message = request.copyForOriginalTopic(letter);
+    if (request.action().onlyToGroup()
+        || letter.tag().isEmpty()
+        || !routes.mayBrokerFilterReplays()) {
+      return producer.send(message);
+    }
+    return producer
+        .send(request.restrictToGroup(message))
+        .thenCombine(producer.send(request.restrictToOtherGroups(message)), (own, others) -> own);
+  }
+
+  CompletableFuture<Receipt> sendBackToDeadLetters(Received letter) {
+    return producer.send(request.copyForWriteBack(letter));
+  }
+
+  /**
+   * Notes the failure of a send to the original topic.
+   *
+   * @return true if it is a refusal, after which other keys continue; otherwise the run must stop
+   */
+  boolean recordIfRefusal(Received letter, @Nullable Throwable failure) {
+    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+    boolean refused = cause instanceof SendException send && send.isRefused();
+    if (!refused || (letter.key().isPresent() && refusedKeys.size() >= MAX_REFUSED_KEYS)) {
+      return false;
+    }
+    letter.key().ifPresent(refusedKeys::add);
+    tally.recordRefusal(cause);
+    return true;
+  }
+
+  @Override
+  public void close() {
+    producer.close(Duration.ZERO);
+  }
+}

@@ -1,0 +1,306 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.transport.engine;
+
+import io.bowline.audit.AuditMode;
+import io.bowline.audit.AuditRefused;
+import io.bowline.audit.AuditReport;
+import io.bowline.audit.Audited;
+import io.bowline.audit.Durability;
+import io.bowline.audit.Fact;
+import io.bowline.audit.Finding;
+import io.bowline.audit.Finding.Check;
+import io.bowline.audit.TopicAudit;
+import io.bowline.transport.Backlog;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.Provisioning.Part;
+import io.bowline.transport.Provisioning.Part.State;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares what a service relies on with what the broker does. An instance serves one audit of one
+ * topic.
+ */
+public final class TopicAuditor {
+  private static final Logger log = LoggerFactory.getLogger(TopicAuditor.class);
+  private static final String UNREAD_DELETED_MESSAGE =
+      "Messages that are not read by then are deleted.";
+
+  /**
+   * The checks of settings that delete unread messages. Such a setting may be harmless while a
+   * topic has a consumer, but not without one.
+   */
+  private static final Set<String> UNREAD_DELETION_CHECK_NAMES =
+      Set.of("expires", "message-ttl", "overflow");
+
+  private final BrokerAdmin admin;
+  private final Audited topicUse;
+  private final TopicAudit brokerAudit;
+
+  private TopicAuditor(BrokerAdmin admin, Audited topicUse) {
+    this.admin = admin;
+    this.topicUse = topicUse;
+    this.brokerAudit = admin.audit(topicUse.topic());
+  }
+
+  /**
+   * Audits the broker's settings for a topic, and checks that they fit how the service uses it.
+   *
+   * @throws TransportException REFUSED if there is no such topic; UNKNOWN if no answer came
+   */
+  public static TopicAudit audit(BrokerAdmin admin, Audited use) {
+    return new TopicAuditor(admin, use).runAllChecks();
+  }
+
+  /**
+   * Logs the problems that an audit has found.
+   *
+   * @throws AuditRefused if the mode is ENFORCE and a problem is critical
+   */
+  public static void logAndEnforce(AuditMode mode, AuditReport report) {
+    AuditWarningFormatter.of(report)
+        .forEach(line -> log.warn("Audit of {}: {}", report.broker(), line));
+    if (mode == AuditMode.ENFORCE && !report.critical().isEmpty()) {
+      throw new AuditRefused(report);
+    }
+  }
+
+  private TopicAudit runAllChecks() {
+    List<Finding> findings = new ArrayList<>(brokerAudit.findings());
+    for (String group : topicUse.groups()) {
+      findings.add(checkMessagesAreKept(group));
+      findings.add(checkGroupSettings(group));
+      findings.add(checkBacklogAge(group));
+    }
+    topicUse
+        .deadLetters()
+        .ifPresent(topic -> findings.add(checkDeadLetterOrParkingTopic("dead-letters", topic)));
+    topicUse
+        .parking()
+        .ifPresent(topic -> findings.add(checkDeadLetterOrParkingTopic("parking", topic)));
+    topicUse.dedupeWindow().ifPresent(window -> findings.add(checkDedupeWindow(window)));
+    topicUse.keepsSent().ifPresent(kept -> findings.add(checkOutboxRetention(kept)));
+    return new TopicAudit(
+        brokerAudit.topic(), brokerAudit.durability(), brokerAudit.retention(), findings);
+  }
+
+  private String describeGroup(String group) {
+    return "group %s of topic %s".formatted(group, topicUse.topic());
+  }
+
+  /** Whether the broker keeps what is sent now for a group. */
+  private Finding checkMessagesAreKept(String group) {
+    Check check = Check.critical("group", describeGroup(group));
+    try {
+      Backlog left = admin.backlog(topicUse.topic(), group);
+      String read = "backlog: %d (%s)".formatted(left.messages(), left.quality());
+      return check.pass(read, "Messages sent now are kept for it.");
+    } catch (TransportException e) {
+      String said = refusalReasonOrRethrow(e);
+      // Without a right to read the retention, the groups cannot be read either.
+      return brokerAudit.retention().value().isEmpty()
+          ? check.unverifiable(said, brokerAudit.retention().remedy())
+          : check.fail(
+              said,
+              "Messages sent before its first member starts are not kept for it.",
+              "create it with its topic: TopicSpec.groups and ensure");
+    }
+  }
+
+  /** Checks whether the broker's settings for a group are those that Bowline would create. */
+  private Finding checkGroupSettings(String group) {
+    Check check = Check.warning("group-settings", describeGroup(group));
+    List<Part> parts;
+    try {
+      Provisioning topic = planWithActualLanes(TopicSpec.of(topicUse.topic()));
+      TopicSpec both = TopicSpec.of(topicUse.topic()).lanes(topic.lanes()).groups(group);
+      parts = partsNotAsRequested(admin.plan(both));
+      // Differences that exist without the group too belong to the topic, which has findings of
+      // its own.
+      parts.removeAll(partsNotAsRequested(topic));
+    } catch (TransportException e) {
+      return check.unverifiable(refusalReasonOrRethrow(e), "correct that, and repeat the audit");
+    }
+    if (parts.isEmpty()) {
+      return check.pass("as Bowline creates it", "It keeps order per key, and every attempt.");
+    }
+    String read = parts.stream().map(Part::toString).collect(Collectors.joining("; "));
+    return parts.stream().anyMatch(part -> part.state() == State.DIFFERENT)
+        ? check.fail(
+            read,
+            "Order per key, or messages beyond the broker's own limit of attempts, may be lost.",
+            "change it with the broker's own tools, or use another group")
+        : check.unverifiable(read, "create the group, or grant the right to read it");
+  }
+
+  private Provisioning planWithActualLanes(TopicSpec spec) {
+    Provisioning plan = admin.plan(spec);
+    return plan.lanes() == spec.lanes() ? plan : admin.plan(spec.lanes(plan.lanes()));
+  }
+
+  private static List<Part> partsNotAsRequested(Provisioning plan) {
+    return plan.parts().stream()
+        .filter(part -> part.state() != State.PRESENT)
+        .collect(Collectors.toCollection(ArrayList::new));
+  }
+
+  /** Returns why the broker refused to answer. Any other failure is no finding, and is rethrown. */
+  private static String refusalReasonOrRethrow(TransportException e) {
+    if (e.verdict() != Verdict.REFUSED) {
+      throw e;
+    }
+    return String.valueOf(e.getMessage());
+  }
+
+  private Finding checkBacklogAge(String group) {
+    Check check = Check.warning("backlog-age", describeGroup(group));
+    return brokerAudit
+        .retention()
+        .judge(
+            check,
+            kept ->
+                isForEver(kept)
+                    ? check.pass(
+                        "kept until they are read",
+                        "A group can fall behind without losing messages.")
+                    : hasUnreadOlderThan(group, kept.dividedBy(2))
+                        .judge(check, old -> backlogAgeFinding(check, kept, old)));
+  }
+
+  private Fact<Boolean> hasUnreadOlderThan(String group, Duration age) {
+    try {
+      return admin.unreadFor(topicUse.topic(), group, age);
+    } catch (TransportException e) {
+      return Fact.unknown(
+          refusalReasonOrRethrow(e), "create the group, or correct that, and repeat the audit");
+    }
+  }
+
+  private static Finding backlogAgeFinding(
+      Check check, Duration retention, boolean hasOldUnreadMessages) {
+    return hasOldUnreadMessages
+        ? check.fail(
+            "there are unread messages older than half of the retention of %s".formatted(retention),
+            UNREAD_DELETED_MESSAGE,
+            "find out why the group is behind, or extend the retention")
+        : check.pass(
+            "all unread messages are younger than half of the retention of " + retention,
+            "The group reads them in time.");
+  }
+
+  private static boolean isForEver(Duration retention) {
+    return retention.compareTo(TopicAudit.FOR_EVER) >= 0;
+  }
+
+  /** Checks that a dead-letter or parking topic is at least as safe as the audited one. */
+  private Finding checkDeadLetterOrParkingTopic(String checkName, String topic) {
+    Check check = Check.critical(checkName, "topic " + topic);
+    TopicAudit other;
+    try {
+      other = admin.audit(topic);
+    } catch (TransportException e) {
+      return check.fail(
+          refusalReasonOrRethrow(e),
+          "A consumer that needs it does not start.",
+          "create it: TopicSpec.deadLetters and ensure");
+    }
+    return compareSafetyWithAuditedTopic(check, other);
+  }
+
+  private Finding compareSafetyWithAuditedTopic(Check check, TopicAudit relatedTopic) {
+    String read =
+        "%s, its source %s".formatted(relatedTopic.durability(), brokerAudit.durability());
+    if (relatedTopic.durability() == Durability.UNVERIFIED
+        || brokerAudit.durability() == Durability.UNVERIFIED) {
+      return check.unverifiable(read, "audit both topics");
+    }
+    List<String> deleting =
+        failedCriticalChecks(relatedTopic).stream()
+            .filter(UNREAD_DELETION_CHECK_NAMES::contains)
+            .toList();
+    if (!deleting.isEmpty()) {
+      return check.fail(
+          "%s; deletes unread messages by %s".formatted(read, String.join(", ", deleting)),
+          "Messages wait there without a consumer, so they are deleted.",
+          "follow the audit of topic " + relatedTopic.topic());
+    }
+    List<String> worse = checksWorseThanAuditedTopic(relatedTopic);
+    return worse.isEmpty()
+        ? check.pass(read, "Messages are as safe there as before.")
+        : check.fail(
+            "%s; worse than its source: %s".formatted(read, String.join(", ", worse)),
+            "Messages are less safe there than before.",
+            "follow the audit of topic " + relatedTopic.topic());
+  }
+
+  private List<String> checksWorseThanAuditedTopic(TopicAudit relatedTopic) {
+    List<String> ours = failedCriticalChecks(brokerAudit);
+    List<String> worse =
+        failedCriticalChecks(relatedTopic).stream()
+            .filter(check -> !ours.contains(check))
+            .collect(Collectors.toCollection(ArrayList::new));
+    if (!relatedTopic.durability().isAsGoodAs(brokerAudit.durability())) {
+      worse.add("durability");
+    }
+    return worse;
+  }
+
+  private static List<String> failedCriticalChecks(TopicAudit audit) {
+    return audit.critical().stream().map(finding -> finding.check().name()).toList();
+  }
+
+  /**
+   * The dedupe window should cover the retention, since a message may be redelivered for as long as
+   * it is kept.
+   */
+  private Finding checkDedupeWindow(Duration window) {
+    String where = "topic " + topicUse.topic();
+    Check check = Check.warning("dedupe-window", where);
+    return brokerAudit
+        .retention()
+        .judge(
+            check,
+            kept -> {
+              if (isForEver(kept)) {
+                // Nothing to correct: a queue keeps unread messages only.
+                return Check.notice("dedupe-window", where)
+                    .fail(
+                        "remembered for %s, kept forever".formatted(window),
+                        "An older message takes effect again if it is delivered again.",
+                        "do not replay messages older than that");
+              }
+              String read = "remembered for %s, kept for %s".formatted(window, kept);
+              return window.compareTo(kept) >= 0
+                  ? check.pass(read, "Every message that is delivered again is recognized.")
+                  : check.fail(
+                      read,
+                      "A message takes effect again if it is delivered again after that time.",
+                      "remember messages as long as the topic keeps them, or shorten its"
+                          + " retention");
+            });
+  }
+
+  private Finding checkOutboxRetention(Duration sentRetention) {
+    Check check = Check.warning("outbox-retention", "the outbox of topic " + topicUse.topic());
+    if (topicUse.dedupeWindow().isEmpty()) {
+      return check.unverifiable("the dedupe window is not known", "pass it with dedupeWindow");
+    }
+    Duration window = topicUse.dedupeWindow().get();
+    String read = "sent messages kept for %s, remembered for %s".formatted(sentRetention, window);
+    return sentRetention.compareTo(window) <= 0
+        ? check.pass(read, "A message that the outbox sends again is recognized.")
+        : check.fail(
+            read,
+            "A message takes effect again if the outbox sends it again after that time.",
+            "keep sent messages for less time, or remember them for longer");
+  }
+}

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.databases;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.Handler;
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.dedupe.Remembers;
+import io.bowline.engine.BoundedMap;
+import io.bowline.engine.LogSafeText;
+import io.bowline.engine.StoredNameCheck;
+import io.bowline.jdbc.InboxHandler;
+import io.bowline.jdbc.JdbcInbox;
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.message.Received;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.BiFunction;
+import java.util.function.LongSupplier;
+import javax.sql.DataSource;
+
+/**
+ * Passes each message of one listener to an inbox in the database that it belongs to. Thread-safe.
+ */
+public final class DatabaseRoutingInbox implements Handler, Remembers, AutoCloseable {
+  /** How long the messages of an unknown database wait for it to be listed. */
+  static final Duration UNKNOWN_DATABASE_WAIT = Duration.ofMinutes(5);
+
+  private static final int MAX_TRACKED_UNKNOWN_DATABASES = 10_000;
+
+  private final RoutedDatabaseRegistry databases;
+  private final InboxRouting routing;
+  private final RoutingInboxSettings settings;
+  private final LongSupplier nanoClock;
+  private final Runnable unregisterRemovalListener;
+  private final Map<RoutedDatabase, OpenInbox> inboxes = new ConcurrentHashMap<>();
+  private final Map<String, Long> unknownSinceNanosByDatabase =
+      Collections.synchronizedMap(new BoundedMap<>(MAX_TRACKED_UNKNOWN_DATABASES));
+
+  /**
+   * What the inboxes of a listener have in common.
+   *
+   * @param openInbox opens one in a pool, whose transactions first pass their connection to a check
+   * @param maxConcurrentCallsPerDatabase limits the calls for one database across all topics of the
+   *     listener
+   */
+  public record RoutingInboxSettings(
+      BiFunction<DataSource, ManagedTransactions.Work, JdbcInbox> openInbox,
+      InboxHandler listener,
+      Duration redeliveryWindow,
+      int maxConcurrentCallsPerDatabase) {}
+
+  private record OpenInbox(JdbcInbox inbox, Handler handler, Semaphore permits) {}
+
+  public DatabaseRoutingInbox(
+      RoutedDatabaseRegistry databases,
+      InboxRouting routing,
+      RoutingInboxSettings settings,
+      LongSupplier nanoClock) {
+    this.databases = databases;
+    this.routing = routing;
+    this.settings = settings;
+    this.nanoClock = nanoClock;
+    this.unregisterRemovalListener = databases.addRemovalListener(this::closeInbox);
+  }
+
+  /** Starts a consumer in which each database has its own share of the handlers. */
+  public ReliableConsumer startConsumer(ConsumerBuilder builder) {
+    return builder.startWithBulkheads(this, this::bulkheadOf, RoutedDatabaseRegistry.MAX_DATABASES);
+  }
+
+  /**
+   * Names the share of the handlers that a message uses, which is that of its database. Messages
+   * without a usable database fail at once; they have a separate share, and so wait for no call
+   * that hangs.
+   */
+  private String bulkheadOf(Received message) {
+    try {
+      return Optional.ofNullable(routing.databaseOf().apply(message))
+          .flatMap(databases::findByName)
+          .filter(database -> database.lastCheckFailure().isEmpty())
+          .map(RoutedDatabase::name)
+          .orElse("");
+    } catch (Throwable thrownAgainByHandle) {
+      return "";
+    }
+  }
+
+  @Override
+  public void handle(Received message) throws Exception {
+    RoutedDatabase database = findDatabase(message);
+    Optional<String> failure = database.lastCheckFailure();
+    if (failure.isPresent()) {
+      throw new Postponed("Database " + database.name() + " cannot be used: " + failure.get());
+    }
+    OpenInbox open = inboxes.computeIfAbsent(database, this::openInbox);
+    open.permits.acquire();
+    try {
+      routing.selectDatabase().accept(database.name());
+      open.handler.handle(message);
+    } catch (Postponed postponed) {
+      database.requestCheck();
+      throw postponed.getCause() instanceof Postponed misrouted ? misrouted : postponed;
+    } finally {
+      open.permits.release();
+      routing.clearSelection().run();
+    }
+  }
+
+  private RoutedDatabase findDatabase(Received message) {
+    String name = routing.databaseOf().apply(message);
+    if (name == null) {
+      throw new Unprocessable(
+          "The message names no database: the function of BowlineDatabases.routeInboxes returned"
+              + " null");
+    }
+    return databases.findByName(name).orElseThrow(() -> unknownDatabaseFailure(name));
+  }
+
+  /**
+   * The exception for a message whose database is not listed: it postpones the message at first,
+   * and later fails it. Waiting for ever would let such messages fill the lanes that all databases
+   * share.
+   */
+  private RuntimeException unknownDatabaseFailure(String name) {
+    String shown =
+        LogSafeText.escape(name.substring(0, Math.min(name.length(), StoredNameCheck.MAX_LENGTH)));
+    long now = nanoClock.getAsLong();
+    long waitedNanos = now - unknownSinceNanosByDatabase.computeIfAbsent(shown, any -> now);
+    String reason =
+        "The message belongs to database '%s', which is not listed in BowlineDatabases"
+            .formatted(shown);
+    return waitedNanos < UNKNOWN_DATABASE_WAIT.toNanos() || databases.listingFailure().isPresent()
+        ? new Postponed(reason)
+        : new IllegalStateException(reason);
+  }
+
+  private OpenInbox openInbox(RoutedDatabase database) {
+    unknownSinceNanosByDatabase.remove(database.name());
+    JdbcInbox inbox =
+        settings.openInbox.apply(
+            database.pool(), connection -> requireConnectedTo(database, connection));
+    return new OpenInbox(
+        inbox,
+        inbox.handler(settings.listener),
+        new Semaphore(settings.maxConcurrentCallsPerDatabase, true));
+  }
+
+  /**
+   * Postpones the message unless the connection leads to its database. A routing data source falls
+   * back to its default target for a key that it does not know.
+   */
+  private void requireConnectedTo(RoutedDatabase database, Connection connection)
+      throws SQLException {
+    DatabaseAddress address = DatabaseAddress.of(connection);
+    if (!databases.findOrAwaitByAddress(address).equals(Optional.of(database))) {
+      throw new Postponed(
+          "The message belongs to database %s, but the application's routing has begun the transaction in %s. Correct the function that selects the database in BowlineDatabases.routeInboxes"
+              .formatted(database.name(), address));
+    }
+  }
+
+  private void closeInbox(RoutedDatabase database) {
+    Optional.ofNullable(inboxes.remove(database)).ifPresent(open -> open.inbox.close());
+  }
+
+  @Override
+  public Duration remembers() {
+    return settings.redeliveryWindow;
+  }
+
+  @Override
+  public String memory() {
+    return "The inbox in table bowline_inbox of each database";
+  }
+
+  @Override
+  public void close() {
+    unregisterRemovalListener.run();
+    inboxes.keySet().forEach(this::closeInbox);
+  }
+}

@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.databases;
+
+import io.bowline.engine.LateStart;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.engine.StoredNameCheck;
+import io.bowline.jdbc.engine.sql.DatabaseAddress;
+import io.bowline.jdbc.engine.sql.JdbcUrlRedactor;
+import io.bowline.jdbc.engine.tables.MissingTableFinder;
+import io.bowline.machine.Machine;
+import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
+import io.bowline.spring.engine.transaction.BowlineTableCreator;
+import io.bowline.spring.engine.transaction.SpringTransactionConnections;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** One of several databases: its outbox, and what the last check of it has found. Thread-safe. */
+public final class RoutedDatabase {
+  private static final Logger log = LoggerFactory.getLogger(RoutedDatabase.class);
+
+  /** A healthy database is checked after 8 to 16 s, at random, so that checks need few threads. */
+  private static final long MIN_CHECK_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(8);
+
+  private static final String NOT_YET_CHECKED_MESSAGE = "it has not answered yet";
+
+  private final String name;
+  private final DataSource pool;
+  private final BowlineTableCreator tables;
+  private final Optional<DatabaseOutbox> outbox;
+  private final Set<String> existingTables = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean checking = new AtomicBoolean();
+  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private volatile long nextCheckNanos = System.nanoTime();
+  private volatile @Nullable DatabaseAddress address;
+  private volatile Optional<String> lastCheckFailure = Optional.of(NOT_YET_CHECKED_MESSAGE);
+  private volatile Optional<String> missingTablesProblem = Optional.empty();
+
+  RoutedDatabase(
+      String name,
+      DataSource pool,
+      BowlineTableCreator tables,
+      Optional<DatabaseOutbox.Factory> outboxes) {
+    this.name = StoredNameCheck.requireValid("a database", name);
+    this.pool = pool;
+    this.tables = tables;
+    this.outbox = outboxes.map(factory -> factory.create(name, pool, this::requireOutboxTables));
+  }
+
+  public String name() {
+    return name;
+  }
+
+  public DataSource pool() {
+    return pool;
+  }
+
+  /** The outbox in this database; empty if the service has none. */
+  public Optional<DatabaseOutbox> outbox() {
+    return outbox;
+  }
+
+  /** Why the last check of this database failed; empty if it can be used. */
+  Optional<String> lastCheckFailure() {
+    return lastCheckFailure;
+  }
+
+  boolean hasBeenChecked() {
+    return !lastCheckFailure.equals(Optional.of(NOT_YET_CHECKED_MESSAGE));
+  }
+
+  /** Whether the last check has found this database at the given address. */
+  boolean isAt(DatabaseAddress other) {
+    return other.equals(address);
+  }
+
+  /** The reasons for which this database is DEGRADED, apart from those of its relay. */
+  public List<String> problems() {
+    List<String> problems = new ArrayList<>();
+    lastCheckFailure.or(() -> missingTablesProblem).ifPresent(problems::add);
+    outbox.ifPresent(one -> problems.addAll(one.unservedTables().missingRelayWarnings()));
+    return problems;
+  }
+
+  private void requireOutboxTables() {
+    if (!existingTables.contains(RequiredTablesCheck.OUTBOX_TABLE)) {
+      throw new LateStart.NotYet("it waits for database " + name + " and its tables");
+    }
+  }
+
+  void requestCheck() {
+    nextCheckNanos = System.nanoTime();
+  }
+
+  /**
+   * Whether a check is due and none is running. The caller must then call {@link
+   * #checkConnectionAndTables}.
+   */
+  boolean tryBeginCheck() {
+    return System.nanoTime() - nextCheckNanos >= 0 && checking.compareAndSet(false, true);
+  }
+
+  /**
+   * Connects to the database, and creates or checks its tables. It may wait as long as the pool
+   * does.
+   *
+   * @param registerAddress throws if another database has the same address
+   */
+  void checkConnectionAndTables(
+      Set<String> requiredTables, Consumer<DatabaseAddress> registerAddress) {
+    nextCheckNanos =
+        System.nanoTime()
+            + Machine.REAL.random().nextLong(MIN_CHECK_PAUSE_NANOS, 2 * MIN_CHECK_PAUSE_NANOS);
+    try {
+      DatabaseAddress found = SpringTransactionConnections.identifyDatabase(pool);
+      if (address == null) {
+        tables.createIfConfigured(pool);
+      }
+      address = found;
+      registerAddress.accept(found);
+      recordMissingTables(requiredTables);
+      if (lastCheckFailure.isPresent()) {
+        log.info("Database {} answers: {}", name, found);
+      }
+      lastCheckFailure = Optional.empty();
+      outbox.ifPresent(one -> one.unservedTables().checkAndLogMissingRelays());
+    } catch (SQLException | RuntimeException thrown) {
+      lastCheckFailure = Optional.of(withoutUrlSecrets(String.valueOf(thrown.getMessage())));
+    } finally {
+      checking.set(false);
+    }
+    lastCheckFailure.or(() -> missingTablesProblem).ifPresent(this::warnAndRequestRecheck);
+  }
+
+  /**
+   * Removes the secrets of a JDBC URL from an error's text, since drivers and pools quote an
+   * address that they reject.
+   */
+  private static String withoutUrlSecrets(String text) {
+    int url = text.indexOf("jdbc:");
+    return url < 0 ? text : text.substring(0, url) + JdbcUrlRedactor.redactUrl(text.substring(url));
+  }
+
+  private void recordMissingTables(Set<String> requiredTables) {
+    List<String> unchecked =
+        requiredTables.stream().filter(table -> !existingTables.contains(table)).toList();
+    Map<String, String> missing = new MissingTableFinder(pool).findScriptsByMissingTable(unchecked);
+    unchecked.stream().filter(table -> !missing.containsKey(table)).forEach(existingTables::add);
+    missingTablesProblem =
+        missing.isEmpty()
+            ? Optional.empty()
+            : Optional.of(RequiredTablesCheck.describeMissing(missing));
+  }
+
+  private void warnAndRequestRecheck(String problem) {
+    requestCheck();
+    if (warningLimiter.allows("check")) {
+      log.warn(
+          "Database {} cannot be used, so its messages wait. Logged once a minute: {}",
+          name,
+          problem);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return "database " + name;
+  }
+}

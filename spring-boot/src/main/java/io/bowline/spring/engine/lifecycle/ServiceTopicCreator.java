@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.lifecycle;
+
+import io.bowline.Bowline;
+import io.bowline.audit.AuditMode;
+import io.bowline.audit.Audited;
+import io.bowline.spring.BowlineProperties;
+import io.bowline.spring.BowlineProperties.Topic;
+import io.bowline.transport.BrokerAdmin;
+import io.bowline.transport.Provisioning;
+import io.bowline.transport.Provisioning.Part.State;
+import io.bowline.transport.TopicSpec;
+import io.bowline.transport.TopicStorage;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates the topics of a service: those of {@code bowline.topics}, and then, as {@code
+ * bowline.create-topics} allows, what its listeners and events still lack. Thread-safe.
+ */
+public final class ServiceTopicCreator {
+  /**
+   * The logger has the name of the auto-configuration, which users' logging configurations refer
+   * to.
+   */
+  private static final Logger log =
+      LoggerFactory.getLogger("io.bowline.spring.BowlineAutoConfiguration");
+
+  private final BowlineProperties settings;
+  private final TopicProperties properties;
+  private final boolean brokerIsInMemory;
+  private final boolean usesExistingRabbitQueues;
+  private final Set<String> listenerTopics = ConcurrentHashMap.newKeySet();
+  private final Set<String> deadLetterTopics = ConcurrentHashMap.newKeySet();
+  private final Set<TopicRequirement> topicsNeededByCode = new CopyOnWriteArraySet<>();
+  private final Set<TopicRequirement> createdTopicUses = ConcurrentHashMap.newKeySet();
+
+  /** A lock for each broker, so that one that is away does not delay another. */
+  private final Map<String, Object> locksByBroker = new ConcurrentHashMap<>();
+
+  public ServiceTopicCreator(
+      BowlineProperties settings,
+      TopicProperties properties,
+      boolean brokerIsInMemory,
+      boolean usesExistingRabbitQueues) {
+    this.settings = settings;
+    this.properties = properties;
+    this.brokerIsInMemory = brokerIsInMemory;
+    this.usesExistingRabbitQueues = usesExistingRabbitQueues;
+    settings
+        .topics()
+        .forEach(
+            topic -> Optional.ofNullable(topic.deadLetters()).ifPresent(deadLetterTopics::add));
+  }
+
+  public boolean isBrokerInMemory() {
+    return brokerIsInMemory;
+  }
+
+  /** Whether the address or the properties give groups existing queues of RabbitMQ. */
+  public boolean usesExistingRabbitQueues() {
+    return usesExistingRabbitQueues;
+  }
+
+  boolean createsTopicsOnAnyBroker() {
+    return properties.createTopics() == TopicProperties.CreateTopics.ALWAYS;
+  }
+
+  private boolean createsTopicsNamedInCode() {
+    return createsTopicsOnAnyBroker()
+        || (brokerIsInMemory && properties.createTopics() == TopicProperties.CreateTopics.EMBEDDED);
+  }
+
+  private Stream<Topic> configuredEntriesOf(String topic) {
+    return settings.topics().stream().filter(one -> topic.equals(one.name()));
+  }
+
+  boolean isGroupConfigured(String topic, String group) {
+    return configuredEntriesOf(topic).anyMatch(one -> one.groups().contains(group));
+  }
+
+  public Optional<String> configuredDeadLetterTopic(String topic) {
+    return configuredEntriesOf(topic).findFirst().map(Topic::deadLetters);
+  }
+
+  public boolean isDeadLetterTopic(String topic) {
+    return deadLetterTopics.contains(topic);
+  }
+
+  /**
+   * Records the topics and the dead-letter topic of a listener, whether or not the service creates
+   * them.
+   */
+  public void recordListenerTopics(List<String> topics, Optional<String> deadLetterTopic) {
+    listenerTopics.addAll(topics);
+    deadLetterTopic.ifPresent(deadLetterTopics::add);
+  }
+
+  /**
+   * Registers a topic that a listener or an event needs; returns false if that use is known
+   * already, or the service does not create such topics.
+   */
+  public boolean registerForCreation(TopicRequirement use) {
+    return createsTopicsNamedInCode() && topicsNeededByCode.add(use);
+  }
+
+  /** Adds the topic of an event, as {@link #registerForCreation}. */
+  boolean addEventTopic(String topic) {
+    return configuredEntriesOf(topic).findAny().isEmpty()
+        && usesOf(topic).findAny().isEmpty()
+        && registerForCreation(TopicRequirement.ofEvent(topic));
+  }
+
+  void removeEventTopic(String topic) {
+    topicsNeededByCode.remove(TopicRequirement.ofEvent(topic));
+  }
+
+  /**
+   * Adds the topics of the declared events, after those of the listeners. One that a listener reads
+   * is left to it, since it may be on another broker.
+   *
+   * @throws IllegalArgumentException if dead letters have a retention, and no listener names their
+   *     topic
+   */
+  public void addEventTopicsAndValidate(Set<String> eventTopics) {
+    eventTopics.stream()
+        .filter(topic -> !listenerTopics.contains(topic))
+        .forEach(this::addEventTopic);
+    for (TopicProperties.Storage topic : properties.topics()) {
+      if (createsTopicsNamedInCode()
+          && topic.deadLetterRetention() != null
+          && configuredDeadLetterTopic(topic.name()).isEmpty()
+          && usesOf(topic.name()).allMatch(use -> use.spec().deadLetters().isEmpty())) {
+        throw new IllegalArgumentException(
+            "Topic %s has a dead-letter-retention in bowline.topics, but no dead-letter topic: set deadLetters on its listener, or dead-letters in that entry"
+                .formatted(topic.name()));
+      }
+    }
+  }
+
+  private Stream<TopicRequirement> usesOf(String topic) {
+    return topicsNeededByCode.stream()
+        .filter(use -> use.brokerBeanName().isEmpty() && use.spec().topic().equals(topic));
+  }
+
+  /** Creates and audits the topics of {@code bowline.topics}. */
+  public void createAndAuditConfiguredTopics(Bowline broker) {
+    List<Audited> audited = new ArrayList<>();
+    for (Topic topic : settings.topics()) {
+      TopicSpec spec = withListenerGroups(topic);
+      if (properties.acceptsAnyLaneCount(topic.name())) {
+        spec = spec.lanes(broker.admin().plan(spec).lanes());
+      }
+      boolean withDeadLetters = spec.deadLetters().isPresent() || !createsTopicsNamedInCode();
+      Provisioning found =
+          broker.admin().ensure(spec, properties.storage(topic.name(), withDeadLetters));
+      if (!found.isAsAsked()) {
+        log.warn(
+            "Topic {} is not as bowline.topics says, and was not changed:\n{}",
+            topic.name(),
+            found);
+      }
+      Audited one = Audited.topic(topic.name()).groups(spec.groups().toArray(String[]::new));
+      audited.add(spec.deadLetters().map(one::deadLetters).orElse(one));
+    }
+    if (settings.audit() != AuditMode.OFF) {
+      broker.audit(settings.audit(), audited);
+    }
+  }
+
+  /**
+   * Adds the listeners' groups to a configured topic, so that on RabbitMQ its replica count applies
+   * to their queues too.
+   */
+  private TopicSpec withListenerGroups(Topic topic) {
+    Optional<String> dead = Optional.ofNullable(topic.deadLetters());
+    Stream<String> listening =
+        usesOf(topic.name())
+            .filter(this::addsGroupToExistingTopic)
+            .map(TopicRequirement::spec)
+            .filter(spec -> dead.isEmpty() || dead.equals(spec.deadLetters()))
+            .flatMap(spec -> spec.groups().stream());
+    return new TopicSpec(
+        topic.name(),
+        topic.lanes(),
+        Stream.concat(topic.groups().stream(), listening).distinct().toList(),
+        dead);
+  }
+
+  private boolean addsGroupToExistingTopic(TopicRequirement use) {
+    return createsTopicsOnAnyBroker() && !use.mayChooseStartPosition();
+  }
+
+  /** The bean names of the brokers on which topics or groups may still have to be created. */
+  List<String> brokersWithUncreatedTopics() {
+    return uncreatedTopicUses().map(TopicRequirement::brokerBeanName).distinct().toList();
+  }
+
+  /**
+   * The topics that listeners and events need and that were not created yet. Dead-letter topics
+   * come last, since they get their settings from the topic that feeds them.
+   */
+  private Stream<TopicRequirement> uncreatedTopicUses() {
+    return topicsNeededByCode.stream()
+        .filter(use -> !createdTopicUses.contains(use))
+        .sorted(Comparator.comparing(use -> isDeadLetterTopic(use.spec().topic())));
+  }
+
+  /**
+   * Creates what listeners and events lack on a broker; after a failure, the next call continues.
+   */
+  void createPendingTopics(String brokerBeanName, Bowline broker) {
+    synchronized (locksByBroker.computeIfAbsent(brokerBeanName, any -> new Object())) {
+      Map<String, List<TopicRequirement>> byTopic =
+          uncreatedTopicUses()
+              .filter(one -> one.brokerBeanName().equals(brokerBeanName))
+              .collect(
+                  Collectors.groupingBy(
+                      one -> one.spec().topic(), LinkedHashMap::new, Collectors.toList()));
+      for (List<TopicRequirement> ofTopic : byTopic.values()) {
+        createTopic(broker.admin(), ofTopic);
+        createdTopicUses.addAll(ofTopic);
+      }
+    }
+  }
+
+  /**
+   * Creates a topic together with all its groups, so that none is late, and then its dead letters.
+   */
+  private void createTopic(BrokerAdmin admin, List<TopicRequirement> usesOfTopic) {
+    TopicRequirement first = usesOfTopic.get(0);
+    String topic = first.spec().topic();
+    Provisioning found = admin.plan(TopicSpec.of(topic).lanes(first.spec().lanes()));
+    boolean isNew = !found.parts(State.MISSING).isEmpty();
+    Map<Optional<String>, Set<String>> groupsByDeadLetters = new LinkedHashMap<>();
+    for (TopicRequirement use : usesOfTopic) {
+      for (Optional<String> dead : List.of(Optional.<String>empty(), use.spec().deadLetters())) {
+        groupsByDeadLetters
+            .computeIfAbsent(dead, any -> new TreeSet<>())
+            .addAll(isNew || addsGroupToExistingTopic(use) ? use.spec().groups() : List.of());
+      }
+    }
+    groupsByDeadLetters.forEach(
+        (dead, groups) ->
+            createMissing(
+                admin,
+                new TopicSpec(topic, found.lanes(), List.copyOf(groups), dead),
+                first.brokerBeanName().isEmpty()
+                    ? properties.storage(topic, dead.isPresent())
+                    : TopicStorage.defaults()));
+  }
+
+  private static void createMissing(BrokerAdmin admin, TopicSpec spec, TopicStorage storage) {
+    // Unlike a plan, ensure waits until every lane of an existing topic is online.
+    if (!admin.plan(spec).parts(State.MISSING).isEmpty()) {
+      Provisioning result = admin.ensure(spec, storage);
+      log.info(
+          "Topic {} is set up for the groups {} (bowline.create-topics)",
+          spec.deadLetters().orElse(spec.topic()),
+          spec.groups());
+      if (!result.isAsAsked()) {
+        log.warn(
+            "Topic {} is not as Bowline would create it, and was not changed:\n{}",
+            spec.topic(),
+            result);
+      }
+    }
+  }
+}

@@ -1,0 +1,314 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.Bowline;
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.HandlerInterceptor;
+import io.bowline.consumer.ReliableConsumer;
+import io.bowline.engine.LateStart;
+import io.bowline.engine.ParallelTasks;
+import io.bowline.engine.SharedConcurrency;
+import io.bowline.jdbc.JdbcVersionGuard;
+import io.bowline.retrystore.RetryStore;
+import io.bowline.spring.BowlineListener;
+import io.bowline.spring.ConsumerCustomizer;
+import io.bowline.spring.engine.lifecycle.ApplicationBrokerRegistry;
+import io.bowline.spring.engine.lifecycle.RequiredTablesCheck;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.core.env.Environment;
+
+/** Starts the consumers of listeners. */
+public record ListenerConsumerStarter(
+    ApplicationBrokerRegistry brokers,
+    ObjectProvider<ListenerInboxFactory> inboxFactories,
+    ObjectProvider<RetryStore> retryStores,
+    ObjectProvider<ListenerStoreProvider> gapAndAttemptStores,
+    ObjectProvider<RequiredTablesCheck> tables,
+    ObjectProvider<ConsumerCustomizer> customizers,
+    ObjectProvider<HandlerInterceptor> interceptors,
+    Environment environment,
+    ListenerTopicOverlapCheck topicOverlapCheck) {
+
+  /** The most topics of one pattern. */
+  private static final int MAX_TOPICS_PER_PATTERN = 100;
+
+  /** Checks new listeners, before any of them starts. */
+  public void validateAndRegister(List<Listener> listeners) {
+    listeners.forEach(one -> requireGapAndAttemptStores(one.settings()));
+    listeners.forEach(this::registerTopicsRejectingOverlap);
+    if (!listeners.isEmpty()) {
+      new ListenerTopicRegistrar(
+              brokers.topics(),
+              customizers.stream().findAny().isPresent(),
+              interceptors.stream().findAny().isPresent())
+          .registerAndValidate(listeners);
+    }
+    listeners.stream()
+        .filter(one -> one.settings().sharesTransactions())
+        .forEach(this::requireCanShareTransactions);
+    List<Listener> withInbox = listeners.stream().filter(one -> one.settings().hasInbox()).toList();
+    if (!withInbox.isEmpty()) {
+      requireInboxFactory(withInbox.get(0)).validateAndRegister(withInbox);
+    }
+    listeners.stream()
+        .filter(one -> one.settings().retryStore().isUsed())
+        .forEach(this::requireUsableRetryStore);
+    listeners.stream()
+        .filter(one -> !one.settings().tags().passesAll() || one.filter().isPresent())
+        .flatMap(one -> one.methods().stream())
+        .forEach(ListenerConsumerStarter::requireNoVersionGuard);
+    listeners.stream()
+        .map(Listener::settings)
+        .filter(ListenerSettings::hasStartPosition)
+        .map(ListenerSettings::annotationValues)
+        .filter(
+            one ->
+                one.topics().names().stream()
+                    .anyMatch(topic -> brokers.mayStartGroupAtOldest(topic, one.group())))
+        .forEach(IgnoredPropertyWarnings::warnOfIgnoredStartPosition);
+  }
+
+  private void registerTopicsRejectingOverlap(Listener listener) {
+    ListenerSettings.AnnotationValues declared = listener.settings().annotationValues();
+    for (String topic : declared.topics().names()) {
+      topicOverlapCheck.registerRejectingOverlap(listener, topic);
+      if (declared.topics().queueOf(topic).isPresent()
+          && brokers.createsRabbitQueuesFor(topic, declared.group())) {
+        throw listener
+            .methods()
+            .get(0)
+            .declarationError(
+                "it names its queue, and bowline.topics gives group %s of %s further queues without a consumer: remove the group there, and delete those queues once they are empty"
+                    .formatted(declared.group(), topic));
+      }
+    }
+  }
+
+  private void requireGapAndAttemptStores(ListenerSettings listener) {
+    if (listener.storesGaps() || listener.storesAttempts()) {
+      String what =
+          "The gap-store or attempt-store of listener " + listener.annotationValues().id();
+      ListenerStoreProvider available = gapAndAttemptStores.getIfAvailable();
+      if (available == null) {
+        throw new IllegalStateException(
+            what
+                + " needs spring-jdbc and one DataSource. Set another store in a"
+                + " ConsumerCustomizer");
+      }
+      available.requireAvailable(what, listener.storesAttempts());
+    }
+  }
+
+  private void requireCanShareTransactions(Listener listener) {
+    if (listener.takesBatches()) {
+      throw listener.transactionSharingError(
+          "it takes a List, whose size batch sets. Take one message");
+    }
+    if (!listener.settings().hasInbox()) {
+      throw listener.transactionSharingError(
+          "it has no inbox, whose transaction that is. Set inbox = true");
+    }
+    if (!requireInboxFactory(listener).canShareTransactions()) {
+      throw listener.transactionSharingError(
+          "its inbox is in MongoDB, or has the application's own bean of type ManagedTransactions."
+              + " Use a DataSource with Spring's transaction manager");
+    }
+  }
+
+  private static void requireNoVersionGuard(ListenerMethod filteredMethod) {
+    if (filteredMethod.beanDependsOn(JdbcVersionGuard.class)) {
+      throw filteredMethod.declarationError(
+          "it has tags or a filter, but its bean has a version guard, which also awaits the"
+              + " versions that are left out. Check Received.tag() or the value in the guard's"
+              + " handler instead, or move the guard to another bean");
+    }
+  }
+
+  private void requireUsableRetryStore(Listener listener) {
+    ListenerSettings settings = listener.settings();
+    ListenerRetryStoreSettings use = settings.retryStore();
+    // A customizer may change the back-off; the builder then checks the result.
+    if (customizers.stream().findAny().isEmpty()) {
+      use.requireKeysCanEnterStore(settings.longestBackoff(), settings.parksKeys());
+    }
+    for (ListenerMethod method : listener.methods()) {
+      if (method.beanDependsOn(JdbcVersionGuard.class)) {
+        throw method.declarationError(
+            "%s gives it a retry store, but its bean has a version guard, which awaits messages that the store would queue behind the waiting one. Use inbox = true instead, move the guard to another bean, or %s"
+                .formatted(use.enablingProperty(), use.describeHowToDisable()));
+      }
+    }
+    if (retryStores.getIfAvailable() == null) {
+      throw new IllegalStateException(
+          "%s gives %s a retry store, which needs spring-jdbc and one DataSource, or a bean of type RetryStore, such as an InMemoryRetryStore in tests. MongoDB has no retry store"
+              .formatted(use.enablingProperty(), listener));
+    }
+  }
+
+  /** Starts a listener: at once, or later if the broker is unreachable. */
+  public LateStart<RunningListener> start(Listener listener) {
+    if (!brokers.hasBroker()) {
+      throw new IllegalStateException(
+          listener + " has @BowlineListener, and there is no broker: set bowline.address");
+    }
+    ListenerInboxFactory opener =
+        listener.settings().hasInbox() ? requireInboxFactory(listener) : null;
+    List<String> needed = requiredTablesOf(listener.settings(), opener);
+    tables.ifAvailable(required -> required.add(needed));
+    return brokers.startNowOrWhenReachable(
+        "consumer of " + listener,
+        () -> {
+          tables.ifAvailable(required -> required.throwIfStillMissing(needed));
+          return startListener(listener, opener);
+        });
+  }
+
+  /**
+   * The tables that a listener needs for its inbox, gap store and attempt store. The retry store
+   * checks its tables itself.
+   */
+  private static List<String> requiredTablesOf(
+      ListenerSettings listener, @Nullable ListenerInboxFactory inboxFactory) {
+    List<String> needed = new ArrayList<>();
+    if (inboxFactory != null) {
+      needed.addAll(inboxFactory.requiredTables());
+    }
+    if (listener.storesGaps()) {
+      needed.add("bowline_gap_lane");
+    }
+    if (listener.storesAttempts()) {
+      needed.add("bowline_attempt");
+    }
+    return needed;
+  }
+
+  /** Stops these listeners at the end of the application, within the time that they have. */
+  public void stop(List<ListenerLifecycle> listeners) {
+    listeners.stream()
+        .map(run -> closeTimeoutOf(run.listener))
+        .max(Comparator.naturalOrder())
+        .ifPresent(
+            longest ->
+                brokers
+                    .shutdownTime()
+                    .stopListeners(
+                        longest,
+                        () -> ParallelTasks.closeConcurrently(listeners, ListenerLifecycle::stop)));
+  }
+
+  private Duration closeTimeoutOf(Listener listener) {
+    return listener.settings().closeTimeout(brokers.shutdownTime().listenerDrainTimeout());
+  }
+
+  private ListenerInboxFactory requireInboxFactory(Listener listener) {
+    ListenerInboxFactory opener = inboxFactories.getIfAvailable();
+    if (opener == null) {
+      throw new IllegalStateException(
+          listener
+              + " has an inbox, which needs spring-jdbc, one DataSource and one"
+              + " PlatformTransactionManager; or bowline-store-mongodb and a"
+              + " @Bean method whose return type is MongoTransactionManager");
+    }
+    return opener;
+  }
+
+  private RunningListener startListener(
+      Listener listener, @Nullable ListenerInboxFactory inboxFactory) {
+    ListenerSettings settings = listener.settings();
+    ListenerSettings.AnnotationValues declared = settings.annotationValues();
+    Bowline broker = brokers.connectAndCreateTopics(declared.brokerBeanName());
+    if (!declared.topics().queues().isEmpty()) {
+      brokers.runSpringAmqpDeclarations();
+    }
+    Optional<Integer> concurrency =
+        inboxFactory == null ? settings.concurrency() : inboxFactory.concurrency(settings);
+    ListenerInboxFactory.Inbox inbox = inboxFactory == null ? null : inboxFactory.open(listener);
+    boolean inboxLimitsCalls = inbox != null && inbox.limitsConcurrency();
+    Optional<SharedConcurrency> shared =
+        concurrency
+            .filter(any -> declared.topics().mayHaveSeveralTopics() && !inboxLimitsCalls)
+            .map(calls -> new SharedConcurrency(calls, System::nanoTime));
+
+    RunningListener.TopicConsumerFactory topics =
+        new RunningListener.TopicConsumerFactory() {
+          @Override
+          public List<String> listTopics() {
+            return declared.topics().isPattern()
+                ? listMatchingTopics(broker, listener)
+                : declared.topics().names();
+          }
+
+          @Override
+          public ReliableConsumer startConsumer(String topic, boolean isNew) {
+            topicOverlapCheck.registerRejectingOverlap(listener, topic);
+            declared
+                .topics()
+                .queueOf(topic)
+                .ifPresent(queue -> broker.admin().useQueue(topic, declared.group(), queue));
+            ConsumerBuilder builder = broker.consumer(topic, declared.group());
+            settings.applyTo(builder, isNew);
+            concurrency.ifPresent(builder::concurrency);
+            shared.ifPresent(builder::concurrencySharedBy);
+            applyStoresAndCustomizers(builder, listener);
+            return inbox == null
+                ? startWithoutInbox(builder, listener)
+                : inbox.startConsumer(builder);
+          }
+        };
+    return RunningListener.start(listener, topics, inbox, closeTimeoutOf(listener));
+  }
+
+  private static List<String> listMatchingTopics(Bowline broker, Listener listener) {
+    String pattern = listener.settings().annotationValues().topics().pattern();
+    String deadLetters = listener.settings().deadLetters().orElse("");
+    List<String> found =
+        broker.admin().topics().stream()
+            .filter(Pattern.compile(pattern).asMatchPredicate())
+            .filter(topic -> !topic.equals(deadLetters))
+            .toList();
+    if (found.size() > MAX_TOPICS_PER_PATTERN) {
+      throw listener
+          .methods()
+          .get(0)
+          .declarationError(
+              "its topicPattern %s matches %d topics, and each needs a consumer: narrow it to %d"
+                  .formatted(pattern, found.size(), MAX_TOPICS_PER_PATTERN));
+    }
+    return found;
+  }
+
+  private void applyStoresAndCustomizers(ConsumerBuilder builder, Listener listener) {
+    Boolean virtual = environment.getProperty("spring.threads.virtual.enabled", Boolean.class);
+    if (virtual != null) {
+      // As in Spring Boot, virtual threads are used only from Java 21 on.
+      builder.virtualThreads(virtual && Runtime.version().feature() >= 21);
+    }
+    listener.filter().ifPresent(builder::filter);
+    gapAndAttemptStores.ifAvailable(
+        all ->
+            all.applyTo(
+                builder, listener.settings().storesGaps(), listener.settings().storesAttempts()));
+    if (listener.settings().retryStore().isUsed()) {
+      listener.settings().retryStore().applyTo(builder, retryStores.getObject());
+    }
+    BowlineListener annotation = listener.methods().get(0).annotation();
+    interceptors.orderedStream().forEach(builder::intercept);
+    customizers.orderedStream().forEach(one -> one.customize(builder, annotation));
+  }
+
+  private static ReliableConsumer startWithoutInbox(ConsumerBuilder builder, Listener listener) {
+    if (listener.takesBatches()) {
+      return listener.startBatchConsumer(builder, messages -> listener.handle(messages, null));
+    }
+    return listener.isAsynchronous()
+        ? builder.startAsync(message -> listener.handleAsync(List.of(message), null))
+        : builder.start(message -> listener.handle(List.of(message), null));
+  }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.ConsumerBuilder;
+import io.bowline.consumer.ReliableConsumer;
+import java.util.List;
+import java.util.Optional;
+
+/** Opens the inboxes of listeners, in the service's database. */
+public interface ListenerInboxFactory {
+  /** The open inbox of one listener. */
+  interface Inbox {
+    /** Starts a consumer that calls the listener in the transactions of this inbox. */
+    ReliableConsumer startConsumer(ConsumerBuilder builder);
+
+    /**
+     * Whether this inbox itself limits the listener's concurrent calls across all of its topics.
+     */
+    default boolean limitsConcurrency() {
+      return false;
+    }
+
+    /** Ends the inbox's background work. */
+    void close();
+  }
+
+  /**
+   * Validates and registers the listeners that have an inbox, before any of them starts.
+   *
+   * @throws IllegalStateException if the inbox of one cannot work as it is declared
+   */
+  void validateAndRegister(List<Listener> listeners);
+
+  /** The concurrency of a listener with an inbox; empty for the consumer's default. */
+  default Optional<Integer> concurrency(ListenerSettings settings) {
+    return settings.concurrency();
+  }
+
+  /** Whether an inbox can call a listener of single messages several times in one transaction. */
+  default boolean canShareTransactions() {
+    return false;
+  }
+
+  /** The tables that a listener with an inbox waits for before it starts. */
+  default List<String> requiredTables() {
+    return List.of("bowline_inbox");
+  }
+
+  Inbox open(Listener listener);
+}

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.listener;
+
+import io.bowline.consumer.Unprocessable;
+import io.bowline.message.Codec;
+import io.bowline.message.Received;
+import io.bowline.message.engine.DeclaredEvent;
+import io.bowline.message.engine.EventFieldMapping;
+import io.bowline.spring.ValueCodecs;
+import io.bowline.spring.engine.codec.EventClassRegistry;
+import io.bowline.spring.engine.codec.KafkaSerializerCodecs;
+import io.bowline.spring.engine.codec.TextConvertingCodecs;
+import io.bowline.spring.engine.ported.JsonStringUnquoter;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.AnnotatedParameterizedType;
+import java.lang.reflect.AnnotatedType;
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.core.MethodParameter;
+import org.springframework.core.ResolvableType;
+import org.springframework.messaging.Message;
+import org.springframework.validation.BeanPropertyBindingResult;
+import org.springframework.validation.Errors;
+import org.springframework.validation.FieldError;
+import org.springframework.validation.ObjectError;
+import org.springframework.validation.SmartValidator;
+import org.springframework.validation.Validator;
+import org.springframework.validation.annotation.ValidationAnnotationUtils;
+
+/** Reads the values of messages for a parameter: decodes them, and validates them if it says so. */
+public record ListenerValueDecoderFactory(
+    ObjectProvider<ValueCodecs> codecs,
+    ObjectProvider<Validator> validators,
+    boolean ported,
+    EventClassRegistry events) {
+  /** The headers of a message, as a listener gets them. */
+  Map<String, String> headers(Received message) {
+    return ported ? JsonStringUnquoter.unquoteHeaders(message.headers()) : message.headers();
+  }
+
+  /**
+   * The reader for a parameter; it throws {@link Unprocessable} for a value that is not valid.
+   *
+   * @throws IllegalStateException if the application has nothing to decode or to validate it
+   */
+  Function<Received, Object> createValidatingDecoder(
+      ListenerMethod method, MethodParameter parameter, Type type) {
+    Function<Received, Object> decoder = createDecoder(method, type);
+    List<Annotation> annotations = new ArrayList<>(List.of(parameter.getParameterAnnotations()));
+    addElementAnnotations(parameter.getParameter().getAnnotatedType(), annotations);
+    for (Annotation annotation : annotations) {
+      Object[] groups = ValidationAnnotationUtils.determineValidationHints(annotation);
+      if (groups != null) {
+        Validator validator = requireValidator(method, ResolvableType.forType(type).toClass());
+        return message -> requireValid(message, decoder.apply(message), validator, groups);
+      }
+    }
+    return decoder;
+  }
+
+  /**
+   * Adds the annotations of the value in a {@code List<@Valid T>} or a {@code Message<@Valid T>}.
+   */
+  private static void addElementAnnotations(AnnotatedType type, List<Annotation> annotations) {
+    Class<?> raw = ResolvableType.forType(type.getType()).toClass();
+    if ((raw == List.class || raw == Message.class)
+        && type instanceof AnnotatedParameterizedType generic) {
+      AnnotatedType element = generic.getAnnotatedActualTypeArguments()[0];
+      annotations.addAll(List.of(element.getAnnotations()));
+      addElementAnnotations(element, annotations);
+    }
+  }
+
+  Function<Received, Object> createDecoder(ListenerMethod method, Type type) {
+    if (type == String.class && !(codecs.getIfUnique() instanceof TextConvertingCodecs)) {
+      return Received::text;
+    }
+    if (type == byte[].class) {
+      return Received::body;
+    }
+    ValueCodecs values = codecs.getIfAvailable();
+    if (values == null) {
+      throw method.declarationError(
+          "its value is neither String nor byte[], and there is nothing to read it: add Jackson, or"
+              + " a bean of type ValueCodecs");
+    }
+    if (values instanceof KafkaSerializerCodecs serializers && !serializers.hasDeserializer()) {
+      throw method.declarationError(
+          "there is nothing to read its value: set bowline.values.deserializer");
+    }
+    Class<?> declared = ResolvableType.forType(type).toClass();
+    events.register(declared);
+    // Fails on an unset placeholder.
+    DeclaredEvent.allInHierarchy(declared).forEach(events::resolveTopic);
+    DeclaredEvent.rejectAmbiguousGenericType(type);
+    Codec<?> codec = values.of(type);
+    Map<String, Codec<?>> subclasses = new HashMap<>();
+    classesByTypeName(declared)
+        .forEach(
+            (name, subclass) -> {
+              if (subclass != declared) {
+                subclasses.put(name, values.of(subclass));
+              }
+            });
+    Function<Received, Object> decoder =
+        subclasses.isEmpty()
+            ? message -> message.body(codec)
+            : message -> message.body(subclasses.getOrDefault(message.type().orElse(""), codec));
+    if (DeclaredEvent.allInHierarchy(declared).findAny().isEmpty()) {
+      return decoder;
+    }
+    return message -> {
+      events.requireTypeNameMatchesClass(message, declared);
+      Object event = decoder.apply(message);
+      // Any codec may leave out the key, or return null or an empty event for a tombstone.
+      if (event != null && message.type().isEmpty()) {
+        DeclaredEvent.requireKey(
+            message,
+            event,
+            key -> message.body().length > 0 && EventFieldMapping.areOtherFieldsUnset(event, key));
+      }
+      return event;
+    };
+  }
+
+  /**
+   * A class and, if it is sealed, its subclasses: each by the type names that it declares, or else
+   * by its full and its simple name.
+   */
+  static Map<String, Class<?>> classesByTypeName(Class<?> type) {
+    Optional<DeclaredEvent> declared = DeclaredEvent.of(type);
+    if (declared.isPresent()) {
+      return declared.get().classesByTypeName();
+    }
+    Map<String, Class<?>> classes = new LinkedHashMap<>();
+    classes.put(type.getName(), type);
+    classes.put(type.getSimpleName(), type);
+    if (type.isSealed() && !type.isEnum()) {
+      for (Class<?> subclass : type.getPermittedSubclasses()) {
+        classes.putAll(classesByTypeName(subclass));
+      }
+    }
+    return classes;
+  }
+
+  private Validator requireValidator(ListenerMethod method, Class<?> type) {
+    Validator validator = validators.getIfUnique();
+    if (validator == null || !validator.supports(type)) {
+      throw method.declarationError(
+          "it has @Valid or @Validated, and there is no single or primary bean of Spring's type Validator for %s: add spring-boot-starter-validation"
+              .formatted(type.getName()));
+    }
+    return validator;
+  }
+
+  private static Object requireValid(
+      Received message, Object value, Validator validator, Object[] validationGroups) {
+    Errors errors = new BeanPropertyBindingResult(value, "value");
+    if (validator instanceof SmartValidator smart) {
+      smart.validate(value, errors, validationGroups);
+    } else {
+      validator.validate(value, errors);
+    }
+    if (errors.hasErrors()) {
+      throw new Unprocessable(
+          "Message %s of %s is no valid %s: %s"
+              .formatted(
+                  message.id(),
+                  message.topic(),
+                  value.getClass().getName(),
+                  errors.getAllErrors().stream()
+                      .map(ListenerValueDecoderFactory::describeViolation)
+                      .sorted()
+                      .toList()));
+    }
+    return value;
+  }
+
+  /**
+   * Describes a violation without the value, and without the constraint's message, which may quote
+   * it.
+   */
+  private static String describeViolation(ObjectError error) {
+    String where = error instanceof FieldError field ? field.getField() : "the value";
+    return where.replaceAll("\\[[^]]*[^]0-9][^]]*]", "[…]") + " violates " + error.getCode();
+  }
+}

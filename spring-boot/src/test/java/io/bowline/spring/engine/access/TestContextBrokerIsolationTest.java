@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.access;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import io.bowline.Bowline;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.producer.ReliableProducer;
+import io.bowline.spring.Billing;
+import io.bowline.spring.BowlineAutoConfiguration;
+import io.bowline.spring.BowlineJdbcAutoConfiguration;
+import io.bowline.spring.BrokerAwayTest;
+import io.bowline.testkit.memory.InMemoryBroker;
+import java.util.List;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.test.context.ContextConfiguration;
+import org.springframework.test.context.TestContext;
+import org.springframework.test.context.TestContextManager;
+import org.springframework.test.context.TestPropertySource;
+
+/** Contexts with the same in-memory address. */
+final class TestContextBrokerIsolationTest {
+  private static final String NAME = "of-cached-contexts";
+
+  @ImportAutoConfiguration(BowlineAutoConfiguration.class)
+  static class Service {}
+
+  @ContextConfiguration(classes = Service.class)
+  @TestPropertySource(
+      properties = {"bowline.address=memory://" + NAME, "bowline.topics[0].name=orders"})
+  static class First {}
+
+  @TestPropertySource(properties = "another=context")
+  static class Second extends First {}
+
+  @ImportAutoConfiguration({BowlineAutoConfiguration.class, BowlineJdbcAutoConfiguration.class})
+  static class WithOutbox {
+    @Bean
+    DataSource database() {
+      return new DriverManagerDataSource("jdbc:h2:mem:" + NAME + ";DB_CLOSE_DELAY=-1");
+    }
+
+    @Bean
+    JdbcTransactionManager transactions(DataSource database) {
+      return new JdbcTransactionManager(database);
+    }
+  }
+
+  @ContextConfiguration(classes = WithOutbox.class)
+  @TestPropertySource(
+      properties = {
+        "spring.application.name=shop",
+        "bowline.address=memory://with-outbox",
+        "bowline.outbox.name=shop"
+      })
+  static class FirstWithOutbox {}
+
+  @TestPropertySource(properties = "bowline.address=memory://with-another-outbox")
+  static class SecondWithOutbox extends FirstWithOutbox {}
+
+  private static String outboxOf(TestContext test) {
+    return test.getApplicationContext().getBean(JdbcOutbox.class).name();
+  }
+
+  @Test
+  void aCachedContextKeepsItsOutboxToItselfUntilItIsClosed() {
+    TestContext first = new TestContextManager(FirstWithOutbox.class).getTestContext();
+    TestContext second = new TestContextManager(SecondWithOutbox.class).getTestContext();
+    try {
+      assertEquals("shop", outboxOf(first));
+      assertNotEquals("shop", outboxOf(second));
+      first.markApplicationContextDirty(null);
+      assertEquals("shop", outboxOf(first));
+    } finally {
+      first.markApplicationContextDirty(null);
+      second.markApplicationContextDirty(null);
+    }
+  }
+
+  private static int storedAfterASend(TestContext test) {
+    Bowline bowline = test.getApplicationContext().getBean(Bowline.class);
+    try (ReliableProducer producer = bowline.producer("test").open()) {
+      producer.send(Billing.order("one")).join();
+    }
+    return InMemoryBroker.named(NAME).stored(Billing.TOPIC).size();
+  }
+
+  @Test
+  void aCachedContextKeepsItsBrokerToItselfUntilItIsClosed() {
+    TestContext first = new TestContextManager(First.class).getTestContext();
+    TestContext second = new TestContextManager(Second.class).getTestContext();
+    try {
+      assertEquals(1, storedAfterASend(first));
+      assertEquals(1, storedAfterASend(second));
+      first.markApplicationContextDirty(null);
+      assertEquals(2, storedAfterASend(first));
+    } finally {
+      first.markApplicationContextDirty(null);
+      second.markApplicationContextDirty(null);
+    }
+  }
+
+  @Test
+  void contextsThatATestStartsItselfShareIt() {
+    Billing receiving = new Billing(BrokerAwayTest.Worker.class);
+    Billing sending = new Billing().with("bowline.address=" + receiving.broker.address());
+    receiving.run(
+        one -> {
+          sending.run(other -> sending.send(Billing.order("one")));
+          assertEquals(List.of("one"), receiving.handle());
+        });
+  }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.deferred;
+
+import io.bowline.engine.LogSafeText;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.jdbc.engine.outbox.OutboxRowInserter;
+import io.bowline.jdbc.engine.outbox.OutboxTables;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.PurgeScheduler;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.OutboxCodec;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Recovers abandoned appends. An append that is deferred until the commit leaves a placeholder row,
+ * its mark. This task appends the messages of such rows that other code has committed, as a stored
+ * procedure can, and whose transaction then failed or died. Such a row is the only copy of a
+ * message whose change may be stored. Thread-safe.
+ */
+public final class AbandonedAppendRecovery implements PurgeScheduler.PurgeTask {
+  private static final Logger log = LoggerFactory.getLogger("io.bowline.jdbc.JdbcOutbox");
+
+  /**
+   * How long the placeholder row of a deferred append is left to its own transaction before it
+   * counts as abandoned: 10 s.
+   */
+  private static final Duration MIN_AGE_TO_COUNT_AS_ABANDONED = Duration.ofSeconds(10);
+
+  private static final Duration SEARCH_INTERVAL = Duration.ofSeconds(2);
+
+  private static final String SELECT_OLDEST_ABANDONED_APPENDS =
+      "select id, message from bowline_outbox where outbox = ? and lane = ?"
+          + " and appended_at < %s - ? order by outbox, lane, id";
+
+  private final JdbcTransactionRunner transactions;
+  private final String outboxName;
+  private final @Nullable String keySequenceSource;
+  private final OncePerMinute warningLimiter = new OncePerMinute();
+  private volatile boolean searchRequested;
+
+  private record PlaceholderRow(long rowId, Message message) {}
+
+  /**
+   * Creates the search for placeholder rows that deferred appends have left behind in an outbox.
+   *
+   * @param keySequenceSource the source of the outbox's key sequences; null without them
+   */
+  public AbandonedAppendRecovery(
+      JdbcTransactionRunner transactions, String outboxName, @Nullable String keySequenceSource) {
+    this.transactions = transactions;
+    this.outboxName = outboxName;
+    this.keySequenceSource = keySequenceSource;
+  }
+
+  /** Runs the requested searches in the background, until the result is closed. */
+  public PurgeScheduler startSearches() {
+    return new PurgeScheduler()
+        .addTask(OutboxTables.PENDING_MESSAGES.name(), this)
+        .scheduleEvery(SEARCH_INTERVAL);
+  }
+
+  /**
+   * Requests the recovery of messages whose placeholder rows were committed but never appended.
+   * Called only when a count of the outbox has found rows, so that an empty outbox costs no further
+   * query.
+   */
+  public void requestSearch() {
+    JdbcTransactionRunner.DatabaseInfo kind = transactions.cachedDatabaseInfo();
+    searchRequested = kind != null && !kind.dialect().supportsTransactionLocalSettings();
+  }
+
+  @Override
+  public PurgeScheduler.StepResult runStep() {
+    if (!searchRequested) {
+      return PurgeScheduler.StepResult.DONE;
+    }
+    searchRequested = false; // after a failure, the next count requests a search again
+    searchRequested =
+        transactions.run(
+            "Recovering appends of outbox " + outboxName, this::recoverOldestAbandonedAppend);
+    return new PurgeScheduler.StepResult(0, searchRequested, Duration.ZERO);
+  }
+
+  /**
+   * Appends the message of the oldest placeholder row that a deferred append has left behind. Each
+   * transaction takes one message, and so locks only one counter.
+   */
+  private boolean recoverOldestAbandonedAppend(Transaction transaction) throws SQLException {
+    List<PlaceholderRow> oldest =
+        transaction.queryWithLimit(
+            SELECT_OLDEST_ABANDONED_APPENDS.formatted(transaction.dialect().nowMillisSql()),
+            row -> new PlaceholderRow(row.getLong(1), OutboxCodec.decode(row.getBytes(2))),
+            outboxName,
+            OutboxTables.DEFERRED_APPENDS_LANE,
+            MIN_AGE_TO_COUNT_AS_ABANDONED.toMillis(),
+            1);
+    for (PlaceholderRow mark : oldest) {
+      if (transaction.update(
+              AppendRollbackDetector.PlaceholderRowDetector.DELETE_DEFERRED_APPEND_ROW, mark.rowId)
+          > 0) {
+        new OutboxRowInserter(transaction, outboxName)
+            .append(List.of(mark.message), keySequenceSource);
+        logRecovery(mark.message);
+      }
+    }
+    return !oldest.isEmpty();
+  }
+
+  private void logRecovery(Message message) {
+    if (warningLimiter.allows(outboxName)) {
+      log.warn(
+          "Message {} for topic {} in outbox {} is sent late: a procedure, DDL or a COMMIT"
+              + " statement committed it, and its transaction has not completed. Changes that JPA"
+              + " had not flushed by then may be missing. Leave the commit to the transaction"
+              + " manager. Logged at most once a minute",
+          LogSafeText.escape(message.id().orElseThrow()),
+          message.topic(),
+          outboxName);
+    }
+  }
+}

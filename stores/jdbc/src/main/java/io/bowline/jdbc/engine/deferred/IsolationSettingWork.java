@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.deferred;
+
+import java.sql.Connection;
+
+/**
+ * Work of a transaction manager that can set the isolation level itself, in the round trip of its
+ * first statement.
+ */
+public interface IsolationSettingWork {
+  /**
+   * Works in a transaction that has no isolation level yet.
+   *
+   * @param setIsolationLevelSql the statement that sets it, which must precede all others
+   */
+  void in(Connection connection, String setIsolationLevelSql) throws Exception;
+}

@@ -1,0 +1,359 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.durable;
+
+import io.bowline.engine.Threads;
+import io.bowline.jdbc.JdbcStoreException;
+import io.bowline.jdbc.engine.sql.LockWaitTimeout;
+import java.io.PrintWriter;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.Driver;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.sql.Statement;
+import java.util.Properties;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.logging.Logger;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An H2 database in a file that only this process has open. One connection keeps it open. H2 is
+ * loaded by the name of its driver, so that it is an optional dependency. Thread-safe.
+ *
+ * <p>H2 uses an asynchronous file channel here: any other channel is closed, for all threads, when
+ * a writing thread is interrupted.
+ *
+ * <p>Only one thread at a time has a connection: if H2 is killed while several transactions write,
+ * it may keep half of one.
+ */
+public final class H2FileDataSource implements DataSource, AutoCloseable {
+  public static final String DRIVER_CLASS_NAME = "org.h2.Driver";
+
+  private static final String RECOMMENDED_H2_ARTIFACT = "com.h2database:h2 2.4.240";
+
+  /**
+   * The H2 options that keep the file small. Each commit appends all pages that it has changed, so
+   * pages are small and compressed. A message outside its row would cost further pages, also each
+   * time that it is read. A connection keeps such copies until their timeout.
+   */
+  private static final String TUNING_OPTIONS =
+      ";PAGE_SIZE=1024;COMPRESS=TRUE;MAX_LENGTH_INPLACE_LOB=4096;QUERY_CACHE_SIZE=64"
+          + ";LOB_TIMEOUT=1000";
+
+  /** H2's error code for a file that another process has open. */
+  private static final int FILE_IN_USE_CODE = 90_020;
+
+  /** The files that this process has open: H2 would share them between two databases. */
+  private static final Set<Path> OPEN_FILES = ConcurrentHashMap.newKeySet();
+
+  private final Driver driver;
+  private final Path path;
+  private final String url;
+  private final Object stateLock = new Object();
+  private final ReentrantLock exclusiveConnectionLock = new ReentrantLock(true);
+  private Connection keepOpenConnection;
+  private boolean closed;
+
+  /** The last connection, kept for its parsed statements; null while it is in use. */
+  private @Nullable Connection idleConnection;
+
+  /**
+   * Opens the file, or creates it.
+   *
+   * @param path without the ending {@code .mv.db}, which H2 adds
+   * @throws IllegalStateException if H2 is missing or has version 2.5, or this process has the file
+   *     open
+   * @throws IllegalArgumentException if the path has a semicolon
+   * @throws JdbcStoreException if it cannot be opened
+   */
+  public H2FileDataSource(Path path, String driverName) {
+    this.path = path.toAbsolutePath().normalize();
+    this.driver = loadDriver(driverName);
+    refuseVersionThatLosesCommits();
+    if (this.path.toString().contains(";")) {
+      throw new IllegalArgumentException(
+          "H2 takes no path with a semicolon, but it was " + this.path);
+    }
+    this.url = "jdbc:h2:async:" + this.path;
+    if (!OPEN_FILES.add(this.path)) {
+      throw new IllegalStateException(
+          "The file " + this.path + ".mv.db is open in this process already: share that producer");
+    }
+    try {
+      this.keepOpenConnection = openOrExplainFailure(this::checkForDamageAndOpen);
+    } catch (RuntimeException failure) {
+      OPEN_FILES.remove(this.path);
+      throw failure;
+    }
+  }
+
+  private static Driver loadDriver(String name) {
+    try {
+      Class<? extends Driver> found = Class.forName(name).asSubclass(Driver.class);
+      return found.getDeclaredConstructor().newInstance();
+    } catch (ReflectiveOperationException absent) {
+      throw new IllegalStateException(
+          "A durable producer keeps its messages in a file of H2, whose driver "
+              + name
+              + " is not on the class path: add "
+              + RECOMMENDED_H2_ARTIFACT,
+          absent);
+    }
+  }
+
+  /**
+   * Refuses H2 2.5: once that version reuses space in its file, it may not find its last commit
+   * after a kill.
+   */
+  private void refuseVersionThatLosesCommits() {
+    if (driver.getMajorVersion() == 2 && driver.getMinorVersion() == 5) {
+      throw new IllegalStateException(
+          "The file "
+              + path
+              + ".mv.db was not opened, because H2 2.5 can lose the last messages of a durable"
+              + " producer if its process is killed. Use "
+              + RECOMMENDED_H2_ARTIFACT
+              + ", which reads the files of 2.5. If Spring Boot sets the version, change its"
+              + " property h2.version");
+    }
+  }
+
+  /** Opens or closes the file on a separate thread, because H2 fails in an interrupted one. */
+  private static <T> T runUninterruptibly(Callable<T> work) throws SQLException {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Threads.start(
+        "bowline-durable-file",
+        () -> {
+          try {
+            result.complete(work.call());
+          } catch (Exception | Error failure) {
+            result.completeExceptionally(failure);
+          }
+        });
+    try {
+      return result.join();
+    } catch (CompletionException failure) {
+      if (failure.getCause() instanceof SQLException sql) {
+        throw sql;
+      }
+      throw new IllegalStateException("H2 failed", failure.getCause());
+    }
+  }
+
+  private Connection openOrExplainFailure(Callable<Connection> opening) {
+    try {
+      return runUninterruptibly(opening);
+    } catch (SQLException failure) {
+      if (FileDamageDetector.isCausedByDamage(failure)) {
+        throw FileDamageDetector.damagedFileError(path, failure);
+      }
+      throw new JdbcStoreException(
+          "The file "
+              + path
+              + ".mv.db cannot be opened: "
+              + (failure.getErrorCode() == FILE_IN_USE_CODE
+                  ? "another process has it open. Each instance of a service needs its own file"
+                  : "see that its folder can be written and the disk has room; H2 says: "
+                      + failure.getMessage()),
+          failure,
+          false);
+    }
+  }
+
+  private Connection checkForDamageAndOpen() throws SQLException {
+    FileDamageDetector.checkBeforeOpening(
+        Path.of(path + ".mv.db"),
+        () -> connectTo(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0;ACCESS_MODE_DATA=r"));
+    return open();
+  }
+
+  private Connection open() throws SQLException {
+    Connection connection =
+        connectTo(url + ";DB_CLOSE_ON_EXIT=FALSE;TRACE_LEVEL_FILE=0" + TUNING_OPTIONS);
+    try (Statement statement = connection.createStatement()) {
+      statement.execute("set write_delay 0");
+      statement.execute("set db_close_delay 0"); // a tool may have stored another in the file
+      return connection;
+    } catch (SQLException failure) {
+      connection.close();
+      throw failure;
+    }
+  }
+
+  private Connection connectTo(String jdbcUrl) throws SQLException {
+    Properties user = new Properties();
+    user.setProperty("user", "sa");
+    user.setProperty("password", "");
+    Connection connection = driver.connect(jdbcUrl, user);
+    if (connection == null) {
+      throw new SQLException("The driver does not know " + url);
+    }
+    return connection;
+  }
+
+  /** Returns a connection once no other thread has one. The same thread closes it. */
+  @Override
+  public Connection getConnection() throws SQLException {
+    exclusiveConnectionLock.lock();
+    boolean given = false;
+    try {
+      Connection connection = withReleaseOnClose(reuseOrConnect());
+      given = true;
+      return connection;
+    } finally {
+      if (!given) {
+        exclusiveConnectionLock.unlock();
+      }
+    }
+  }
+
+  private Connection reuseOrConnect() throws SQLException {
+    synchronized (stateLock) {
+      if (closed) {
+        throw new SQLException("The file " + path + ".mv.db was closed", "08003");
+      }
+      if (keepOpenConnection.isClosed()) {
+        idleConnection = null;
+        keepOpenConnection =
+            openOrExplainFailure(this::open); // H2 closes a file that it could not write
+      }
+      Connection kept = idleConnection;
+      idleConnection = null;
+      return kept == null || kept.isClosed()
+          ? connectTo(url + ";LOCK_TIMEOUT=" + LockWaitTimeout.DEFAULT.toMillis())
+          : kept;
+    }
+  }
+
+  private void releaseConnection(Connection connection) throws SQLException {
+    try {
+      synchronized (stateLock) {
+        if (!closed
+            && idleConnection == null
+            && !connection.isClosed()
+            && connection.getAutoCommit()) {
+          idleConnection = connection;
+        } else {
+          connection.close();
+        }
+      }
+    } finally {
+      exclusiveConnectionLock.unlock();
+    }
+  }
+
+  /** Wraps a connection, so that closing it lets the next thread have one. */
+  private Connection withReleaseOnClose(Connection connection) {
+    AtomicBoolean open = new AtomicBoolean(true);
+    InvocationHandler calls =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("close")) {
+            if (open.getAndSet(false)) {
+              releaseConnection(connection);
+            }
+            return null;
+          }
+          if (method.getName().equals("isClosed") && !open.get()) {
+            return true;
+          }
+          try {
+            return method.invoke(connection, arguments);
+          } catch (InvocationTargetException failure) {
+            throw failure.getCause();
+          }
+        };
+    return (Connection)
+        Proxy.newProxyInstance(
+            H2FileDataSource.class.getClassLoader(), new Class<?>[] {Connection.class}, calls);
+  }
+
+  /**
+   * Returns when everything that was committed is written.
+   *
+   * @param syncsToDisk whether to write to the disk itself, and not only to the operating system
+   */
+  void checkpoint(boolean syncsToDisk) throws SQLException {
+    try (Connection connection = getConnection();
+        Statement statement = connection.createStatement()) {
+      statement.execute(syncsToDisk ? "checkpoint sync" : "checkpoint");
+    }
+  }
+
+  Path path() {
+    return path;
+  }
+
+  @Override
+  public void close() {
+    synchronized (stateLock) {
+      closed = true;
+      OPEN_FILES.remove(path);
+      try {
+        runUninterruptibly(
+            () -> {
+              try {
+                if (idleConnection != null) {
+                  idleConnection.close();
+                }
+              } finally {
+                keepOpenConnection.close();
+              }
+              return true;
+            });
+      } catch (SQLException failure) {
+        throw new JdbcStoreException(
+            "Closing the file " + path + ".mv.db failed: " + failure.getMessage(), failure, false);
+      }
+    }
+  }
+
+  @Override
+  public Connection getConnection(String user, String password) throws SQLException {
+    throw new SQLFeatureNotSupportedException("The file has no other user");
+  }
+
+  @Override
+  public PrintWriter getLogWriter() throws SQLException {
+    throw new SQLFeatureNotSupportedException();
+  }
+
+  @Override
+  public void setLogWriter(PrintWriter out) throws SQLException {
+    throw new SQLFeatureNotSupportedException();
+  }
+
+  @Override
+  public void setLoginTimeout(int seconds) throws SQLException {
+    throw new SQLFeatureNotSupportedException();
+  }
+
+  @Override
+  public int getLoginTimeout() {
+    return 0;
+  }
+
+  @Override
+  public Logger getParentLogger() throws SQLFeatureNotSupportedException {
+    throw new SQLFeatureNotSupportedException();
+  }
+
+  @Override
+  public <T> T unwrap(Class<T> type) throws SQLException {
+    throw new SQLException("This is no " + type.getName());
+  }
+
+  @Override
+  public boolean isWrapperFor(Class<?> type) {
+    return false;
+  }
+}

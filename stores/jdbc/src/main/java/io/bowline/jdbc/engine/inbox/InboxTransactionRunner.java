@@ -1,0 +1,783 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.inbox;
+
+import io.bowline.consumer.Postponed;
+import io.bowline.engine.AtRisk;
+import io.bowline.engine.HandlerCallContext;
+import io.bowline.engine.InboxFailureAction;
+import io.bowline.engine.InboxFailureAction.TransactionPhase;
+import io.bowline.engine.RequiredStore;
+import io.bowline.engine.Threads;
+import io.bowline.jdbc.JakartaTransactions;
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.engine.deferred.IsolationSettingWork;
+import io.bowline.jdbc.engine.sql.BorrowedConnection;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.GuardedConnection;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner.DatabaseInfo;
+import io.bowline.jdbc.engine.sql.LockWaitTimeout;
+import io.bowline.jdbc.engine.sql.ManagedTransactionGuard;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
+import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck.NoRollbackEvidence;
+import io.bowline.jdbc.engine.sql.TransactionTimeouts;
+import io.bowline.jdbc.engine.sql.UnsafeDatabase;
+import io.bowline.machine.Machine;
+import io.bowline.message.Received;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLRecoverableException;
+import java.sql.SQLTimeoutException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Calls the handler in the transaction that records the message, by its id or by the number of its
+ * key. {@link InboxFailureAction} decides what happens after a failure. Thread-safe.
+ */
+public final class InboxTransactionRunner implements RequiredStore, AtRisk {
+  private static final Logger log = LoggerFactory.getLogger(InboxTransactionRunner.class);
+
+  /** How long a consumer's start waits for the check of the database: 5 s. */
+  private static final Duration START_CHECK_TIMEOUT = Duration.ofSeconds(5);
+
+  private final JdbcTransactionRunner transactions;
+  private final String descriptionInErrors;
+  private final Duration handlerTimeout;
+  private final TransactionTimeouts timeLimits;
+  private final @Nullable ManagedTransactions manager;
+  private final TransactionConflictTracker conflicts = new TransactionConflictTracker();
+  private final LongAdder duplicateCount = new LongAdder();
+
+  /** How many handlers are running inside their transactions. */
+  private final AtomicInteger runningHandlers = new AtomicInteger();
+
+  /** Records messages in the transaction of their effects. */
+  public interface MessageRecorder {
+    /**
+     * Records that these messages take effect.
+     *
+     * @return the messages that take effect now, in their order
+     */
+    List<Received> recordAndReturnNewMessages(Transaction transaction, List<Received> messages)
+        throws SQLException;
+
+    /**
+     * Returns a check that finds the record of these messages again, which shows that the
+     * transaction was not rolled back. The check is run only in doubt. Empty if there is no record:
+     * a rollback is then detected by other means, such as a savepoint.
+     *
+     * @param messages the new messages that were recorded: at least one
+     */
+    default Optional<NoRollbackEvidence> recordExistenceCheck(
+        Transaction transaction, List<Received> messages) {
+      return Optional.empty();
+    }
+  }
+
+  /** Processes messages that were not processed before. */
+  public interface NewMessageHandler {
+    void process(List<Received> newMessages, Connection connection) throws Exception;
+  }
+
+  private record ProcessingTask(
+      List<Received> messages, MessageRecorder messageRecorder, NewMessageHandler work) {}
+
+  /**
+   * One attempt that failed.
+   *
+   * @param databaseInfo where the database is, if that is known
+   * @param handlerTimedOut whether the handler had run for as long as the timeout
+   */
+  private record AttemptFailure(
+      TransactionPhase phase,
+      SqlFailureKind kind,
+      Throwable thrown,
+      @Nullable DatabaseInfo databaseInfo,
+      boolean handlerTimedOut) {
+    AttemptFailure(
+        TransactionPhase phase,
+        SqlFailureKind kind,
+        Throwable thrown,
+        @Nullable DatabaseInfo databaseInfo) {
+      this(phase, kind, thrown, databaseInfo, false);
+    }
+  }
+
+  /**
+   * @param transactions provides connections
+   * @param descriptionInErrors where messages are recorded, for error messages: {@code "The inbox
+   *     in table bowline_inbox"}
+   * @param manager begins and ends the transactions; null if this class does
+   */
+  public InboxTransactionRunner(
+      JdbcTransactionRunner transactions,
+      String descriptionInErrors,
+      Duration handlerTimeout,
+      @Nullable ManagedTransactions manager) {
+    this.transactions = transactions;
+    this.descriptionInErrors = descriptionInErrors;
+    this.manager = manager;
+    this.handlerTimeout = handlerTimeout;
+    this.timeLimits = TransactionTimeouts.ofHandler(handlerTimeout);
+  }
+
+  @Override
+  public String name() {
+    return "database";
+  }
+
+  @Override
+  public void probe() {
+    transactions.run("Asking for the time", Transaction::queryNowMillis);
+  }
+
+  @Override
+  public List<String> risks() {
+    return transactions.unsafeSettingWarnings();
+  }
+
+  /**
+   * Checks that the database is set up safely. If it does not answer in time, the first message's
+   * transaction repeats the check.
+   */
+  @Override
+  public void checkAtStart() {
+    if (transactions.cachedDatabaseInfo() != null && !(manager instanceof JakartaTransactions)) {
+      return;
+    }
+    UnsafeDatabase unsafe =
+        Threads.runCheckWithTimeout(
+                "bowline-database-check", START_CHECK_TIMEOUT, this::findUnsafeSetup)
+            .orElse(null);
+    if (unsafe != null) {
+      throw new IllegalStateException(
+          descriptionInErrors + " is not started. " + unsafe.getMessage(), unsafe);
+    }
+  }
+
+  private Optional<UnsafeDatabase> findUnsafeSetup() throws Exception {
+    try {
+      probe();
+      if (manager instanceof JakartaTransactions) {
+        manager.run(
+            timeLimits.networkTimeout(), connection -> {}); // refuses a pool that is not enlisted
+      }
+      return Optional.empty();
+    } catch (UnsafeDatabase unsafe) {
+      return Optional.of(unsafe);
+    }
+  }
+
+  /**
+   * Whether a database outage could explain why the consumer makes no progress. That is so only
+   * while no handler runs. Calls that only wait for a connection count as running for the consumer,
+   * but not here.
+   */
+  @Override
+  public boolean couldOutageExplainStall(StalledConsumerState standstill) {
+    return runningHandlers.get() == 0;
+  }
+
+  /** How many duplicates were received. */
+  public long duplicateCount() {
+    return duplicateCount.sum();
+  }
+
+  /**
+   * Processes those of the messages that were not processed before.
+   *
+   * @throws Postponed if the database is not available
+   * @throws Exception the handler's
+   */
+  public void processOnce(
+      List<Received> messages, MessageRecorder messageRecorder, NewMessageHandler work)
+      throws Exception {
+    ProcessingTask task = new ProcessingTask(messages, messageRecorder, work);
+    long begun = System.nanoTime();
+    for (int attempt = 1; ; attempt++) {
+      AttemptFailure failure = runAttempt(task);
+      if (failure == null) {
+        conflicts.recordSuccess(messages, attempt - 1, System.nanoTime());
+        return;
+      }
+      if (failure.handlerTimedOut && failure.kind == SqlFailureKind.BROKEN) {
+        failTimedOutCallUnlessRecorded(task, failure, attempt);
+        return;
+      }
+      Duration since = Duration.ofNanos(System.nanoTime() - begun);
+      if (isConflict(failure)) {
+        pauseBeforeRetryOrThrow(messages, failure, attempt, since);
+        continue;
+      }
+      switch (InboxFailureAction.of(failure.phase, failure.kind.toVerdictCause(), attempt, since)) {
+        case AGAIN ->
+            log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
+        case POSTPONE -> throw toPostponed(failure, attempt);
+        case THROW -> rethrow(failure.thrown);
+      }
+    }
+  }
+
+  /**
+   * Whether the handler's transaction has lost a conflict with another transaction, or did not get
+   * a lock.
+   */
+  private static boolean isConflict(AttemptFailure failure) {
+    return (failure.phase == TransactionPhase.HANDLER || failure.phase == TransactionPhase.COMMIT)
+        && (failure.kind == SqlFailureKind.LOST
+            || (failure.kind == SqlFailureKind.OTHER
+                && TransactionConflictTracker.isFrameworkConflict(failure.thrown)))
+        && !(failure.thrown instanceof TransactionIntegrityCheck.Ended)
+        && !TransactionConflictTracker.isOutcomeChosenByHandler(failure.thrown);
+  }
+
+  /** Pauses after a conflict, or throws if this call may not repeat its transaction. */
+  private void pauseBeforeRetryOrThrow(
+      List<Received> messages, AttemptFailure conflict, int attempt, Duration sinceFirstAttempt)
+      throws Exception {
+    long now = System.nanoTime();
+    if (TransactionConflictTracker.isConfiguredAsFatal(
+        conflict.thrown, conflict.kind == SqlFailureKind.LOST)) {
+      rethrow(conflict.thrown);
+    } else if (attempt < conflicts.maxTransactionAttempts(messages, now)
+        && sinceFirstAttempt.compareTo(InboxFailureAction.RETRY_WINDOW) < 0) {
+      log.debug("{} is repeated after conflict {}", messages, attempt, conflict.thrown);
+      Threads.pause(Machine.REAL, TransactionConflictTracker.randomBackOffAfter(attempt));
+    } else if (conflicts.tryPostpone(
+        messages, SqlFailureKind.findSqlException(conflict.thrown).isPresent(), now)) {
+      throw new Postponed(
+          ("%s: the handler keeps losing against other transactions, which uses no attempt for %d"
+                  + " s. If that is frequent, lock the contested rows first, or lower the"
+                  + " concurrency: %s")
+              .formatted(
+                  descriptionInErrors,
+                  TransactionConflictTracker.MAX_POSTPONEMENT.toSeconds(),
+                  conflict.thrown.getMessage()),
+          conflict.thrown);
+    } else {
+      rethrow(conflict.thrown);
+    }
+  }
+
+  private @Nullable AttemptFailure runAttempt(ProcessingTask task) {
+    return manager == null ? runOwnTransaction(task) : runManagedTransaction(manager, task);
+  }
+
+  /**
+   * Ends a handler call whose connection was closed after the timeout. A retry would be cut off
+   * too, so the call fails, unless the messages turn out to be recorded as processed or the
+   * database is unavailable.
+   */
+  private void failTimedOutCallUnlessRecorded(
+      ProcessingTask task, AttemptFailure timeoutFailure, int attempt) throws SQLTimeoutException {
+    SQLTimeoutException late =
+        new SQLTimeoutException(
+            ("%s: the handler of %s ran for longer than the timeout of %d ms, and its connection"
+                 + " was closed, so its changes were rolled back. Shorten the handler, or raise the"
+                 + " timeout")
+                .formatted(
+                    descriptionInErrors,
+                    describeMessages(task.messages),
+                    handlerTimeout.toMillis()),
+            timeoutFailure.thrown);
+    NewMessageHandler unrecorded =
+        (fresh, connection) -> {
+          throw late;
+        };
+    AttemptFailure check =
+        runAttempt(new ProcessingTask(task.messages, task.messageRecorder, unrecorded));
+    if (check == null) {
+      return;
+    }
+    // A statement that was cut off may still run in the server, and keep the record locked.
+    boolean locked =
+        timeoutFailure.phase == TransactionPhase.HANDLER
+            && check.phase == TransactionPhase.BEFORE
+            && (check.kind == SqlFailureKind.LOST || check.thrown instanceof SQLTimeoutException);
+    if (check.phase == TransactionPhase.HANDLER || locked) {
+      throw late;
+    }
+    throw toPostponed(check, attempt + 1);
+  }
+
+  private Postponed toPostponed(AttemptFailure failure, int attempt) {
+    String what =
+        switch (failure.phase) {
+          case CONNECT -> "the data source returned no connection";
+          case BEFORE -> "the message could not be recorded";
+          case HANDLER -> "the database failed during the handler";
+          case COMMIT -> "the commit failed, or its answer did not arrive";
+        };
+    String place =
+        failure.databaseInfo == null ? "the database" : failure.databaseInfo.redactedAddress();
+    return new Postponed(
+        "%s at %s: %s, attempt %d of at most %d: %s"
+            .formatted(
+                descriptionInErrors,
+                place,
+                what,
+                attempt,
+                InboxFailureAction.MAX_ATTEMPTS,
+                failure.thrown.getMessage() + SqlFailureKind.adviceFor(failure.thrown)),
+        failure.thrown);
+  }
+
+  private static void rethrow(Throwable thrown) throws Exception {
+    if (thrown instanceof Error error) {
+      throw error;
+    }
+    throw (Exception) thrown;
+  }
+
+  private @Nullable AttemptFailure runOwnTransaction(ProcessingTask task) {
+    Connection connection;
+    try {
+      connection = transactions.openConnection();
+    } catch (SQLException | RuntimeException failure) {
+      return new AttemptFailure(
+          TransactionPhase.CONNECT,
+          SqlFailureKind.BROKEN,
+          failure,
+          transactions.cachedDatabaseInfo());
+    }
+    BorrowedConnection borrowed;
+    try {
+      borrowed = transactions.beginOn(connection, timeLimits);
+    } catch (SQLException | RuntimeException failure) {
+      return classifyFailure(TransactionPhase.BEFORE, failure, transactions.cachedDatabaseInfo());
+    }
+    DatabaseInfo kind = Objects.requireNonNull(transactions.cachedDatabaseInfo());
+    try {
+      AttemptFailure failure =
+          recordHandleAndCommit(connection, borrowed.transaction(), kind, task);
+      if (failure != null) {
+        transactions.rollBackAfterFailure(borrowed, failure.thrown);
+      }
+      return failure;
+    } catch (Throwable unexpected) {
+      transactions.rollBackAfterFailure(borrowed, unexpected);
+      throw unexpected;
+    } finally {
+      borrowed.restoreAndClose();
+    }
+  }
+
+  private @Nullable AttemptFailure recordHandleAndCommit(
+      Connection connection,
+      Transaction transaction,
+      DatabaseInfo databaseInfo,
+      ProcessingTask task) {
+    List<Received> fresh;
+    try {
+      fresh = recordMessages(transaction, task);
+    } catch (SQLException | RuntimeException failure) {
+      return classifyFailure(TransactionPhase.BEFORE, failure, databaseInfo);
+    }
+    int skipped = task.messages.size() - fresh.size();
+    if (fresh.isEmpty()) {
+      HandlerCallContext.recordHandlerSkipped();
+      return commit(connection, databaseInfo, skipped);
+    }
+    HandlerInvocation call =
+        new HandlerInvocation(connection, databaseInfo, fresh, task, NoRollbackEvidence.NONE);
+    AttemptFailure failure = call.callHandler();
+    failure = failure == null ? call.verifyTransaction() : failure;
+    failure = failure == null ? commit(connection, databaseInfo, skipped) : failure;
+    return failure == null ? null : call.withTimedOutFlag(failure);
+  }
+
+  private @Nullable AttemptFailure commit(
+      Connection connection, DatabaseInfo databaseInfo, int skippedDuplicates) {
+    try {
+      connection.commit();
+    } catch (SQLException uncertain) {
+      SqlFailureKind meaning =
+          SqlFailureKind.classifyCommitFailure(databaseInfo.dialect(), uncertain);
+      return new AttemptFailure(TransactionPhase.COMMIT, meaning, uncertain, databaseInfo);
+    }
+    duplicateCount.add(skippedDuplicates);
+    return null;
+  }
+
+  /** Records the messages. That waits for another transaction that has recorded one of them. */
+  private static List<Received> recordMessages(Transaction transaction, ProcessingTask task)
+      throws SQLException {
+    long begun = System.nanoTime();
+    try {
+      transaction.requireDurableCommit(); // the message is acknowledged after this commit
+      List<Received> fresh =
+          task.messageRecorder.recordAndReturnNewMessages(transaction, task.messages);
+      // Recording the messages may have needed no statement.
+      transaction.flushDeferredStatements();
+      return fresh;
+    } catch (SQLException failure) {
+      if (!LockWaitTimeout.isTimeout(
+          transaction.dialect(), failure, begun, JdbcTransactionRunner.STATEMENT_TIMEOUT_SECONDS)) {
+        throw failure;
+      }
+      throw new SQLTimeoutException(
+          ("recording %s did not end within %d s, probably because another open transaction is"
+                  + " processing the same message or key. The database says: %s")
+              .formatted(
+                  describeMessages(task.messages),
+                  JdbcTransactionRunner.STATEMENT_TIMEOUT_SECONDS,
+                  failure.getMessage()),
+          failure.getSQLState(),
+          failure.getErrorCode(),
+          failure);
+    }
+  }
+
+  private static String describeMessages(List<Received> messages) {
+    return RowKey.summarizeNames(
+        messages.stream()
+            .map(one -> "message " + one.id() + one.key().map(key -> " of key " + key).orElse(""))
+            .toList());
+  }
+
+  private @Nullable AttemptFailure runManagedTransaction(
+      ManagedTransactions transactionManager, ProcessingTask task) {
+    ManagedAttempt work = new ManagedAttempt(transactionManager, task);
+    try {
+      ManagedTransactionGuard.runInTransaction(
+          transactionManager, timeLimits.networkTimeout(), work);
+      if (!transactionManager.isConformant()) {
+        work.requireCommitted();
+      }
+      duplicateCount.add((long) task.messages.size() - work.newMessages.size());
+      if (work.newMessages.isEmpty()) {
+        HandlerCallContext.recordHandlerSkipped();
+      }
+      return null;
+    } catch (Throwable thrown) { // the manager may throw whatever a handler throws
+      AttemptFailure failure = work.classifyThrown(thrown);
+      return work.handlerCall == null ? failure : work.handlerCall.withTimedOutFlag(failure);
+    }
+  }
+
+  /** One attempt in a transaction of a manager. For one thread. */
+  private final class ManagedAttempt implements ManagedTransactions.Work, IsolationSettingWork {
+    private final ManagedTransactions transactionManager;
+    private final ProcessingTask task;
+    private TransactionPhase phase = TransactionPhase.CONNECT;
+    private List<Received> newMessages = List.of();
+    private @Nullable HandlerInvocation handlerCall;
+    private @Nullable AttemptFailure failure;
+
+    ManagedAttempt(ManagedTransactions transactionManager, ProcessingTask task) {
+      this.transactionManager = transactionManager;
+      this.task = task;
+    }
+
+    @Override
+    public void in(Connection connection, String setIsolationLevelSql) throws Exception {
+      // The kind of database is unknown at first. Detecting it runs a query, after which the
+      // database refuses to set an isolation level.
+      DatabaseInfo kind = transactions.cachedDatabaseInfo();
+      if (kind != null && kind.dialect().canSendIsolationLevelWithQuery(connection)) {
+        recordAndHandle(connection, List.of(setIsolationLevelSql));
+      } else {
+        Dialect.execute(connection, setIsolationLevelSql);
+        in(connection);
+      }
+    }
+
+    @Override
+    public void in(Connection connection) throws Exception {
+      recordAndHandle(connection, List.of());
+    }
+
+    private void recordAndHandle(Connection connection, List<String> setupStatements)
+        throws Exception {
+      phase = TransactionPhase.BEFORE;
+      failure = null; // the manager may repeat its work
+      DatabaseInfo kind = transactions.detectDatabaseInfo(connection);
+      Transaction transaction =
+          Transaction.joinManaged(
+              connection, kind.dialect(), setupStatements, timeLimits.idleTimeout());
+      try {
+        NoRollbackEvidence flag = transaction.raiseTransactionAliveFlag();
+        newMessages = recordMessages(transaction, task);
+        if (newMessages.isEmpty()) {
+          phase = TransactionPhase.COMMIT;
+          return;
+        }
+        phase = TransactionPhase.HANDLER;
+        HandlerInvocation begun = new HandlerInvocation(connection, kind, newMessages, task, flag);
+        handlerCall = begun;
+        throwIfFailed(begun.callHandler());
+        transactionManager.beforeCommit(connection, same -> verifyBeforeCommit(begun));
+      } catch (Throwable thrown) {
+        if (!transactionManager.isConformant()) {
+          rollBack(connection);
+        }
+        transactions.discardConnectionIfServerReadOnly(
+            transactionManager, connection, kind.dialect(), thrown);
+        throw thrown;
+      } finally {
+        transactionManager.afterCompletion(transaction::restoreSessionSettingsOrAbort);
+      }
+    }
+
+    /**
+     * Rolls back, because the retry of a failed message would be skipped if the manager committed
+     * its record. Uses SQL, since a managed connection may refuse {@code rollback()}.
+     */
+    private static void rollBack(Connection connection) {
+      try (Statement statement = connection.createStatement()) {
+        statement.execute("rollback");
+      } catch (SQLException | RuntimeException refused) {
+        log.debug("The rollback is left to the transaction manager", refused);
+      }
+    }
+
+    /**
+     * Checks that the messages were committed. A manager may roll back silently if the transaction
+     * was marked for rollback.
+     */
+    void requireCommitted() throws Exception {
+      throwIfFailed(failure);
+      if (newMessages.isEmpty()) {
+        return;
+      }
+      phase = TransactionPhase.COMMIT;
+      ManagedTransactionGuard.runInTransaction(
+          transactionManager, timeLimits.networkTimeout(), this::requireMessagesRecorded);
+    }
+
+    private void requireMessagesRecorded(Connection connection) throws SQLException {
+      Transaction transaction =
+          new Transaction(connection, transactions.detectDialectAndCheckTables(connection));
+      Optional<NoRollbackEvidence> row =
+          task.messageRecorder.recordExistenceCheck(transaction, newMessages);
+      if (row.isPresent() && !row.get().exists()) {
+        throw new IllegalStateException(
+            ("%s returned normally, but has not committed the changes of %s. The handler may have"
+                    + " caught an exception that marked the transaction for rollback%s")
+                .formatted(
+                    ManagedTransactionGuard.describeManager(transactionManager),
+                    describeMessages(newMessages),
+                    ManagedTransactionGuard.FAULTY_MANAGER_ADVICE));
+      }
+    }
+
+    /**
+     * Checks that the transaction is intact, and enters the commit phase. Whatever the manager runs
+     * earlier, such as callbacks, counts as part of the handler.
+     */
+    private void verifyBeforeCommit(HandlerInvocation finishedCall) throws Exception {
+      throwIfFailed(finishedCall.verifyTransaction());
+      phase = TransactionPhase.COMMIT;
+    }
+
+    private void throwIfFailed(@Nullable AttemptFailure detectedFailure) throws Exception {
+      if (detectedFailure != null) {
+        failure = detectedFailure;
+        rethrow(detectedFailure.thrown);
+      }
+    }
+
+    /**
+     * Classifies an exception that the transaction manager threw, by the phase of the attempt and
+     * the kind of SQL failure.
+     */
+    AttemptFailure classifyThrown(Throwable thrown) {
+      DatabaseInfo kind = transactions.cachedDatabaseInfo();
+      if (failure != null) {
+        return failure;
+      }
+      if (phase == TransactionPhase.CONNECT) {
+        return new AttemptFailure(phase, SqlFailureKind.BROKEN, thrown, kind);
+      }
+      SQLException sql = SqlFailureKind.findSqlException(thrown).orElse(null);
+      return phase == TransactionPhase.COMMIT && kind != null && sql != null
+          ? new AttemptFailure(
+              phase, SqlFailureKind.classifyCommitFailure(kind.dialect(), sql), thrown, kind)
+          : classifyFailure(phase, thrown, kind);
+    }
+  }
+
+  /** One call of the handler. Its methods return null unless the attempt has failed. */
+  private final class HandlerInvocation {
+    private final Connection connection;
+    private final DatabaseInfo databaseInfo;
+    private final List<Received> newMessages;
+    private final NewMessageHandler work;
+    private final boolean hasMessageRecordRow;
+    private final TransactionIntegrityCheck transactionCheck;
+    private final GuardedConnection guardedConnection;
+    private final long startNanos = System.nanoTime();
+
+    /** How long the handler ran; null while it runs, or callbacks of a manager do. */
+    private @Nullable Duration handlerDuration;
+
+    /**
+     * @param transactionAliveFlag shows without a round trip that the transaction goes on; if it
+     *     does not, the record of the messages is read
+     */
+    HandlerInvocation(
+        Connection connection,
+        DatabaseInfo databaseInfo,
+        List<Received> newMessages,
+        ProcessingTask task,
+        NoRollbackEvidence transactionAliveFlag) {
+      Dialect dialect = databaseInfo.dialect();
+      Optional<NoRollbackEvidence> row =
+          task.messageRecorder.recordExistenceCheck(
+              new Transaction(connection, dialect), newMessages);
+      this.connection = connection;
+      this.databaseInfo = databaseInfo;
+      this.newMessages = newMessages;
+      this.work = task.work;
+      this.hasMessageRecordRow = row.isPresent();
+      this.transactionCheck =
+          row.map(
+                  evidence ->
+                      TransactionIntegrityCheck.withRowEvidence(
+                          connection, dialect, transactionAliveFlag.or(evidence)))
+              .orElseGet(
+                  () ->
+                      TransactionIntegrityCheck.withMarkEvidence(
+                          connection, dialect, "bowline_inbox"));
+      this.guardedConnection =
+          GuardedConnection.forHandler(connection, dialect, transactionCheck, manager != null);
+    }
+
+    @Nullable AttemptFailure callHandler() {
+      runningHandlers.incrementAndGet();
+      try {
+        if (manager != null) {
+          transactionCheck.beforeUnobservedAccess();
+        }
+        work.process(newMessages, guardedConnection.connectionProxy());
+        if (manager != null) {
+          transactionCheck
+              .verifyNotAborted(); // the manager may refuse the commit without saying why
+        }
+        return null;
+      } catch (Throwable thrown) {
+        // Nothing may be committed, whatever the handler has thrown.
+        handlerDuration = elapsed();
+        return classifyHandlerException(thrown);
+      } finally {
+        runningHandlers.decrementAndGet();
+        guardedConnection.invalidate();
+      }
+    }
+
+    private Duration elapsed() {
+      return Duration.ofNanos(System.nanoTime() - startNanos);
+    }
+
+    /**
+     * Returns a copy of the failure that says whether the handler had run for as long as its
+     * timeout.
+     */
+    AttemptFailure withTimedOutFlag(AttemptFailure failure) {
+      boolean overdue =
+          (handlerDuration == null ? elapsed() : handlerDuration).compareTo(handlerTimeout) >= 0;
+      return new AttemptFailure(
+          failure.phase, failure.kind, failure.thrown, failure.databaseInfo, overdue);
+    }
+
+    /**
+     * Classifies an exception that the handler threw. An SQL exception of another database says
+     * nothing about the inbox's transaction. With a transaction manager it is unknown which
+     * database threw it, so it is attributed to the inbox's database.
+     */
+    private AttemptFailure classifyHandlerException(Throwable thrown) {
+      SQLException fatal = transactionCheck.fatalFailure();
+      if (fatal != null) {
+        return new AttemptFailure(
+            TransactionPhase.HANDLER,
+            SqlFailureKind.classify(databaseInfo.dialect(), fatal),
+            thrown,
+            databaseInfo);
+      }
+      boolean ours =
+          manager != null
+              || SqlFailureKind.findSqlException(thrown)
+                  .filter(guardedConnection::isLastFailure)
+                  .isPresent();
+      AttemptFailure failure =
+          ours
+              ? classifyFailure(TransactionPhase.HANDLER, thrown, databaseInfo)
+              : new AttemptFailure(
+                  TransactionPhase.HANDLER, SqlFailureKind.OTHER, thrown, databaseInfo);
+      // An SQL state shows that the database has answered. A pool may close an intact
+      // connection after such an error.
+      boolean answered =
+          ours
+              && SqlFailureKind.findSqlException(thrown).map(SQLException::getSQLState).isPresent();
+      return failure.kind == SqlFailureKind.OTHER && !answered && isConnectionBroken()
+          ? new AttemptFailure(
+              TransactionPhase.HANDLER,
+              SqlFailureKind.BROKEN,
+              brokenConnectionError(thrown),
+              databaseInfo)
+          : failure;
+    }
+
+    /**
+     * Asks the database whether the connection is broken, because a framework can hide a broken
+     * connection from the handler: Hibernate 7 then finds no row by its id.
+     */
+    private boolean isConnectionBroken() {
+      try {
+        return !connection.isValid(JdbcTransactionRunner.STATEMENT_TIMEOUT_SECONDS);
+      } catch (SQLException | RuntimeException refused) {
+        return false; // a manager may refuse all calls in a transaction that it will roll back
+      }
+    }
+
+    /**
+     * Creates the error for a broken connection. The handler's exception is attached as suppressed,
+     * not as the cause, so that it cannot count as fatal.
+     */
+    private static SQLException brokenConnectionError(Throwable thrown) {
+      SQLException broken =
+          new SQLRecoverableException(
+              "The connection to the database broke, and the handler then threw " + thrown);
+      broken.addSuppressed(thrown);
+      return broken;
+    }
+
+    @Nullable AttemptFailure verifyTransaction() {
+      handlerDuration = elapsed();
+      try {
+        transactionCheck.verifyIntact();
+        return null;
+      } catch (TransactionIntegrityCheck.Ended ended) {
+        // The transaction may have ended by a commit, which a retry would not notice without a
+        // row for the message.
+        SqlFailureKind meaning = hasMessageRecordRow ? SqlFailureKind.LOST : SqlFailureKind.OTHER;
+        return new AttemptFailure(TransactionPhase.HANDLER, meaning, ended, databaseInfo);
+      } catch (SQLException | RuntimeException failure) {
+        return classifyFailure(TransactionPhase.HANDLER, failure, databaseInfo);
+      }
+    }
+  }
+
+  private static AttemptFailure classifyFailure(
+      TransactionPhase phase, Throwable failure, @Nullable DatabaseInfo databaseInfo) {
+    SqlFailureKind meaning =
+        databaseInfo == null
+            ? SqlFailureKind.OTHER
+            : SqlFailureKind.findSqlException(failure)
+                .map(sql -> SqlFailureKind.classify(databaseInfo.dialect(), sql))
+                .orElse(SqlFailureKind.OTHER);
+    return new AttemptFailure(phase, meaning, failure, databaseInfo);
+  }
+}

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.inbox;
+
+import io.bowline.consumer.OutOfTurn;
+import io.bowline.consumer.Postponed;
+import io.bowline.consumer.Unprocessable;
+import io.bowline.engine.BoundedMap;
+import io.bowline.engine.HandlerCallContext;
+import io.bowline.jdbc.engine.sql.LockWaitTimeout;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.message.Received;
+import java.nio.ByteBuffer;
+import java.sql.SQLTransactionRollbackException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.stream.Stream;
+import javax.transaction.xa.XAException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Recognizes and tracks the conflicts of handlers with other transactions. A lost race is not the
+ * fault of the message, so it uses no attempt for a bounded time. But an outdated message fails its
+ * version check for good, and each repetition repeats the handler's other effects. So a version
+ * conflict is postponed only while other messages show that races are being lost and won.
+ * Thread-safe.
+ */
+final class TransactionConflictTracker {
+  /**
+   * How often one call for a message may try its transaction: 10 times, or twice as often during
+   * contention.
+   */
+  static final int MAX_TRANSACTIONS_PER_CALL = 10;
+
+  /**
+   * Contention is assumed when a message succeeds after at least this many conflicts with other
+   * transactions.
+   */
+  private static final int MIN_CONFLICTS_FOR_CONTENTION = 2;
+
+  /**
+   * How long contention is assumed after a message has succeeded despite conflicts with other
+   * transactions: 5 s.
+   */
+  static final Duration ASSUMED_CONTENTION_DURATION = Duration.ofSeconds(5);
+
+  /** How long after its first postponement the conflicts of a message count as failures: 1 min. */
+  static final Duration MAX_POSTPONEMENT = Duration.ofMinutes(1);
+
+  /** The longest pause before a transaction is retried: 128 ms. */
+  private static final long MAX_RETRY_PAUSE_NANOS = 128_000_000;
+
+  /** The most postponed messages that are tracked. This is more than a consumer holds. */
+  private static final int MAX_TRACKED_MESSAGES = 100_000;
+
+  /** The longest chain of causes that is followed, since it may be circular. */
+  private static final int MAX_CAUSE_DEPTH = 16;
+
+  /**
+   * The exceptions of frameworks for a version conflict or a lock that was not granted, mostly
+   * without an SQLException as their cause. MyBatis and Jdbi always pass on the driver's exception.
+   */
+  private static final Set<String> CONFLICT_CLASS_NAMES =
+      Set.of(
+          "jakarta.persistence.OptimisticLockException",
+          "jakarta.persistence.PessimisticLockException",
+          "jakarta.persistence.LockTimeoutException",
+          "jakarta.data.exceptions.OptimisticLockingFailureException",
+          "org.hibernate.StaleStateException",
+          "org.hibernate.PessimisticLockException",
+          "org.hibernate.dialect.lock.OptimisticEntityLockException",
+          "org.hibernate.exception.LockAcquisitionException",
+          "org.eclipse.persistence.exceptions.OptimisticLockException",
+          "org.springframework.dao.ConcurrencyFailureException",
+          "org.jooq.exception.DataChangedException",
+          "io.micronaut.data.exceptions.OptimisticLockException",
+          LockWaitTimeout.Exceeded.class.getName());
+
+  /** When each message was first postponed. */
+  private final Map<ByteBuffer, Long> firstPostponedNanos = new BoundedMap<>(MAX_TRACKED_MESSAGES);
+
+  private @Nullable Long lastContentionNanos;
+
+  /** Whether a framework reports a conflict by this failure or one of its causes. */
+  static boolean isFrameworkConflict(Throwable failure) {
+    return causeChain(failure).anyMatch(TransactionConflictTracker::isConflict);
+  }
+
+  /**
+   * Whether the handler has itself decided what happens to the message, by throwing Unprocessable,
+   * Postponed or OutOfTurn.
+   */
+  static boolean isOutcomeChosenByHandler(Throwable failure) {
+    return causeChain(failure)
+        .anyMatch(
+            one ->
+                one instanceof Unprocessable
+                    || one instanceof Postponed
+                    || one instanceof OutOfTurn);
+  }
+
+  /**
+   * Whether the consumer's settings name this failure as fatal, which forbids a retry. A wide class
+   * such as {@code SQLException} does not forbid it for a transaction that the database has
+   * aborted, as in a deadlock.
+   */
+  static boolean isConfiguredAsFatal(Throwable failure, boolean abortedByDatabase) {
+    Class<?> named = HandlerCallContext.fatalClassOf(failure);
+    return named != null
+        && (!abortedByDatabase
+            || isConflictType(named)
+            || SQLTransactionRollbackException.class.isAssignableFrom(named));
+  }
+
+  private static Stream<Throwable> causeChain(Throwable failure) {
+    return Stream.iterate(failure, cause -> cause != null, Throwable::getCause)
+        .limit(MAX_CAUSE_DEPTH)
+        .flatMap(TransactionConflictTracker::withXaBranchFailures);
+  }
+
+  /** A failure with those of its XA branches, which a Jakarta manager adds as suppressed ones. */
+  private static Stream<Throwable> withXaBranchFailures(Throwable failure) {
+    return failure.getClass().getName().equals("jakarta.transaction.RollbackException")
+        ? Stream.concat(Stream.of(failure), Stream.of(failure.getSuppressed()))
+        : Stream.of(failure);
+  }
+
+  private static boolean isConflict(Throwable failure) {
+    if (failure instanceof XAException branch) {
+      return branch.errorCode == XAException.XA_RBDEADLOCK
+          || branch.errorCode == XAException.XA_RBTRANSIENT;
+    }
+    return isConflictType(failure.getClass());
+  }
+
+  private static boolean isConflictType(Class<?> thrown) {
+    return Stream.<Class<?>>iterate(thrown, type -> type != null, Class::getSuperclass)
+        .anyMatch(type -> CONFLICT_CLASS_NAMES.contains(type.getName()));
+  }
+
+  /** A random pause that grows with the attempts, so that the same calls do not conflict again. */
+  static Duration randomBackOffAfter(int attempt) {
+    long longest = Math.min(MAX_RETRY_PAUSE_NANOS, 2_000_000L << Math.min(attempt, 16));
+    return Duration.ofNanos(ThreadLocalRandom.current().nextLong(longest));
+  }
+
+  /** How often one call may try the transaction for these messages. */
+  synchronized int maxTransactionAttempts(List<Received> messages, long nowNanos) {
+    if (isContended(nowNanos)) {
+      return 2 * MAX_TRANSACTIONS_PER_CALL;
+    }
+    return firstPostponedNanos.containsKey(messageDigest(messages.get(0)))
+        ? 1
+        : MAX_TRANSACTIONS_PER_CALL;
+  }
+
+  private boolean isContended(long nowNanos) {
+    return lastContentionNanos != null
+        && nowNanos - lastContentionNanos < ASSUMED_CONTENTION_DURATION.toNanos();
+  }
+
+  /**
+   * Records a postponement; false if the conflict must count as a failure instead.
+   *
+   * @param reportedByDatabase whether the database has reported it, which proves that another
+   *     transaction is its cause
+   */
+  synchronized boolean tryPostpone(
+      List<Received> messages, boolean reportedByDatabase, long nowNanos) {
+    if (!reportedByDatabase
+        && !isContended(nowNanos)
+        && !firstPostponedNanos.containsKey(messageDigest(messages.get(0)))) {
+      return false;
+    }
+    boolean allowed = true;
+    for (Received message : messages) {
+      long first = firstPostponedNanos.computeIfAbsent(messageDigest(message), any -> nowNanos);
+      allowed &= nowNanos - first < MAX_POSTPONEMENT.toNanos();
+    }
+    return allowed;
+  }
+
+  /**
+   * Records that messages were processed, after the given number of conflicts with other
+   * transactions in this call.
+   */
+  synchronized void recordSuccess(List<Received> messages, int conflictCount, long nowNanos) {
+    if (conflictCount >= MIN_CONFLICTS_FOR_CONTENTION) {
+      lastContentionNanos = nowNanos;
+    }
+    if (!firstPostponedNanos.isEmpty()) {
+      messages.forEach(message -> firstPostponedNanos.remove(messageDigest(message)));
+    }
+  }
+
+  private static ByteBuffer messageDigest(Received message) {
+    return ByteBuffer.wrap(RowKey.of(message.topic(), message.id()));
+  }
+}

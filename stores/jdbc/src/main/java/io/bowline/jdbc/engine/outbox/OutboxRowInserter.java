@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.jdbc.engine.sequence.KeySequenceRows;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.RowKey;
+import io.bowline.jdbc.engine.sql.SqlInClause;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.message.Message;
+import io.bowline.outbox.engine.store.OutboxCodec;
+import io.bowline.outbox.engine.store.OutboxMessages;
+import io.bowline.sequence.SequenceKey;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Writes messages into an outbox, in the caller's transaction. */
+public final class OutboxRowInserter {
+  private static final String INSERT_PREFIX =
+      "insert into bowline_outbox (outbox, lane, line_key, topic, key_name, message_id, message,"
+          + " key_number, appended_at)";
+  private static final String INSERT = INSERT_PREFIX + " values (?, ?, ?, ?, ?, ?, ?, ?, %s)";
+
+  /**
+   * Increments a key's counter and inserts a row. The row is selected from the counter, so it gets
+   * its id only once the counter is locked. With a subquery in its values it would get the id
+   * first.
+   */
+  private static final String INCREMENT_COUNTER_AND_INSERT =
+      "with counted as (%s) "
+          + INSERT_PREFIX
+          + " select ?, ?, ?, ?, ?, ?, ?, last_number, %s from counted";
+
+  /** Finds a message, newest row first, so that only a missing one causes a scan of the lane. */
+  private static final String FIND_MESSAGE =
+      "select id from bowline_outbox where outbox = ? and lane = ? and message_id = ?"
+          + " order by outbox desc, lane desc, id desc";
+
+  /**
+   * How many rows are sent to the database in one batch, each within the time limit of a statement.
+   */
+  private static final int MAX_ROWS_PER_BATCH = 1_000;
+
+  /** Caches the statements, since formatting one allocates more than the rest of an append. */
+  private static final Map<SqlCacheKey, Optional<String>> INSERT_SQL_CACHE =
+      new ConcurrentHashMap<>();
+
+  private final Transaction transaction;
+  private final String outboxName;
+
+  /**
+   * A condition of an append.
+   *
+   * @param sql a constant, with a parameter for each value
+   */
+  public record SqlCondition(String sql, List<Object> values) {
+    static final SqlCondition ALWAYS = new SqlCondition("true", List.of());
+  }
+
+  private record SqlCacheKey(Dialect dialect, String condition) {
+    Optional<String> sql() {
+      return dialect
+          .incrementCounterIfSql(condition)
+          .map(count -> INCREMENT_COUNTER_AND_INSERT.formatted(count, dialect.nowMillisSql()));
+    }
+  }
+
+  public OutboxRowInserter(Transaction transaction, String outboxName) {
+    this.transaction = transaction;
+    this.outboxName = outboxName;
+  }
+
+  /**
+   * Appends messages that have ids.
+   *
+   * @param source the source whose numbers are assigned to messages with a key; null for none. The
+   *     numbers are assigned before the rows get their ids, so that for each key the order of ids
+   *     is that of the commits
+   */
+  public void append(List<Message> messages, @Nullable String source) throws SQLException {
+    boolean oneWithKey = messages.size() == 1 && messages.get(0).key().isPresent();
+    if (source != null
+        && oneWithKey
+        && incrementCounterAndInsertSql(SqlCondition.ALWAYS).isPresent()) {
+      appendIf(SqlCondition.ALWAYS, messages.get(0), source);
+    } else {
+      numberAndInsert(messages, source);
+    }
+  }
+
+  /**
+   * Numbers and appends a message with a key in one round trip, if a condition holds. The dialect
+   * must have {@link Dialect#incrementCounterIfSql}.
+   *
+   * @return false if the condition does not hold, but also if a trigger has redirected the row
+   */
+  public boolean appendIf(SqlCondition condition, Message message, String source)
+      throws SQLException {
+    SequenceKey key = new SequenceKey(message.topic(), message.key().orElseThrow());
+    List<Object> values = new ArrayList<>(KeySequenceRows.bindValuesForNextNumber(source, key));
+    values.addAll(condition.values);
+    values.addAll(columnValues(message, OutboxMessages.lane(message)));
+    return transaction.update(
+            incrementCounterAndInsertSql(condition).orElseThrow(), values.toArray())
+        > 0;
+  }
+
+  private Optional<String> incrementCounterAndInsertSql(SqlCondition condition) {
+    return INSERT_SQL_CACHE.computeIfAbsent(
+        new SqlCacheKey(transaction.dialect(), condition.sql), SqlCacheKey::sql);
+  }
+
+  private void numberAndInsert(List<Message> messages, @Nullable String source)
+      throws SQLException {
+    Iterator<Long> numbers = assignKeyNumbers(messages, source).iterator();
+    String insert = INSERT.formatted(transaction.dialect().nowMillisSql());
+    // Unlike a batch, a single insert shares its round trip with the statements that wait to be
+    // sent.
+    if (messages.size() == 1) {
+      List<Object> values =
+          new ArrayList<>(columnValues(messages.get(0), OutboxMessages.lane(messages.get(0))));
+      values.add(numbers.hasNext() ? numbers.next() : 0L);
+      transaction.update(insert, values.toArray());
+      return;
+    }
+    try (PreparedStatement row = transaction.prepare(insert)) {
+      for (List<Message> some : SqlInClause.partition(messages, MAX_ROWS_PER_BATCH)) {
+        for (Message message : some) {
+          boolean numbered = source != null && message.key().isPresent();
+          bindColumns(
+              row,
+              columnValues(message, OutboxMessages.lane(message)),
+              numbered ? numbers.next() : 0);
+          row.addBatch();
+        }
+        row.executeBatch();
+      }
+    }
+  }
+
+  /**
+   * Inserts a placeholder row for each deferred message, in a lane that no relay reads, and returns
+   * the ids of the rows. The messages must have ids.
+   */
+  public List<Long> insertDeferredAppendRows(List<Message> messages) throws SQLException {
+    List<Long> ids = new ArrayList<>();
+    String insert = INSERT.formatted(transaction.dialect().nowMillisSql());
+    try (PreparedStatement row = transaction.prepareReturningGeneratedKeys(insert)) {
+      for (Message message : messages) {
+        bindColumns(row, columnValues(message, OutboxTables.DEFERRED_APPENDS_LANE), 0);
+        row.executeUpdate();
+        try (ResultSet key = row.getGeneratedKeys()) {
+          if (!key.next()) {
+            throw new SQLException("The database returned no id for a row of outbox " + outboxName);
+          }
+          ids.add(key.getLong(1));
+        }
+      }
+    }
+    return ids;
+  }
+
+  /** Lists the keys and topics of messages, for error messages. */
+  public static String describeMessages(List<Message> messages) {
+    return RowKey.summarizeNames(
+        messages.stream()
+            .map(
+                one ->
+                    one.key().map(key -> "key " + key).orElse("a message")
+                        + " of topic "
+                        + one.topic())
+            .toList());
+  }
+
+  /** Whether this message, which has an id, is in the outbox. */
+  boolean exists(Message message) throws SQLException {
+    String id = RowKey.truncateName(message.id().orElseThrow());
+    String find = transaction.dialect().withLimit(FIND_MESSAGE, "1");
+    return transaction
+        .queryFirst(find, row -> true, outboxName, OutboxMessages.lane(message), id)
+        .isPresent();
+  }
+
+  private List<Long> assignKeyNumbers(List<Message> messages, @Nullable String source)
+      throws SQLException {
+    List<SequenceKey> keys = new ArrayList<>();
+    if (source != null) {
+      for (Message message : messages) {
+        message.key().ifPresent(key -> keys.add(new SequenceKey(message.topic(), key)));
+      }
+    }
+    return source == null || keys.isEmpty() ? List.of() : incrementCounters(source, keys);
+  }
+
+  /**
+   * Assigns the next numbers of keys. If two transactions both insert the counter of a new key, the
+   * later one waits, and then increments it. On some databases its statement fails instead, and is
+   * retried here.
+   */
+  private List<Long> incrementCounters(String source, List<SequenceKey> keys) throws SQLException {
+    Dialect dialect = transaction.dialect();
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return KeySequenceRows.assignNextNumbers(transaction, source, keys);
+      } catch (SQLException failure) {
+        boolean again = !dialect.failureEndsTransaction() && dialect.isDuplicateKey(failure);
+        if (!again || attempt == JdbcTransactionRunner.MAX_ATTEMPTS) {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  private void bindColumns(PreparedStatement insert, List<Object> columns, long keyNumber)
+      throws SQLException {
+    int at = 0;
+    for (Object column : columns) {
+      insert.setObject(++at, transaction.dialect().toDriverValue(column));
+    }
+    insert.setLong(++at, keyNumber);
+  }
+
+  /** The values of a row's columns, except {@code key_number} and {@code appended_at}. */
+  private List<Object> columnValues(Message message, int lane) {
+    return List.of(
+        outboxName,
+        lane,
+        OutboxMessages.keyDigest(message),
+        RowKey.truncateName(message.topic()),
+        RowKey.truncateName(message.key().orElse("")),
+        RowKey.truncateName(message.id().orElseThrow()),
+        OutboxCodec.encode(message));
+  }
+}

@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.outbox;
+
+import io.bowline.engine.LogSafeText;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.ManagedTransactions;
+import io.bowline.jdbc.OutboxWork;
+import io.bowline.jdbc.engine.sql.BorrowedConnection;
+import io.bowline.jdbc.engine.sql.Dialect;
+import io.bowline.jdbc.engine.sql.Dialects;
+import io.bowline.jdbc.engine.sql.GuardedConnection;
+import io.bowline.jdbc.engine.sql.JdbcTransactionRunner;
+import io.bowline.jdbc.engine.sql.LockWaitTimeout;
+import io.bowline.jdbc.engine.sql.ManagedTransactionGuard;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
+import io.bowline.jdbc.engine.sql.Transaction;
+import io.bowline.jdbc.engine.sql.TransactionIntegrityCheck;
+import io.bowline.message.Message;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransactionRollbackException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Transactions that change business data and append messages about it. */
+public final class OutboxTransactionRunner {
+  private static final Logger log = LoggerFactory.getLogger(JdbcOutbox.class);
+  private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
+  private static final String ROLLBACK_DETECTION_SAVEPOINT_NAME = "bowline_outbox";
+
+  /** The nesting depth of this thread's managed calls, which may share one transaction. */
+  private static final ThreadLocal<Integer> MANAGED_CALL_NESTING_DEPTH =
+      ThreadLocal.withInitial(() -> 0);
+
+  private OutboxTransactionRunner() {}
+
+  /**
+   * Checks that a transaction is open.
+   *
+   * @param description the operation, for the error
+   * @throws IllegalStateException if the connection is in auto-commit mode
+   */
+  public static void requireOpenTransaction(Connection connection, Supplier<String> description)
+      throws SQLException {
+    if (connection.getAutoCommit()) {
+      throw new IllegalStateException(
+          description.get()
+              + " on a connection that commits each statement by itself: open the transaction of"
+              + " the business change first, by setAutoCommit(false)");
+    }
+  }
+
+  /**
+   * Runs work and commits it, or rolls it back if it throws. The work is repeated from the start if
+   * the transaction lost a conflict with another one, or if its connection failed before the
+   * commit.
+   */
+  public static <T> T runWithRetries(JdbcTransactionRunner transactions, OutboxWork<T> work)
+      throws Exception {
+    long begun = System.nanoTime();
+    for (int attempt = 1; ; attempt++) {
+      TransactionAttempt current = new TransactionAttempt(transactions);
+      try {
+        return current.runAndCommit(work);
+      } catch (Exception failure) {
+        boolean early = System.nanoTime() - begun < JdbcTransactionRunner.RETRY_WINDOW.toNanos();
+        if (attempt == JdbcTransactionRunner.MAX_ATTEMPTS || !current.canRetry(failure, early)) {
+          throw failure;
+        }
+      }
+    }
+  }
+
+  /** One transaction, at the isolation level of the data source, since the work is the caller's. */
+  private static final class TransactionAttempt {
+    private final JdbcTransactionRunner transactions;
+    private final Connection connection;
+    private final Dialect dialect;
+    private final TransactionIntegrityCheck transactionCheck;
+    private boolean committing;
+
+    TransactionAttempt(JdbcTransactionRunner transactions) throws SQLException {
+      this.transactions = transactions;
+      this.connection = transactions.openConnection();
+      try {
+        this.dialect = Dialects.of(connection.getMetaData());
+      } catch (Throwable failure) {
+        JdbcTransactionRunner.closeAfterFailure(connection, failure);
+        throw failure;
+      }
+      this.transactionCheck =
+          TransactionIntegrityCheck.withMarkEvidence(
+              connection, dialect, ROLLBACK_DETECTION_SAVEPOINT_NAME);
+    }
+
+    <T> T runAndCommit(OutboxWork<T> work) throws Exception {
+      BorrowedConnection borrowed = borrowConnection();
+      try {
+        T result = work.in(GuardedConnection.observingProxy(connection, dialect, transactionCheck));
+        transactionCheck.verifyIntact();
+        committing = true;
+        connection.commit();
+        return result;
+      } catch (Throwable failure) {
+        transactions.rollBackAfterFailure(borrowed, failure);
+        throw failure;
+      } finally {
+        borrowed.restoreAndClose();
+      }
+    }
+
+    private BorrowedConnection borrowConnection() throws SQLException {
+      try {
+        return BorrowedConnection.beginAtCurrentIsolation(connection, dialect);
+      } catch (Throwable failure) {
+        JdbcTransactionRunner.closeAfterFailure(connection, failure);
+        throw failure;
+      }
+    }
+
+    boolean canRetry(Exception failure, boolean withinRetryWindow) {
+      if (SqlFailureKind.findSqlException(failure)
+          .filter(LockWaitTimeout.Exceeded.class::isInstance)
+          .isPresent()) {
+        return false;
+      }
+      return Optional.ofNullable(transactionCheck.fatalFailure())
+          .or(() -> SqlFailureKind.findSqlException(failure))
+          .filter(
+              cause ->
+                  dialect.isConflict(cause)
+                      || (withinRetryWindow && !committing && dialect.needsNewConnection(cause)))
+          .isPresent();
+    }
+  }
+
+  /** Runs work in a manager's transaction, without retries, since the caller may have begun it. */
+  public static <T> T runManaged(
+      JdbcTransactionRunner transactions, ManagedTransactions manager, OutboxWork<T> work)
+      throws Exception {
+    List<T> result = new ArrayList<>(1);
+    ManagedTransactionGuard.runInTransaction(
+        manager,
+        Duration.ofSeconds(JdbcTransactionRunner.NETWORK_TIMEOUT_SECONDS),
+        connection -> {
+          Dialect dialect = Dialects.of(connection.getMetaData());
+          try {
+            result.add(runAndVerifyBeforeCommit(manager, connection, dialect, work));
+          } catch (Throwable failure) {
+            transactions.discardConnectionIfServerReadOnly(manager, connection, dialect, failure);
+            throw failure;
+          }
+        });
+    return result.get(0);
+  }
+
+  /**
+   * Runs work, and verifies the transaction before its commit. The work's statements are not
+   * observed, since it can also get the connection from the manager.
+   */
+  private static <T> T runAndVerifyBeforeCommit(
+      ManagedTransactions manager, Connection connection, Dialect dialect, OutboxWork<T> work)
+      throws Exception {
+    int depth = MANAGED_CALL_NESTING_DEPTH.get();
+    TransactionIntegrityCheck check =
+        TransactionIntegrityCheck.withMarkEvidence(
+            connection, dialect, ROLLBACK_DETECTION_SAVEPOINT_NAME + "_" + depth);
+    check.beforeUnobservedAccess();
+    MANAGED_CALL_NESTING_DEPTH.set(depth + 1);
+    try {
+      T result = work.in(connection);
+      manager.beforeCommit(connection, same -> check.verifyIntact());
+      return result;
+    } finally {
+      MANAGED_CALL_NESTING_DEPTH.set(depth);
+    }
+  }
+
+  /**
+   * Checks that a commit of the caller's transaction would commit a message that was appended or
+   * scheduled in it. On PostgreSQL a failure leaves the transaction aborted, so the row need not be
+   * read.
+   *
+   * @param hasDeferredAppendRow whether the message is deferred, and still has its placeholder row
+   */
+  public static void verifyWouldCommit(
+      Connection connection,
+      OutboxSettings settings,
+      String outbox,
+      Message message,
+      JdbcTransactionRunner.TransactionWork<Boolean> hasDeferredAppendRow)
+      throws SQLException {
+    Dialect dialect = Dialects.of(connection.getMetaData());
+    Transaction transaction = new Transaction(connection, dialect, settings.lockWait().seconds());
+    TransactionIntegrityCheck check =
+        TransactionIntegrityCheck.withRowEvidence(
+            connection,
+            dialect,
+            () ->
+                hasDeferredAppendRow.runIn(transaction)
+                    || isAppended(transaction, settings, outbox, message)
+                    || (settings.schedulingEnabled()
+                        && new ScheduledMessageRows(transaction, outbox)
+                            .findDueTime(message.id().orElseThrow())
+                            .isPresent())
+                    || acceptPossibleSavepointRollback(connection, dialect, outbox, message));
+    if (!dialect.failureEndsTransaction()) {
+      check.beforeUnobservedAccess();
+    }
+    check.verifyIntact();
+  }
+
+  private static boolean isAppended(
+      Transaction transaction, OutboxSettings settings, String outbox, Message message)
+      throws SQLException {
+    try {
+      return new OutboxRowInserter(transaction, outbox).exists(message);
+    } catch (SQLException failure) {
+      if (settings.schedulingEnabled() && SqlFailureKind.isAccessDenied(failure)) {
+        return false; // the account may have the right to schedule, but not to read the outbox
+      }
+      throw failure;
+    }
+  }
+
+  private static boolean acceptPossibleSavepointRollback(
+      Connection connection, Dialect dialect, String outbox, Message message) throws SQLException {
+    boolean possible =
+        dialect.mayHaveUndoneBySavepoint(connection, OutboxTables.PENDING_MESSAGES.name());
+    if (possible && WARNING_LIMITER.allows(outbox)) {
+      log.warn(
+          "Message {} for topic {} was appended to outbox {} and rolled back, but its transaction"
+              + " is committed. That is correct after a rollback to a savepoint. After a caught"
+              + " deadlock it is not: let that exception propagate. Logged at most once a minute",
+          LogSafeText.escape(message.id().orElseThrow()),
+          message.topic(),
+          outbox);
+    }
+    return possible;
+  }
+
+  /** Adds the remedy to a failure if the transaction lost a conflict with another one. */
+  public static SQLException withConflictAdvice(
+      SQLException failure, Dialect dialect, Supplier<String> description) {
+    return dialect.isConflict(failure)
+        ? new SQLTransactionRollbackException(
+            description.get()
+                + " lost against another transaction, which used the same key or message: roll"
+                + " back, and repeat the whole transaction. At READ COMMITTED it waits instead. The"
+                + " database says: "
+                + failure.getMessage(),
+            failure.getSQLState(),
+            failure.getErrorCode(),
+            failure)
+        : failure;
+  }
+}

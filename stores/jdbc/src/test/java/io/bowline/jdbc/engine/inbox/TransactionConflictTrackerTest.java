@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.inbox;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.consumer.Unprocessable;
+import io.bowline.message.Received;
+import io.bowline.message.Received.Origin;
+import jakarta.transaction.RollbackException;
+import java.util.List;
+import java.util.Map;
+import javax.transaction.xa.XAException;
+import org.jooq.exception.DataChangedException;
+import org.junit.jupiter.api.Test;
+import org.springframework.dao.CannotAcquireLockException;
+import org.springframework.dao.DuplicateKeyException;
+import org.springframework.dao.OptimisticLockingFailureException;
+
+final class TransactionConflictTrackerTest {
+  private static List<Received> message(String id) {
+    return List.of(Received.of(new Origin("orders", 0, "0", id), "anna", Map.of(), new byte[0]));
+  }
+
+  private static RollbackException rolledBack(int code) {
+    RollbackException failure = new RollbackException("a test");
+    failure.addSuppressed(new XAException(code));
+    return failure;
+  }
+
+  @Test
+  void conflictsOfFrameworksAreRecognizedAlsoAsCauses() {
+    for (Exception conflict :
+        List.of(
+            new OptimisticLockingFailureException("a test"),
+            new CannotAcquireLockException("a test"),
+            new DataChangedException("a test"),
+            rolledBack(XAException.XA_RBDEADLOCK))) {
+      assertTrue(
+          TransactionConflictTracker.isFrameworkConflict(new IllegalStateException(conflict)),
+          conflict::toString);
+    }
+    assertFalse(
+        TransactionConflictTracker.isFrameworkConflict(new DuplicateKeyException("a test")));
+    assertFalse(
+        TransactionConflictTracker.isFrameworkConflict(rolledBack(XAException.XA_RBINTEGRITY)));
+  }
+
+  @Test
+  void aHandlerMayDeclareAConflictUnprocessable() {
+    Exception conflict = new OptimisticLockingFailureException("a test");
+    assertFalse(TransactionConflictTracker.isOutcomeChosenByHandler(conflict));
+    assertTrue(
+        TransactionConflictTracker.isOutcomeChosenByHandler(
+            new Unprocessable("outdated", conflict)));
+  }
+
+  @Test
+  void eachMessageIsPostponedForABoundedTime() {
+    TransactionConflictTracker conflicts = new TransactionConflictTracker();
+    long end = TransactionConflictTracker.MAX_POSTPONEMENT.toNanos();
+    assertTrue(conflicts.tryPostpone(message("a"), true, 0));
+    assertTrue(conflicts.tryPostpone(message("a"), true, end - 1));
+    assertFalse(conflicts.tryPostpone(message("a"), true, end));
+    assertTrue(conflicts.tryPostpone(message("b"), true, end));
+    conflicts.recordSuccess(message("a"), 0, end);
+    assertTrue(conflicts.tryPostpone(message("a"), true, end));
+  }
+
+  @Test
+  void aVersionConflictIsPostponedOnlyWhileOtherMessagesWinRaces() {
+    TransactionConflictTracker conflicts = new TransactionConflictTracker();
+    conflicts.recordSuccess(message("uncontested"), 0, 0);
+    assertFalse(conflicts.tryPostpone(message("a"), false, 1));
+    conflicts.recordSuccess(message("winner"), 2, 0);
+    assertTrue(conflicts.tryPostpone(message("a"), false, 1));
+    assertFalse(
+        conflicts.tryPostpone(
+            message("b"), false, TransactionConflictTracker.ASSUMED_CONTENTION_DURATION.toNanos()));
+  }
+
+  @Test
+  void aMessageThatWaitsForALockIsNotRepeatedWithinItsLaterCalls() {
+    TransactionConflictTracker conflicts = new TransactionConflictTracker();
+    assertEquals(10, conflicts.maxTransactionAttempts(message("a"), 0));
+    assertTrue(conflicts.tryPostpone(message("a"), true, 0));
+    assertEquals(1, conflicts.maxTransactionAttempts(message("a"), 1));
+  }
+}

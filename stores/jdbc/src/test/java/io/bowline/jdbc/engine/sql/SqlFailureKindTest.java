@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.jdbc.engine.sql;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertSame;
+
+import java.sql.SQLException;
+import java.sql.SQLNonTransientConnectionException;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class SqlFailureKindTest {
+
+  @ParameterizedTest
+  @CsvSource({
+    "postgresql, 40001, 0, LOST",
+    "postgresql, 40P01, 0, LOST",
+    "postgresql, 55P03, 0, LOST",
+    "mysql, 40001, 1213, LOST",
+    "mysql, HY000, 1205, LOST",
+    "h2, 40001, 40001, LOST",
+    "h2, HYT00, 50200, LOST",
+    "postgresql, 08006, 0, BROKEN",
+    "postgresql, 57P01, 0, BROKEN",
+    "mysql, 08S01, 0, BROKEN",
+    "mysql, 70100, 1927, BROKEN",
+    "h2, 90121, 90121, BROKEN",
+    "postgresql, 53100, 0, UNABLE",
+    "postgresql, 53300, 0, UNABLE",
+    "postgresql, 25006, 0, UNABLE",
+    "mysql, HY000, 1021, UNABLE",
+    "mysql, HY000, 1114, UNABLE",
+    "mysql, 25006, 1792, UNABLE",
+    "mysql, HY000, 1836, UNABLE",
+    "h2, 90097, 90097, UNABLE",
+    "postgresql, 23505, 0, OTHER",
+    "postgresql, 57014, 0, OTHER",
+    "postgresql, HY000, 1213, OTHER",
+    "mysql, 23000, 1062, OTHER",
+    "h2, 23505, 23505, OTHER",
+    "postgresql, '', 0, OTHER"
+  })
+  void aFailureSaysWhatBecameOfItsTransaction(
+      String dialect, String state, int code, SqlFailureKind kind) {
+    Dialect of =
+        Dialects.all().stream().filter(one -> one.name().equals(dialect)).findFirst().orElseThrow();
+    assertEquals(kind, SqlFailureKind.classify(of, new SQLException("a test", state, code)));
+  }
+
+  @Test
+  void aFailureWithoutStateIsReadByItsClass() {
+    SQLException broken = new SQLNonTransientConnectionException("a test");
+    assertEquals(SqlFailureKind.BROKEN, SqlFailureKind.classify(Dialects.MYSQL, broken));
+  }
+
+  @Test
+  void itIsFoundAmongCauses() {
+    SQLException failure = new SQLException("a test");
+    Exception wrapped = new IllegalStateException(new RuntimeException(failure));
+    assertSame(failure, SqlFailureKind.findSqlException(wrapped).orElseThrow());
+    assertEquals(
+        Optional.empty(), SqlFailureKind.findSqlException(new IllegalStateException("a test")));
+  }
+
+  @Test
+  void aRingOfCausesEnds() {
+    RuntimeException one = new RuntimeException("a test");
+    RuntimeException other = new RuntimeException(one);
+    one.initCause(other);
+    assertEquals(Optional.empty(), SqlFailureKind.findSqlException(one));
+  }
+}

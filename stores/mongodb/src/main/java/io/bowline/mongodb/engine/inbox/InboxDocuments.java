@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.mongodb.engine.inbox;
+
+import static com.mongodb.client.model.Filters.eq;
+import static com.mongodb.client.model.Filters.in;
+
+import com.mongodb.bulk.BulkWriteUpsert;
+import com.mongodb.client.ClientSession;
+import com.mongodb.client.model.UpdateOneModel;
+import com.mongodb.client.model.UpdateOptions;
+import io.bowline.engine.LogSafeText;
+import io.bowline.engine.RowKeyDigest;
+import io.bowline.message.Received;
+import io.bowline.message.engine.InboxDedupeIds;
+import io.bowline.mongodb.engine.client.MongoStoreCollection;
+import io.bowline.mongodb.engine.client.MongoStoreDatabase;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.bson.Document;
+
+/**
+ * The documents of one group's inbox in the collection {@code bowline_inbox}, one for each of the
+ * {@link InboxDedupeIds} of a processed message. A TTL index deletes them. Thread-safe.
+ */
+public final class InboxDocuments {
+  private final MongoStoreDatabase mongo;
+  private final String group;
+  private final Duration retention;
+
+  public InboxDocuments(MongoStoreDatabase mongo, String group, Duration retention) {
+    this.mongo = mongo;
+    this.group = group;
+    this.retention = retention;
+  }
+
+  private record MessageWithIds(Received message, InboxDedupeIds ids) {}
+
+  /**
+   * Records the messages. If another open transaction has recorded one of them, the call fails with
+   * a write conflict.
+   *
+   * @return the messages that were not recorded before, in their order
+   */
+  List<Received> recordAndReturnNewMessages(ClientSession session, List<Received> messages) {
+    List<MessageWithIds> entries =
+        messages.stream().map(one -> new MessageWithIds(one, InboxDedupeIds.of(one))).toList();
+    List<MessageWithIds> fresh = insertMissing(session, entries, entry -> entry.ids.ownId());
+    List<MessageWithIds> events =
+        fresh.stream().filter(entry -> entry.ids.eventId().isPresent()).toList();
+    Set<MessageWithIds> newEvents = Collections.newSetFromMap(new IdentityHashMap<>());
+    newEvents.addAll(insertMissing(session, events, entry -> entry.ids.eventId().orElseThrow()));
+    return fresh.stream()
+        .filter(entry -> entry.ids.eventId().isEmpty() || newEvents.contains(entry))
+        .map(MessageWithIds::message)
+        .toList();
+  }
+
+  /** Whether a committed transaction has recorded one of these messages. */
+  boolean isAnyRecorded(List<Received> messages) {
+    List<byte[]> keys =
+        messages.stream()
+            .flatMap(
+                message -> {
+                  InboxDedupeIds ids = InboxDedupeIds.of(message);
+                  return Stream.concat(Stream.of(ids.ownId()), ids.eventId().stream())
+                      .map(id -> RowKeyDigest.of(message.topic(), group, id));
+                })
+            .toList();
+    return mongo.collection(MongoStoreCollection.INBOX).find(in("_id", keys)).first() != null;
+  }
+
+  /** Inserts and returns the missing entries. Upserts, since a duplicate key ends a transaction. */
+  private List<MessageWithIds> insertMissing(
+      ClientSession session,
+      List<MessageWithIds> entries,
+      Function<MessageWithIds, String> idOfEntry) {
+    if (entries.isEmpty()) {
+      return entries;
+    }
+    List<UpdateOneModel<Document>> upserts =
+        entries.stream()
+            .map(entry -> toUpsert(entry.message.topic(), idOfEntry.apply(entry)))
+            .toList();
+    return mongo
+        .collectionForTransaction(MongoStoreCollection.INBOX)
+        .bulkWrite(session, upserts)
+        .getUpserts()
+        .stream()
+        .map(BulkWriteUpsert::getIndex)
+        .sorted()
+        .map(entries::get)
+        .toList();
+  }
+
+  /** Builds the upsert that records a message id; an existing document keeps its times. */
+  private UpdateOneModel<Document> toUpsert(String topic, String id) {
+    Document fields =
+        new Document("topic", MongoStoreDatabase.literal(topic))
+            .append("group", MongoStoreDatabase.literal(group))
+            .append("messageId", MongoStoreDatabase.literal(LogSafeText.truncateAndEscape(id, 255)))
+            .append("doneAt", new Document("$ifNull", List.of("$doneAt", "$$NOW")))
+            .append(
+                "expiresAt",
+                new Document(
+                    "$ifNull",
+                    List.of("$expiresAt", MongoStoreDatabase.serverTimePlusExpression(retention))));
+    return new UpdateOneModel<>(
+        eq(RowKeyDigest.of(topic, group, id)),
+        MongoStoreDatabase.setFieldsPipeline(fields),
+        new UpdateOptions().upsert(true));
+  }
+}

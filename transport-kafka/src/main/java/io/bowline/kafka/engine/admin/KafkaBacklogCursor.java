@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.admin;
+
+import io.bowline.engine.BinaryKeyCodec;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier.FailurePhase;
+import io.bowline.kafka.engine.message.KafkaDelivery;
+import io.bowline.message.Lanes;
+import io.bowline.message.Received.Origin;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Loss;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.LongStream;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.jspecify.annotations.Nullable;
+
+/** Reads ranges of offsets with a consumer that has no group. Confined to one thread. */
+final class KafkaBacklogCursor implements BacklogCursor {
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
+
+  /**
+   * The offsets of a partition.
+   *
+   * @param oldest the first that is retained
+   * @param firstUnread the first that the group has not read
+   * @param end the offset after the last
+   */
+  record OffsetRange(TopicPartition partition, long oldest, long firstUnread, long end) {
+    /** Returns the range of the last offsets that the group has read, up to the given number. */
+    OffsetRange lastReadRange(int maxOffsets) {
+      return new OffsetRange(
+          partition, oldest, Math.max(oldest, firstUnread - maxOffsets), firstUnread);
+    }
+  }
+
+  /** What a group has not read of each partition, and what it has lost. */
+  record UnreadRanges(String topic, List<OffsetRange> ranges, List<Loss> losses) {}
+
+  private final Consumer<byte[], byte[]> consumer;
+  private final UnreadRanges unreadRanges;
+  private final Duration positionTimeout;
+
+  /** The ends of the partitions that are still being read. */
+  private final Map<TopicPartition, Long> endOffsets = new HashMap<>();
+
+  private long totalOffsetCount;
+
+  /**
+   * Creates a cursor that reads with this consumer, and closes it at the end.
+   *
+   * @param positionTimeout the longest wait for a position
+   */
+  KafkaBacklogCursor(
+      Consumer<byte[], byte[]> consumer, UnreadRanges unreadRanges, Duration positionTimeout) {
+    this.consumer = consumer;
+    this.unreadRanges = unreadRanges;
+    this.positionTimeout = positionTimeout;
+    assignAndSeek(unreadRanges.ranges, OffsetRange::firstUnread);
+  }
+
+  private void assignAndSeek(List<OffsetRange> ranges, ToLongFunction<OffsetRange> startOffsetOf) {
+    List<OffsetRange> filled =
+        ranges.stream().filter(one -> startOffsetOf.applyAsLong(one) < one.end).toList();
+    endOffsets.clear();
+    filled.forEach(range -> endOffsets.put(range.partition, range.end));
+    consumer.assign(Set.copyOf(endOffsets.keySet()));
+    filled.forEach(range -> consumer.seek(range.partition, startOffsetOf.applyAsLong(range)));
+    totalOffsetCount =
+        filled.stream().mapToLong(range -> range.end - startOffsetOf.applyAsLong(range)).sum();
+  }
+
+  @Override
+  public Predicate<Origin> unacknowledged() {
+    Map<Integer, Long> from = new HashMap<>();
+    unreadRanges.ranges.forEach(range -> from.put(range.partition.partition(), range.firstUnread));
+    return at -> Long.parseLong(at.position()) >= from.getOrDefault(at.lane(), 0L);
+  }
+
+  @Override
+  public void rewind(@Nullable String key) {
+    List<OffsetRange> all = unreadRanges.ranges;
+    if (key == null || BinaryKeyCodec.mayBeBinary(key)) {
+      assignAndSeek(all, OffsetRange::oldest);
+      return;
+    }
+    Set<Integer> lanes = new HashSet<>();
+    // The key's partition is computed for every smaller partition count too, since the topic
+    // may have grown.
+    for (int count = 1; count <= all.size(); count++) {
+      lanes.add(Lanes.of(key, count));
+    }
+    assignAndSeek(
+        all.stream().filter(range -> lanes.contains(range.partition.partition())).toList(),
+        OffsetRange::oldest);
+  }
+
+  @Override
+  public long size() {
+    return totalOffsetCount;
+  }
+
+  @Override
+  public List<Delivery> next(Duration wait) {
+    try {
+      return isAtEnd() ? List.of() : toDeliveriesInRange(consumer.poll(wait));
+    } catch (KafkaException e) {
+      throw KafkaErrorClassifier.toTransportException(
+          FailurePhase.POLLED, "Reading topic " + unreadRanges.topic, e);
+    }
+  }
+
+  private List<Delivery> toDeliveriesInRange(ConsumerRecords<byte[], byte[]> records) {
+    List<Delivery> deliveries = new ArrayList<>();
+    for (TopicPartition partition : records.partitions()) {
+      long end = endOffsets.getOrDefault(partition, 0L);
+      for (ConsumerRecord<byte[], byte[]> record : records.records(partition)) {
+        if (record.offset() < end) {
+          deliveries.add(new KafkaDelivery(record, 0, 1));
+        }
+      }
+    }
+    // The last offsets may have no records: markers of transactions, or compacted ones.
+    for (TopicPartition partition :
+        records.isEmpty() ? Set.copyOf(endOffsets.keySet()) : records.partitions()) {
+      if (consumer.position(partition, positionTimeout) >= endOffsets.getOrDefault(partition, 0L)) {
+        endOffsets.remove(partition);
+        consumer.pause(Set.of(partition));
+      }
+    }
+    return deliveries;
+  }
+
+  /**
+   * Reads the first records of each partition, and no further.
+   *
+   * @return their lowest timestamp; empty if they have none, or a partition did not answer in time
+   */
+  OptionalLong readOldestTimestamp() {
+    long end = System.nanoTime() + positionTimeout.toNanos();
+    LongStream.Builder timestamps = LongStream.builder();
+    while (!isAtEnd() && end - System.nanoTime() > 0) {
+      for (Delivery delivery : next(POLL_TIMEOUT)) {
+        delivery.logTimestamp().ifPresent(timestamps::add);
+        TopicPartition partition = new TopicPartition(unreadRanges.topic, delivery.lane());
+        if (endOffsets.remove(partition) != null) {
+          consumer.pause(Set.of(partition));
+        }
+      }
+    }
+    return isAtEnd() ? timestamps.build().filter(time -> time > 0).min() : OptionalLong.empty();
+  }
+
+  @Override
+  public boolean isAtEnd() {
+    return endOffsets.isEmpty();
+  }
+
+  @Override
+  public List<Loss> losses() {
+    return unreadRanges.losses;
+  }
+
+  @Override
+  public void close() {
+    boolean interrupted = Thread.interrupted();
+    try {
+      consumer.close();
+    } finally {
+      if (interrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
+  }
+}

@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.kafka.engine.receive;
+
+import io.bowline.engine.LogSafeText;
+import io.bowline.engine.OncePerMinute;
+import io.bowline.kafka.engine.connect.KafkaErrorClassifier;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.Consumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.RebalanceInProgressException;
+import org.apache.kafka.common.errors.RetriableException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Commits offsets, always explicit ones. Periodic commits are asynchronous, so that reading does
+ * not wait for a round trip. Only one is in flight, and a failed one is replaced by a commit of the
+ * offsets of that later time, so none overwrites a newer one. Times are those of {@code
+ * System.nanoTime}. Confined to the polling thread, on which the client also calls back.
+ */
+final class OffsetCommitter {
+  private static final Logger LOG = LoggerFactory.getLogger(OffsetCommitter.class);
+
+  /** The usual timeout of a commit: long enough for a busy broker. */
+  private static final Duration COMMIT_TIMEOUT = Duration.ofSeconds(5);
+
+  /** The time limit after a failed commit: short, so that the polling thread stays responsive. */
+  private static final Duration TIMEOUT_AFTER_FAILURE = Duration.ofSeconds(1);
+
+  /** The time from an asynchronous commit that fails to the next one. */
+  private static final long RETRY_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /**
+   * How often the answer to a commit in flight is checked for while the next commit waits for it.
+   */
+  private static final long ANSWER_CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
+  /**
+   * The length at which a commit's error is cut off in the log. The client's message lists every
+   * offset, which is 60 KB for 500 partitions.
+   */
+  private static final int MAX_LOGGED_CHARS = 500;
+
+  private final Consumer<byte[], byte[]> consumer;
+  private final AssignedLaneTracker lanes;
+  private final String topicAndGroup;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private final long intervalNanos;
+  private long nextCommitNanos = System.nanoTime();
+  private boolean commitFailed;
+  private boolean commitInFlight;
+  private boolean refusedByRebalance;
+
+  /** Whether there may be progress that no commit has carried. */
+  private boolean hasUncommittedProgress;
+
+  /** Since when asynchronous commits have had no success; null after one. */
+  private @Nullable Long unsuccessfulSinceNanos;
+
+  private @Nullable RuntimeException fatalFailure;
+
+  /**
+   * Creates the committer for the given assigned lanes.
+   *
+   * @param topicAndGroup topic and group, for the log
+   * @param commitInterval between periodic commits
+   */
+  OffsetCommitter(
+      Consumer<byte[], byte[]> consumer,
+      AssignedLaneTracker lanes,
+      String topicAndGroup,
+      Duration commitInterval) {
+    this.consumer = consumer;
+    this.lanes = lanes;
+    this.topicAndGroup = topicAndGroup;
+    this.intervalNanos = Math.min(TimeUnit.NANOSECONDS.convert(commitInterval), Long.MAX_VALUE / 2);
+  }
+
+  void onMessageAccepted() {
+    hasUncommittedProgress = true;
+  }
+
+  /** A lane has a new position, whose commit does not wait for the interval. */
+  void onLaneRepositioned(long now) {
+    hasUncommittedProgress = true;
+    nextCommitNanos = now;
+  }
+
+  /** How many nanoseconds a poll may wait before the next {@link #commitIfDue}. */
+  long nanosUntilDue(long now) {
+    return hasUncommittedProgress
+        ? Math.max(nextCommitNanos - now, commitInFlight ? ANSWER_CHECK_INTERVAL_NANOS : 0)
+        : Long.MAX_VALUE;
+  }
+
+  /**
+   * Starts a periodic commit, and does not wait for it.
+   *
+   * @throws RuntimeException if the subscription can never work again
+   */
+  void commitIfDue(long now) {
+    throwIfFatal();
+    if (unsuccessfulSinceNanos != null && now - unsuccessfulSinceNanos > COMMIT_TIMEOUT.toNanos()) {
+      warnOfFailedCommit(
+          "no answer in time", "none has succeeded for " + COMMIT_TIMEOUT.toSeconds() + " s");
+    }
+    if (commitInFlight || now - nextCommitNanos < 0) {
+      return;
+    }
+    hasUncommittedProgress = false;
+    Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committableOffsets();
+    if (offsets.isEmpty()) {
+      unsuccessfulSinceNanos = null;
+      return;
+    }
+    unsuccessfulSinceNanos = unsuccessfulSinceNanos == null ? now : unsuccessfulSinceNanos;
+    nextCommitNanos = now + intervalNanos;
+    commitInFlight = true;
+    Runnable committed = lanes.createCommitCallback(offsets);
+    try {
+      consumer.commitAsync(
+          offsets, (ignored, failure) -> onCommitCompleted(committed, failure, now));
+    } catch (RuntimeException e) {
+      onCommitCompleted(committed, e, now);
+    }
+  }
+
+  private void onCommitCompleted(
+      Runnable onSuccess, @Nullable Exception failure, long sentAtNanos) {
+    commitInFlight = false;
+    if (failure == null) {
+      unsuccessfulSinceNanos = null;
+      onSuccess.run();
+      return;
+    }
+    hasUncommittedProgress = true;
+    nextCommitNanos = sentAtNanos + RETRY_DELAY_NANOS;
+    if (failure instanceof RuntimeException e && !(e instanceof RetriableException)) {
+      unsuccessfulSinceNanos = null;
+      onCommitFailed(e);
+    } else {
+      LOG.debug("A commit failed, and is repeated: {}", topicAndGroup, failure);
+    }
+  }
+
+  /**
+   * Commits, and waits for the broker.
+   *
+   * @throws RuntimeException if the subscription can never work again
+   */
+  void commitAndWait() {
+    commitAndWait(commitFailed ? TIMEOUT_AFTER_FAILURE : COMMIT_TIMEOUT);
+  }
+
+  /** Commits the offsets that are not known to be committed, and waits at most this long. */
+  void commitAndWait(Duration timeout) {
+    refusedByRebalance = false;
+    Map<TopicPartition, OffsetAndMetadata> offsets = lanes.committableOffsets();
+    if (offsets.isEmpty()) {
+      return;
+    }
+    Runnable committed = lanes.createCommitCallback(offsets);
+    try {
+      consumer.commitSync(offsets, timeout);
+      committed.run();
+      commitFailed = false;
+    } catch (RuntimeException e) {
+      refusedByRebalance = isRebalanceFailure(e);
+      onCommitFailed(e);
+      throwIfFatal();
+    }
+  }
+
+  /**
+   * Whether the last {@link #commitAndWait} failed for a rebalance, which only a poll can complete.
+   */
+  boolean wasRefusedByRebalance() {
+    return refusedByRebalance;
+  }
+
+  /**
+   * Whether a commit failed because of a rebalance. With {@code group.protocol=consumer}, that
+   * includes a {@code CommitFailedException}, which stands for an outdated member epoch.
+   */
+  private static boolean isRebalanceFailure(RuntimeException e) {
+    return e instanceof RebalanceInProgressException || e instanceof CommitFailedException;
+  }
+
+  private void onCommitFailed(RuntimeException e) {
+    if (e instanceof InterruptException) {
+      // The exception's constructor has set the interrupt flag. Repeating the commit does no
+      // harm.
+      LOG.debug("A commit was interrupted: {}", topicAndGroup);
+    } else if (isRebalanceFailure(e)) {
+      // The next poll takes part in the rebalance, and shows whether we keep the lanes.
+      LOG.debug("A commit must wait for a rebalance: {}", topicAndGroup, e);
+    } else if (KafkaErrorClassifier.isFatalForSubscription(e)) {
+      fatalFailure = e;
+    } else {
+      commitFailed = true;
+      warnOfFailedCommit(
+          e instanceof RetriableException ? "no answer in time" : "an unexpected answer",
+          e.toString());
+    }
+  }
+
+  private void throwIfFatal() {
+    if (fatalFailure != null) {
+      throw fatalFailure;
+    }
+  }
+
+  private void warnOfFailedCommit(String kind, String detail) {
+    if (warningThrottle.allows(kind)) {
+      LOG.warn(
+          "Cannot commit the offsets of {}, {}: retrying. If this lasts, processed messages"
+              + " will be redelivered after a restart: {}",
+          topicAndGroup,
+          kind,
+          LogSafeText.truncateAndEscape(detail, MAX_LOGGED_CHARS));
+    }
+  }
+}

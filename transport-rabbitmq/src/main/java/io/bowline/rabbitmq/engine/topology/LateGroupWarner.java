@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rabbitmq.engine.topology;
+
+import io.bowline.engine.BoundedMap;
+import io.bowline.transport.SubscriptionSpec;
+import java.util.List;
+import java.util.Map;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Warns that a group misses earlier messages because its queues were created after its topic. On
+ * other brokers such a group would start at the oldest message. Thread-safe.
+ */
+public final class LateGroupWarner {
+  private static final Logger log = LoggerFactory.getLogger(LateGroupWarner.class);
+
+  private static final int MAX_REMEMBERED_GROUPS = 10_000;
+
+  /**
+   * For each topic and group, whether the next subscription must warn that the group was added late
+   * and misses earlier messages.
+   */
+  private final Map<List<String>, Boolean> shouldWarnByGroup =
+      new BoundedMap<>(MAX_REMEMBERED_GROUPS);
+
+  LateGroupWarner() {}
+
+  /** Queues were added to a topic that existed before. */
+  synchronized void onGroupAdded(String topic, String group) {
+    shouldWarnByGroup.putIfAbsent(List.of(topic, group), true);
+  }
+
+  /** Suppresses the warning for a group that wants no earlier messages. */
+  public synchronized void suppressLateWarning(SubscriptionSpec spec) {
+    shouldWarnByGroup.put(List.of(spec.topic(), spec.group()), false);
+  }
+
+  public synchronized void warnIfAddedLate(SubscriptionSpec spec) {
+    if (Boolean.TRUE.equals(shouldWarnByGroup.put(List.of(spec.topic(), spec.group()), false))) {
+      log.warn(
+          "Group {} was added to the existing topic {}, and does not receive earlier messages:"
+              + " RabbitMQ keeps none for it. If that is intended, start it with fromNewest()."
+              + " Otherwise check its name, and name all groups when the topic is created",
+          spec.group(),
+          spec.topic());
+    }
+  }
+}

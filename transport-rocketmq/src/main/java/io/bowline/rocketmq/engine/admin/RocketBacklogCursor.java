@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.admin;
+
+import io.bowline.message.Received.Origin;
+import io.bowline.rocketmq.engine.broker.BrokerGroupClient;
+import io.bowline.rocketmq.engine.broker.GroupQueueClient;
+import io.bowline.rocketmq.engine.broker.GroupQueueClient.MessagePage;
+import io.bowline.rocketmq.engine.broker.RocketBrokerLookup;
+import io.bowline.rocketmq.engine.broker.RocketMessageLosses;
+import io.bowline.rocketmq.engine.broker.StoredMessageDecoder;
+import io.bowline.rocketmq.engine.message.MessagePosition;
+import io.bowline.rocketmq.engine.message.RocketMessageConverter;
+import io.bowline.rocketmq.engine.message.RocketMessageConverter.SubscribedTopic;
+import io.bowline.rocketmq.engine.message.RocketNames;
+import io.bowline.transport.BacklogCursor;
+import io.bowline.transport.Delivery;
+import io.bowline.transport.Loss;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+import org.apache.rocketmq.client.exception.MQBrokerException;
+import org.apache.rocketmq.common.message.MessageExt;
+import org.apache.rocketmq.remoting.protocol.route.BrokerData;
+import org.apache.rocketmq.remoting.protocol.subscription.SubscriptionGroupConfig;
+import org.apache.rocketmq.tools.admin.DefaultMQAdminExt;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the queues of a topic from a group's positions on, one after the other, by the brokers' own
+ * ports. Confined to one thread.
+ */
+final class RocketBacklogCursor implements BacklogCursor {
+  /** A range of offsets in a queue; {@code end} is exclusive. */
+  private record OffsetRange(GroupQueueClient queue, long from, long end) {}
+
+  private final SubscribedTopic topic;
+  private final RocketMessageConverter messageConverter;
+  private final BiFunction<GroupQueueClient, Long, MessagePage> pageReader;
+  private final Deque<OffsetRange> remainingRanges = new ArrayDeque<>();
+  private final List<OffsetRange> retainedRanges = new ArrayList<>();
+
+  /** The group's positions, by the {@linkplain #queueName names} of the queues. */
+  private final Map<String, Long> positionsByQueue = new HashMap<>();
+
+  private final List<Loss> losses = new ArrayList<>();
+  private long totalMessageCount;
+
+  /**
+   * A cursor that must be {@linkplain #open opened}.
+   *
+   * @param pageReader reads a queue from an offset on
+   */
+  RocketBacklogCursor(
+      SubscribedTopic topic,
+      RocketMessageConverter messageConverter,
+      BiFunction<GroupQueueClient, Long, MessagePage> pageReader) {
+    this.topic = topic;
+    this.messageConverter = messageConverter;
+    this.pageReader = pageReader;
+  }
+
+  /**
+   * Looks up the positions. Empty without the permission, or if the group is missing or keeps no
+   * order: then its positions pass messages that are not acknowledged.
+   */
+  Optional<BacklogCursor> open(
+      DefaultMQAdminExt admin, Collection<BrokerData> brokers, String group) throws Exception {
+    try {
+      return loadPositions(admin, brokers, group);
+    } catch (MQBrokerException e) {
+      RocketBrokerLookup.rethrowUnlessForbidden(e);
+      // No cursor is returned, so that the caller falls back to reading as a group member,
+      // which needs only the Sub permission.
+      return Optional.empty();
+    }
+  }
+
+  private Optional<BacklogCursor> loadPositions(
+      DefaultMQAdminExt admin, Collection<BrokerData> brokers, String group) throws Exception {
+    for (BrokerData broker : brokers) {
+      SubscriptionGroupConfig config =
+          new BrokerGroupClient(admin, RocketBrokerLookup.requireMaster(broker))
+              .fetchGroupConfig(group);
+      if (config == null || !config.isConsumeMessageOrderly()) {
+        return Optional.empty();
+      }
+    }
+    remainingRanges.clear();
+    retainedRanges.clear();
+    losses.clear();
+    for (GroupQueueClient queue :
+        GroupQueueClient.findAll(admin, RocketNames.toBrokerTopic(topic.name()), group)) {
+      OptionalLong position = queue.fetchPosition();
+      MessagePage bounds = queue.read(position.orElse(0), 1);
+      if (position.isPresent() && position.getAsLong() < bounds.firstOffset()) {
+        losses.add(
+            RocketMessageLosses.byRetention(
+                topic, queueName(queue), position.getAsLong(), bounds.firstOffset()));
+      }
+      pushRangeIfNotEmpty(
+          queue, Math.max(bounds.firstOffset(), position.orElse(0)), bounds.endOffset());
+      retainedRanges.add(new OffsetRange(queue, bounds.firstOffset(), bounds.endOffset()));
+      positionsByQueue.put(queueName(queue), position.orElse(0));
+    }
+    updateSize();
+    return Optional.of(this);
+  }
+
+  private void updateSize() {
+    totalMessageCount = remainingRanges.stream().mapToLong(range -> range.end - range.from).sum();
+  }
+
+  @Override
+  public Predicate<Origin> unacknowledged() {
+    return at -> {
+      MessagePosition place = MessagePosition.parse(at.position());
+      return place.offset() >= positionsByQueue.getOrDefault(place.queue(), 0L);
+    };
+  }
+
+  /**
+   * Restarts the cursor at the oldest retained message of every queue. The key does not narrow the
+   * search, since RocketMQ chooses the queue of a lane.
+   */
+  @Override
+  public void rewind(@Nullable String key) {
+    remainingRanges.clear();
+    retainedRanges.forEach(range -> pushRangeIfNotEmpty(range.queue, range.from, range.end));
+    updateSize();
+  }
+
+  private void pushRangeIfNotEmpty(GroupQueueClient queue, long from, long end) {
+    if (from < end) {
+      remainingRanges.addFirst(new OffsetRange(queue, from, end));
+    }
+  }
+
+  /** The name of a queue, as a member's {@link MessagePosition} has it. */
+  private static String queueName(GroupQueueClient queue) {
+    return queue.queue().getBrokerName() + "/" + queue.queue().getQueueId();
+  }
+
+  @Override
+  public long size() {
+    return totalMessageCount;
+  }
+
+  @Override
+  public List<Delivery> next(Duration wait) {
+    if (isAtEnd()) {
+      return List.of();
+    }
+    OffsetRange range = remainingRanges.getFirst();
+    List<MessageExt> found = pageReader.apply(range.queue, range.from).messages();
+    if (found.isEmpty()) {
+      throw new TransportException(
+          Verdict.UNKNOWN,
+          "Queue %s returned nothing at offset %d, before its end at %d: the broker may have removed messages meanwhile. Try again"
+              .formatted(range.queue, range.from, range.end));
+    }
+    remainingRanges.removeFirst();
+    pushRangeIfNotEmpty(range.queue, found.get(found.size() - 1).getQueueOffset() + 1, range.end);
+    return found.stream()
+        .filter(message -> message.getQueueOffset() < range.end)
+        .map(message -> toDelivery(range.queue, message))
+        .toList();
+  }
+
+  private Delivery toDelivery(GroupQueueClient queue, MessageExt message) {
+    MessagePosition place =
+        new MessagePosition(queueName(queue), message.getQueueOffset(), message.getMsgId());
+    return messageConverter.toDelivery(StoredMessageDecoder.toContent(message), place, 1, topic);
+  }
+
+  @Override
+  public boolean isAtEnd() {
+    return remainingRanges.isEmpty();
+  }
+
+  @Override
+  public List<Loss> losses() {
+    return losses;
+  }
+
+  @Override
+  public void close() {
+    // There is nothing to close: the cursor uses the admin's connections.
+  }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.connect;
+
+import io.bowline.engine.OncePerMinute;
+import io.bowline.transport.KeyStoreFile;
+import io.bowline.transport.TransportException;
+import io.bowline.transport.Verdict;
+import java.net.InetSocketAddress;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLException;
+import org.apache.rocketmq.client.java.route.Endpoints;
+import org.apache.rocketmq.shaded.grpc.netty.GrpcSslContexts;
+import org.apache.rocketmq.shaded.grpc.netty.NettyChannelBuilder;
+import org.apache.rocketmq.shaded.io.grpc.ManagedChannel;
+import org.apache.rocketmq.shaded.io.grpc.NameResolver;
+import org.apache.rocketmq.shaded.io.grpc.NameResolverRegistry;
+import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.channel.ChannelOption;
+import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
+import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslContextBuilder;
+import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.SslProvider;
+import org.apache.rocketmq.shaded.io.grpc.netty.shaded.io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates gRPC channels, each with the authorities that the trust store has when the channel is
+ * created. Thread-safe.
+ */
+final class GrpcChannelFactory {
+  private static final Logger log = LoggerFactory.getLogger(GrpcChannelFactory.class);
+  private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
+
+  private final RocketSettings settings;
+  private final RocketExecutors workers;
+  private final OncePerMinute warningThrottle = new OncePerMinute();
+  private volatile @Nullable SslContext lastTlsContext;
+
+  /** Throws REFUSED if the trust store cannot be read. */
+  GrpcChannelFactory(RocketSettings settings, RocketExecutors workers) {
+    this.settings = settings;
+    this.workers = workers;
+    lastTlsContext = settings.sslEnabled() ? loadTlsContext(settings) : null;
+  }
+
+  /**
+   * A channel that connects at its first request, and never repeats one.
+   *
+   * @param firstAddressIndex which of several addresses it tries first
+   */
+  @SuppressWarnings("deprecation") // RocketMQ's client names its proxies by the same means.
+  ManagedChannel open(Endpoints endpoints, int firstAddressIndex) {
+    NettyChannelBuilder builder =
+        NettyChannelBuilder.forTarget(endpoints.getGrpcTarget())
+            .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+            .maxInboundMessageSize(Integer.MAX_VALUE)
+            .executor(workers.callbackExecutor)
+            .disableRetry();
+    if (settings.sslEnabled()) {
+      builder.sslContext(reloadTlsContext());
+    } else {
+      builder.usePlaintext();
+    }
+    List<InetSocketAddress> numeric = endpoints.toSocketAddresses();
+    NameResolver.Factory addresses =
+        numeric == null
+            ? NameResolverRegistry.getDefaultRegistry().asFactory()
+            : new IpAddressResolverFactory(numeric, configuredHostName());
+    return builder
+        .nameResolverFactory(new RotatingResolverFactory(addresses, firstAddressIndex))
+        .build();
+  }
+
+  /** The host name in the address, if certificates are verified. */
+  private Optional<String> configuredHostName() {
+    Endpoints configured = new Endpoints(settings.endpoints());
+    return settings.verifiesCertificates() && configured.toSocketAddresses() == null
+        ? Optional.of(configured.getAddresses().get(0).getHost())
+        : Optional.empty();
+  }
+
+  /**
+   * Keeps the last TLS context if the trust store is unreadable: a file that is just being replaced
+   * must not prevent a connection.
+   */
+  private @Nullable SslContext reloadTlsContext() {
+    try {
+      lastTlsContext = loadTlsContext(settings);
+    } catch (TransportException e) {
+      if (warningThrottle.allows("trust")) {
+        log.warn("{}. The authorities that were read before stay trusted", e.getMessage());
+      }
+    }
+    return lastTlsContext;
+  }
+
+  private static SslContext loadTlsContext(RocketSettings settings) {
+    try {
+      // The JDK's engine, so that the JVM and its settings verify the certificate.
+      return GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+          .trustManager(
+              settings.verifiesCertificates()
+                  ? KeyStoreFile.trusting(settings.trustStore())
+                  : InsecureTrustManagerFactory.INSTANCE)
+          .build();
+    } catch (SSLException e) {
+      throw new TransportException(Verdict.REFUSED, "TLS cannot be set up: " + e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.send;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides when a send starts, and when it is overdue. The caller passes the time in nanoseconds.
+ * Thread-safe.
+ *
+ * <p>gRPC writes the headers of all requests first, and interleaves their bodies, so a burst on a
+ * slow link gets no answer for long. Therefore the started bytes are limited, and the limit follows
+ * the delay of the answers. A lane may always have one started send, so that a lane without answers
+ * stops no other.
+ *
+ * <p>The timeout of a started send counts from the last answer to a send that started before it.
+ * That of a waiting send counts from the last answer in its lane, or as that of the lane's oldest
+ * started send.
+ *
+ * @param <T> the sends
+ */
+final class RocketSendPacer<T> {
+  /** The lowest limit of bytes in flight, which also applies at first and after a pause. */
+  static final int MIN_IN_FLIGHT_LIMIT_BYTES = 32 << 10;
+
+  /** About what a request takes besides the body. */
+  static final int REQUEST_OVERHEAD_BYTES = 1 << 10;
+
+  /** After this time without sends the byte limit is reset, since the link may have changed. */
+  private static final long IDLE_RESET_NANOS = 1_000_000_000;
+
+  /** One send, from its hand-over to its end. */
+  static final class SendTicket<T> {
+    final T send;
+    private final LaneState<T> lane;
+    private final int bytes;
+    private final long addedAtNanos;
+
+    /** The time of the last known answer to a send that started before this one. */
+    private long earlierSendAnsweredAtNanos;
+
+    private long startedAtNanos;
+    private boolean started;
+    private boolean ended;
+    private @Nullable SendTicket<T> earlier;
+    private @Nullable SendTicket<T> later;
+
+    private SendTicket(T send, LaneState<T> lane, int bytes, long now) {
+      this.send = send;
+      this.lane = lane;
+      this.bytes = bytes;
+      addedAtNanos = now;
+    }
+  }
+
+  /** Sends in the order in which they were added, linked by their own fields. */
+  private static final class TicketList<T> {
+    private @Nullable SendTicket<T> oldest;
+    private @Nullable SendTicket<T> newest;
+
+    void add(SendTicket<T> ticket) {
+      ticket.earlier = newest;
+      if (newest == null) {
+        oldest = ticket;
+      } else {
+        newest.later = ticket;
+      }
+      newest = ticket;
+    }
+
+    void remove(SendTicket<T> ticket) {
+      SendTicket<T> earlier = ticket.earlier;
+      SendTicket<T> later = ticket.later;
+      if (earlier == null) {
+        oldest = later;
+      } else {
+        earlier.later = later;
+      }
+      if (later == null) {
+        newest = earlier;
+      } else {
+        later.earlier = earlier;
+      }
+      ticket.earlier = null;
+      ticket.later = null;
+    }
+
+    List<SendTicket<T>> toList() {
+      List<SendTicket<T>> all = new ArrayList<>();
+      for (SendTicket<T> each = oldest; each != null; each = each.later) {
+        all.add(each);
+      }
+      return all;
+    }
+  }
+
+  private record Destination(String topic, int lane) {}
+
+  private static final class LaneState<T> {
+    private final Set<SendTicket<T>> ticketsAwaitingCapacity = new LinkedHashSet<>();
+    private int unfinishedSendCount;
+    private int inFlightSendCount;
+    private long lastProgressNanos;
+    private boolean awaitingCapacity;
+  }
+
+  private final long timeoutNanos;
+  private final TicketList<T> waitingTickets = new TicketList<>();
+  private final TicketList<T> startedTickets = new TicketList<>();
+
+  /**
+   * The pacing state of each lane. Idle lanes stay until the next call of {@link #findOverdue},
+   * since most are used again by then.
+   */
+  private final Map<Destination, LaneState<T>> lanes = new HashMap<>();
+
+  /**
+   * The lanes with sends that wait only for the limit on bytes in flight. A listed lane may no
+   * longer have such a send.
+   */
+  private final Deque<LaneState<T>> lanesAwaitingCapacity = new ArrayDeque<>();
+
+  private int totalUnfinishedSends;
+  private long inFlightBytes;
+  private long inFlightLimitBytes = MIN_IN_FLIGHT_LIMIT_BYTES;
+  private long lastAnswerNanos;
+
+  RocketSendPacer(Duration confirmTimeout, long now) {
+    this.timeoutNanos = confirmTimeout.toNanos();
+    lastAnswerNanos = now;
+  }
+
+  /** Registers a send, which waits until {@link #tryStart} is called for it. */
+  synchronized SendTicket<T> add(T send, String topic, int laneNumber, int bodyBytes, long now) {
+    if (totalUnfinishedSends == 0 && now - lastAnswerNanos > IDLE_RESET_NANOS) {
+      inFlightLimitBytes = MIN_IN_FLIGHT_LIMIT_BYTES;
+    }
+    LaneState<T> lane =
+        lanes.computeIfAbsent(new Destination(topic, laneNumber), to -> new LaneState<>());
+    if (lane.unfinishedSendCount++ == 0) {
+      lane.lastProgressNanos = now;
+    }
+    totalUnfinishedSends++;
+    SendTicket<T> ticket = new SendTicket<>(send, lane, bodyBytes + REQUEST_OVERHEAD_BYTES, now);
+    waitingTickets.add(ticket);
+    return ticket;
+  }
+
+  /** Starts a send if it may; otherwise {@link #endAndStartNext} returns it later. */
+  synchronized boolean tryStart(SendTicket<T> ticket, long now) {
+    if (ticket.ended) {
+      return false;
+    }
+    LaneState<T> lane = ticket.lane;
+    if (lane.inFlightSendCount == 0 || inFlightBytes < inFlightLimitBytes) {
+      markStarted(ticket, now);
+      return true;
+    }
+    lane.ticketsAwaitingCapacity.add(ticket);
+    if (!lane.awaitingCapacity) {
+      lane.awaitingCapacity = true;
+      lanesAwaitingCapacity.add(lane);
+    }
+    return false;
+  }
+
+  private void markStarted(SendTicket<T> ticket, long now) {
+    waitingTickets.remove(ticket);
+    ticket.started = true;
+    ticket.startedAtNanos = now;
+    ticket.earlierSendAnsweredAtNanos = lastAnswerNanos;
+    ticket.lane.inFlightSendCount++;
+    inFlightBytes += ticket.bytes;
+    startedTickets.add(ticket);
+  }
+
+  /**
+   * Removes a send. Called once for each.
+   *
+   * @param answered whether a proxy answered it, with any result
+   * @return the sends that start now
+   */
+  synchronized List<SendTicket<T>> endAndStartNext(
+      SendTicket<T> ticket, boolean answered, long now) {
+    LaneState<T> lane = ticket.lane;
+    ticket.ended = true;
+    lane.unfinishedSendCount--;
+    if (--totalUnfinishedSends == 0) {
+      notifyAll();
+    }
+    if (!ticket.started) {
+      waitingTickets.remove(ticket);
+      lane.ticketsAwaitingCapacity.remove(ticket);
+      return List.of();
+    }
+    if (answered) {
+      lastAnswerNanos = laterOf(lastAnswerNanos, now);
+      ticket.earlierSendAnsweredAtNanos = lastAnswerNanos;
+      adaptInFlightLimit(ticket.bytes, now - ticket.startedAtNanos);
+    }
+    lane.lastProgressNanos = laterOf(lane.lastProgressNanos, ticket.earlierSendAnsweredAtNanos);
+    removeStarted(ticket);
+    return lanesAwaitingCapacity.isEmpty() ? List.of() : startSendsWithinLimit(lane, now);
+  }
+
+  /**
+   * Doubles the limit on bytes in flight with each round of quick answers, and halves it with each
+   * of slow ones.
+   */
+  private void adaptInFlightLimit(int bytes, long delayNanos) {
+    if (delayNanos > timeoutNanos / 2) {
+      inFlightLimitBytes = Math.max(MIN_IN_FLIGHT_LIMIT_BYTES, inFlightLimitBytes - bytes / 2);
+    } else if (delayNanos < timeoutNanos / 4 && !lanesAwaitingCapacity.isEmpty()) {
+      inFlightLimitBytes += bytes;
+    }
+  }
+
+  private void removeStarted(SendTicket<T> ticket) {
+    ticket.lane.inFlightSendCount--;
+    inFlightBytes -= ticket.bytes;
+    if (ticket.later != null) {
+      ticket.later.earlierSendAnsweredAtNanos =
+          laterOf(ticket.later.earlierSendAnsweredAtNanos, ticket.earlierSendAnsweredAtNanos);
+    }
+    startedTickets.remove(ticket);
+  }
+
+  private List<SendTicket<T>> startSendsWithinLimit(LaneState<T> freed, long now) {
+    List<SendTicket<T>> starting = new ArrayList<>();
+    if (freed.inFlightSendCount == 0) {
+      startNext(freed, starting, now);
+    }
+    while (!lanesAwaitingCapacity.isEmpty()
+        && (inFlightBytes < inFlightLimitBytes
+            || lanesAwaitingCapacity.element().ticketsAwaitingCapacity.isEmpty())) {
+      LaneState<T> lane = lanesAwaitingCapacity.remove();
+      startNext(lane, starting, now);
+      lane.awaitingCapacity = !lane.ticketsAwaitingCapacity.isEmpty();
+      if (lane.awaitingCapacity) {
+        lanesAwaitingCapacity.add(lane);
+      }
+    }
+    return starting;
+  }
+
+  private void startNext(LaneState<T> lane, List<SendTicket<T>> starting, long now) {
+    if (!lane.ticketsAwaitingCapacity.isEmpty()) {
+      SendTicket<T> ticket = lane.ticketsAwaitingCapacity.iterator().next();
+      lane.ticketsAwaitingCapacity.remove(ticket);
+      markStarted(ticket, now);
+      starting.add(ticket);
+    }
+  }
+
+  /** The overdue sends; waiting ones first, so that the end of another does not start them. */
+  synchronized List<SendTicket<T>> findOverdue(long now) {
+    lanes.values().removeIf(lane -> lane.unfinishedSendCount == 0);
+    List<SendTicket<T>> unanswered = new ArrayList<>();
+    Set<LaneState<T>> seen = new HashSet<>();
+    for (SendTicket<T> each = startedTickets.oldest; each != null; each = each.later) {
+      if (each.earlier != null) {
+        each.earlierSendAnsweredAtNanos =
+            laterOf(each.earlierSendAnsweredAtNanos, each.earlier.earlierSendAnsweredAtNanos);
+      }
+      if (seen.add(each.lane)) {
+        each.lane.lastProgressNanos =
+            laterOf(each.lane.lastProgressNanos, each.earlierSendAnsweredAtNanos);
+      }
+      if (now - laterOf(each.addedAtNanos, each.earlierSendAnsweredAtNanos) >= timeoutNanos) {
+        unanswered.add(each);
+      }
+    }
+    List<SendTicket<T>> overdue = new ArrayList<>();
+    for (SendTicket<T> each : waitingTickets.toList()) {
+      if (now - laterOf(each.addedAtNanos, each.lane.lastProgressNanos) >= timeoutNanos) {
+        overdue.add(each);
+      }
+    }
+    overdue.addAll(unanswered);
+    return overdue;
+  }
+
+  /** All sends that have not ended, waiting ones first. */
+  synchronized List<SendTicket<T>> unfinishedTickets() {
+    List<SendTicket<T>> all = waitingTickets.toList();
+    all.addAll(startedTickets.toList());
+    return all;
+  }
+
+  /** Waits until all sends have ended, at most the timeout. */
+  synchronized void awaitAllEnded() throws InterruptedException {
+    long end = System.nanoTime() + timeoutNanos;
+    for (long left = timeoutNanos;
+        totalUnfinishedSends > 0 && left > 0;
+        left = end - System.nanoTime()) {
+      TimeUnit.NANOSECONDS.timedWait(this, left);
+    }
+  }
+
+  private static long laterOf(long one, long other) {
+    return one - other > 0 ? one : other;
+  }
+}

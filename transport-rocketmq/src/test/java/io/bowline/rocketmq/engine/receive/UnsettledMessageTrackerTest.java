@@ -1,0 +1,250 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.rocketmq.engine.receive;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.bowline.engine.MemoryBudget;
+import io.bowline.rocketmq.Views;
+import io.bowline.rocketmq.engine.message.MessagePosition;
+import io.bowline.rocketmq.engine.message.RocketDelivery;
+import io.bowline.rocketmq.engine.receive.UnsettledMessageTracker.LeasedMessage;
+import io.bowline.rocketmq.engine.receive.UnsettledMessageTracker.MessageState;
+import io.bowline.rocketmq.engine.receive.UnsettledMessageTracker.ReceiveOutcome;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.IntUnaryOperator;
+import org.apache.rocketmq.client.apis.ClientServiceProvider;
+import org.apache.rocketmq.client.apis.message.Message;
+import org.apache.rocketmq.client.apis.message.MessageId;
+import org.apache.rocketmq.client.apis.message.MessageView;
+import org.junit.jupiter.api.Test;
+
+final class UnsettledMessageTrackerTest {
+  private final UnsettledMessageTracker heldMessages = new UnsettledMessageTracker();
+  private final List<MessageId> ids =
+      List.of(Views.newId(), Views.newId(), Views.newId(), Views.newId());
+
+  private ReceiveOutcome arrive(int offset, long popTime) {
+    MessageView view = Views.popped(ids.get(offset), offset, popTime);
+    return arrive(view);
+  }
+
+  private LeasedMessage at(int offset) {
+    return Objects.requireNonNull(
+        heldMessages.findAt(new MessagePosition("broker-a/3", offset, ids.get(offset).toString())));
+  }
+
+  /** All arrive together and are handed out. */
+  private void handOut(int many) {
+    for (int i = 0; i < many; i++) {
+      assertEquals(ReceiveOutcome.NEW, arrive(i, 1));
+    }
+    assertEquals(many, heldMessages.handOut(many, lane -> 99, 0).size());
+  }
+
+  private ReceiveOutcome arrive(MessageView view) {
+    return arrive(view, 0);
+  }
+
+  private ReceiveOutcome arrive(MessageView view, int lane) {
+    MessagePosition.ReceiptHandleInfo popped = MessagePosition.fromReceiptHandle(view);
+    RocketDelivery read =
+        new RocketDelivery(
+            "topic", lane, null, Map.of(), new byte[0], Map.of(), popped.position(), 1, 10, null);
+    return heldMessages.addReceived(popped, view, read, 0);
+  }
+
+  private static List<Long> offsets(List<LeasedMessage> some) {
+    List<Long> offsets = new ArrayList<>();
+    some.forEach(each -> offsets.add(each.position.offset()));
+    return offsets;
+  }
+
+  @Test
+  void theHandleNamesThePosition() {
+    MessagePosition.ReceiptHandleInfo popped =
+        MessagePosition.fromReceiptHandle(Views.popped(ids.get(0), 17, 99));
+    assertEquals("broker-a/3", popped.position().queue());
+    assertEquals(17, popped.position().offset());
+    assertEquals("99", popped.popTime());
+    assertTrue(popped.ordered());
+  }
+
+  @Test
+  void aLaterOneWaitsForTheEarlierOnesOfItsQueue() {
+    handOut(3);
+    heldMessages.accept(at(2));
+    assertEquals(List.of(), offsets(heldMessages.readyToAcknowledge(at(2))));
+    heldMessages.accept(at(0));
+    assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
+    heldMessages.remove(at(0));
+    heldMessages.accept(at(1));
+    assertEquals(List.of(1L, 2L), offsets(heldMessages.readyToAcknowledge(at(1))));
+  }
+
+  @Test
+  void aHeldMessageContinuesUnderItsNewHandle() {
+    handOut(2);
+    RocketDelivery first = at(0).delivery;
+    assertEquals(ReceiveOutcome.KNOWN, arrive(0, 2));
+    assertEquals(ReceiveOutcome.KNOWN, arrive(1, 2));
+    assertEquals(List.of(), heldMessages.dropSuperseded());
+    assertNotNull(heldMessages.findHandedOut(first), "the same delivery settles it");
+    assertEquals(List.of(), heldMessages.handOut(10, lane -> 99, 0), "it is not delivered twice");
+    heldMessages.accept(at(0));
+    assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
+  }
+
+  @Test
+  void aRedeliveryOfAnAcceptedMessageIsSuppressed() {
+    handOut(2);
+    heldMessages.accept(at(1));
+    assertEquals(
+        List.of(1L), offsets(heldMessages.onLeaseLost(at(0))), "it would keep the queue closed");
+    assertEquals(ReceiveOutcome.KNOWN, arrive(0, 2));
+    assertEquals(ReceiveOutcome.DONE, arrive(1, 2));
+    assertEquals(MessageState.ACCEPTED, at(1).state);
+    assertEquals(List.of(), offsets(heldMessages.readyToAcknowledge(at(1))), "0 is still at work");
+    heldMessages.accept(at(0));
+    assertEquals(List.of(0L, 1L), offsets(heldMessages.readyToAcknowledge(at(0))));
+  }
+
+  @Test
+  void anotherMessageAtTheSameOffsetIsNew() {
+    handOut(1);
+    heldMessages.accept(at(0));
+    heldMessages.remove(at(0));
+    MessageView other = Views.popped(Views.newId(), 0, 2);
+    assertEquals(ReceiveOutcome.NEW, arrive(other));
+  }
+
+  @Test
+  void nothingBehindALostOneIsAcknowledged() {
+    handOut(3);
+    heldMessages.accept(at(0));
+    assertEquals(List.of(), offsets(heldMessages.onLeaseLost(at(1))), "the core has it still");
+    assertEquals(List.of(0L), offsets(heldMessages.readyToAcknowledge(at(0))));
+    heldMessages.accept(at(2));
+    assertTrue(heldMessages.isAtOrAfterLostLease(at(2)));
+    assertFalse(heldMessages.isAtOrAfterLostLease(at(0)));
+    heldMessages.remove(at(1));
+    heldMessages.remove(at(0));
+    assertEquals(
+        List.of(), offsets(heldMessages.readyToAcknowledge(at(2))), "not even when it is gone");
+  }
+
+  @Test
+  void aMessageMissingFromARedeliveryIsLost() {
+    handOut(3);
+    assertEquals(ReceiveOutcome.KNOWN, arrive(0, 2));
+    assertEquals(List.of(), heldMessages.dropSuperseded());
+    assertEquals(MessageState.OUT, at(0).state);
+    assertEquals(MessageState.LOST, at(1).state);
+    assertEquals(MessageState.LOST, at(2).state);
+    assertEquals(ReceiveOutcome.KNOWN, arrive(1, 3));
+    assertEquals(MessageState.OUT, at(1).state, "it is ours again, and no loss was reported");
+  }
+
+  @Test
+  void aLostMessageThatWasNeverPolledIsForgotten() {
+    assertEquals(ReceiveOutcome.NEW, arrive(0, 1));
+    assertEquals(List.of(0L), offsets(heldMessages.onLeaseLost(at(0))));
+    assertEquals(List.of(), heldMessages.handOut(10, lane -> 99, 0));
+    assertEquals(ReceiveOutcome.NEW, arrive(0, 2));
+    assertEquals(1, heldMessages.handOut(10, lane -> 99, 0).size());
+  }
+
+  @Test
+  void waitingOnesDoNotOvertakeALostOne() {
+    for (int i = 0; i < 3; i++) {
+      arrive(i, 1);
+    }
+    heldMessages.onLeaseLost(at(1));
+    assertEquals(List.of(0L), offsets(heldMessages.handOut(10, lane -> 99, 0)));
+    assertEquals(0, heldMessages.undelivered().bytes());
+  }
+
+  @Test
+  void lanesTakeTurnsWithinTheirRoom() {
+    for (int i = 0; i < 9; i++) {
+      arrive(Views.popped(Views.newId(), i, 1), i / 3);
+    }
+    IntUnaryOperator room = lane -> lane; // 0, 1 and 2
+    assertEquals(List.of(3L), offsets(heldMessages.handOut(1, room, 0)));
+    assertEquals(List.of(6L, 4L, 7L), offsets(heldMessages.handOut(10, room, 0)));
+    assertEquals(
+        List.of(0L, 1L, 2L), offsets(heldMessages.handOut(10, lane -> lane == 0 ? 9 : 0, 0)));
+  }
+
+  @Test
+  void onlyStalledLanesAreReadPast() {
+    for (int i = 0; i < 300; i++) {
+      arrive(Views.popped(Views.newId(), i, 1));
+    }
+    UndeliveredMessageBuffer waiting = heldMessages.undelivered();
+    long later = UndeliveredMessageBuffer.LANE_STALLED_AFTER.toNanos();
+    assertEquals(0, waiting.countInStalledLanes(lane -> 0, later - 1));
+    assertEquals(0, waiting.countInStalledLanes(lane -> 1, later));
+    assertEquals(300, waiting.countInStalledLanes(lane -> 0, later));
+    RocketReceiveLimits intake =
+        RocketReceiveLimits.of(
+            32_000, Duration.ofSeconds(30), 4, new MemoryBudget().fixedQuota(32 << 20));
+    assertEquals(0, intake.remainingCapacity(300, waiting, 0));
+    assertEquals(256, intake.remainingCapacity(300, waiting, 300));
+    assertEquals(1, intake.remainingCapacity(3_999, waiting, 300));
+  }
+
+  @Test
+  void theLimitOfBytesIsNamedAlsoAfterAReceiveHasExceededIt() {
+    MessageView view = Views.popped(Views.newId(), 0, 1);
+    MessagePosition.ReceiptHandleInfo popped = MessagePosition.fromReceiptHandle(view);
+    RocketDelivery large =
+        new RocketDelivery(
+            "topic", 0, null, Map.of(), new byte[0], Map.of(), popped.position(), 1, 5 << 20, null);
+    assertEquals(ReceiveOutcome.NEW, heldMessages.addReceived(popped, view, large, 0));
+    RocketReceiveLimits intake =
+        RocketReceiveLimits.of(
+            10, Duration.ofSeconds(30), 4, new MemoryBudget().fixedQuota(2 << 20));
+    String limit = intake.describeReachedLimit(1, heldMessages.undelivered()).orElseThrow();
+    assertTrue(limit.contains("keeps 2 MiB"), limit);
+  }
+
+  @Test
+  void attemptsDoNotFallWhenTheBrokerCountsLess() {
+    handOut(1);
+    arrive(Views.popped(ids.get(0), 0, 6, 6));
+    assertEquals(6, at(0).attempt);
+    heldMessages.onLeaseLost(at(0));
+    heldMessages.remove(at(0));
+    assertEquals(ReceiveOutcome.NEW, arrive(Views.popped(ids.get(0), 0, 2, 2)));
+    assertEquals(7, at(0).attempt);
+  }
+
+  @Test
+  void outsideOrderEachIsAcknowledgedByItself() {
+    MessageView plain = Views.of(message());
+    MessageView other = Views.of(message());
+    arrive(plain);
+    arrive(other);
+    assertEquals(2, heldMessages.handOut(10, lane -> 99, 0).size());
+    LeasedMessage later =
+        Objects.requireNonNull(
+            heldMessages.findAt(MessagePosition.fromReceiptHandle(other).position()));
+    heldMessages.accept(later);
+    assertEquals(List.of(later), heldMessages.readyToAcknowledge(later));
+  }
+
+  private static Message message() {
+    return ClientServiceProvider.loadService()
+        .newMessageBuilder()
+        .setTopic("t")
+        .setBody(new byte[] {1})
+        .build();
+  }
+}
