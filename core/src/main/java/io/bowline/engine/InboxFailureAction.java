@@ -9,7 +9,7 @@ import java.time.Duration;
  */
 public enum InboxFailureAction {
   /** Roll back, and at once repeat both the inbox's row and the handler's work. */
-  AGAIN,
+  REPEAT,
   /** Keep the message until the database is available again; this uses up no attempt. */
   POSTPONE,
   /** The handler failed: throw its exception. */
@@ -28,7 +28,7 @@ public enum InboxFailureAction {
     /** No database connection could be obtained. */
     CONNECT,
     /** The transaction failed before the handler was called. */
-    BEFORE,
+    BEFORE_HANDLER,
     /** The transaction failed in the handler. */
     HANDLER,
     /** The transaction failed during the commit, which may have succeeded. */
@@ -38,11 +38,11 @@ public enum InboxFailureAction {
   /** The kind of database failure. */
   public enum DatabaseFailureKind {
     /** The transaction lost a conflict with another one. */
-    LOST,
+    CONFLICT,
     /** The connection has failed. */
-    BROKEN,
+    CONNECTION_BROKEN,
     /** The database can write nothing. */
-    UNABLE,
+    UNABLE_TO_WRITE,
     /** Anything else, including failures that are not those of this database. */
     OTHER
   }
@@ -60,23 +60,23 @@ public enum InboxFailureAction {
     boolean afterBreak = more || attempt == 1;
     return switch (phase) {
       case CONNECT -> POSTPONE;
-      case BEFORE ->
-          (kind == DatabaseFailureKind.LOST && more)
-                  || (kind == DatabaseFailureKind.BROKEN && afterBreak)
-              ? AGAIN
+      case BEFORE_HANDLER ->
+          (kind == DatabaseFailureKind.CONFLICT && more)
+                  || (kind == DatabaseFailureKind.CONNECTION_BROKEN && afterBreak)
+              ? REPEAT
               : POSTPONE;
       case HANDLER ->
           switch (kind) {
-            case LOST -> more ? AGAIN : THROW;
-            case BROKEN -> afterBreak ? AGAIN : THROW;
-            case UNABLE -> POSTPONE;
+            case CONFLICT -> more ? REPEAT : THROW;
+            case CONNECTION_BROKEN -> afterBreak ? REPEAT : THROW;
+            case UNABLE_TO_WRITE -> POSTPONE;
             case OTHER -> THROW;
           };
       case COMMIT ->
           switch (kind) {
-            case LOST -> more ? AGAIN : THROW;
-            case BROKEN -> afterBreak ? AGAIN : POSTPONE;
-            case UNABLE -> POSTPONE;
+            case CONFLICT -> more ? REPEAT : THROW;
+            case CONNECTION_BROKEN -> afterBreak ? REPEAT : POSTPONE;
+            case UNABLE_TO_WRITE -> POSTPONE;
             case OTHER -> THROW;
           };
     };

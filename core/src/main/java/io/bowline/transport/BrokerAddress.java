@@ -32,7 +32,7 @@ public final class BrokerAddress {
   // error has moved a login or a setting into one of them.
   private static final Pattern SCHEME = Pattern.compile("[\\w+.-]+");
   private static final Pattern SETTING_IN_PATH = Pattern.compile("[&;][\\w.-]+=");
-  private static final Pattern SEPARATOR_IN_SETTING_NAME = Pattern.compile("[:=]");
+  private static final Pattern FORBIDDEN_IN_SETTING_NAME = Pattern.compile("[:=]");
 
   private static final String PERCENT_ENCODING_HINT =
       "one of / ? # @ : % , in user or password is not percent-encoded";
@@ -160,7 +160,7 @@ public final class BrokerAddress {
         throw malformedAddressError(PERCENT_ENCODING_HINT);
       }
       String name = percentDecode(textBefore(pair, equals).strip());
-      if (SEPARATOR_IN_SETTING_NAME.matcher(name).find()) {
+      if (FORBIDDEN_IN_SETTING_NAME.matcher(name).find()) {
         throw malformedAddressError("a setting is not written as name=value");
       }
       found.put(name, equals < 0 ? "" : percentDecode(pair.substring(equals + 1)));

@@ -53,7 +53,9 @@ final class ConsoleBacklogPoller implements AutoCloseable {
       if (listing) {
         topology = ConsoleTopology.readFromBroker(admin, configuredNames);
       }
-      topology.groups().forEach(group -> next.put(group, countBacklog(admin, group, listing)));
+      topology
+          .groups()
+          .forEach(group -> next.put(group, readBacklogIntoHistory(admin, group, listing)));
       pollsSinceTopologyRefresh = (pollsSinceTopologyRefresh + 1) % POLLS_PER_TOPOLOGY_REFRESH;
       lastBrokerFailure = null;
     } catch (RuntimeException away) {
@@ -65,7 +67,8 @@ final class ConsoleBacklogPoller implements AutoCloseable {
     firstBacklogPollDone.complete(true);
   }
 
-  private BacklogHistory countBacklog(BrokerAdmin admin, ConsoleTopicGroup group, boolean withAge) {
+  private BacklogHistory readBacklogIntoHistory(
+      BrokerAdmin admin, ConsoleTopicGroup group, boolean withAge) {
     BacklogHistory history = backlogHistories.getOrDefault(group, BacklogHistory.EMPTY);
     try {
       Backlog now =

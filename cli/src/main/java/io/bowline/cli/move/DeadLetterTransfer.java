@@ -51,7 +51,7 @@ final class DeadLetterTransfer {
   private final Set<UUID> copiedFingerprints = new HashSet<>();
 
   /**
-   * @param movingTopics the topics that move
+   * @param movingTopics the topics that are being moved to the new broker
    */
   DeadLetterTransfer(
       BrokerMoveEndpoint oldBroker,

@@ -105,9 +105,9 @@ final class KeyQueueRunner {
 
   /** Runs waiting queues on this thread, until there is none or another task needs the thread. */
   private void runReadyQueues(boolean wasJustWoken) {
-    for (KeyQueue queue = readyKeys.take(wasJustWoken);
+    for (KeyQueue queue = readyKeys.takeNextQueue(wasJustWoken);
         queue != null;
-        queue = readyKeys.take(false)) {
+        queue = readyKeys.takeNextQueue(false)) {
       boolean asFailing = queue.usesFailingKeySlot;
       if (runQueue(queue) != CallResult.ASYNC_PENDING) {
         readyKeys.onQueueRunEnded(asFailing);
@@ -128,7 +128,7 @@ final class KeyQueueRunner {
     /** The message is done, and the queue still belongs to this thread. */
     DONE,
     /** The queue is idle, or another thread will continue with it. */
-    OVER,
+    QUEUE_RELEASED,
     /** The call goes on asynchronously, and the queue continues at its end. */
     ASYNC_PENDING
   }
@@ -141,7 +141,7 @@ final class KeyQueueRunner {
             : processFrontWithinBulkhead(queue, bulkheads);
       } catch (Throwable broken) { // out of memory, for example: no other thread has this queue
         if (!queueOperations.recoverFromEngineFailure(queue, broken)) {
-          return CallResult.OVER;
+          return CallResult.QUEUE_RELEASED;
         }
       }
     }
@@ -154,7 +154,7 @@ final class KeyQueueRunner {
   private CallResult processFrontWithinBulkhead(KeyQueue queue, Bulkheads limits) {
     InFlightMessage front = scheduler.front(queue);
     if (front == null) {
-      return CallResult.OVER;
+      return CallResult.QUEUE_RELEASED;
     }
     Bulkheads.Resource resource = limits.takeGrantedPermit(queue, front);
     if (resource == null && front.isDone()) {
@@ -164,7 +164,7 @@ final class KeyQueueRunner {
       resource = limits.acquirePermit(queue, front);
     }
     if (resource == null) {
-      return CallResult.OVER;
+      return CallResult.QUEUE_RELEASED;
     }
     try {
       return processMessages(queue);
@@ -187,7 +187,7 @@ final class KeyQueueRunner {
       if (!inFlight.isDone()) {
         HandlerInvocation call = new HandlerInvocation(queue, inFlight);
         if (diversions.tryDivert(queue, inFlight) || !hooks.gate().tryAdmit(call, scheduleQueue)) {
-          return CallResult.OVER;
+          return CallResult.QUEUE_RELEASED;
         }
         called = inFlight.tryBeginWork();
         if (!called) {
@@ -205,7 +205,7 @@ final class KeyQueueRunner {
         break;
       }
     }
-    return CallResult.OVER;
+    return CallResult.QUEUE_RELEASED;
   }
 
   private boolean shouldYieldToOtherQueues(KeyQueue queue, InFlightMessage next) {
@@ -265,7 +265,7 @@ final class KeyQueueRunner {
     // A handler's interrupt flag must not reach a store or the next call.
     Thread.interrupted();
     if (stage == null || hasCompletedNormally(stage)) {
-      return completeCall(call, thrown) ? CallResult.DONE : CallResult.OVER;
+      return completeCall(call, thrown) ? CallResult.DONE : CallResult.QUEUE_RELEASED;
     }
     AsyncCompletion end = new AsyncCompletion(call);
     try {

@@ -198,7 +198,7 @@ final class PollLoop {
     parts.meters().updateOldestMessageAge(heldMessages);
     int ownLanes =
         subscriptionState.holdsLanesAlone() ? subscriptionState.assignments().ownedLaneCount() : 0;
-    parts.backlogMonitor().inMemoryBacklog().update(heldMessages, ownLanes, settledCount());
+    parts.backlogMonitor().inMemoryBacklog().sampleBacklog(heldMessages, ownLanes, settledCount());
     return drainer.findStoreForcingLeave();
   }
 

@@ -304,7 +304,7 @@ final class SubscriptionDrainer implements LaneAssignmentListener.LaneDrainer {
     acknowledger.markAbandoned();
     subscriptionState.assignments().lost(Set.copyOf(heldMessages.laneNumbers()));
     meters.updateOldestMessageAge(heldMessages);
-    backlog.inMemoryBacklog().update(heldMessages, 0, acknowledger.settledCount());
+    backlog.inMemoryBacklog().sampleBacklog(heldMessages, 0, acknowledger.settledCount());
   }
 
   void close() {

@@ -163,7 +163,7 @@ public final class GapDetector {
     }
   }
 
-  /** Whether messages before this one may have been acknowledged without a trace in the state. */
+  /** Whether messages before this one might have been acknowledged without a trace in the state. */
   private boolean mayFollowUnsavedAcknowledgements(int lane, boolean redelivered) {
     return redelivered && !lanesSavedBeforeEachAck.contains(lane);
   }

@@ -73,7 +73,9 @@ public final class GapStoreAdmin {
         .toList();
   }
 
-  /** Dismisses the reported gaps within the numbers of this one; whether any was open. */
+  /**
+   * Dismisses the reported gaps within the given gap's numbers, and returns whether any was open.
+   */
   public static boolean dismiss(GapStore store, Gap gap) {
     if (gap.cause() != Gap.Cause.UNKNOWN) {
       return store.saveLoss(

@@ -130,7 +130,7 @@ final class DeadLetterTombstones {
   }
 
   /**
-   * Whether any record that was read so far may be a dead letter that is already replayed or
+   * Whether any record that was read so far might be a dead letter that is already replayed or
    * discarded.
    */
   boolean mayHaveSeenSettledLetters() {

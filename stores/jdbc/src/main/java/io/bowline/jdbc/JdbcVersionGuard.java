@@ -233,7 +233,7 @@ public final class JdbcVersionGuard {
   }
 
   private void warnOnceOfInMemoryNumbering() {
-    if (rule.epochMode() == VersionGuardPolicy.EpochMode.APART
+    if (rule.epochMode() == VersionGuardPolicy.EpochMode.SEPARATE_COUNTERS
         && warnedOfInMemoryNumbering.compareAndSet(false, true)) {
       log.warn(
           "Group {}: the version guard follows the numbers that each producer counts in its memory."
@@ -296,9 +296,9 @@ public final class JdbcVersionGuard {
               check.describeMessage());
       case DUPLICATE -> duplicateCount.increment();
       case ASSUMED_DUPLICATE -> reportAssumedDuplicate(check, messageId);
-      case USED -> throw reportRefusal(check, messageId, describeUsedNumber(check));
+      case NUMBER_USED -> throw reportRefusal(check, messageId, describeUsedNumber(check));
       case LATE -> throw reportRefusal(check, messageId, describeLateMessage(check));
-      case BACK -> throw reportRefusal(check, messageId, describeNumberReset(check));
+      case NUMBERS_WENT_BACK -> throw reportRefusal(check, messageId, describeNumberReset(check));
       case WAIT -> throw new OutOfTurn("Too early: " + describeMissingNumbers(check));
       case MISSING ->
           throw new VersionMissing(

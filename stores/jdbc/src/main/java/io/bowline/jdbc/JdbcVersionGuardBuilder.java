@@ -27,7 +27,7 @@ public final class JdbcVersionGuardBuilder {
   Duration retention = DEFAULT_REMEMBERS;
   boolean acceptsUnnumberedMessages;
   private Duration maxWaitForMissingNumber = DEFAULT_WAITS;
-  private EpochMode epochMode = EpochMode.APART;
+  private EpochMode epochMode = EpochMode.SEPARATE_COUNTERS;
   private boolean acceptsAnyFirstNumber;
   private boolean skipsMissingNumbersAfterWait;
 
@@ -47,7 +47,7 @@ public final class JdbcVersionGuardBuilder {
    * that counts in memory all the same are recognised, and fail as {@code Unprocessable}.
    */
   public JdbcVersionGuardBuilder throughEpochs() {
-    this.epochMode = EpochMode.ON;
+    this.epochMode = EpochMode.CONTINUED;
     return this;
   }
 
@@ -57,7 +57,7 @@ public final class JdbcVersionGuardBuilder {
    * one sent, under the same ids and numbers, and they count as duplicates. The default is off.
    */
   public JdbcVersionGuardBuilder throughOutbox() {
-    this.epochMode = EpochMode.AGAIN;
+    this.epochMode = EpochMode.CONTINUED_WITH_RESENDS;
     return this;
   }
 

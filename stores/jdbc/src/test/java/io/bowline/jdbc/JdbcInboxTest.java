@@ -158,7 +158,7 @@ final class JdbcInboxTest {
       try {
         fixture.pay("user-8", connection);
       } catch (SQLException ignored) {
-        assertEquals(SqlFailureKind.LOST, SqlFailureKind.classify(Dialects.H2, ignored));
+        assertEquals(SqlFailureKind.CONFLICT, SqlFailureKind.classify(Dialects.H2, ignored));
       }
       other.rollback();
     }

@@ -280,7 +280,8 @@ final class MongoInboxIT extends EffectsOnceConformance<ClientSession> {
         return true;
       } catch (Postponed conflict) {
         assertEquals(
-            InboxFailureAction.DatabaseFailureKind.LOST, MongoFailureClassifier.classify(conflict));
+            InboxFailureAction.DatabaseFailureKind.CONFLICT,
+            MongoFailureClassifier.classify(conflict));
       }
     }
     return false;

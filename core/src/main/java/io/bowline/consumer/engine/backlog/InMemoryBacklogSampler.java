@@ -53,7 +53,7 @@ public final class InMemoryBacklogSampler {
    *
    * @param settledCount how many messages the current subscription has acknowledged
    */
-  public void update(ConsumerMessageBuffer held, int ownedLaneCount, long settledCount) {
+  public void sampleBacklog(ConsumerMessageBuffer held, int ownedLaneCount, long settledCount) {
     Map<Integer, HeldLane> lanes = new HashMap<>();
     for (AssignedLaneState lane : held.allLanes()) {
       lanes.put(

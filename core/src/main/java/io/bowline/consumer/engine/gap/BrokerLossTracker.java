@@ -51,7 +51,7 @@ final class BrokerLossTracker {
   private List<Gap> savedLosses = List.of();
   private long nextStoreSyncNanos;
 
-  /** Whether the store may have something that this member has not read. */
+  /** Whether the store might have something that this member has not read. */
   private boolean needsRefresh = true;
 
   BrokerLossTracker(

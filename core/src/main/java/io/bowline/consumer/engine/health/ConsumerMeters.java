@@ -222,7 +222,7 @@ public final class ConsumerMeters implements AutoCloseable {
   /** Updates the age of the oldest message in memory; called at intervals. */
   public void updateOldestMessageAge(ConsumerMessageBuffer held) {
     if (oldestMessageAge != null) {
-      oldestMessageAge.update(held);
+      oldestMessageAge.findOldestMessage(held);
     }
   }
 

@@ -29,7 +29,7 @@ public final class OldestMessageAge {
   }
 
   /** Finds the oldest of the messages that are now in memory. */
-  void update(ConsumerMessageBuffer held) {
+  void findOldestMessage(ConsumerMessageBuffer held) {
     long oldest = NOTHING_HELD;
     boolean known = false;
     for (AssignedLaneState lane : held.allLanes()) {

@@ -92,7 +92,7 @@ public final class ReadyKeyDispatcher {
    *
    * @param wasJustWoken whether this is the first call of a thread that was woken
    */
-  public @Nullable KeyQueue take(boolean wasJustWoken) {
+  public @Nullable KeyQueue takeNextQueue(boolean wasJustWoken) {
     lock.lock();
     try {
       wakeUpPending &= !wasJustWoken;
@@ -150,8 +150,8 @@ public final class ReadyKeyDispatcher {
   }
 
   /**
-   * Frees the handler slot that a key queue has used. The caller then calls {@link #take} or {@link
-   * #handOverToOtherThread}.
+   * Frees the handler slot that a key queue has used. The caller then calls {@link #takeNextQueue}
+   * or {@link #handOverToOtherThread}.
    *
    * @param usedFailingKeySlot its {@link KeyQueue#usesFailingKeySlot} when it was taken
    */

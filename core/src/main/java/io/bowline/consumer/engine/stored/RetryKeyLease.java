@@ -204,7 +204,7 @@ final class RetryKeyLease implements InFlightMessage.DeliverySource {
     return hasEnded || (!lane.isOpen() && lane.runningCount() == 0);
   }
 
-  /** The progress that has to be saved, which also releases the lease if that is over. */
+  /** The progress to save. If the lease is over, saving it also releases the lease. */
   synchronized Progress progressToSave() {
     boolean releases = isOver();
     List<Long> done = unsavedFinishedMessages.stream().map(this::rowOf).toList();

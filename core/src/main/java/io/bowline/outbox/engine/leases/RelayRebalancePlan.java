@@ -4,7 +4,7 @@ package io.bowline.outbox.engine.leases;
 import io.bowline.outbox.Standing;
 
 /**
- * How many lanes a relay should have: an equal share, rounded up. Pure.
+ * How many lanes a relay must take or release to have an equal share, rounded up. Pure.
  *
  * @param lanesToTake how many more lanes to lease
  * @param lanesToRelease how many lanes to release

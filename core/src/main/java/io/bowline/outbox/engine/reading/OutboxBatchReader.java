@@ -132,7 +132,8 @@ public final class OutboxBatchReader {
         readAtNanosByLane[seeks.get(0).lease().lane()] =
             nanoClock.getAsLong() + OutboxReadScheduler.MAX_POLL_PAUSE_NANOS;
       }
-      // An unanswered request that excludes busy keys would block the lane's other reads.
+      // The read has failed. Each search for other keys gets an empty answer, since an
+      // unanswered one would block its lane's other reads.
       for (OutboxReadRequest search : searches) {
         deliverToLane(
             search,

@@ -112,7 +112,7 @@ public final class OutboxLaneReadPlanner {
     return openRequest != null;
   }
 
-  /** Whether the store may have more rows for the lane than a poll returns. */
+  /** Whether the store might have more rows for the lane than a poll returns. */
   public boolean isBehind() {
     return mayHaveBacklog;
   }

@@ -13,7 +13,7 @@ public interface RelayLaneReadCallbacks {
 
   void deliverReadResult(OutboxReadRequest request, OutboxReadRequest.ReadResult answer);
 
-  /** Whether the store may have a backlog for the lane. */
+  /** Whether the store might have a backlog for the lane. */
   boolean isBehind();
 
   /** Whether rows wait for a back-off, an answer or a deletion. */

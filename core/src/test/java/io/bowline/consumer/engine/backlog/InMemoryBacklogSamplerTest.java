@@ -40,9 +40,9 @@ class InMemoryBacklogSamplerTest {
     arrives(Arrivals.of(held.getOrCreateLane(1), null, 1));
     boolean begun = arrives(1, "c").tryBeginWork();
     assertEquals(true, begun);
-    heldBacklog.update(held, 2, 0);
+    heldBacklog.sampleBacklog(held, 2, 0);
     assertEquals(new WorkSum(1, 1, 5, 7, 3), heldBacklog.snapshot().handlerLoadSums());
-    heldBacklog.update(held, 2, 0);
+    heldBacklog.sampleBacklog(held, 2, 0);
     assertEquals(new WorkSum(2, 2, 10, 14, 6), heldBacklog.snapshot().handlerLoadSums());
   }
 
@@ -53,7 +53,7 @@ class InMemoryBacklogSamplerTest {
     arrives(Arrivals.stamped(held.getOrCreateLane(3), ids.next()));
     arrives(3, "a");
     arrives(5, "b");
-    heldBacklog.update(held, 2, 0);
+    heldBacklog.sampleBacklog(held, 2, 0);
     Map<Integer, HeldLane> expected =
         Map.of(
             3, new HeldLane(2, OptionalLong.of(born.toEpochMilli())),
@@ -65,11 +65,11 @@ class InMemoryBacklogSamplerTest {
 
   @Test
   void acknowledgementsAddUpOverSubscriptions() {
-    heldBacklog.update(held, 2, 10);
-    heldBacklog.update(held, 2, 15);
-    heldBacklog.update(held, 0, 17);
-    heldBacklog.update(held, 2, 0);
-    heldBacklog.update(held, 2, 4);
+    heldBacklog.sampleBacklog(held, 2, 10);
+    heldBacklog.sampleBacklog(held, 2, 15);
+    heldBacklog.sampleBacklog(held, 0, 17);
+    heldBacklog.sampleBacklog(held, 2, 0);
+    heldBacklog.sampleBacklog(held, 2, 4);
     assertEquals(21, heldBacklog.snapshot().acknowledgedCount());
   }
 
@@ -77,7 +77,7 @@ class InMemoryBacklogSamplerTest {
   void keysAreNotCountedWithoutAListener() {
     arrives(0, "a");
     InMemoryBacklogSampler idle = new InMemoryBacklogSampler(false);
-    idle.update(held, 2, 0);
+    idle.sampleBacklog(held, 2, 0);
     assertEquals(WorkSum.ZERO, idle.snapshot().handlerLoadSums());
     assertEquals(1, idle.snapshot().heldMessageCount());
   }

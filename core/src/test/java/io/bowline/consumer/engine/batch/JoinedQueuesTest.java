@@ -81,7 +81,7 @@ class JoinedQueuesTest {
   }
 
   private HandlerInvocation unfilled() {
-    KeyQueue queue = Objects.requireNonNull(steps.readyKeys().take(false));
+    KeyQueue queue = Objects.requireNonNull(steps.readyKeys().takeNextQueue(false));
     steps.readyKeys().onQueueRunEnded(queue.usesFailingKeySlot);
     return new HandlerInvocation(queue, Objects.requireNonNull(scheduler.front(queue)));
   }

@@ -38,7 +38,7 @@ class KeyQueueOperationsTest {
   }
 
   private List<KeyQueue> takeReady() {
-    return Stream.generate(() -> steps.readyKeys().take(false))
+    return Stream.generate(() -> steps.readyKeys().takeNextQueue(false))
         .takeWhile(Objects::nonNull)
         .toList();
   }

@@ -37,7 +37,7 @@ class OldestMessageAgeTest {
   }
 
   private double update() {
-    age.update(held);
+    age.findOldestMessage(held);
     return age.ageSeconds();
   }
 

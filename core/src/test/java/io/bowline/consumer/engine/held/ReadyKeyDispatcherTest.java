@@ -26,7 +26,9 @@ class ReadyKeyDispatcherTest {
 
   private List<String> takeAll() {
     List<String> keys = new ArrayList<>();
-    for (KeyQueue queue = ready.take(false); queue != null; queue = ready.take(false)) {
+    for (KeyQueue queue = ready.takeNextQueue(false);
+        queue != null;
+        queue = ready.takeNextQueue(false)) {
       keys.add(Objects.requireNonNull(queue.key));
     }
     return keys;
@@ -71,7 +73,7 @@ class ReadyKeyDispatcherTest {
   }
 
   private KeyQueue take(String expected) {
-    KeyQueue queue = Objects.requireNonNull(ready.take(false));
+    KeyQueue queue = Objects.requireNonNull(ready.takeNextQueue(false));
     assertEquals(expected, queue.key);
     return queue;
   }
@@ -146,11 +148,11 @@ class ReadyKeyDispatcherTest {
     add(one, "a", "b");
     add(two, "x");
     assertEquals(1, woken);
-    ready.take(true);
+    ready.takeNextQueue(true);
     assertEquals(2, woken);
-    ready.take(false);
+    ready.takeNextQueue(false);
     assertEquals(2, woken, "the second thread is still on its way");
-    ready.take(true);
+    ready.takeNextQueue(true);
     assertEquals(2, woken, "nothing waits");
   }
 
@@ -159,7 +161,7 @@ class ReadyKeyDispatcherTest {
     ready = ready(2, true);
     add(one, "a", "b", "c", "d");
     assertEquals(List.of("a", "b"), takeAll());
-    assertNull(ready.take(true));
+    assertNull(ready.takeNextQueue(true));
     ready.onQueueRunEnded(false);
     ready.handOverToOtherThread();
     assertEquals(2, woken, "a thread that leaves wakes another");

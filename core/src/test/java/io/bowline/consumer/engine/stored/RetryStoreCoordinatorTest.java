@@ -69,7 +69,7 @@ class RetryStoreCoordinatorTest {
 
   private Front awaitReady() {
     Await.until("a queue is ready", member.steps.readyKeys()::hasWaitingQueue);
-    KeyQueue queue = Objects.requireNonNull(member.steps.readyKeys().take(false));
+    KeyQueue queue = Objects.requireNonNull(member.steps.readyKeys().takeNextQueue(false));
     return new Front(queue, Objects.requireNonNull(member.steps.scheduler().front(queue)));
   }
 

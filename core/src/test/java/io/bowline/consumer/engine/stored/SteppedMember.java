@@ -156,7 +156,7 @@ final class SteppedMember implements AutoCloseable {
 
   /** Takes the queues that were passed to the handlers since the last call. */
   List<KeyQueue> takeReady() {
-    return Stream.generate(() -> steps.readyKeys().take(false))
+    return Stream.generate(() -> steps.readyKeys().takeNextQueue(false))
         .takeWhile(Objects::nonNull)
         .toList();
   }

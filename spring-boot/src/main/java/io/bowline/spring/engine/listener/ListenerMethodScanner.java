@@ -96,9 +96,9 @@ public final class ListenerMethodScanner implements BeanPostProcessor {
   }
 
   /**
-   * Whether a bean that is not created yet may have listener methods that its declared type hides:
-   * its {@code @Bean} method returns Object or an abstract type, and it is lazy only because of
-   * {@code spring.main.lazy-initialization}.
+   * Whether a bean that is not created yet might have listener methods that its declared type
+   * hides: its {@code @Bean} method returns Object or an abstract type, and it is lazy only because
+   * of {@code spring.main.lazy-initialization}.
    */
   private boolean mayBeUndetectedLazyListener(String name, Class<?> type) {
     if (beans.containsSingleton(name)

@@ -99,7 +99,7 @@ public final class ClientMetrics {
   }
 
   /**
-   * Whether the client may have retried a batch of a topic since that time; true if unknown. The
+   * Whether the client might have retried a batch of a topic since that time; true if unknown. The
    * client counts a retry before it sends it.
    */
   public synchronized boolean mayHaveRetriedSince(String topic, long sentAtNanos) {

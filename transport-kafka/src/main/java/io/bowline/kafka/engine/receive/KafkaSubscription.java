@@ -469,9 +469,9 @@ public final class KafkaSubscription implements Subscription, LanePausing, LossF
     compactionDetector.setPosition(lane, offset);
     switch (start.kind()) {
       case COMMITTED -> lanes.setStartOffset(lane, offset, true);
-      case FIRST -> lanes.setStartOffset(lane, offset, false);
-      case AHEAD -> {}
-      case BACK -> restartLane(lane, offset);
+      case OLDEST -> lanes.setStartOffset(lane, offset, false);
+      case SKIPPED_AHEAD -> {}
+      case REWOUND -> restartLane(lane, offset);
     }
     fetchedRecords.setNextFetchPosition(lane, start.position());
     offsetCommitter.onLaneRepositioned(System.nanoTime());

@@ -57,7 +57,7 @@ final class OffsetCommitter {
   private boolean commitInFlight;
   private boolean refusedByRebalance;
 
-  /** Whether there may be progress that no commit has carried. */
+  /** Whether there might be progress that no commit has carried. */
   private boolean hasUncommittedProgress;
 
   /** Since when asynchronous commits have had no success; null after one. */

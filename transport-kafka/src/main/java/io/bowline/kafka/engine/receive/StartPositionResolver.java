@@ -40,16 +40,16 @@ public final class StartPositionResolver {
     /** The lane starts at the group's commit. */
     COMMITTED,
     /** The lane starts at the oldest message, since the group has no commit for this log. */
-    FIRST,
+    OLDEST,
     /**
      * The lane skips ahead to the oldest retained message, which is after those that were fetched.
      */
-    AHEAD,
+    SKIPPED_AHEAD,
     /**
      * The lane goes back to the oldest message, since those that were fetched are no longer in the
      * log.
      */
-    BACK
+    REWOUND
   }
 
   /**
@@ -168,7 +168,7 @@ public final class StartPositionResolver {
             LaneStart start = resolveStart(lane, state, now).orElse(null);
             if (start != null) {
               state.lookupFailureReason = null;
-              if (start.kind() != StartKind.AHEAD || !hasRecords.test(lane)) {
+              if (start.kind() != StartKind.SKIPPED_AHEAD || !hasRecords.test(lane)) {
                 starts.add(start);
               }
             }
@@ -242,7 +242,7 @@ public final class StartPositionResolver {
     boolean deleted = commit != null || topicMonitor.sawDeletionOf(lane);
     Loss loss =
         deleted ? KafkaMessageLosses.byDeletion(topicMonitor.confirmedTopicId(), lane, log) : null;
-    return Optional.of(startAtOldest(lane, log, StartKind.FIRST, loss));
+    return Optional.of(startAtOldest(lane, log, StartKind.OLDEST, loss));
   }
 
   /**
@@ -265,12 +265,12 @@ public final class StartPositionResolver {
         ? startAtOldest(
             lane,
             log,
-            StartKind.AHEAD,
+            StartKind.SKIPPED_AHEAD,
             KafkaMessageLosses.byRetention(topicMonitor.confirmedTopicId(), lane, position, log))
         : startAtOldest(
             lane,
             log,
-            StartKind.BACK,
+            StartKind.REWOUND,
             KafkaMessageLosses.byTruncation(topicMonitor.confirmedTopicId(), lane, position, log));
   }
 
@@ -307,7 +307,7 @@ public final class StartPositionResolver {
   private void logLanesWithoutCommit(List<LaneStart> starts) {
     Set<Integer> lanes = new TreeSet<>();
     for (LaneStart start : starts) {
-      if (start.kind() == StartKind.FIRST && start.loss() == null) {
+      if (start.kind() == StartKind.OLDEST && start.loss() == null) {
         lanes.add(start.lane());
       }
     }

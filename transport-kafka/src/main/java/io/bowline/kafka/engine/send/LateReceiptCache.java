@@ -26,7 +26,7 @@ final class LateReceiptCache {
   }
 
   /** Removes and returns the receipt of this very message: others may have the same id. */
-  @Nullable Receipt take(Outgoing retry) {
+  @Nullable Receipt takeReceiptFor(Outgoing retry) {
     ConfirmedMessage stored = receiptsByMessageId.get(retry.messageId());
     if (stored == null || !areSame(stored.message, retry)) {
       return null;

@@ -225,7 +225,7 @@ final class PartitionSender {
   }
 
   private Runnable admitToClient(QueuedSend next) {
-    Receipt stored = lateReceipts.take(next.message);
+    Receipt stored = lateReceipts.takeReceiptFor(next.message);
     if (stored != null) {
       return () -> next.send.confirmFromEarlierAttempt(stored);
     }

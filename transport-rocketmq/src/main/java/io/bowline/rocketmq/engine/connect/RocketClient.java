@@ -241,7 +241,8 @@ public final class RocketClient {
   }
 
   /**
-   * Waits for a request up to the connect timeout, and repeats it when its own time is over.
+   * Sends a request and waits for the answer. Sends it again whenever its deadline expires, until
+   * the connect timeout.
    *
    * @throws TransportException with the verdict for its failure
    */

@@ -37,7 +37,7 @@ public final class RocketCredentialsCache {
     }
   }
 
-  /** Whether credentials that are refused may be replaced later. */
+  /** Whether credentials that are refused might be replaced later. */
   public boolean isRenewable() {
     return supplier != null;
   }

@@ -184,7 +184,7 @@ public final class RocketErrorClassifier {
         || isLoginRefused(failure);
   }
 
-  /** Whether the credentials may be wrong, rather than known to lack a permission. */
+  /** Whether the credentials might be wrong, rather than known to lack a permission. */
   public static boolean isLoginRefused(Throwable failure) {
     Throwable cause = unwrap(failure);
     return (cause instanceof UnauthorizedException || isDeniedByGrpcStatus(cause))

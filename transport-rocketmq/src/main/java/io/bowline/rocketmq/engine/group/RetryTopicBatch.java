@@ -18,7 +18,7 @@ import java.util.function.IntUnaryOperator;
 public final class RetryTopicBatch {
   private enum DeliveryState {
     WAITING,
-    OUT,
+    DELIVERED,
     ACCEPTED
   }
 
@@ -47,7 +47,7 @@ public final class RetryTopicBatch {
       if (next.size() < max
           && entry.state == DeliveryState.WAITING
           && due.merge(lane, 1, Integer::sum) <= capacityOfLane.applyAsInt(lane)) {
-        entry.state = DeliveryState.OUT;
+        entry.state = DeliveryState.DELIVERED;
         next.add(entry.delivery);
       }
     }
@@ -89,7 +89,7 @@ public final class RetryTopicBatch {
   }
 
   private boolean isUnsettled(BatchEntry entry, Delivery delivery) {
-    return !abandoned && entry.state == DeliveryState.OUT && entry.delivery.equals(delivery);
+    return !abandoned && entry.state == DeliveryState.DELIVERED && entry.delivery.equals(delivery);
   }
 
   /**

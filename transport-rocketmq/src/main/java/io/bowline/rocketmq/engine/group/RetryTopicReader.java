@@ -129,7 +129,10 @@ final class RetryTopicReader {
                 .formatted(queue, position, topics.originTopic(blocking), member.group())));
   }
 
-  /** Whether a message of this topic may follow a position. */
+  /**
+   * Whether the retry queue has a message of this topic from a position on. Also true if the search
+   * reaches its limit.
+   */
   private boolean mayHaveThisTopicAfter(GroupQueueClient queue, long position) throws Exception {
     for (long next = position; next - position < MAX_SEARCHED_MESSAGES; ) {
       List<MessageExt> page = queue.read(next, RocketSettings.MAX_MESSAGES_PER_RECEIVE).messages();

@@ -262,7 +262,7 @@ final class AckAndRenewalSender {
     List<CompletableFuture<?>> changes = new ArrayList<>();
     int unprocessed = 0;
     for (LeasedMessage each : heldMessages.all()) {
-      if (each.state != MessageState.LOST) {
+      if (each.state != MessageState.LEASE_EXPIRED) {
         changes.add(member.consumer().changeInvisibleTime(each.view, MIN_INVISIBLE_TIME));
         unprocessed += each.state == MessageState.ACCEPTED ? 0 : 1;
       }

@@ -39,13 +39,13 @@ final class UnsettledMessageTracker {
     /** The message waits to be handed out. */
     WAITING,
     /** The message was handed out to the consumer. */
-    OUT,
+    DELIVERED,
     /**
      * The message was accepted, and is acknowledged as soon as all earlier ones of its batch are.
      */
     ACCEPTED,
     /** The message was handed out to the consumer, but its lease has expired. */
-    LOST,
+    LEASE_EXPIRED,
     /** The message is no longer held: it was acknowledged, or the broker will redeliver it. */
     GONE
   }
@@ -180,7 +180,8 @@ final class UnsettledMessageTracker {
       known.batch = batch;
       known.acknowledging = false;
       known.attempt = Math.max(known.attempt, view.getDeliveryAttempt());
-      known.state = known.state == MessageState.LOST ? MessageState.OUT : known.state;
+      known.state =
+          known.state == MessageState.LEASE_EXPIRED ? MessageState.DELIVERED : known.state;
       batch.heldByOffset.put(place.offset(), known);
       return ReceiveOutcome.KNOWN;
     }
@@ -251,14 +252,16 @@ final class UnsettledMessageTracker {
     if (one == null || !delivery.equals(one.delivery)) {
       return null;
     }
-    return one.state == MessageState.OUT || one.state == MessageState.LOST ? one : null;
+    return one.state == MessageState.DELIVERED || one.state == MessageState.LEASE_EXPIRED
+        ? one
+        : null;
   }
 
   /** Returns the next messages of the lanes with room, and marks them as handed out. */
   List<LeasedMessage> handOut(int max, IntUnaryOperator capacityOfLane, long now) {
     List<LeasedMessage> next = undelivered.takeNext(max, capacityOfLane, now);
     for (LeasedMessage one : next) {
-      one.state = MessageState.OUT;
+      one.state = MessageState.DELIVERED;
       one.delivery = one.delivery.withAttempt(one.attempt);
     }
     return next;
@@ -344,8 +347,8 @@ final class UnsettledMessageTracker {
       }
     }
     earlierAttempts.put(message.position, message.attempt);
-    if (message.state == MessageState.OUT) {
-      message.state = MessageState.LOST;
+    if (message.state == MessageState.DELIVERED) {
+      message.state = MessageState.LEASE_EXPIRED;
     } else if (message.state == MessageState.WAITING) {
       ended.add(message);
     }

@@ -144,11 +144,11 @@ final class UnsettledMessageTrackerTest {
     handOut(3);
     assertEquals(ReceiveOutcome.KNOWN, arrive(0, 2));
     assertEquals(List.of(), heldMessages.dropSuperseded());
-    assertEquals(MessageState.OUT, at(0).state);
-    assertEquals(MessageState.LOST, at(1).state);
-    assertEquals(MessageState.LOST, at(2).state);
+    assertEquals(MessageState.DELIVERED, at(0).state);
+    assertEquals(MessageState.LEASE_EXPIRED, at(1).state);
+    assertEquals(MessageState.LEASE_EXPIRED, at(2).state);
     assertEquals(ReceiveOutcome.KNOWN, arrive(1, 3));
-    assertEquals(MessageState.OUT, at(1).state, "it is ours again, and no loss was reported");
+    assertEquals(MessageState.DELIVERED, at(1).state, "it is ours again, and no loss was reported");
   }
 
   @Test

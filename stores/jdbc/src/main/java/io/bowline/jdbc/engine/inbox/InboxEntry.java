@@ -82,7 +82,9 @@ final class InboxEntry {
     return derivedSuffix(storedId).equals(derivedSuffix(id));
   }
 
-  /** Whether a row that an older version wrote for the base id at this time may be this entry's. */
+  /**
+   * Whether a row that an older version wrote for the base id at this time might be this entry's.
+   */
   boolean mayMatchLegacyRow(long processedAtMillis) {
     return derivedId.filter(parts -> parts.isNewerThan(processedAtMillis)).isEmpty();
   }

@@ -212,7 +212,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         conflicts.recordSuccess(messages, attempt - 1, System.nanoTime());
         return;
       }
-      if (failure.handlerTimedOut && failure.kind == SqlFailureKind.BROKEN) {
+      if (failure.handlerTimedOut && failure.kind == SqlFailureKind.CONNECTION_BROKEN) {
         failTimedOutCallUnlessRecorded(task, failure, attempt);
         return;
       }
@@ -222,7 +222,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         continue;
       }
       switch (InboxFailureAction.of(failure.phase, failure.kind.toVerdictCause(), attempt, since)) {
-        case AGAIN ->
+        case REPEAT ->
             log.debug("{} is repeated after attempt {}", messages, attempt, failure.thrown);
         case POSTPONE -> throw toPostponed(failure, attempt);
         case THROW -> rethrow(failure.thrown);
@@ -236,7 +236,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
    */
   private static boolean isConflict(AttemptFailure failure) {
     return (failure.phase == TransactionPhase.HANDLER || failure.phase == TransactionPhase.COMMIT)
-        && (failure.kind == SqlFailureKind.LOST
+        && (failure.kind == SqlFailureKind.CONFLICT
             || (failure.kind == SqlFailureKind.OTHER
                 && TransactionConflictTracker.isFrameworkConflict(failure.thrown)))
         && !(failure.thrown instanceof TransactionIntegrityCheck.Ended)
@@ -249,7 +249,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       throws Exception {
     long now = System.nanoTime();
     if (TransactionConflictTracker.isConfiguredAsFatal(
-        conflict.thrown, conflict.kind == SqlFailureKind.LOST)) {
+        conflict.thrown, conflict.kind == SqlFailureKind.CONFLICT)) {
       rethrow(conflict.thrown);
     } else if (attempt < conflicts.maxTransactionAttempts(messages, now)
         && sinceFirstAttempt.compareTo(InboxFailureAction.RETRY_WINDOW) < 0) {
@@ -304,8 +304,9 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     // A statement that was cut off may still run in the server, and keep the record locked.
     boolean locked =
         timeoutFailure.phase == TransactionPhase.HANDLER
-            && check.phase == TransactionPhase.BEFORE
-            && (check.kind == SqlFailureKind.LOST || check.thrown instanceof SQLTimeoutException);
+            && check.phase == TransactionPhase.BEFORE_HANDLER
+            && (check.kind == SqlFailureKind.CONFLICT
+                || check.thrown instanceof SQLTimeoutException);
     if (check.phase == TransactionPhase.HANDLER || locked) {
       throw late;
     }
@@ -316,7 +317,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     String what =
         switch (failure.phase) {
           case CONNECT -> "the data source returned no connection";
-          case BEFORE -> "the message could not be recorded";
+          case BEFORE_HANDLER -> "the message could not be recorded";
           case HANDLER -> "the database failed during the handler";
           case COMMIT -> "the commit failed, or its answer did not arrive";
         };
@@ -348,7 +349,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     } catch (SQLException | RuntimeException failure) {
       return new AttemptFailure(
           TransactionPhase.CONNECT,
-          SqlFailureKind.BROKEN,
+          SqlFailureKind.CONNECTION_BROKEN,
           failure,
           transactions.cachedDatabaseInfo());
     }
@@ -356,7 +357,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     try {
       borrowed = transactions.beginOn(connection, timeLimits);
     } catch (SQLException | RuntimeException failure) {
-      return classifyFailure(TransactionPhase.BEFORE, failure, transactions.cachedDatabaseInfo());
+      return classifyFailure(
+          TransactionPhase.BEFORE_HANDLER, failure, transactions.cachedDatabaseInfo());
     }
     DatabaseInfo kind = Objects.requireNonNull(transactions.cachedDatabaseInfo());
     try {
@@ -383,7 +385,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
     try {
       fresh = recordMessages(transaction, task);
     } catch (SQLException | RuntimeException failure) {
-      return classifyFailure(TransactionPhase.BEFORE, failure, databaseInfo);
+      return classifyFailure(TransactionPhase.BEFORE_HANDLER, failure, databaseInfo);
     }
     int skipped = task.messages.size() - fresh.size();
     if (fresh.isEmpty()) {
@@ -501,7 +503,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
 
     private void recordAndHandle(Connection connection, List<String> setupStatements)
         throws Exception {
-      phase = TransactionPhase.BEFORE;
+      phase = TransactionPhase.BEFORE_HANDLER;
       failure = null; // the manager may repeat its work
       DatabaseInfo kind = transactions.detectDatabaseInfo(connection);
       Transaction transaction =
@@ -599,7 +601,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
         return failure;
       }
       if (phase == TransactionPhase.CONNECT) {
-        return new AttemptFailure(phase, SqlFailureKind.BROKEN, thrown, kind);
+        return new AttemptFailure(phase, SqlFailureKind.CONNECTION_BROKEN, thrown, kind);
       }
       SQLException sql = SqlFailureKind.findSqlException(thrown).orElse(null);
       return phase == TransactionPhase.COMMIT && kind != null && sql != null
@@ -724,7 +726,7 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       return failure.kind == SqlFailureKind.OTHER && !answered && isConnectionBroken()
           ? new AttemptFailure(
               TransactionPhase.HANDLER,
-              SqlFailureKind.BROKEN,
+              SqlFailureKind.CONNECTION_BROKEN,
               brokenConnectionError(thrown),
               databaseInfo)
           : failure;
@@ -762,7 +764,8 @@ public final class InboxTransactionRunner implements RequiredStore, AtRisk {
       } catch (TransactionIntegrityCheck.Ended ended) {
         // The transaction may have ended by a commit, which a retry would not notice without a
         // row for the message.
-        SqlFailureKind meaning = hasMessageRecordRow ? SqlFailureKind.LOST : SqlFailureKind.OTHER;
+        SqlFailureKind meaning =
+            hasMessageRecordRow ? SqlFailureKind.CONFLICT : SqlFailureKind.OTHER;
         return new AttemptFailure(TransactionPhase.HANDLER, meaning, ended, databaseInfo);
       } catch (SQLException | RuntimeException failure) {
         return classifyFailure(TransactionPhase.HANDLER, failure, databaseInfo);

@@ -79,7 +79,9 @@ public final class CallerTransactionGuard {
       if (dialect.isInTransaction(connection)) {
         return true;
       }
-      connection.commit(); // commits nothing, but is forbidden in a Jakarta transaction
+      // This detects a Jakarta transaction, in which commit() throws. Otherwise there is
+      // nothing to commit.
+      connection.commit();
       return false;
     } catch (SQLException refused) {
       if (SqlFailureKind.classify(dialect, refused) != SqlFailureKind.OTHER) {

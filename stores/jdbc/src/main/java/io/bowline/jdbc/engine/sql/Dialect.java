@@ -410,8 +410,8 @@ public abstract class Dialect {
       Connection connection, String savepointName) throws SQLException;
 
   /**
-   * Whether a row that this transaction inserted into a table may be missing because of a rollback
-   * to a savepoint. If not, the whole transaction was rolled back.
+   * Whether a row that this transaction inserted into a table might be missing because of a
+   * rollback to a savepoint. If not, the whole transaction was rolled back.
    */
   public boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {
     return true;

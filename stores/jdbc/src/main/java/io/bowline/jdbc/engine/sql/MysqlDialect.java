@@ -581,8 +581,8 @@ final class MysqlDialect extends Dialect {
   }
 
   /**
-   * Whether a rollback to a savepoint may have removed a row. The server counts such rollbacks only
-   * for the whole session, not for each transaction.
+   * Whether a rollback to a savepoint might have removed a row. The server counts such rollbacks
+   * only for the whole session, not for each transaction.
    */
   @Override
   public boolean mayHaveUndoneBySavepoint(Connection connection, String table) throws SQLException {

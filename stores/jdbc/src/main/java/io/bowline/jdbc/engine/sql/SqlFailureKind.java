@@ -15,11 +15,11 @@ import java.util.stream.Collectors;
 /** What a database failure means for its transaction. Pure. */
 public enum SqlFailureKind {
   /** The transaction lost against another one: serialization failure, deadlock, lock timeout. */
-  LOST,
+  CONFLICT,
   /** The connection is broken, or the server is shutting down. */
-  BROKEN,
+  CONNECTION_BROKEN,
   /** The database cannot write at all: disk full, read-only. */
-  UNABLE,
+  UNABLE_TO_WRITE,
   /** Anything else: the statement itself failed. */
   OTHER;
 
@@ -45,12 +45,12 @@ public enum SqlFailureKind {
   /** Classifies a failure of a database. */
   public static SqlFailureKind classify(Dialect dialect, SQLException failure) {
     if (dialect.isConflict(failure)) {
-      return LOST;
+      return CONFLICT;
     }
     if (dialect.isConnectionBroken(failure) || isStandardConnectionFailure(failure)) {
-      return BROKEN;
+      return CONNECTION_BROKEN;
     }
-    return dialect.isUnableToWrite(failure) ? UNABLE : OTHER;
+    return dialect.isUnableToWrite(failure) ? UNABLE_TO_WRITE : OTHER;
   }
 
   /** Whether a connection has failed, to a database of any kind. */
@@ -126,7 +126,7 @@ public enum SqlFailureKind {
         state != null
             && state.length() > 1
             && !UNCERTAIN_COMMIT_STATE_CLASSES.contains(state.substring(0, 2));
-    return kind == OTHER && !refused ? BROKEN : kind;
+    return kind == OTHER && !refused ? CONNECTION_BROKEN : kind;
   }
 
   /** Names this failure in the terms that the inboxes of all databases share. */

@@ -142,7 +142,8 @@ public final class TransactionIntegrityCheck {
     mustCheckForRollback |= !dialect.failureEndsTransaction();
     for (SQLException one : SqlFailureKind.chainedFailures(thrown)) {
       SqlFailureKind kind = SqlFailureKind.classify(dialect, one);
-      if (fatalFailure == null && (kind == SqlFailureKind.LOST || kind == SqlFailureKind.BROKEN)) {
+      if (fatalFailure == null
+          && (kind == SqlFailureKind.CONFLICT || kind == SqlFailureKind.CONNECTION_BROKEN)) {
         fatalFailure = one;
         hasSavepointSinceFatalFailure = false;
       }

@@ -61,7 +61,7 @@ record LegacyAppliedNumbers(
   }
 
   /**
-   * Whether a message may be the one that was applied under its number: nothing shows that it is
+   * Whether a message might be the one that was applied under its number: nothing shows that it is
    * another.
    *
    * @param resendWindowMillis for how long later producers may send a message again; 0 if they

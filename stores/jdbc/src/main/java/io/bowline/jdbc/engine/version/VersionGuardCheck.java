@@ -156,7 +156,7 @@ public final class VersionGuardCheck implements InboxTransactionRunner.MessageRe
       return Verdict.APPLY_ADMITTED;
     }
     if (proof == VersionGuardMessageRows.MessageState.UNKNOWN
-        && verdictIfUnrecorded == Verdict.USED
+        && verdictIfUnrecorded == Verdict.NUMBER_USED
         && rows.readNumbersAppliedWithoutId(transaction, rowKey, lockedKeyRow)
             .mayHaveBeenApplied(
                 message.id(),

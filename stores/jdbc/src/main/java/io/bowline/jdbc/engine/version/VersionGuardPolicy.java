@@ -22,11 +22,11 @@ public record VersionGuardPolicy(
   /** How numbers of different producers of a source are related. */
   public enum EpochMode {
     /** The numbers cannot be compared, because each producer counts separately. */
-    APART,
+    SEPARATE_COUNTERS,
     /** The next producer continues the sequence, and never sends an old number. */
-    ON,
+    CONTINUED,
     /** The next producer continues the sequence, and may resend messages of the previous one. */
-    AGAIN
+    CONTINUED_WITH_RESENDS
   }
 
   /** The decision for a message. */
@@ -45,12 +45,12 @@ public record VersionGuardPolicy(
      */
     ASSUMED_DUPLICATE,
     /** The message's number was processed, but nothing shows that it was by this message. */
-    USED,
+    NUMBER_USED,
     /** The message's number was skipped, and later ones were processed. */
     LATE,
     /** A later producer uses numbers that an earlier one has used. */
-    BACK,
-    /** An earlier number is missing. */
+    NUMBERS_WENT_BACK,
+    /** An earlier key number has not arrived yet, so the message waits. */
     WAIT,
     /** An earlier number is missing, and did not arrive in time. */
     MISSING;
@@ -122,7 +122,9 @@ public record VersionGuardPolicy(
     if (state.skippedNumbers().contains(sequence)) {
       return Verdict.LATE;
     }
-    return epochMode == EpochMode.ON && epoch > state.epoch() ? Verdict.BACK : Verdict.USED;
+    return epochMode == EpochMode.CONTINUED && epoch > state.epoch()
+        ? Verdict.NUMBERS_WENT_BACK
+        : Verdict.NUMBER_USED;
   }
 
   /**
@@ -150,7 +152,8 @@ public record VersionGuardPolicy(
 
   /** Whether some later number of a key in this state {@linkplain #maySkipAheadTo may jump}. */
   boolean allowsSkippingAhead(VersionGuardKeyState state) {
-    return epochMode == EpochMode.APART || (acceptsAnyFirstNumber && state.lastNumber() == 0);
+    return epochMode == EpochMode.SEPARATE_COUNTERS
+        || (acceptsAnyFirstNumber && state.lastNumber() == 0);
   }
 
   /**
@@ -158,12 +161,12 @@ public record VersionGuardPolicy(
    * a key as new also after it has forgotten the key.
    */
   private boolean restartsProducerNumbering(KeyNumber number) {
-    return number.first() && epochMode == EpochMode.APART;
+    return number.first() && epochMode == EpochMode.SEPARATE_COUNTERS;
   }
 
   /** Whether a later producer may send messages of an earlier one again. */
   boolean allowsResendsByLaterProducer() {
-    return epochMode == EpochMode.AGAIN;
+    return epochMode == EpochMode.CONTINUED_WITH_RESENDS;
   }
 
   /**
@@ -171,7 +174,7 @@ public record VersionGuardPolicy(
    * for a group.
    */
   public byte[] rowKey(KeyOfSource sourceKey, String group) {
-    return epochMode == EpochMode.APART
+    return epochMode == EpochMode.SEPARATE_COUNTERS
         ? RowKey.of(
             sourceKey.topic(), group, sourceKey.source(), sourceKey.epoch(), sourceKey.key())
         : RowKey.of(sourceKey.topic(), group, sourceKey.source(), sourceKey.key());

@@ -15,26 +15,26 @@ final class SqlFailureKindTest {
 
   @ParameterizedTest
   @CsvSource({
-    "postgresql, 40001, 0, LOST",
-    "postgresql, 40P01, 0, LOST",
-    "postgresql, 55P03, 0, LOST",
-    "mysql, 40001, 1213, LOST",
-    "mysql, HY000, 1205, LOST",
-    "h2, 40001, 40001, LOST",
-    "h2, HYT00, 50200, LOST",
-    "postgresql, 08006, 0, BROKEN",
-    "postgresql, 57P01, 0, BROKEN",
-    "mysql, 08S01, 0, BROKEN",
-    "mysql, 70100, 1927, BROKEN",
-    "h2, 90121, 90121, BROKEN",
-    "postgresql, 53100, 0, UNABLE",
-    "postgresql, 53300, 0, UNABLE",
-    "postgresql, 25006, 0, UNABLE",
-    "mysql, HY000, 1021, UNABLE",
-    "mysql, HY000, 1114, UNABLE",
-    "mysql, 25006, 1792, UNABLE",
-    "mysql, HY000, 1836, UNABLE",
-    "h2, 90097, 90097, UNABLE",
+    "postgresql, 40001, 0, CONFLICT",
+    "postgresql, 40P01, 0, CONFLICT",
+    "postgresql, 55P03, 0, CONFLICT",
+    "mysql, 40001, 1213, CONFLICT",
+    "mysql, HY000, 1205, CONFLICT",
+    "h2, 40001, 40001, CONFLICT",
+    "h2, HYT00, 50200, CONFLICT",
+    "postgresql, 08006, 0, CONNECTION_BROKEN",
+    "postgresql, 57P01, 0, CONNECTION_BROKEN",
+    "mysql, 08S01, 0, CONNECTION_BROKEN",
+    "mysql, 70100, 1927, CONNECTION_BROKEN",
+    "h2, 90121, 90121, CONNECTION_BROKEN",
+    "postgresql, 53100, 0, UNABLE_TO_WRITE",
+    "postgresql, 53300, 0, UNABLE_TO_WRITE",
+    "postgresql, 25006, 0, UNABLE_TO_WRITE",
+    "mysql, HY000, 1021, UNABLE_TO_WRITE",
+    "mysql, HY000, 1114, UNABLE_TO_WRITE",
+    "mysql, 25006, 1792, UNABLE_TO_WRITE",
+    "mysql, HY000, 1836, UNABLE_TO_WRITE",
+    "h2, 90097, 90097, UNABLE_TO_WRITE",
     "postgresql, 23505, 0, OTHER",
     "postgresql, 57014, 0, OTHER",
     "postgresql, HY000, 1213, OTHER",
@@ -52,7 +52,7 @@ final class SqlFailureKindTest {
   @Test
   void aFailureWithoutStateIsReadByItsClass() {
     SQLException broken = new SQLNonTransientConnectionException("a test");
-    assertEquals(SqlFailureKind.BROKEN, SqlFailureKind.classify(Dialects.MYSQL, broken));
+    assertEquals(SqlFailureKind.CONNECTION_BROKEN, SqlFailureKind.classify(Dialects.MYSQL, broken));
   }
 
   @Test

@@ -33,7 +33,7 @@ final class EarlyDeliveryTrackerTest {
     final EarlyDeliveryTracker retries = new EarlyDeliveryTracker();
     final VersionGuardPolicy rule =
         new VersionGuardPolicy(
-            VersionGuardPolicy.EpochMode.APART, false, 50 * random.nextLong(3), true);
+            VersionGuardPolicy.EpochMode.SEPARATE_COUNTERS, false, 50 * random.nextLong(3), true);
     final List<NumberedDelivery> waiting = new ArrayList<>();
     VersionGuardKeyState state = VersionGuardKeyState.NEW;
     long now = 1;

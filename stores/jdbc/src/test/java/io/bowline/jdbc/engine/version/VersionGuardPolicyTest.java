@@ -16,15 +16,15 @@ import org.junit.jupiter.api.Test;
 /** Here a missing number is waited for until 100 ms have passed. */
 final class VersionGuardPolicyTest {
   private static final VersionGuardPolicy STRICT =
-      new VersionGuardPolicy(EpochMode.APART, false, 100, false);
+      new VersionGuardPolicy(EpochMode.SEPARATE_COUNTERS, false, 100, false);
   private static final VersionGuardPolicy THROUGH =
-      new VersionGuardPolicy(EpochMode.ON, false, 100, false);
+      new VersionGuardPolicy(EpochMode.CONTINUED, false, 100, false);
   private static final VersionGuardPolicy AGAIN =
-      new VersionGuardPolicy(EpochMode.AGAIN, false, 100, false);
+      new VersionGuardPolicy(EpochMode.CONTINUED_WITH_RESENDS, false, 100, false);
   private static final VersionGuardPolicy ANYWHERE =
-      new VersionGuardPolicy(EpochMode.APART, true, 100, false);
+      new VersionGuardPolicy(EpochMode.SEPARATE_COUNTERS, true, 100, false);
   private static final VersionGuardPolicy LENIENT =
-      new VersionGuardPolicy(EpochMode.APART, false, 100, true);
+      new VersionGuardPolicy(EpochMode.SEPARATE_COUNTERS, false, 100, true);
 
   private VersionGuardKeyState state = VersionGuardKeyState.NEW;
   private long now = 1_000;
@@ -42,9 +42,9 @@ final class VersionGuardPolicyTest {
   @Test
   void theNextNumberIsAppliedAndALowerOneCountsAsUsed() {
     assertEquals(Verdict.APPLY, takes(STRICT, 1));
-    assertEquals(Verdict.USED, takes(STRICT, 1));
+    assertEquals(Verdict.NUMBER_USED, takes(STRICT, 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 2));
-    assertEquals(Verdict.USED, takes(STRICT, 1));
+    assertEquals(Verdict.NUMBER_USED, takes(STRICT, 1));
     assertEquals(2, state.lastNumber());
   }
 
@@ -91,7 +91,7 @@ final class VersionGuardPolicyTest {
     assertEquals(Verdict.APPLY, takes(STRICT, new KeyNumber(4, 2, false), 1));
     assertEquals(Verdict.LATE, takes(STRICT, 2));
     assertEquals(Verdict.LATE, takes(STRICT, 3));
-    assertEquals(Verdict.USED, takes(STRICT, 4));
+    assertEquals(Verdict.NUMBER_USED, takes(STRICT, 4));
   }
 
   @Test
@@ -99,7 +99,7 @@ final class VersionGuardPolicyTest {
     assertEquals(Verdict.APPLY, takes(STRICT, 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 2));
     assertEquals(Verdict.APPLY, takes(STRICT, new KeyNumber(3, 1, false), 1));
-    assertEquals(Verdict.USED, takes(STRICT, 2));
+    assertEquals(Verdict.NUMBER_USED, takes(STRICT, 2));
   }
 
   /** Number 5 voids 2, and 6 voids 4, though they come the other way round. */
@@ -119,7 +119,7 @@ final class VersionGuardPolicyTest {
     assertEquals(Verdict.WAIT, takes(STRICT, new KeyNumber(4, 1, 2, false), 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 1));
     assertEquals(Verdict.APPLY, takes(STRICT, 2));
-    assertEquals(Verdict.USED, takes(STRICT, 2));
+    assertEquals(Verdict.NUMBER_USED, takes(STRICT, 2));
     assertEquals(Verdict.APPLY, takes(STRICT, 3));
     assertEquals(Verdict.APPLY, takes(STRICT, 4));
     assertEquals(NumberRanges.NONE, state.skippedNumbers());
@@ -139,27 +139,27 @@ final class VersionGuardPolicyTest {
     assertEquals(Verdict.WAIT, takes(THROUGH, new KeyNumber(2, 0, true), 2), "1 is another's");
     assertEquals(Verdict.APPLY, takes(THROUGH, new KeyNumber(1, 0, true), 1));
     assertEquals(Verdict.APPLY, takes(THROUGH, new KeyNumber(2, 0, true), 2));
-    assertEquals(Verdict.USED, takes(THROUGH, new KeyNumber(1, 0, true), 1));
+    assertEquals(Verdict.NUMBER_USED, takes(THROUGH, new KeyNumber(1, 0, true), 1));
     assertEquals(Verdict.APPLY, takes(THROUGH, new KeyNumber(3, 0, true), 1));
-    assertEquals(Verdict.USED, takes(THROUGH, new KeyNumber(2, 0, true), 2));
+    assertEquals(Verdict.NUMBER_USED, takes(THROUGH, new KeyNumber(2, 0, true), 2));
   }
 
   @Test
   void aLaterProducerThatCountsAnewIsFoundOut() {
     assertEquals(Verdict.APPLY, takes(THROUGH, new KeyNumber(1, 0, true), 1));
     assertEquals(Verdict.APPLY, takes(THROUGH, new KeyNumber(2, 0, false), 1));
-    assertEquals(Verdict.BACK, takes(THROUGH, new KeyNumber(1, 0, true), 2));
-    assertEquals(Verdict.USED, takes(THROUGH, new KeyNumber(1, 0, true), 1));
+    assertEquals(Verdict.NUMBERS_WENT_BACK, takes(THROUGH, new KeyNumber(1, 0, true), 2));
+    assertEquals(Verdict.NUMBER_USED, takes(THROUGH, new KeyNumber(1, 0, true), 1));
   }
 
   @Test
   void aNumberResentByALaterRelayCountsAsUsed() {
     assertEquals(Verdict.APPLY, takes(AGAIN, new KeyNumber(1, 0, true), 1));
     assertEquals(Verdict.WAIT, takes(AGAIN, new KeyNumber(3, 0, true), 2));
-    assertEquals(Verdict.USED, takes(AGAIN, new KeyNumber(1, 0, true), 2));
+    assertEquals(Verdict.NUMBER_USED, takes(AGAIN, new KeyNumber(1, 0, true), 2));
     assertEquals(Verdict.APPLY, takes(AGAIN, new KeyNumber(2, 0, true), 2));
     assertEquals(Verdict.APPLY, takes(AGAIN, new KeyNumber(3, 0, true), 1));
-    assertEquals(Verdict.USED, takes(AGAIN, new KeyNumber(2, 0, true), 3));
+    assertEquals(Verdict.NUMBER_USED, takes(AGAIN, new KeyNumber(2, 0, true), 3));
   }
 
   @Test

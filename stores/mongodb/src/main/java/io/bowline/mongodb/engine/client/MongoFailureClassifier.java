@@ -45,10 +45,10 @@ public final class MongoFailureClassifier {
       return DatabaseFailureKind.OTHER;
     }
     if (CONFLICT_CODES.contains(mongo.getCode())) {
-      return DatabaseFailureKind.LOST;
+      return DatabaseFailureKind.CONFLICT;
     }
     if (UNABLE_TO_WRITE_CODES.contains(mongo.getCode())) {
-      return DatabaseFailureKind.UNABLE;
+      return DatabaseFailureKind.UNABLE_TO_WRITE;
     }
     boolean broken =
         isTransient(mongo)
@@ -57,7 +57,7 @@ public final class MongoFailureClassifier {
             || mongo instanceof MongoTimeoutException
             || mongo instanceof MongoNotPrimaryException
             || mongo instanceof MongoNodeIsRecoveringException;
-    return broken ? DatabaseFailureKind.BROKEN : DatabaseFailureKind.OTHER;
+    return broken ? DatabaseFailureKind.CONNECTION_BROKEN : DatabaseFailureKind.OTHER;
   }
 
   /**

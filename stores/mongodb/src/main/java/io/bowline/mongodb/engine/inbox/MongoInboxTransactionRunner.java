@@ -95,7 +95,7 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
         return;
       } catch (Exception failure) {
         DatabaseFailureKind cause = MongoFailureClassifier.classify(failure);
-        boolean lost = cause == DatabaseFailureKind.LOST;
+        boolean lost = cause == DatabaseFailureKind.CONFLICT;
         presumedFresh =
             lost && attempt.phase == TransactionPhase.HANDLER ? attempt.newMessages : List.of();
         if (!lost && attempt.mayHaveHandledDuplicate()) {
@@ -123,7 +123,7 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
           }
           failIfConflictsPersist(conflictDurations.addAndGetLongest(messages, since), failure);
         }
-        if (verdict != InboxFailureAction.AGAIN
+        if (verdict != InboxFailureAction.REPEAT
             || !MongoTransactionRunner.backOffUnlessInterrupted(++conflicts)) {
           throw toPostponed(failure);
         }
@@ -163,7 +163,7 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
     private final List<Received> messages;
     private final NewMessageHandler work;
     private final List<Received> messagesToHandleBeforeRecording;
-    private TransactionPhase phase = TransactionPhase.BEFORE;
+    private TransactionPhase phase = TransactionPhase.BEFORE_HANDLER;
     private List<Received> newMessages = List.of();
     private boolean isWritingInboxRecords;
 
@@ -180,7 +180,7 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
       this.messagesToHandleBeforeRecording = messagesToHandleBeforeRecording;
     }
 
-    /** Whether the handler may have been given a message that another member has processed. */
+    /** Whether the handler might have been given a message that another member has processed. */
     boolean mayHaveHandledDuplicate() {
       try {
         return !messagesToHandleBeforeRecording.isEmpty()
@@ -203,7 +203,7 @@ public final class MongoInboxTransactionRunner implements RequiredStore {
     }
 
     private boolean recordAndHandle(ClientSession session) throws Exception {
-      phase = TransactionPhase.BEFORE;
+      phase = TransactionPhase.BEFORE_HANDLER;
       mongo.requireMajorityWriteConcern(session, "No message is processed by the inbox");
       newMessages =
           messagesToHandleBeforeRecording.isEmpty()

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.jdbc.engine.inbox;
 
-import static io.bowline.engine.InboxFailureAction.AGAIN;
 import static io.bowline.engine.InboxFailureAction.MAX_ATTEMPTS;
 import static io.bowline.engine.InboxFailureAction.POSTPONE;
+import static io.bowline.engine.InboxFailureAction.REPEAT;
 import static io.bowline.engine.InboxFailureAction.THROW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-final class InboxVerdictTest {
+final class InboxFailureActionTest {
   private static final Duration SOON = Duration.ofMillis(5);
   private static final Duration LATE = InboxFailureAction.RETRY_WINDOW;
 
@@ -39,47 +39,53 @@ final class InboxVerdictTest {
   void aFailureBeforeTheHandlerUsesNoAttempt(SqlFailureKind kind) {
     for (int attempt = 1; attempt <= MAX_ATTEMPTS; attempt++) {
       InboxFailureAction verdict =
-          InboxFailureAction.of(TransactionPhase.BEFORE, kind.toVerdictCause(), attempt, LATE);
-      assertEquals(attempt == 1 && kind == SqlFailureKind.BROKEN ? AGAIN : POSTPONE, verdict);
+          InboxFailureAction.of(
+              TransactionPhase.BEFORE_HANDLER, kind.toVerdictCause(), attempt, LATE);
+      assertEquals(
+          attempt == 1 && kind == SqlFailureKind.CONNECTION_BROKEN ? REPEAT : POSTPONE, verdict);
     }
   }
 
   @ParameterizedTest
-  @CsvSource({"BEFORE", "HANDLER", "COMMIT"})
+  @CsvSource({"BEFORE_HANDLER", "HANDLER", "COMMIT"})
   void aLostConflictIsRetriedABoundedNumberOfTimes(TransactionPhase phase) {
-    InboxFailureAction end = phase == TransactionPhase.BEFORE ? POSTPONE : THROW;
+    InboxFailureAction end = phase == TransactionPhase.BEFORE_HANDLER ? POSTPONE : THROW;
     assertEquals(
-        AGAIN,
-        InboxFailureAction.of(phase, SqlFailureKind.LOST.toVerdictCause(), MAX_ATTEMPTS - 1, SOON));
+        REPEAT,
+        InboxFailureAction.of(
+            phase, SqlFailureKind.CONFLICT.toVerdictCause(), MAX_ATTEMPTS - 1, SOON));
     assertEquals(
         end,
-        InboxFailureAction.of(phase, SqlFailureKind.LOST.toVerdictCause(), MAX_ATTEMPTS, SOON));
-    assertEquals(end, InboxFailureAction.of(phase, SqlFailureKind.LOST.toVerdictCause(), 2, LATE));
+        InboxFailureAction.of(phase, SqlFailureKind.CONFLICT.toVerdictCause(), MAX_ATTEMPTS, SOON));
+    assertEquals(
+        end, InboxFailureAction.of(phase, SqlFailureKind.CONFLICT.toVerdictCause(), 2, LATE));
   }
 
   @ParameterizedTest
-  @CsvSource({"BEFORE, POSTPONE", "HANDLER, THROW", "COMMIT, POSTPONE"})
+  @CsvSource({"BEFORE_HANDLER, POSTPONE", "HANDLER, THROW", "COMMIT, POSTPONE"})
   void afterABrokenConnectionItIsDoneOnceMoreHoweverLongThatTook(
       TransactionPhase phase, InboxFailureAction end) {
     assertEquals(
-        AGAIN,
+        REPEAT,
         InboxFailureAction.of(
-            phase, SqlFailureKind.BROKEN.toVerdictCause(), 1, Duration.ofHours(1)));
+            phase, SqlFailureKind.CONNECTION_BROKEN.toVerdictCause(), 1, Duration.ofHours(1)));
     assertEquals(
-        AGAIN,
+        REPEAT,
         InboxFailureAction.of(
-            phase, SqlFailureKind.BROKEN.toVerdictCause(), MAX_ATTEMPTS - 1, SOON));
-    assertEquals(
-        end, InboxFailureAction.of(phase, SqlFailureKind.BROKEN.toVerdictCause(), 2, LATE));
+            phase, SqlFailureKind.CONNECTION_BROKEN.toVerdictCause(), MAX_ATTEMPTS - 1, SOON));
     assertEquals(
         end,
-        InboxFailureAction.of(phase, SqlFailureKind.BROKEN.toVerdictCause(), MAX_ATTEMPTS, SOON));
+        InboxFailureAction.of(phase, SqlFailureKind.CONNECTION_BROKEN.toVerdictCause(), 2, LATE));
+    assertEquals(
+        end,
+        InboxFailureAction.of(
+            phase, SqlFailureKind.CONNECTION_BROKEN.toVerdictCause(), MAX_ATTEMPTS, SOON));
   }
 
   @Test
   void aDatabaseThatCannotWritePostpones() {
-    assertEquals(POSTPONE, first(TransactionPhase.HANDLER, SqlFailureKind.UNABLE));
-    assertEquals(POSTPONE, first(TransactionPhase.COMMIT, SqlFailureKind.UNABLE));
+    assertEquals(POSTPONE, first(TransactionPhase.HANDLER, SqlFailureKind.UNABLE_TO_WRITE));
+    assertEquals(POSTPONE, first(TransactionPhase.COMMIT, SqlFailureKind.UNABLE_TO_WRITE));
   }
 
   @Test
@@ -90,7 +96,13 @@ final class InboxVerdictTest {
 
   /** A deferred constraint, a transaction that had failed: not done, and the handler's doing. */
   @ParameterizedTest
-  @CsvSource({"23503, OTHER", "25P02, OTHER", "40001, LOST", "53100, UNABLE", "08006, BROKEN"})
+  @CsvSource({
+    "23503, OTHER",
+    "25P02, OTHER",
+    "40001, CONFLICT",
+    "53100, UNABLE_TO_WRITE",
+    "08006, CONNECTION_BROKEN"
+  })
   void aCommitThatWasRefusedWasNotDone(String state, SqlFailureKind kind) {
     SQLException failure = new SQLException("a test", state);
     assertEquals(kind, SqlFailureKind.classifyCommitFailure(Dialects.POSTGRESQL, failure));
@@ -110,11 +122,11 @@ final class InboxVerdictTest {
     for (String state : new String[] {"HY000", "57014", "XX000", ""}) {
       SQLException failure = new SQLException("a test", state);
       assertEquals(
-          SqlFailureKind.BROKEN,
+          SqlFailureKind.CONNECTION_BROKEN,
           SqlFailureKind.classifyCommitFailure(Dialects.POSTGRESQL, failure));
     }
     assertEquals(
-        SqlFailureKind.BROKEN,
+        SqlFailureKind.CONNECTION_BROKEN,
         SqlFailureKind.classifyCommitFailure(Dialects.H2, new SQLRecoverableException("a test")));
   }
 }

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-final class RowSenderTest {
+final class OutboxRowSenderTest {
   @AutoClose private final SteppedRelay relay = new SteppedRelay();
 
   /** The producer may have taken some of them, so none may be passed to it again at once. */

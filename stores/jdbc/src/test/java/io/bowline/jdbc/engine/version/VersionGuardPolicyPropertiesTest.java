@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * that reads the true state: what was given up, and what took effect.
  */
 @ExtendWith(Seed.class)
-final class VersionRulePropertiesTest {
+final class VersionGuardPolicyPropertiesTest {
   private static final long SEED = Seed.value();
   private static final int STREAMS = Boolean.getBoolean("bowline.long") ? 20_000 : 200;
   private static final int LENGTH = 30;
@@ -38,7 +38,9 @@ final class VersionRulePropertiesTest {
     long now = 1;
 
     Model(boolean acceptsHoles) {
-      rule = new VersionGuardPolicy(VersionGuardPolicy.EpochMode.APART, false, WAITS, acceptsHoles);
+      rule =
+          new VersionGuardPolicy(
+              VersionGuardPolicy.EpochMode.SEPARATE_COUNTERS, false, WAITS, acceptsHoles);
     }
 
     /**
@@ -78,7 +80,7 @@ final class VersionRulePropertiesTest {
           }
           took(number.sequence(), step);
         }
-        case USED -> assertTrue(applied.contains(number.sequence()), this::reported);
+        case NUMBER_USED -> assertTrue(applied.contains(number.sequence()), this::reported);
         case LATE -> {
           assertTrue(!applied.contains(number.sequence()), this::reported);
           assertTrue(number.sequence() < state.lastNumber(), this::reported);

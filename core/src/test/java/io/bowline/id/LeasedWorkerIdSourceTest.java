@@ -14,7 +14,7 @@ import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 
 /** A leased worker id, its keeper's steps taken by hand; and the keeper itself. */
-class LeasedWorkerTest {
+class LeasedWorkerIdSourceTest {
   private static final Duration LENGTH = Duration.ofSeconds(30);
   private static final Duration COOL_DOWN = Duration.ofSeconds(20);
   private static final Duration SECOND = Duration.ofSeconds(1);

@@ -26,7 +26,7 @@ import org.apache.kafka.common.errors.ApiException;
 import org.junit.jupiter.api.Test;
 
 /** The table against the client's exceptions, and against the documentation. */
-final class KafkaVerdictsTableTest {
+final class KafkaErrorClassifierTableTest {
   private static final Set<FailurePhase> OF_SENDS =
       Set.of(FailurePhase.HANDING_OVER, FailurePhase.FIRST_ANSWER, FailurePhase.LATER_ANSWER);
 
@@ -76,7 +76,7 @@ final class KafkaVerdictsTableTest {
 
   private static List<String> lines(String resource) throws IOException {
     try (InputStream in =
-        Objects.requireNonNull(KafkaVerdictsTableTest.class.getResourceAsStream(resource))) {
+        Objects.requireNonNull(KafkaErrorClassifierTableTest.class.getResourceAsStream(resource))) {
       return new String(in.readAllBytes(), UTF_8)
           .lines()
           .filter(line -> !line.isBlank() && !line.startsWith("#"))
@@ -90,7 +90,7 @@ final class KafkaVerdictsTableTest {
     String text = Files.readString(root.resolve("docs/reference/brokers.md"));
     String section = text.substring(text.indexOf("### Kafka"), text.indexOf("### RabbitMQ"));
     assertEquals(
-        OF_SENDS.stream().sorted().map(KafkaVerdictsTableTest::list).toList(),
+        OF_SENDS.stream().sorted().map(KafkaErrorClassifierTableTest::list).toList(),
         Stream.of(section.split("\n\n")).filter(block -> block.startsWith("- ")).toList());
     String ending =
         KafkaErrorClassifier.FATAL_PRODUCER_ERRORS.stream()
