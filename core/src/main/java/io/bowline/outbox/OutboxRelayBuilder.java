@@ -37,6 +37,7 @@ public final class OutboxRelayBuilder {
   private static final int MAX_THREADS = 64;
 
   private final OutboxStore store;
+  private @Nullable String label;
   private Duration leaseDuration = DEFAULT_LEASE;
   private int laneThreadCount = DEFAULT_THREADS;
   private Duration degradedAfterAge = DEFAULT_WARN_AFTER;
@@ -49,6 +50,17 @@ public final class OutboxRelayBuilder {
     this.store = Objects.requireNonNull(store);
     this.registry = producer.telemetry().meters().orElse(null);
     this.producer = Objects.requireNonNull(producer);
+  }
+
+  /**
+   * Names the outbox in logs and metrics. The default is the name of the store.
+   *
+   * @hidden for the starter, whose outboxes in several databases have one name
+   */
+  @Internal
+  public OutboxRelayBuilder label(String outboxLabel) {
+    label = outboxLabel;
+    return this;
   }
 
   /**
@@ -146,6 +158,7 @@ public final class OutboxRelayBuilder {
         RelayEngine.start(
             new RelaySettings(
                 store,
+                label == null ? store.name() : label,
                 producer,
                 leaseDuration,
                 laneThreadCount,

@@ -12,7 +12,6 @@ import io.bowline.spring.engine.ported.SpringPropertyTranslation;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.List;
-import java.util.concurrent.ConcurrentHashMap;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
@@ -41,7 +40,7 @@ final class RelayConfiguration {
         translation
             .bindWithDefaults("bowline.producer", ProducerProperties.class, producer)
             .orderPerLane());
-    return new RelayFactory(brokers, relay, producer, logs, meters, new ConcurrentHashMap<>());
+    return new RelayFactory(brokers, relay, producer, logs, meters);
   }
 
   @Bean

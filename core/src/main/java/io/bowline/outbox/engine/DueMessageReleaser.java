@@ -29,6 +29,7 @@ final class DueMessageReleaser {
 
   private static final long COUNT_INTERVAL_NANOS = OutboxRelay.COUNTED_EVERY.toNanos();
 
+  private final String outboxLabel;
   private final OutboxStore store;
   private final LongSupplier nanoClock;
   private final OncePerMinute warningLimiter = new OncePerMinute();
@@ -37,7 +38,8 @@ final class DueMessageReleaser {
   private volatile Duration oldestOverdueBy = Duration.ZERO;
   private volatile @Nullable String failureReason;
 
-  DueMessageReleaser(OutboxStore store, LongSupplier nanoClock) {
+  DueMessageReleaser(String outboxLabel, OutboxStore store, LongSupplier nanoClock) {
+    this.outboxLabel = outboxLabel;
     this.store = store;
     this.nanoClock = nanoClock;
     this.nextCountNanos = nanoClock.getAsLong();
@@ -64,7 +66,7 @@ final class DueMessageReleaser {
         log.warn(
             "Scheduled messages of outbox {} could not be read or released; it is retried, and"
                 + " nothing is lost. Logged at most once a minute",
-            store.name(),
+            outboxLabel,
             thrown);
       }
     }

@@ -78,6 +78,7 @@ public final class RelayEngine implements AutoCloseable {
   private static final long PERIODIC_THREAD_KEEP_ALIVE_MILLIS = 20;
 
   private final OutboxStore store;
+  private final String outboxLabel;
   private final RelayProducer producer;
   private final Transport transport;
   private final Duration leaseDuration;
@@ -112,6 +113,7 @@ public final class RelayEngine implements AutoCloseable {
 
   private RelayEngine(RelaySettings settings, RelayProducer producer) {
     this.store = settings.store();
+    this.outboxLabel = settings.label();
     this.producer = producer;
     this.transport = settings.producer().broker().transport();
     this.leaseDuration = settings.leaseDuration();
@@ -128,12 +130,12 @@ public final class RelayEngine implements AutoCloseable {
     this.periodicStoreCallPool = machine.pool(4, threadFactoryFor("periodic"), new DiscardPolicy());
     periodicStoreCallPool.setKeepAliveTime(
         PERIODIC_THREAD_KEEP_ALIVE_MILLIS, TimeUnit.MILLISECONDS);
-    this.scheduledMessageReleaser = new DueMessageReleaser(store, clock::nanos);
+    this.scheduledMessageReleaser = new DueMessageReleaser(outboxLabel, store, clock::nanos);
 
     this.backlogCounter = new OutboxBacklogCounter(store, clock::nanos);
-    this.unroutableKeyRetrier = new UnroutableKeyRetrier(store, this::canProbeRoutes);
+    this.unroutableKeyRetrier = new UnroutableKeyRetrier(outboxLabel, store, this::canProbeRoutes);
     this.readerExecutor = machine.pool(1, threadFactoryFor("reader"), new DiscardPolicy());
-    this.meters = new OutboxMeters(settings.registry(), store.name());
+    this.meters = new OutboxMeters(settings.registry(), outboxLabel);
     this.senderPool =
         machine.pool(
             MAX_SENDER_THREADS, threadFactoryFor("sender"), (late, closedPool) -> late.run());
@@ -141,8 +143,8 @@ public final class RelayEngine implements AutoCloseable {
         new RelayBrokerChangeHold(
             settings.producer().broker(), PlacementStore.of(store), store.name());
 
-    this.relayStore = new RelayStoreAdapter(store);
-    this.relayLog = new RelayWarningLog(store.name(), clock::nanos);
+    this.relayStore = new RelayStoreAdapter(outboxLabel, store);
+    this.relayLog = new RelayWarningLog(outboxLabel, clock::nanos);
     this.readScheduler = new OutboxReadScheduler(settings.minPollPause(), clock.nanos());
     SentLaneNumberRecorder numbers = new SentLaneNumberRecorder(relayStore, clock::nanos);
     OutboxRowSender sender = new OutboxRowSender(store, settings.producer(), producer, numbers);
@@ -226,7 +228,7 @@ public final class RelayEngine implements AutoCloseable {
   }
 
   private ThreadFactory threadFactoryFor(String role) {
-    return Threads.daemonFactory("bowline-outbox-" + role + "-" + store.name());
+    return Threads.daemonFactory("bowline-outbox-" + role + "-" + outboxLabel);
   }
 
   /** Opens the producer and starts the threads. */
@@ -261,7 +263,7 @@ public final class RelayEngine implements AutoCloseable {
             leases::withdrawSendsIfExpired);
     repeatWithoutOverlap(this::releaseDueScheduledMessages, DueMessageReleaser.IDLE_PAUSE);
     repeatWithoutOverlap(this::countPendingAndProbeRoutes, OutboxRelay.COUNTED_EVERY);
-    log.info("Relay {} of outbox {} started", relayId, store.name());
+    log.info("Relay {} of outbox {} started", relayId, outboxLabel);
   }
 
   private void schedule(Runnable task, long delayNanos) {
@@ -341,7 +343,7 @@ public final class RelayEngine implements AutoCloseable {
       if (warningLimiter.allows("probe")) {
         log.warn(
             "The parked keys of outbox {} could not be probed; it is retried",
-            store.name(),
+            outboxLabel,
             failure);
       }
     } finally {
@@ -359,7 +361,7 @@ public final class RelayEngine implements AutoCloseable {
     if (closed.get()) {
       return;
     }
-    log.info("Relay {} of outbox {} retries everything now", relayId, store.name());
+    log.info("Relay {} of outbox {} retries everything now", relayId, outboxLabel);
     producer.retryNow();
     brokerReachability.retryNow();
     destinations.retryNow();
@@ -484,7 +486,7 @@ public final class RelayEngine implements AutoCloseable {
     awaitPoolShutdown(readerExecutor, end);
     awaitPoolShutdown(periodicStoreCallPool, end);
     meters.close();
-    log.info("Relay {} of outbox {} closed", relayId, store.name());
+    log.info("Relay {} of outbox {} closed", relayId, outboxLabel);
     return all;
   }
 
@@ -495,7 +497,7 @@ public final class RelayEngine implements AutoCloseable {
   private void awaitPoolShutdown(ExecutorService pool, long deadlineNanos) {
     try {
       boolean ended = pool.awaitTermination(deadlineNanos - clock.nanos(), TimeUnit.NANOSECONDS);
-      log.debug("Relay {} of outbox {} ended {}: {}", relayId, store.name(), pool, ended);
+      log.debug("Relay {} of outbox {} ended {}: {}", relayId, outboxLabel, pool, ended);
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
@@ -515,7 +517,7 @@ public final class RelayEngine implements AutoCloseable {
           "Relay {} of outbox {} closes with messages in flight: they stay in the outbox, and may"
               + " be sent twice",
           relayId,
-          store.name());
+          outboxLabel);
       return false;
     }
   }
@@ -527,7 +529,7 @@ public final class RelayEngine implements AutoCloseable {
       log.warn(
           "The lanes of relay {} of outbox {} could not be released; their leases end within {}",
           relayId,
-          store.name(),
+          outboxLabel,
           leaseDuration,
           failure);
     }

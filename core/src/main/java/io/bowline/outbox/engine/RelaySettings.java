@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The settings of a relay, as its builder describes them. */
 public record RelaySettings(
     OutboxStore store,
+    String label,
     ProducerBuilder producer,
     Duration leaseDuration,
     int laneThreadCount,

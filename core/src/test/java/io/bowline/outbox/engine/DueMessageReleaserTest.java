@@ -21,6 +21,7 @@ final class DueMessageReleaserTest {
 
   private final DueMessageReleaser releases =
       new DueMessageReleaser(
+          "shop",
           new EmptyOutbox() {
             @Override
             public Duration overdue() {

@@ -44,6 +44,7 @@ public final class UnroutableKeyRetrier {
   /** The most keys that one query lists. */
   private static final int KEYS_PER_QUERY = 1_000;
 
+  private final String outboxLabel;
   private final OutboxStore store;
   private final BooleanSupplier mayContinue;
 
@@ -56,7 +57,8 @@ public final class UnroutableKeyRetrier {
   /**
    * @param mayContinue a round ends early once this is false
    */
-  public UnroutableKeyRetrier(OutboxStore store, BooleanSupplier mayContinue) {
+  public UnroutableKeyRetrier(String outboxLabel, OutboxStore store, BooleanSupplier mayContinue) {
+    this.outboxLabel = outboxLabel;
     this.store = store;
     this.mayContinue = mayContinue;
   }
@@ -92,7 +94,7 @@ public final class UnroutableKeyRetrier {
   private void unparkKeys(String reason, Instant probeParkedAt) {
     log.info(
         "Outbox {} unparks the keys with this reason, since a probe was not refused: {}",
-        store.name(),
+        outboxLabel,
         reason);
     boolean progress = true;
     while (progress) {

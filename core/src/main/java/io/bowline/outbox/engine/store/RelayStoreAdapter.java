@@ -18,15 +18,17 @@ import java.util.Set;
 
 /** Presents any {@link OutboxStore} to a relay, whether or not it can seek. */
 public final class RelayStoreAdapter implements RelayStore {
+  private final String outboxLabel;
   private final OutboxStore store;
 
-  public RelayStoreAdapter(OutboxStore store) {
+  public RelayStoreAdapter(String outboxLabel, OutboxStore store) {
+    this.outboxLabel = outboxLabel;
     this.store = store;
   }
 
   @Override
   public String name() {
-    return store.name();
+    return outboxLabel;
   }
 
   @Override

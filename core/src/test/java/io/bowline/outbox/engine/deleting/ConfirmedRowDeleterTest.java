@@ -26,7 +26,7 @@ final class ConfirmedRowDeleterTest {
   private boolean failing;
   private final ConfirmedRowDeleter deletes =
       new ConfirmedRowDeleter(
-          new SentLaneNumberRecorder(new RelayStoreAdapter(store()), () -> now),
+          new SentLaneNumberRecorder(new RelayStoreAdapter("shop", store()), () -> now),
           Runnable::run,
           () -> now,
           took -> {});

@@ -21,7 +21,7 @@ final class SentLaneNumberRecorderTest {
 
   private final Map<Long, String> recorded = new HashMap<>();
   private final SentLaneNumberRecorder numbers =
-      new SentLaneNumberRecorder(new RelayStoreAdapter(new Unreliable()), () -> 0);
+      new SentLaneNumberRecorder(new RelayStoreAdapter("shop", new Unreliable()), () -> 0);
   private int failingCalls;
 
   private final class Unreliable extends EmptyOutbox {

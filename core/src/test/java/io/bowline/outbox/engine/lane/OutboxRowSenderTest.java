@@ -28,7 +28,7 @@ final class OutboxRowSenderTest {
             relay.outbox,
             builder,
             throwing(),
-            new SentLaneNumberRecorder(new RelayStoreAdapter(relay.outbox), () -> 0));
+            new SentLaneNumberRecorder(new RelayStoreAdapter("shop", relay.outbox), () -> 0));
 
     List<StartedRowSend> results = sender.sendWithoutBlocking(List.copyOf(relay.attemptsOfARun()));
 

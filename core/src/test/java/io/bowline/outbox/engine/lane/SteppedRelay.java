@@ -65,7 +65,7 @@ public final class SteppedRelay implements AutoCloseable {
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final Queue<Runnable> handOvers = new ConcurrentLinkedQueue<>();
   private final RelayProducer producer;
-  private final RelayStore store = new RelayStoreAdapter(outbox);
+  private final RelayStore store = new RelayStoreAdapter("shop", outbox);
   private final OutboxReadScheduler pace = new OutboxReadScheduler(Duration.ZERO, 0);
   private final RelayLeaseValidity term = new RelayLeaseValidity(nanos::get);
   private final RelayWarningLog log = new RelayWarningLog(outbox.name(), nanos::get);
@@ -220,7 +220,12 @@ public final class SteppedRelay implements AutoCloseable {
 
   public OutboxBatchReader reader(OutboxStore store, List<RelayLane> lanes) {
     return new OutboxBatchReader(
-        new RelayStoreAdapter(store), lanes, pace, memory::isFull, Runnable::run, nanos::get);
+        new RelayStoreAdapter("shop", store),
+        lanes,
+        pace,
+        memory::isFull,
+        Runnable::run,
+        nanos::get);
   }
 
   public void useUpMemory() {

@@ -26,6 +26,7 @@ final class UnroutableKeyRetrierTest {
 
   private final UnroutableKeyRetrier probes =
       new UnroutableKeyRetrier(
+          "shop",
           new EmptyOutbox() {
             @Override
             public List<Parked> parked(int most) {
