@@ -86,7 +86,10 @@ final class RocketConsumeFixture implements ConsumeBenchmarkFixture {
                 .sendAsync(
                     client.newMessageBuilder().setTopic(UNORDERED_TOPIC).setBody(body).build())
                 .whenComplete((receipt, failure) -> window.release());
-        all = all.isDone() ? sent : CompletableFuture.allOf(all, sent);
+        all =
+            all.isDone() && !all.isCompletedExceptionally()
+                ? sent
+                : CompletableFuture.allOf(all, sent);
       }
       all.get();
       window.acquire(MAX_SENDS_IN_FLIGHT);
