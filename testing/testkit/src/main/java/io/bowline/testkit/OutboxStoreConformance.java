@@ -1047,7 +1047,7 @@ public abstract class OutboxStoreConformance {
   }
 
   @Test
-  final void aListenerIsWokenUntilItIsClosed() {
+  final void aClosedListenerIsNotWoken() {
     OutboxStore store = openStore();
     AtomicInteger woken = new AtomicInteger();
     OutboxStore.Listening listening = store.listen(woken::incrementAndGet);
