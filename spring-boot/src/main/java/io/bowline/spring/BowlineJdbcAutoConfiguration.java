@@ -222,18 +222,28 @@ public final class BowlineJdbcAutoConfiguration {
   @ConditionalOnProperty(name = "bowline.create-tables", havingValue = "always")
   @ConditionalOnMissingBean(BowlineDatabases.class)
   static class EarlyTables {
+    private static final String FLYWAY_CLASS = "org.flywaydb.core.Flyway";
+
     @Bean
     BeanFactoryInitializer<ListableBeanFactory> bowlineEarlyTables(ApplicationContext context) {
       String address = context.getEnvironment().resolvePlaceholders("${spring.datasource.url:}");
-      boolean hasFlyway =
-          ClassUtils.isPresent("org.flywaydb.core.Flyway", context.getClassLoader());
+
       return beans -> {
-        // A bean may still run Flyway, which refuses a schema that has tables and no history.
         if ((address.contains(":mysql:") || address.contains(":mariadb:"))
-            && (!hasFlyway || beans.getBean(MigratedSchema.class).hasTables())) {
+            && !mightFlywayRunLater(context)) {
           beans.getBean(BowlineTableCreator.class);
         }
       };
+    }
+
+    /** A later run of Flyway could drop the tables, or refuse a schema that has no history. */
+    private static boolean mightFlywayRunLater(ApplicationContext context) {
+      if (!ClassUtils.isPresent(FLYWAY_CLASS, context.getClassLoader())) {
+        return false;
+      }
+      Class<?> flyway = ClassUtils.resolveClassName(FLYWAY_CLASS, context.getClassLoader());
+      return context.getBeanNamesForType(flyway, true, false).length == 0
+          || !context.getBean(MigratedSchema.class).hasTables();
     }
 
     @Bean

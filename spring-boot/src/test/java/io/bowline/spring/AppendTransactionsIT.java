@@ -3,10 +3,13 @@ package io.bowline.spring;
 
 import static io.bowline.spring.AppendingService.commit;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.message.Message;
 import io.bowline.spring.AppendingService.ParcelStored;
 import io.bowline.spring.JpaServiceIT.Parcel;
 import io.bowline.spring.JpaServiceIT.Stock;
@@ -14,6 +17,7 @@ import io.bowline.testkit.Patience;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.LockModeType;
+import java.sql.Connection;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -21,6 +25,7 @@ import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +34,7 @@ import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -203,13 +209,22 @@ final class AppendTransactionsIT {
                 service.persist(1);
                 service.append(KEY, 1);
               };
-          Runnable failingOrder =
+          Runnable appendFirst =
               () -> {
-                order.run();
-                throw new UnsupportedOperationException();
+                service.append(KEY, 1);
+                service.persist(1);
               };
+          Runnable inLastCallback =
+              () ->
+                  TransactionSynchronizationManager.registerSynchronization(
+                      new TransactionSynchronization() {
+                        @Override
+                        public void beforeCommit(boolean readOnly) {
+                          order.run();
+                        }
+                      });
           for (var jdbc : List.of(service.jdbcBean, service.ofLibrary)) {
-            for (Runnable inner : List.of(failingOrder, order)) {
+            for (Runnable inner : List.of(order, appendFirst, inLastCallback)) {
               Runnable catching = () -> assertThatThrownBy(() -> commit(jdbc, inner));
               assertThatThrownBy(() -> commit(service.jpaBean, catching))
                   .hasMessageContaining("unwritten changes");
@@ -224,6 +239,47 @@ final class AppendTransactionsIT {
           commit(service.jpaBean, () -> commit(service.ofLibrary, flushedOrder));
           assertEquals(List.of(2L), service.stored());
           assertEquals(List.of(2L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void anEntityIsNotWrittenAgainAfterAJdbcManagerRolledBackItsMessage() {
+    run(
+        service -> {
+          service.insert(1);
+          Runnable catching =
+              () -> {
+                Parcel parcel = service.entities.find(Parcel.class, 1L);
+                var inner = service.ofLibrary.getTransaction(null);
+                parcel.street = "announced";
+                service.entities.flush();
+                service.append(KEY, 1);
+                service.ofLibrary.rollback(inner);
+                parcel.street += " and changed";
+                assertThatThrownBy(() -> commit(service.ofLibrary, service.entities::flush));
+              };
+          assertThatThrownBy(() -> commit(service.jpaBean, catching))
+              .hasMessageContaining("and rolled back");
+          assertEquals("", service.jdbc.queryForObject("select street from parcel", String.class));
+        });
+  }
+
+  @Test
+  void withoutImmediateAppendsAJdbcOutboxLocksItsKeyAtTheCommitToo() {
+    shop.property(IMMEDIATE, "false");
+    run(
+        service -> {
+          JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
+          Message message = Message.to(Shop.TOPIC).key(KEY).text("2");
+          commit(
+              service.jdbcBean,
+              () -> {
+                Connection connection =
+                    DataSourceUtils.getConnection(service.context.getBean(DataSource.class));
+                assertDoesNotThrow(() -> outbox.append(connection, message));
+                appendMeanwhile(service, 1);
+              });
+          assertEquals(List.of(1L, 2L), service.awaitSent());
         });
   }
 

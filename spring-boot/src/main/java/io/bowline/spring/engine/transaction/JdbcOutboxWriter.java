@@ -139,6 +139,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   }
 
   private <T> T changeInTransaction(String operation, OutboxOperation<T> change) {
+    JpaConnectionTakeoverGuard.checkAppendIfTakenOver(database);
     Optional<TransactionAppendState> late = TransactionAppendState.current();
     Optional<JpaConnectionTakeoverGuard> guard =
         JpaConnectionTakeoverGuard.bindToJpaTransaction(
@@ -147,7 +148,6 @@ public final class JdbcOutboxWriter implements OutboxWriter {
     Connection connection = connections.acquireTransactionConnection();
     OutboxWriteVerifier appended = OutboxWriteVerifier.ofCurrentTransaction(outbox, connection);
     guard.ifPresent(bound -> bound.guardAppends(appended));
-    JpaConnectionTakeoverGuard.recordAppendIfTakenOver(database);
 
     try {
       return change.apply(connection, appended);

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -48,13 +49,19 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
           + " before the append, "
           + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
 
+  private static final String ROLLBACK_OF_OWN_APPEND_MESSAGE =
+      "A transaction of a JDBC manager appended to the outbox inside this JPA transaction, and"
+          + " rolled back. JPA's entities keep their changes, so this transaction is rolled back"
+          + " too. Give that code the JpaTransactionManager, "
+          + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
+
   private final Set<OutboxWriteVerifier> guardedAppends = new HashSet<>();
   private final ConnectionHolder jpaHolder;
   private final boolean jdbcManagerMayCommit;
 
   private boolean rolledBackByJdbc;
   private boolean jdbcTransactionHasAppended;
-  private boolean entitiesWereLeftUnflushed;
+  private @Nullable String refusalReason;
 
   /**
    * A callback that stops guarding a transaction's outbox appends when the transaction ends. It
@@ -127,30 +134,32 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
     }
   }
 
-  /** Records an append if a JDBC manager has taken over the connection of a JPA transaction. */
-  static void recordAppendIfTakenOver(DataSource database) {
+  /** Checks an append, if a JDBC manager has taken over the connection of a JPA transaction. */
+  static void checkAppendIfTakenOver(DataSource database) {
     if (TransactionSynchronizationManager.getResource(database)
             instanceof JpaConnectionTakeoverGuard guard
-        && guard.isTransactionActive()) {
+        && guard.isTransactionActive()
+        && !guard.jdbcManagerMayCommit) {
       guard.jdbcTransactionHasAppended = true;
+      guard.requireFlushedEntities();
     }
   }
 
-  /** A JDBC transaction ends for its appends, but not for the changes that JPA has in memory. */
-  private void checkForUnflushedEntities() {
-    boolean mustCheck =
-        jdbcTransactionHasAppended && !jdbcManagerMayCommit && !entitiesWereLeftUnflushed;
-    jdbcTransactionHasAppended = false;
-    if (mustCheck && TransactionEndTracker.HAS_JPA) {
-      entitiesWereLeftUnflushed = true; // also if the check fails
-      entitiesWereLeftUnflushed = JpaSessions.hasUnflushedChanges();
+  /** A JDBC manager commits its appends, but not the changes that JPA still has in memory. */
+  private void requireFlushedEntities() {
+    requireNoRefusal();
+    // The reason is set first, since the check can fail, or run an entity's callback that appends.
+    refusalReason = UNFLUSHED_ENTITIES_MESSAGE;
+    if (!TransactionEndTracker.HAS_JPA || !JpaSessions.hasUnflushedChanges()) {
+      refusalReason = null;
     }
+    requireNoRefusal();
   }
 
-  /** Fails if a JDBC transaction with appends has ended while JPA had changes in memory. */
-  void requireNoEntitiesLeftUnflushed() {
-    if (entitiesWereLeftUnflushed) {
-      throw new IllegalStateException(UNFLUSHED_ENTITIES_MESSAGE);
+  /** Fails if the appends of a JDBC manager's transaction might not match JPA's entities. */
+  void requireNoRefusal() {
+    if (refusalReason != null) {
+      throw new IllegalStateException(refusalReason);
     }
   }
 
@@ -189,6 +198,9 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
    */
   @Override
   public void setSynchronizedWithTransaction(boolean takenOver) {
+    if (takenOver) {
+      requireNoRefusal();
+    }
     if (takenOver
         && !jdbcManagerMayCommit
         && guardedAppends.stream().anyMatch(OutboxWriteVerifier::hasWritten)) {
@@ -212,8 +224,9 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
 
   @Override
   public void beforeCommit(boolean readOnly) {
-    checkForUnflushedEntities();
-    requireNoEntitiesLeftUnflushed();
+    if (jdbcTransactionHasAppended) {
+      requireFlushedEntities();
+    }
     guardedAppends.forEach(messages -> messages.beforeCommit(readOnly));
   }
 
@@ -227,6 +240,9 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
         messages.preventCommit(ROLLBACK_AFTER_APPEND_MESSAGE);
       }
     }
-    checkForUnflushedEntities();
+    if (jdbcTransactionHasAppended && status != STATUS_COMMITTED && refusalReason == null) {
+      refusalReason = ROLLBACK_OF_OWN_APPEND_MESSAGE;
+    }
+    jdbcTransactionHasAppended = false;
   }
 }

@@ -60,6 +60,9 @@ final class TransactionAppendState implements TransactionSynchronization {
       appends.takeoverGuard =
           JpaConnectionTakeoverGuard.bindToJpaTransaction(
               appends.database, commitListener.hasImmediateAppends());
+    } else if (appends.database != null && appends.connectionHandle != null) {
+      // Appends through a JdbcOutbox do not start the deferral, but must lock in the same order.
+      appends.deferIfApplicable(appends.database, appends.connectionHandle.getConnection(), false);
     }
   }
 
@@ -135,7 +138,7 @@ final class TransactionAppendState implements TransactionSynchronization {
     DeferredAppends last = deferredAppends;
     unbindDeferred();
     deferredWritten = true;
-    takeoverGuard.ifPresent(JpaConnectionTakeoverGuard::requireNoEntitiesLeftUnflushed);
+    takeoverGuard.ifPresent(JpaConnectionTakeoverGuard::requireNoRefusal);
     // A callback may have caught a failure.
     verifiersByOutbox.values().forEach(OutboxWriteVerifier::requireNoFailure);
 
