@@ -53,11 +53,14 @@ final class BulkheadOverflowTest {
         startWithHangingCall(
             fixture
                 .builder()
+                .maxInMemory(32, 1 << 20)
                 .retry(
                     Retry.attempts(2)
                         .backoff(Duration.ofSeconds(6), Duration.ofSeconds(6))
                         .jitter(0)));
     member.awaitAccepted(MORE_KEYS_THAN_LEASES);
+    assertEquals(
+        "The calls for database a are slow", fixture.keys.find("a9").orElseThrow().reason());
     fixture.fail("b1");
     member.deliver("b1");
     fixture.awaitAttempts("b", 1);
@@ -72,8 +75,20 @@ final class BulkheadOverflowTest {
 
   @Test
   void keysThatFindTheStoreFullAreHandledFromMemory() {
-    startWithHangingCall(fixture.builder().maxStored(3, 3)).awaitAccepted(3);
+    startWithHangingCall(fixture.builder().maxInMemory(32, 1 << 20).maxStored(3, 3))
+        .awaitAccepted(3);
 
+    endHangAndAwaitAll();
+  }
+
+  @Test
+  void aBacklogThatLeavesRoomInItsLaneStaysInMemory() {
+    Member member = startWithHangingCall(fixture.builder().stuckAfter(Duration.ofSeconds(6)));
+    Await.until(
+        "the call has hung for long",
+        () -> member.consumer().health().status() == Health.Status.STUCK);
+
+    assertEquals(0, fixture.keys.summary().keys());
     endHangAndAwaitAll();
   }
 }

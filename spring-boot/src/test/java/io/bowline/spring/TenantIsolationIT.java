@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -138,6 +139,10 @@ final class TenantIsolationIT {
                 sendOrders(sender, topic, "south", BACKLOG);
                 sendOrders(sender, sharesTopic ? topic : otherTopic, "north", HEALTHY_ORDERS);
                 assertBilledOnceAndInOrder(tenants.jdbc("north"), HEALTHY_ORDERS);
+                if (trouble == Trouble.FULL) {
+                  assertThat(ServiceHealthAggregator.of(parts).toString())
+                      .contains("database south=DEGRADED", "database north=UP");
+                }
               } finally {
                 tenants.jdbc("south").update("delete from trouble");
               }

@@ -275,7 +275,7 @@ public final class ConsumerAssembler {
         new Bulkheads(
             rule,
             broker.machine().clock()::nanos,
-            retries == null ? null : retries::tryStoreWaitingKey);
+            retries == null ? null : retries.asBulkheadOverflow());
     threads.runPeriodically(Bulkheads.CHECK_INTERVAL, bulkheads::moveBacklogOfSlowResources);
     return bulkheads;
   }

@@ -45,18 +45,17 @@ public final class Bulkheads {
 
   /** A place where the keys of a slow resource wait without using the memory of their lanes. */
   public interface Overflow {
-    /**
-     * Takes over a key's queue unless it should wait in memory. Must not block.
-     *
-     * @param waitBehindOtherKeys how long the keys that wait before it are expected to take
-     * @param waitOfLastMessage how long the key's last message is expected to wait
-     */
-    boolean tryTakeOver(
-        KeyQueue queue,
-        InFlightMessage front,
-        Duration waitBehindOtherKeys,
-        Duration waitOfLastMessage);
+    /** Takes over a key's queue unless it should wait in memory. Must not block. */
+    boolean tryTakeOver(KeyQueue queue, InFlightMessage front, ExpectedWait wait);
   }
+
+  /**
+   * How long a key is expected to wait for a slow resource.
+   *
+   * @param behindOtherKeys how long the keys that wait before it take
+   * @param ofLastMessage how long the key's last message waits, also for the key's earlier ones
+   */
+  public record ExpectedWait(String resource, Duration behindOtherKeys, Duration ofLastMessage) {}
 
   private record WaitingKey(KeyQueue queue, InFlightMessage front) {}
 
@@ -65,7 +64,11 @@ public final class Bulkheads {
     private final Queue<WaitingKey> waitingKeys = new ArrayDeque<>();
     private final CallTimer calls = new CallTimer();
 
-    private Resource() {}
+    private final String name;
+
+    private Resource(String name) {
+      this.name = name;
+    }
   }
 
   /**
@@ -97,7 +100,7 @@ public final class Bulkheads {
     String name = rule.resourceOf.apply(front.message); // user code must not run under the lock
     WaitingKey key = new WaitingKey(queue, front);
     synchronized (this) {
-      Resource resource = resourcesByName.computeIfAbsent(name, any -> new Resource());
+      Resource resource = resourcesByName.computeIfAbsent(name, Resource::new);
       // A message that has come back from a full or unreachable overflow must get its call.
       if (!front.wasOfferedToOverflow
           && tryMoveToOverflow(resource, key, resource.waitingKeys.size())) {
@@ -158,7 +161,9 @@ public final class Bulkheads {
     return overflow.tryTakeOver(
         key.queue,
         key.front,
-        call.multipliedBy(waitingKeysAhead / rule.callsPerResource),
-        call.multipliedBy(callsPerMessage * key.queue.lengthAtLastTake - 1));
+        new ExpectedWait(
+            resource.name,
+            call.multipliedBy(waitingKeysAhead / rule.callsPerResource),
+            call.multipliedBy(callsPerMessage * key.queue.lengthAtLastTake - 1)));
   }
 }

@@ -104,6 +104,7 @@ final class BlockedLaneDetector {
       if (lane.messageCount == 0 || !(limited || paced)) {
         continue;
       }
+      lane.lastCongestedNanos = nowNanos;
       List<KeyMessageCount> runs = groupByKeyLargestFirst(lane);
       KeyMessageCount longest = runs.get(0);
       LaneSaturation crowd = null;

@@ -85,6 +85,12 @@ public final class AssignedLaneState {
    */
   public boolean wasFullSinceHealthCheck;
 
+  /**
+   * When a check last found that the lane's held messages keep further ones from arriving, by the
+   * consumer's clock in nanoseconds; null if none has.
+   */
+  public volatile @Nullable Long lastCongestedNanos;
+
   /** Whether the lane had no room at some time since this flag was last reset. */
   boolean wasPaused;
 

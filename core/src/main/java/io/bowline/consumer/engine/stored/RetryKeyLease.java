@@ -46,6 +46,9 @@ final class RetryKeyLease implements InFlightMessage.DeliverySource {
   /** No message starts after this time, since another member may have the key by then. */
   volatile long validUntilNanos;
 
+  /** The reason that the key keeps after a success. With one, its next lease has one message. */
+  volatile String reasonAfterSuccess = "";
+
   private final long leaseToken;
   private final Runnable onEnded;
 
@@ -222,7 +225,9 @@ final class RetryKeyLease implements InFlightMessage.DeliverySource {
             tried.add(new Tried(row.row(), attempts, inFlight.attempts.consecutiveDeferrals()));
           }
         });
-    Wait atOnce = new Wait(Optional.of(Duration.ZERO), finishedCount > 0 ? "" : lastFailureReason);
+    Wait atOnce =
+        new Wait(
+            Optional.of(Duration.ZERO), finishedCount > 0 ? reasonAfterSuccess : lastFailureReason);
     return new Progress(
         storedQueueId,
         leaseToken,

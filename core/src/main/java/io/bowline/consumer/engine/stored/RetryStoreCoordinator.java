@@ -2,6 +2,7 @@
 package io.bowline.consumer.engine.stored;
 
 import io.bowline.consumer.OutOfTurn;
+import io.bowline.consumer.engine.admission.Bulkheads;
 import io.bowline.consumer.engine.failure.DeadLetterCoordinator;
 import io.bowline.consumer.engine.failure.HandlerFailureFormatter;
 import io.bowline.consumer.engine.failure.RetryStoreOffloader;
@@ -35,20 +36,6 @@ public final class RetryStoreCoordinator
 
   /** The least time that closing gives the store to save the last progress. */
   private static final Duration MIN_CLOSE_TIMEOUT = Duration.ofSeconds(2);
-
-  /**
-   * A key that waits less for a slow database stays in memory, since the store may take as long.
-   */
-  private static final Duration MIN_WAIT_WORTH_STORING = Duration.ofSeconds(2);
-
-  /**
-   * A leased key that would wait this long for a slow database returns to the store for as long.
-   * The keys of other databases need its place among the leases.
-   */
-  private static final Duration MAX_WAIT_OF_LEASED_KEY = Duration.ofSeconds(10);
-
-  private static final Wait WAIT_FOR_SLOW_DATABASE =
-      new Wait(Optional.of(Duration.ZERO), "Its database is slow");
 
   private final RetryStoreComponents parts;
   private final KeyQueueOperations queueOperations;
@@ -195,33 +182,10 @@ public final class RetryStoreCoordinator
                 failure));
   }
 
-  /**
-   * Moves a key to the retry store if it would wait long for its slow database. That uses no
-   * attempt.
-   *
-   * @return whether the key's queue was taken over
-   */
-  public boolean tryStoreWaitingKey(
-      KeyQueue queue,
-      InFlightMessage front,
-      Duration waitBehindOtherKeys,
-      Duration waitOfLastMessage) {
-    if (!front.lane.isOpen()) {
-      return false;
-    }
-    if (front.deliverySource instanceof RetryKeyLease lease) {
-      if (waitBehindOtherKeys.compareTo(MAX_WAIT_OF_LEASED_KEY) < 0) {
-        return false;
-      }
-      lease.endLease(new Wait(Optional.of(MAX_WAIT_OF_LEASED_KEY), lease.lastFailureReason));
-      return true;
-    }
-    if (waitOfLastMessage.compareTo(MIN_WAIT_WORTH_STORING) < 0
-        || !parts.settings().isLongEnoughToStore(waitOfLastMessage)) {
-      return false;
-    }
-    handOverToStore(queue, front, WAIT_FOR_SLOW_DATABASE, Duration.ZERO);
-    return true;
+  /** The retry store, as the place where the keys of a slow database wait. */
+  public Bulkheads.Overflow asBulkheadOverflow() {
+    return new SlowDatabaseOverflow(
+        parts, (queue, front, wait) -> handOverToStore(queue, front, wait, Duration.ZERO));
   }
 
   private void handOverToStore(

@@ -106,8 +106,9 @@ public final class DatabaseRoutingInbox implements Handler, Remembers, AutoClose
     try {
       routing.selectDatabase().accept(database.name());
       open.handler.handle(message);
+      database.recordProcessedMessage();
     } catch (Postponed postponed) {
-      database.requestCheck();
+      database.recordPostponedMessage();
       throw postponed.getCause() instanceof Postponed misrouted ? misrouted : postponed;
     } finally {
       open.permits.release();

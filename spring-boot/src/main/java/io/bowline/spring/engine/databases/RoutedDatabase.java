@@ -35,6 +35,9 @@ public final class RoutedDatabase {
 
   private static final String NOT_YET_CHECKED_MESSAGE = "it has not answered yet";
 
+  /** How long health shows a postponed message, unless one is processed before that. */
+  private static final long POSTPONEMENT_SHOWN_NANOS = TimeUnit.MINUTES.toNanos(1);
+
   private final String name;
   private final DataSource pool;
   private final BowlineTableCreator tables;
@@ -44,6 +47,7 @@ public final class RoutedDatabase {
   private final OncePerMinute warningLimiter = new OncePerMinute();
   private volatile long nextCheckNanos = System.nanoTime();
   private volatile @Nullable DatabaseAddress address;
+  private volatile @Nullable Long lastPostponementNanos;
   private volatile Optional<String> lastCheckFailure = Optional.of(NOT_YET_CHECKED_MESSAGE);
   private volatile Optional<String> missingTablesProblem = Optional.empty();
 
@@ -89,6 +93,10 @@ public final class RoutedDatabase {
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
     lastCheckFailure.or(() -> missingTablesProblem).ifPresent(problems::add);
+    Long postponedNanos = lastPostponementNanos;
+    if (postponedNanos != null && System.nanoTime() - postponedNanos < POSTPONEMENT_SHOWN_NANOS) {
+      problems.add("its messages are postponed, and the log says why");
+    }
     outbox.ifPresent(one -> problems.addAll(one.unservedTables().missingRelayWarnings()));
     return problems;
   }
@@ -97,6 +105,15 @@ public final class RoutedDatabase {
     if (!existingTables.contains(RequiredTablesCheck.OUTBOX_TABLE)) {
       throw new LateStart.NotYet("it waits for database " + name + " and its tables");
     }
+  }
+
+  void recordPostponedMessage() {
+    lastPostponementNanos = System.nanoTime();
+    requestCheck();
+  }
+
+  void recordProcessedMessage() {
+    lastPostponementNanos = null;
   }
 
   void requestCheck() {
