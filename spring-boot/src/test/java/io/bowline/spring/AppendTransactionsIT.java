@@ -269,17 +269,45 @@ final class AppendTransactionsIT {
     shop.property(IMMEDIATE, "false");
     run(
         service -> {
-          JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
-          Message message = Message.to(Shop.TOPIC).key(KEY).text("2");
           commit(
               service.jdbcBean,
               () -> {
-                Connection connection =
-                    DataSourceUtils.getConnection(service.context.getBean(DataSource.class));
-                assertDoesNotThrow(() -> outbox.append(connection, message));
+                appendDirectly(service, 2);
                 appendMeanwhile(service, 1);
               });
           assertEquals(List.of(1L, 2L), service.awaitSent());
+        });
+  }
+
+  private static void appendDirectly(AppendingService service, long id) {
+    Connection connection =
+        DataSourceUtils.getConnection(service.context.getBean(DataSource.class));
+    Message message = Message.to(Shop.TOPIC).key(KEY).text(Long.toString(id));
+    assertDoesNotThrow(() -> service.context.getBean(JdbcOutbox.class).append(connection, message));
+  }
+
+  @Test
+  void aJdbcManagerMayCommitADirectAppendButItsRollbackFailsTheTransaction() {
+    run(
+        service -> {
+          Runnable rollingBack =
+              () -> {
+                service.persist(1);
+                appendDirectly(service, 1);
+                service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
+              };
+          assertThatThrownBy(() -> commit(service.jpaBean, rollingBack))
+              .hasMessageContaining("rolled back the connection");
+          commit(
+              service.jpaBean,
+              () -> {
+                service.persist(2);
+                appendDirectly(service, 2);
+                commit(service.ofLibrary, () -> {});
+                service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
+              });
+          assertEquals(List.of(2L), service.stored());
+          assertEquals(List.of(2L), service.awaitSent());
         });
   }
 

@@ -61,6 +61,7 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
 
   private boolean rolledBackByJdbc;
   private boolean jdbcTransactionHasAppended;
+  private boolean hasUncommittedJpaAppend;
   private @Nullable String refusalReason;
 
   /**
@@ -143,6 +144,11 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
       guard.jdbcTransactionHasAppended = true;
       guard.requireFlushedEntities();
     }
+  }
+
+  /** Sets whether a rollback by a JDBC manager would undo an append of the JPA transaction. */
+  void setHasUncommittedJpaAppend(boolean hasAppend) {
+    hasUncommittedJpaAppend = hasAppend;
   }
 
   /** A JDBC manager commits its appends, but not the changes that JPA still has in memory. */
@@ -240,9 +246,14 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
         messages.preventCommit(ROLLBACK_AFTER_APPEND_MESSAGE);
       }
     }
-    if (jdbcTransactionHasAppended && status != STATUS_COMMITTED && refusalReason == null) {
-      refusalReason = ROLLBACK_OF_OWN_APPEND_MESSAGE;
+    if (status != STATUS_COMMITTED && refusalReason == null) {
+      if (hasUncommittedJpaAppend) {
+        refusalReason = ROLLBACK_AFTER_APPEND_MESSAGE;
+      } else if (jdbcTransactionHasAppended) {
+        refusalReason = ROLLBACK_OF_OWN_APPEND_MESSAGE;
+      }
     }
     jdbcTransactionHasAppended = false;
+    hasUncommittedJpaAppend = false;
   }
 }

@@ -120,6 +120,13 @@ final class TransactionAppendState implements TransactionSynchronization {
     }
   }
 
+  /** Records an append, so that a JDBC manager's rollback of it fails this transaction too. */
+  void recordAppend(DataSource outboxDatabase) {
+    if (outboxDatabase.equals(database) && !deferredWritten) {
+      takeoverGuard.ifPresent(guard -> guard.setHasUncommittedJpaAppend(true));
+    }
+  }
+
   boolean hasDeferredMessages() {
     return deferredAppends != null && !deferredAppends.isEmpty();
   }
@@ -136,7 +143,7 @@ final class TransactionAppendState implements TransactionSynchronization {
   /** Writes the deferred appends. Later appends of the transaction are written at once. */
   void writeDeferred() {
     DeferredAppends last = deferredAppends;
-    unbindDeferred();
+    stopTrackingAppends();
     deferredWritten = true;
     takeoverGuard.ifPresent(JpaConnectionTakeoverGuard::requireNoRefusal);
     // A callback may have caught a failure.
@@ -177,11 +184,12 @@ final class TransactionAppendState implements TransactionSynchronization {
   @Override
   public void afterCompletion(int status) {
 
-    unbindDeferred();
+    stopTrackingAppends();
     INNERMOST_TRANSACTION_APPENDS.set(enclosingTransactionAppends);
   }
 
-  private void unbindDeferred() {
+  private void stopTrackingAppends() {
+    takeoverGuard.ifPresent(guard -> guard.setHasUncommittedJpaAppend(false));
     if (deferredAppends != null) {
       deferredAppends.unbindFromThread();
       deferredAppends = null;
