@@ -311,6 +311,31 @@ final class AppendTransactionsIT {
         });
   }
 
+  @ParameterizedTest(name = "bean: {0}")
+  @ValueSource(booleans = {true, false})
+  void afterTheCommitOfJpaAJdbcManagerMayAppendAndRollBack(boolean bean) {
+    run(
+        service -> {
+          TransactionSynchronization followUp =
+              new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                  var failing = service.jdbcBean.getTransaction(null);
+                  service.append(KEY, 2);
+                  service.jdbcBean.rollback(failing);
+                  commit(service.jdbcBean, () -> service.append(KEY, 3));
+                }
+              };
+          commit(
+              jpaManager(service, bean),
+              () -> {
+                service.append(KEY, 1);
+                TransactionSynchronizationManager.registerSynchronization(followUp);
+              });
+          assertEquals(List.of(1L, 3L), service.awaitSent());
+        });
+  }
+
   /** JPA's session would keep the entity if the JDBC manager had a connection of its own. */
   @ParameterizedTest(name = "immediate: {0}")
   @ValueSource(booleans = {true, false})

@@ -62,6 +62,7 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
   private boolean rolledBackByJdbc;
   private boolean jdbcTransactionHasAppended;
   private boolean hasUncommittedJpaAppend;
+  private boolean jpaTransactionHasEnded;
   private @Nullable String refusalReason;
 
   /**
@@ -78,12 +79,13 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
 
     @Override
     public void afterCommit() {
-      guard.guardedAppends.remove(messages);
+      afterCompletion(STATUS_COMMITTED);
     }
 
     @Override
     public void afterCompletion(int status) {
       guard.guardedAppends.remove(messages);
+      guard.recordEndOfJpaTransaction();
     }
   }
 
@@ -140,15 +142,21 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
     if (TransactionSynchronizationManager.getResource(database)
             instanceof JpaConnectionTakeoverGuard guard
         && guard.isTransactionActive()
+        && !guard.jpaTransactionHasEnded
         && !guard.jdbcManagerMayCommit) {
       guard.jdbcTransactionHasAppended = true;
       guard.requireFlushedEntities();
     }
   }
 
-  /** Sets whether a rollback by a JDBC manager would undo an append of the JPA transaction. */
-  void setHasUncommittedJpaAppend(boolean hasAppend) {
-    hasUncommittedJpaAppend = hasAppend;
+  /** Records an append of the JPA transaction, which a JDBC manager's rollback would undo. */
+  void recordJpaAppend() {
+    hasUncommittedJpaAppend = true;
+  }
+
+  /** Records that JPA writes nothing more, so that later callbacks may use a JDBC manager. */
+  void recordEndOfJpaTransaction() {
+    jpaTransactionHasEnded = true;
   }
 
   /** A JDBC manager commits its appends, but not the changes that JPA still has in memory. */
@@ -204,7 +212,7 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
    */
   @Override
   public void setSynchronizedWithTransaction(boolean takenOver) {
-    if (takenOver) {
+    if (takenOver && !jpaTransactionHasEnded) {
       requireNoRefusal();
     }
     if (takenOver

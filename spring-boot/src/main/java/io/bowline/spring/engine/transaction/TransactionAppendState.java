@@ -122,8 +122,8 @@ final class TransactionAppendState implements TransactionSynchronization {
 
   /** Records an append, so that a JDBC manager's rollback of it fails this transaction too. */
   void recordAppend(DataSource outboxDatabase) {
-    if (outboxDatabase.equals(database) && !deferredWritten) {
-      takeoverGuard.ifPresent(guard -> guard.setHasUncommittedJpaAppend(true));
+    if (outboxDatabase.equals(database)) {
+      takeoverGuard.ifPresent(JpaConnectionTakeoverGuard::recordJpaAppend);
     }
   }
 
@@ -189,7 +189,7 @@ final class TransactionAppendState implements TransactionSynchronization {
   }
 
   private void stopTrackingAppends() {
-    takeoverGuard.ifPresent(guard -> guard.setHasUncommittedJpaAppend(false));
+    takeoverGuard.ifPresent(JpaConnectionTakeoverGuard::recordEndOfJpaTransaction);
     if (deferredAppends != null) {
       deferredAppends.unbindFromThread();
       deferredAppends = null;
