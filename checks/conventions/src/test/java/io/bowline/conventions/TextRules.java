@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.conventions;
 
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -69,7 +68,7 @@ final class TextRules {
 
   /** A path inside a container's image is not one of this machine. */
   static Stream<Finding> machinePaths(SourceFile file) {
-    if (file.name().toLowerCase(Locale.ROOT).startsWith("containers")) {
+    if (file.name().endsWith("ContainerFactory.java")) {
       return Stream.empty();
     }
     return file.linesWith(MACHINE_PATH)
