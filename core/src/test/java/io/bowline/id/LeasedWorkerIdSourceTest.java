@@ -116,7 +116,7 @@ class LeasedWorkerIdSourceTest {
     assertTrue(refusal().contains("store is down"));
     store.unreachable = false;
     assertTrue(worker.renewOrAcquireLease());
-    assertEquals(3, drawn(), "nobody had taken it meanwhile");
+    assertEquals(3, drawn(), "the worker id was still free");
   }
 
   @Test

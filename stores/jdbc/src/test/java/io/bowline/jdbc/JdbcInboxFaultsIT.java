@@ -188,7 +188,7 @@ final class JdbcInboxFaultsIT {
       one.get();
       other.get();
     }
-    assertTrue(calls.get() > 2, "nobody lost");
+    assertTrue(calls.get() > 2, "no transaction was retried");
     assertEquals(2, fixture.paid("user-7"));
     assertEquals(2, fixture.paid("user-8"));
     assertEquals(2, fixture.remembered());

@@ -193,7 +193,7 @@ final class JdbcVersionGuardIT {
     Future<?> other = threads.submit(() -> handled(handler, fixture.message("b", 1)));
     one.get();
     other.get();
-    assertTrue(calls.get() > 2, "nobody lost");
+    assertTrue(calls.get() > 2, "no transaction was retried");
     assertEquals(2 * "x ".length(), fixture.reported("a").length());
     assertEquals(2 * "x ".length(), fixture.reported("b").length());
     handler.handle(fixture.message("a", 1));

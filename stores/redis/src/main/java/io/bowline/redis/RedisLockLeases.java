@@ -23,7 +23,7 @@ import java.util.Optional;
  * <p>Redis deletes a hash when its name has been free for {@link #KEPT}.
  */
 public final class RedisLockLeases implements LockLeases {
-  /** How long Redis keeps the hash of a lock that nobody holds: 1 day. */
+  /** How long Redis keeps the hash of a free lock: 1 day. */
   public static final Duration KEPT = Duration.ofDays(1);
 
   /**

@@ -152,7 +152,7 @@ final class JdbcTransactionRunnerIT {
       other.get();
       assertEquals(2, number(1));
       assertEquals(2, number(2));
-      assertTrue(begun.get() > 2, "nobody lost");
+      assertTrue(begun.get() > 2, "no transaction was retried");
     } finally {
       threads.shutdownNow();
     }
