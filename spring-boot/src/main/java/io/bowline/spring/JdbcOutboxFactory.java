@@ -8,7 +8,6 @@ import io.bowline.spring.engine.transaction.JtaDataSourceSupport;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
 import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
-import io.bowline.spring.engine.transaction.TakeoverCheckInterceptor;
 import io.micrometer.observation.ObservationRegistry;
 import java.util.List;
 import javax.sql.DataSource;
@@ -40,7 +39,6 @@ record JdbcOutboxFactory(
     JdbcOutbox outbox =
         JdbcOutbox.in(JtaDataSourceSupport.outsideTransactions(transactions, pool), outboxName)
             .lockTimeout(settings.lockTimeout())
-            .intercept(new TakeoverCheckInterceptor(database))
             .transactions(PlatformTransactionRunner.ofOutbox(transactions, database))
             .observations(
                 beans

@@ -2,14 +2,13 @@
 package io.bowline.spring;
 
 import static io.bowline.spring.AppendingService.commit;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.bowline.jdbc.JdbcOutbox;
-import io.bowline.message.Message;
 import io.bowline.spring.AppendingService.ParcelStored;
 import io.bowline.spring.JpaServiceIT.Parcel;
 import io.bowline.spring.JpaServiceIT.Stock;
@@ -17,9 +16,9 @@ import io.bowline.testkit.Patience;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.LockModeType;
-import java.sql.Connection;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -27,14 +26,17 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.annotation.Bean;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
-import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -259,7 +261,7 @@ final class AppendTransactionsIT {
                 assertThatThrownBy(() -> commit(service.ofLibrary, service.entities::flush));
               };
           assertThatThrownBy(() -> commit(service.jpaBean, catching))
-              .hasMessageContaining("and rolled back");
+              .hasMessageContaining("rolled back the connection");
           assertEquals("", service.jdbc.queryForObject("select street from parcel", String.class));
         });
   }
@@ -272,42 +274,127 @@ final class AppendTransactionsIT {
           commit(
               service.jdbcBean,
               () -> {
-                appendDirectly(service, 2);
+                service.appendDirectly(KEY, 2);
                 appendMeanwhile(service, 1);
               });
           assertEquals(List.of(1L, 2L), service.awaitSent());
         });
   }
 
-  private static void appendDirectly(AppendingService service, long id) {
-    Connection connection =
-        DataSourceUtils.getConnection(service.context.getBean(DataSource.class));
-    Message message = Message.to(Shop.TOPIC).key(KEY).text(Long.toString(id));
-    assertDoesNotThrow(() -> service.context.getBean(JdbcOutbox.class).append(connection, message));
+  /** Replaces the starter's outbox. */
+  static class OwnOutbox {
+    @Bean
+    JdbcOutbox outbox(DataSource database) {
+      return JdbcOutbox.in(database, "trades").keySequences("shop");
+    }
+  }
+
+  @ParameterizedTest(name = "own outbox and Hibernate''s manager: {0}")
+  @ValueSource(booleans = {false, true})
+  void aJdbcManagerMayOnlyCommitADirectAppendWhoseChangesAreWritten(boolean own) {
+    if (own) {
+      shop.with(OwnOutbox.class);
+    }
+    run(
+        service -> {
+          var jpa = own ? service.createHibernateManager() : service.jpaBean;
+          Runnable order =
+              () -> {
+                service.persist(1);
+                service.appendDirectly(KEY, 1);
+              };
+          Runnable rollBack =
+              () -> service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
+          Runnable caughtCommit =
+              () -> assertThatThrownBy(() -> commit(service.ofLibrary, () -> {}));
+
+          assertThatThrownBy(() -> commitSteps(jpa, order, caughtCommit))
+              .hasMessageContaining("unwritten changes");
+          assertThatThrownBy(() -> commitSteps(jpa, order, service.entities::flush, rollBack))
+              .hasMessageContaining("and with it the appended messages");
+          assertThatThrownBy(() -> commitSteps(jpa, rollBack, order))
+              .hasMessageContaining("before an append");
+          assertEquals(List.of(), service.stored());
+
+          commitSteps(
+              jpa,
+              order,
+              service.entities::flush,
+              () -> commit(service.ofLibrary, () -> {}),
+              rollBack);
+          assertEquals(List.of(1L), service.stored());
+          assertEquals(List.of(1L), service.awaitSent());
+        });
+  }
+
+  private static void commitSteps(PlatformTransactionManager manager, Runnable... steps) {
+    commit(manager, () -> List.of(steps).forEach(Runnable::run));
   }
 
   @Test
-  void aJdbcManagerMayCommitADirectAppendButItsRollbackFailsTheTransaction() {
+  void anAppendOnAnotherConnectionThanThatOfTheEntitiesIsRefused() {
     run(
         service -> {
-          Runnable rollingBack =
-              () -> {
-                service.persist(1);
-                appendDirectly(service, 1);
-                service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
-              };
-          assertThatThrownBy(() -> commit(service.jpaBean, rollingBack))
-              .hasMessageContaining("rolled back the connection");
-          commit(
-              service.jpaBean,
-              () -> {
-                service.persist(2);
-                appendDirectly(service, 2);
-                commit(service.ofLibrary, () -> {});
-                service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
-              });
-          assertEquals(List.of(2L), service.stored());
+          Runnable caughtAppend = () -> assertThatThrownBy(() -> service.append(KEY, 1));
+          Runnable onSecondConnection =
+              () ->
+                  commitSteps(
+                      service.ofLibrary,
+                      () -> service.insert(1),
+                      () -> service.persist(3),
+                      service.entities::flush,
+                      caughtAppend);
+          Runnable onFirstConnection =
+              () -> commit(service.ofLibrary, () -> assertThatThrownBy(onSecondConnection::run));
+          assertThatThrownBy(
+                  () -> commit(service.jpaBean, () -> assertThatThrownBy(onFirstConnection::run)))
+              .hasMessageContaining("second connection");
+          assertEquals(List.of(), service.stored());
+
+          // JPA's own manager suspends the session too.
+          var withoutJpa = new TransactionTemplate(service.jpaBean);
+          withoutJpa.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
+          Runnable append = () -> commit(service.jdbcBean, () -> service.append(KEY, 2));
+          commit(service.jpaBean, () -> withoutJpa.executeWithoutResult(status -> append.run()));
           assertEquals(List.of(2L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void anAppendInsideATransactionOfAnotherDatabaseStaysGuardedAfterIt() {
+    var other = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+    run(
+        service -> {
+          assertThatThrownBy(
+                  () ->
+                      commitSteps(
+                          service.jpaBean,
+                          () -> service.persist(1),
+                          () -> commit(other, () -> service.append(KEY, 1)),
+                          () -> service.ofLibrary.rollback(service.ofLibrary.getTransaction(null))))
+              .hasStackTraceContaining("JpaTransactionManager");
+          assertEquals(List.of(), service.stored());
+        });
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void withImmediateAppendsAFailureAfterTheCommitOfAJdbcManagerIsLogged(CapturedOutput output) {
+    shop.property(IMMEDIATE, "true");
+    run(
+        service -> {
+          var job = new DefaultTransactionDefinition();
+          job.setName("job-" + UUID.randomUUID());
+          var succeeding = service.jpaBean.getTransaction(job);
+          commit(service.ofLibrary, () -> service.append(KEY, 1));
+          service.jpaBean.commit(succeeding);
+          assertThat(output).doesNotContain(job.getName());
+
+          var failing = service.jpaBean.getTransaction(job);
+          service.append(KEY, 2);
+          commit(service.ofLibrary, () -> {});
+          service.jpaBean.rollback(failing);
+          assertThat(output).contains(job.getName() + " failed after a JDBC transaction manager");
         });
   }
 
@@ -349,12 +436,11 @@ final class AppendTransactionsIT {
                 service.append("other", 2);
                 throw new UnsupportedOperationException();
               };
-          Runnable catching =
-              () -> {
-                service.append(KEY, 1);
-                assertThatThrownBy(() -> commit(service.ofLibrary, failing));
-              };
+          Runnable catching = () -> assertThatThrownBy(() -> commit(service.ofLibrary, failing));
           assertThatThrownBy(() -> commit(service.jpaBean, catching))
+              .hasMessageContaining("JpaTransactionManager");
+          assertThatThrownBy(
+                  () -> commitSteps(service.jpaBean, () -> service.append(KEY, 1), catching))
               .hasMessageContaining("JpaTransactionManager");
           assertEquals(List.of(), service.stored());
           assertEquals(List.of(), service.awaitSent());

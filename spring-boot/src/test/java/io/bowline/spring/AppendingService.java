@@ -6,20 +6,28 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.message.BowlineEvent;
+import io.bowline.message.Message;
 import io.bowline.spring.JpaServiceIT.Parcel;
 import io.bowline.testkit.Patience;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
+import org.springframework.beans.BeanWrapper;
+import org.springframework.beans.BeanWrapperImpl;
 import org.springframework.context.ApplicationContext;
+import org.springframework.jdbc.UncategorizedSQLException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.support.TransactionTemplate;
+import org.springframework.util.ClassUtils;
 
 /** A service with three transaction managers for one database. Each parcel has one message. */
 final class AppendingService {
@@ -71,6 +79,22 @@ final class AppendingService {
     transaction.executeWithoutResult(status -> work.run());
   }
 
+  /** Creates a HibernateTransactionManager as a bean. Spring 7 has it in another package. */
+  PlatformTransactionManager createHibernateManager() {
+    String spring7 = "org.springframework.orm.jpa.hibernate.HibernateTransactionManager";
+    String name =
+        ClassUtils.isPresent(spring7, null)
+            ? spring7
+            : spring7.replace("jpa.hibernate", "hibernate5");
+    BeanWrapper manager = new BeanWrapperImpl(ClassUtils.resolveClassName(name, null));
+    manager.setPropertyValue("sessionFactory", context.getBean(EntityManagerFactory.class));
+    manager.setPropertyValue("dataSource", context.getBean(DataSource.class));
+    return (PlatformTransactionManager)
+        context
+            .getAutowireCapableBeanFactory()
+            .initializeBean(manager.getWrappedInstance(), "hibernate");
+  }
+
   void insert(long id) {
     jdbc.update("insert into parcel (id, street) values (?, '')", id);
   }
@@ -84,6 +108,17 @@ final class AppendingService {
 
   void append(String key, long id) {
     outbox.append(new ParcelStored(key, id));
+  }
+
+  /** Appends through the JdbcOutbox, with the connection of the current transaction. */
+  void appendDirectly(String key, long id) {
+    Message message = Message.to(Shop.TOPIC).key(key).text(Long.toString(id));
+    Connection connection = DataSourceUtils.getConnection(context.getBean(DataSource.class));
+    try {
+      context.getBean(JdbcOutbox.class).append(connection, message);
+    } catch (SQLException failure) {
+      throw new UncategorizedSQLException("Appending", null, failure);
+    }
   }
 
   void publish(String key, long id) {

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.bowline.spring.JpaServiceIT.Parcel;
 import io.bowline.testkit.Seed;
+import jakarta.persistence.PersistenceException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -77,6 +78,10 @@ final class GeneratedTransactionsIT {
     private final AppendingService service;
     private final boolean immediate;
     private final boolean refusesCommits;
+
+    /** Whether it also appends through the JdbcOutbox, and uses entities under a JDBC manager. */
+    private final boolean mixesApis;
+
     private final SplittableRandom random;
     private final long firstId;
     private final List<String> steps = new ArrayList<>();
@@ -85,6 +90,13 @@ final class GeneratedTransactionsIT {
     private String scope = "key";
 
     private long nextId;
+    private boolean hasSession;
+
+    /**
+     * Whether an append has thrown. The manual forbids a COMMIT between a change and its append.
+     */
+    private boolean hasChangeWithoutMessage;
+
     private boolean mayFail;
     private boolean mayStorePart;
     private boolean mayUndoPart;
@@ -93,7 +105,8 @@ final class GeneratedTransactionsIT {
     Generated(AppendingService service, String database, boolean immediate, long seed, int index) {
       this.service = service;
       this.immediate = immediate;
-      refusesCommits = database.equals("PostgreSQL") && !immediate;
+      mixesApis = seed % 2 != 0;
+      refusesCommits = database.equals("PostgreSQL") && !immediate && !mixesApis;
       random = new SplittableRandom(seed);
       firstId = index * IDS_PER_TRANSACTION;
       nextId = firstId;
@@ -106,6 +119,7 @@ final class GeneratedTransactionsIT {
 
     void run() {
       boolean jpa = !draw("JDBC", 3);
+      hasSession = jpa;
       try {
         AppendingService.commit(
             jpa ? service.jpaBean : service.jdbcBean,
@@ -124,8 +138,8 @@ final class GeneratedTransactionsIT {
           runInnerTransaction(jpa, depth + 1);
         } else if (depth < MAX_DEPTH && draw("savepoint (", 8)) {
           runAfterSavepoint(jpa, depth + 1);
-        } else if (draw("COMMIT", 12)) {
-          flushIf(jpa && !refusesCommits);
+        } else if (!hasChangeWithoutMessage && draw("COMMIT", 12)) {
+          flushIf(hasSession && !refusesCommits);
           mayFail = true;
           mayStorePart = true;
           mayUndoPart |= depth > 0; // Spring ignores the failed release of a savepoint
@@ -156,9 +170,21 @@ final class GeneratedTransactionsIT {
       long id = nextId++;
       steps.add("parcel " + id);
       String key = scope + "-" + random.nextInt(2);
+      Runnable append = drawSend(key, id);
       Runnable send =
-          draw("published", 2) ? () -> service.publish(key, id) : () -> service.append(key, id);
-      if (!jpa || draw("by SQL", 4)) {
+          () -> {
+            try {
+              append.run();
+            } catch (IllegalStateException refused) {
+              hasChangeWithoutMessage = true;
+              throw refused;
+            }
+          };
+      if (!jpa && hasSession && mixesApis && draw("entity", 2)) {
+        service.persist(id);
+        flushIf(immediate || draw("flushed", 2));
+        send.run();
+      } else if (!jpa || draw("by SQL", 4)) {
         service.insert(id);
         send.run();
       } else if (draw("in its callback", 3)) {
@@ -168,6 +194,13 @@ final class GeneratedTransactionsIT {
         flushIf(draw("flushed", 4));
         send.run();
       }
+    }
+
+    private Runnable drawSend(String key, long id) {
+      if (mixesApis && draw("direct", 2)) {
+        return () -> service.appendDirectly(key, id);
+      }
+      return draw("published", 2) ? () -> service.publish(key, id) : () -> service.append(key, id);
     }
 
     private void runInnerTransaction(boolean inJpa, int depth) {
@@ -192,7 +225,8 @@ final class GeneratedTransactionsIT {
         inner.executeWithoutResult(status -> runSteps(jpa, depth));
       } catch (RuntimeException failure) {
         mayUndoPart = true;
-        if (!mayFail || !draw("caught", 2)) {
+        // JPA forbids the use of a session after it has thrown.
+        if (!mayFail || (!jpa && failure instanceof PersistenceException) || !draw("caught", 2)) {
           throw failure;
         }
       } finally {

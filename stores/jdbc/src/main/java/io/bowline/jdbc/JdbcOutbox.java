@@ -50,6 +50,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -102,6 +103,7 @@ public final class JdbcOutbox extends RelayOperations {
   private final DeferringOutboxAppender appender;
 
   private volatile @Nullable UnservedTables missingRelayDetector;
+  private volatile Consumer<DataSource> writeCheck = any -> {};
 
   private JdbcOutbox(
       DataSource database, String name, Set<Runnable> listeners, OutboxSettings settings) {
@@ -118,7 +120,9 @@ public final class JdbcOutbox extends RelayOperations {
   }
 
   private JdbcOutbox withSettings(OutboxSettings newSettings) {
-    return new JdbcOutbox(database, name, relayWakeCallbacks, newSettings);
+    JdbcOutbox changed = new JdbcOutbox(database, name, relayWakeCallbacks, newSettings);
+    changed.writeCheck = writeCheck;
+    return changed;
   }
 
   /**
@@ -414,6 +418,16 @@ public final class JdbcOutbox extends RelayOperations {
     return watch;
   }
 
+  /**
+   * Sets a check that gets this outbox's data source before each write in a caller's transaction.
+   *
+   * @hidden for the Spring starter, which knows the managers of that transaction
+   */
+  @Internal
+  public void setWriteCheck(Consumer<DataSource> check) {
+    writeCheck = check;
+  }
+
   private CompletableFuture<Long> countPendingInBackground(long maxRows) {
     return CompletableFuture.supplyAsync(
         () ->
@@ -430,6 +444,7 @@ public final class JdbcOutbox extends RelayOperations {
       JdbcTransactionRunner.TransactionWork<T> work)
       throws SQLException {
     OutboxTransactionRunner.requireOpenTransaction(connection, description);
+    writeCheck.accept(database);
     try {
       Dialect dialect = dialectDetector.detectDialectAndCheckTables(connection);
       try {

@@ -44,8 +44,14 @@ final class DeferredAppendCommitListener implements TransactionExecutionListener
     return jpa == null ? null : jpa.database();
   }
 
-  boolean isJpa() {
-    return jpa != null;
+  /** The data source of a JPA manager or of HibernateTransactionManager; otherwise null. */
+  @Nullable DataSource databaseOfEntities() {
+    if (jpa != null) {
+      return jpa.database();
+    }
+    return TransactionEndTracker.HAS_JPA
+        ? JpaSessions.findDatabaseOfHibernateManager(transactionManager)
+        : null;
   }
 
   /** Whether the manager's current transaction is one of Hibernate. */
@@ -60,7 +66,7 @@ final class DeferredAppendCommitListener implements TransactionExecutionListener
 
   /** Whether an append to the outbox makes the transaction defer its appends until the commit. */
   boolean shouldDeferAppendToCommit(boolean isPublishedEvent) {
-    return deferralPolicy.defersAppend(isJpa(), isPublishedEvent);
+    return deferralPolicy.defersAppend(jpa != null, isPublishedEvent);
   }
 
   /**
@@ -109,6 +115,7 @@ final class DeferredAppendCommitListener implements TransactionExecutionListener
   private void writeDeferredRecordingFailure(TransactionAppendState appends) {
     try {
       appends.writeDeferred();
+      appends.recordLastWrite();
     } catch (RuntimeException failure) {
       deferredAppendFailures.put(appends.transaction, failure);
       throw failure;

@@ -2,6 +2,7 @@
 package io.bowline.spring.engine.transaction;
 
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.jdbc.engine.sql.SqlFailureKind;
 import io.bowline.message.Message;
 import java.sql.Connection;
 import java.sql.SQLDataException;
@@ -18,8 +19,10 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   private static final String DEADLOCK_ADVICE =
       " ended in a deadlock. Append after your changes, with all messages in one list, or set"
           + " bowline.outbox.immediate-appends=false to lock keys at the commit";
-  private static final String POSTGRESQL_DEADLOCK_STATE = "40P01";
-  private static final int MYSQL_DEADLOCK_CODE = 1213;
+  private static final String NEW_TABLE_ADVICE =
+      " failed, since its tables were created or rebuilt after the transaction's first read. Repeat"
+          + " the transaction. If a bean publishes while it starts, give it"
+          + " @DependsOn(\"bowlineTables\"), with the beans of your own migrations named first";
 
   private final JdbcOutbox outbox;
   private final DataSource database;
@@ -139,33 +142,46 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   }
 
   private <T> T changeInTransaction(String operation, OutboxOperation<T> change) {
-    JpaConnectionTakeoverGuard.checkAppendIfTakenOver(database);
+
     Optional<TransactionAppendState> late = TransactionAppendState.current();
     Optional<JpaConnectionTakeoverGuard> guard =
         JpaConnectionTakeoverGuard.bindToJpaTransaction(
             database,
             late.map(TransactionAppendState::hasImmediateAppends).orElse(immediateAppends));
+
     Connection connection = connections.acquireTransactionConnection();
     OutboxWriteVerifier appended = OutboxWriteVerifier.ofCurrentTransaction(outbox, connection);
     guard.ifPresent(bound -> bound.guardAppends(appended));
 
     try {
+      checkForTakeover(appended);
       return change.apply(connection, appended);
     } catch (IllegalArgumentException invalid) {
       appended.recordFailure(new SQLDataException("Its arguments were refused", invalid));
       throw invalid;
     } catch (SQLException failure) {
       appended.recordFailure(failure);
-      String task = operation + " outbox " + outbox.name();
       throw OutboxWriteVerifier.translateException(
-          isDeadlock(failure) ? task + DEADLOCK_ADVICE : task, failure);
+          operation + " outbox " + outbox.name() + adviceFor(failure), failure);
     } finally {
       connections.release(connection);
     }
   }
 
-  private static boolean isDeadlock(SQLException failure) {
-    return POSTGRESQL_DEADLOCK_STATE.equals(failure.getSQLState())
-        || failure.getErrorCode() == MYSQL_DEADLOCK_CODE;
+  /** The outbox does not make this check itself if it is no bean, or has another data source. */
+  private void checkForTakeover(OutboxWriteVerifier appended) {
+    try {
+      JpaConnectionTakeoverGuard.beforeOutboxWrite(database);
+    } catch (IllegalStateException refusal) {
+      appended.recordFailure(new SQLException("The append was refused", refusal));
+      throw refusal;
+    }
+  }
+
+  private static String adviceFor(SQLException failure) {
+    if (SqlFailureKind.isDeadlock(failure)) {
+      return DEADLOCK_ADVICE;
+    }
+    return SqlFailureKind.isTableNewerThanSnapshot(failure) ? NEW_TABLE_ADVICE : "";
   }
 }

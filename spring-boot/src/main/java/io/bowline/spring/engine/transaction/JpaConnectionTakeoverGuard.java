@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction;
 
+import io.bowline.engine.OncePerMinute;
 import io.bowline.jdbc.engine.deferred.DeferredAppends;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -12,6 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -24,70 +27,48 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  */
 final class JpaConnectionTakeoverGuard extends ConnectionHolder
     implements TransactionSynchronization {
+  private static final Logger log = LoggerFactory.getLogger(JpaConnectionTakeoverGuard.class);
+  private static final OncePerMinute WARNING_LIMITER = new OncePerMinute();
+
+  private static final String ADVICE =
+      " Give that code the JpaTransactionManager, " + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
+
   private static final String JDBC_INSIDE_JPA_MESSAGE =
       "A JDBC transaction manager, such as that of ShedLock or Spring Batch, began a transaction"
           + " inside a JPA transaction that has appended to the outbox. It would commit the same"
-          + " connection, and so separate changes from their messages. Nothing is stored. Give that"
-          + " code the JpaTransactionManager, "
-          + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
+          + " connection, and so separate changes from their messages. Nothing is stored."
+          + ADVICE;
+
+  private static final String UNFLUSHED_ENTITIES_MESSAGE =
+      "A JDBC transaction manager would commit an append to the outbox inside a JPA transaction"
+          + " whose entities have unwritten changes. Those could be separated from their messages,"
+          + " so both transactions are rolled back."
+          + ADVICE;
+
+  private static final String ROLLBACK_BEFORE_APPEND_MESSAGE =
+      "A JDBC transaction manager rolled back the connection of this JPA transaction before an"
+          + " append, so the message might be sent without the changes that were written by then."
+          + ADVICE;
 
   private static final String ROLLBACK_AFTER_APPEND_MESSAGE =
       "A JDBC transaction manager rolled back the connection of this JPA transaction, and with it"
           + " the appended messages, so the changes are not stored either. Give that code the"
           + " JpaTransactionManager";
 
-  private static final String ROLLBACK_BEFORE_APPEND_MESSAGE =
-      "A JDBC transaction manager rolled back the connection of this JPA transaction before an"
-          + " append, so the message might be sent without the changes that were written by then."
-          + " Give that code the JpaTransactionManager, "
-          + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
-
-  private static final String UNFLUSHED_ENTITIES_MESSAGE =
-      "A transaction of a JDBC manager appended to the outbox inside a JPA transaction whose"
-          + " entities had unwritten changes. Those could be separated from their messages, so both"
-          + " transactions are rolled back. Give that code the JpaTransactionManager, flush JPA"
-          + " before the append, "
-          + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
-
-  private static final String ROLLBACK_OF_OWN_APPEND_MESSAGE =
-      "A transaction of a JDBC manager appended to the outbox inside this JPA transaction, and"
-          + " rolled back. JPA's entities keep their changes, so this transaction is rolled back"
-          + " too. Give that code the JpaTransactionManager, "
-          + DeferredAppends.IMMEDIATE_APPENDS_ADVICE;
+  private static final String SECOND_CONNECTION_MESSAGE =
+      "A JDBC transaction manager opened a second connection inside a JPA transaction, and appended"
+          + " to the outbox there. Entities stay on the first connection, so they would be"
+          + " separated from their messages. Give that code the JpaTransactionManager";
 
   private final Set<OutboxWriteVerifier> guardedAppends = new HashSet<>();
   private final ConnectionHolder jpaHolder;
   private final boolean jdbcManagerMayCommit;
 
+  private boolean hasUncommittedWrite;
+  private boolean committedUncheckedWrite;
   private boolean rolledBackByJdbc;
-  private boolean jdbcTransactionHasAppended;
-  private boolean hasUncommittedJpaAppend;
   private boolean jpaTransactionHasEnded;
   private @Nullable String refusalReason;
-
-  /**
-   * A callback that stops guarding a transaction's outbox appends when the transaction ends. It
-   * runs first, since later callbacks may use any transaction manager.
-   */
-  private record StopGuardingCallback(
-      JpaConnectionTakeoverGuard guard, OutboxWriteVerifier messages)
-      implements TransactionSynchronization {
-    @Override
-    public int getOrder() {
-      return HIGHEST_PRECEDENCE;
-    }
-
-    @Override
-    public void afterCommit() {
-      afterCompletion(STATUS_COMMITTED);
-    }
-
-    @Override
-    public void afterCompletion(int status) {
-      guard.guardedAppends.remove(messages);
-      guard.recordEndOfJpaTransaction();
-    }
-  }
 
   private JpaConnectionTakeoverGuard(ConnectionHolder jpaHolder, boolean jdbcManagerMayCommit) {
     super(Objects.requireNonNull(jpaHolder.getConnectionHandle()));
@@ -120,38 +101,43 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
     JpaConnectionTakeoverGuard guard = new JpaConnectionTakeoverGuard(holder, jdbcManagerMayCommit);
     TransactionSynchronizationManager.unbindResource(database);
     TransactionSynchronizationManager.bindResource(database, guard);
+    TransactionSynchronizationManager.registerSynchronization(guard.new JpaTransactionCallback());
     return Optional.of(guard);
   }
 
-  /**
-   * Protects these outbox appends from a JDBC transaction manager that takes over JPA's connection,
-   * until the current transaction ends.
-   */
+  /** Protects these appends of the JPA transaction, which may be deferred, until it ends. */
   void guardAppends(OutboxWriteVerifier messages) {
-    if (rolledBackByJdbc && !jdbcManagerMayCommit) {
-      messages.preventCommit(ROLLBACK_BEFORE_APPEND_MESSAGE);
-    }
-    if (guardedAppends.add(messages)) {
-      TransactionSynchronizationManager.registerSynchronization(
-          new StopGuardingCallback(this, messages));
-    }
+    guardedAppends.add(messages);
   }
 
-  /** Checks an append, if a JDBC manager has taken over the connection of a JPA transaction. */
-  static void checkAppendIfTakenOver(DataSource database) {
+  /**
+   * Records that the thread is about to write to an outbox in this database. Does nothing outside a
+   * JPA transaction.
+   *
+   * @throws IllegalStateException if a JDBC manager could separate the write from its changes
+   */
+  static void beforeOutboxWrite(DataSource database) {
     if (TransactionSynchronizationManager.getResource(database)
-            instanceof JpaConnectionTakeoverGuard guard
-        && guard.isTransactionActive()
-        && !guard.jpaTransactionHasEnded
-        && !guard.jdbcManagerMayCommit) {
-      guard.jdbcTransactionHasAppended = true;
-      guard.requireFlushedEntities();
+        instanceof JpaConnectionTakeoverGuard guard) {
+      guard.recordWrite();
+    } else {
+      // A JDBC manager that has taken over a connection can suspend it, but not JPA's session.
+      TransactionAppendState.findInnermostGuard(database)
+          .filter(suspended -> suspended.isTransactionActive() && !suspended.jpaTransactionHasEnded)
+          .ifPresent(suspended -> suspended.refuse(SECOND_CONNECTION_MESSAGE));
     }
   }
 
-  /** Records an append of the JPA transaction, which a JDBC manager's rollback would undo. */
-  void recordJpaAppend() {
-    hasUncommittedJpaAppend = true;
+  private void recordWrite() {
+    if (jpaTransactionHasEnded) {
+      return;
+    }
+    hasUncommittedWrite = true;
+    if (isTransactionActive()) {
+      requireSafeCommitByJdbc();
+    } else if (rolledBackByJdbc && !jdbcManagerMayCommit) {
+      refuse(ROLLBACK_BEFORE_APPEND_MESSAGE);
+    }
   }
 
   /** Records that JPA writes nothing more, so that later callbacks may use a JDBC manager. */
@@ -159,9 +145,15 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
     jpaTransactionHasEnded = true;
   }
 
-  /** A JDBC manager commits its appends, but not the changes that JPA still has in memory. */
-  private void requireFlushedEntities() {
+  /** A JDBC manager commits the appends, but not the changes that JPA still has in memory. */
+  private void requireSafeCommitByJdbc() {
     requireNoRefusal();
+    if (jdbcManagerMayCommit || !hasUncommittedWrite) {
+      return;
+    }
+    if (guardedAppends.stream().anyMatch(OutboxWriteVerifier::hasWritten)) {
+      refuse(JDBC_INSIDE_JPA_MESSAGE);
+    }
     // The reason is set first, since the check can fail, or run an entity's callback that appends.
     refusalReason = UNFLUSHED_ENTITIES_MESSAGE;
     if (!TransactionEndTracker.HAS_JPA || !JpaSessions.hasUnflushedChanges()) {
@@ -170,7 +162,13 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
     requireNoRefusal();
   }
 
-  /** Fails if the appends of a JDBC manager's transaction might not match JPA's entities. */
+  /** Throws, and keeps both managers from committing even if the application catches that. */
+  private void refuse(String reason) {
+    refusalReason = Objects.requireNonNullElse(refusalReason, reason);
+    requireNoRefusal();
+  }
+
+  /** Fails if a JDBC manager might have separated changes from their messages. */
   void requireNoRefusal() {
     if (refusalReason != null) {
       throw new IllegalStateException(refusalReason);
@@ -179,11 +177,13 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
 
   /**
    * JPA's manager sets rollback-only on its original connection holder, and a JDBC manager must not
-   * commit after that.
+   * commit after that, or after a refusal.
    */
   @Override
   public boolean isRollbackOnly() {
-    return super.isRollbackOnly() || jpaHolder.isRollbackOnly();
+    return super.isRollbackOnly()
+        || jpaHolder.isRollbackOnly()
+        || (refusalReason != null && !jpaTransactionHasEnded);
   }
 
   /**
@@ -213,13 +213,7 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
   @Override
   public void setSynchronizedWithTransaction(boolean takenOver) {
     if (takenOver && !jpaTransactionHasEnded) {
-      requireNoRefusal();
-    }
-    if (takenOver
-        && !jdbcManagerMayCommit
-        && guardedAppends.stream().anyMatch(OutboxWriteVerifier::hasWritten)) {
-      guardedAppends.forEach(messages -> messages.preventCommit(JDBC_INSIDE_JPA_MESSAGE));
-      throw new IllegalStateException(JDBC_INSIDE_JPA_MESSAGE);
+      requireSafeCommitByJdbc();
     }
     super.setSynchronizedWithTransaction(takenOver);
   }
@@ -230,7 +224,9 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
    */
   @Override
   public Connection getConnection() {
-    if (isTransactionActive() && TransactionSynchronizationManager.isSynchronizationActive()) {
+    if (isTransactionActive()
+        && !jpaTransactionHasEnded
+        && TransactionSynchronizationManager.isSynchronizationActive()) {
       TransactionSynchronizationManager.registerSynchronization(this);
     }
     return super.getConnection();
@@ -238,30 +234,55 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder
 
   @Override
   public void beforeCommit(boolean readOnly) {
-    if (jdbcTransactionHasAppended) {
-      requireFlushedEntities();
-    }
+    requireSafeCommitByJdbc();
     guardedAppends.forEach(messages -> messages.beforeCommit(readOnly));
   }
 
   @Override
   public void afterCompletion(int status) {
-    rolledBackByJdbc |= status != STATUS_COMMITTED;
-    for (OutboxWriteVerifier messages : guardedAppends) {
-      if (status == STATUS_COMMITTED) {
-        messages.stopVerifyingCommittedWrites();
-      } else if (messages.hasWritten()) {
-        messages.preventCommit(ROLLBACK_AFTER_APPEND_MESSAGE);
-      }
-    }
-    if (status != STATUS_COMMITTED && refusalReason == null) {
-      if (hasUncommittedJpaAppend) {
+    if (status == STATUS_COMMITTED) {
+      guardedAppends.forEach(OutboxWriteVerifier::stopVerifyingCommittedWrites);
+      committedUncheckedWrite |= hasUncommittedWrite && jdbcManagerMayCommit;
+    } else {
+      rolledBackByJdbc = true;
+      if (hasUncommittedWrite && refusalReason == null) {
         refusalReason = ROLLBACK_AFTER_APPEND_MESSAGE;
-      } else if (jdbcTransactionHasAppended) {
-        refusalReason = ROLLBACK_OF_OWN_APPEND_MESSAGE;
       }
     }
-    jdbcTransactionHasAppended = false;
-    hasUncommittedJpaAppend = false;
+    hasUncommittedWrite = false;
+  }
+
+  /** Follows the JPA transaction. It runs first, since later callbacks may use any manager. */
+  private final class JpaTransactionCallback implements TransactionSynchronization {
+    @Override
+    public int getOrder() {
+      return HIGHEST_PRECEDENCE;
+    }
+
+    @Override
+    public void beforeCommit(boolean readOnly) {
+      requireNoRefusal();
+    }
+
+    @Override
+    public void afterCommit() {
+      recordEndOfJpaTransaction();
+    }
+
+    @Override
+    public void afterCompletion(int status) {
+      recordEndOfJpaTransaction();
+      String name =
+          Objects.requireNonNullElse(
+              TransactionSynchronizationManager.getCurrentTransactionName(), "(unnamed)");
+      if (status != STATUS_COMMITTED && committedUncheckedWrite && WARNING_LIMITER.allows(name)) {
+        log.warn(
+            "JPA transaction {} failed after a JDBC transaction manager had committed its appends,"
+                + " as bowline.outbox.immediate-appends=true allows. The messages are sent, but"
+                + " changes that JPA had not flushed are lost. Give that code the"
+                + " JpaTransactionManager. Logged at most once a minute",
+            name);
+      }
+    }
   }
 }

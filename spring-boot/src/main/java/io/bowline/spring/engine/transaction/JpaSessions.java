@@ -4,16 +4,22 @@ package io.bowline.spring.engine.transaction;
 import jakarta.persistence.CacheRetrieveMode;
 import jakarta.persistence.CacheStoreMode;
 import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.LockModeType;
+import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
+import javax.sql.DataSource;
 import org.hibernate.LockMode;
 import org.hibernate.Session;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.SessionImplementor;
+import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.transaction.support.ResourceTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /** Inspects and resets the JPA sessions of the current transaction. Loaded only with JPA. */
 final class JpaSessions {
@@ -52,6 +58,25 @@ final class JpaSessions {
   static boolean hasUnflushedChanges() {
     return currentEntityManagers().stream()
         .anyMatch(entities -> !HAS_HIBERNATE || HibernateSessions.isDirty(entities));
+  }
+
+  /**
+   * The data source of a HibernateTransactionManager; null for other managers. The class is not
+   * named, since Spring 7 moved it.
+   */
+  static @Nullable DataSource findDatabaseOfHibernateManager(Object manager) {
+    if (!(manager instanceof ResourceTransactionManager ofResource
+        && ofResource.getResourceFactory() instanceof EntityManagerFactory)) {
+      return null;
+    }
+    Method getter = ReflectionUtils.findMethod(manager.getClass(), "getDataSource");
+    if (getter == null) {
+      return null;
+    }
+    ReflectionUtils.makeAccessible(getter);
+    return ReflectionUtils.invokeMethod(getter, manager) instanceof DataSource database
+        ? database
+        : null;
   }
 
   private static List<EntityManager> currentEntityManagers() {

@@ -135,10 +135,6 @@ public final class OutboxWriteVerifier
             thrown));
   }
 
-  void preventCommit(String reason) {
-    failurePreventingCommit.setIfAbsent(new SQLTransactionRollbackException(reason, "40000"));
-  }
-
   /** Whether the transaction has changed the outbox. */
   boolean hasWritten() {
     return firstAppended.value != null || dueTimesById.value != null;

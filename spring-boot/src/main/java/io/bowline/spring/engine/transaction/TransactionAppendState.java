@@ -56,10 +56,11 @@ final class TransactionAppendState implements TransactionSynchronization {
     TransactionAppendState appends = new TransactionAppendState(transaction, commitListener);
     TransactionSynchronizationManager.registerSynchronization(appends);
     INNERMOST_TRANSACTION_APPENDS.set(appends);
-    if (commitListener.isJpa() && appends.database != null) {
+    DataSource jpaDatabase = commitListener.databaseOfEntities();
+    if (jpaDatabase != null) {
       appends.takeoverGuard =
           JpaConnectionTakeoverGuard.bindToJpaTransaction(
-              appends.database, commitListener.hasImmediateAppends());
+              jpaDatabase, commitListener.hasImmediateAppends());
     } else if (appends.database != null && appends.connectionHandle != null) {
       // Appends through a JdbcOutbox do not start the deferral, but must lock in the same order.
       appends.deferIfApplicable(appends.database, appends.connectionHandle.getConnection(), false);
@@ -95,6 +96,19 @@ final class TransactionAppendState implements TransactionSynchronization {
     return false;
   }
 
+  /** The guard of the thread's innermost JPA transaction of this database, also a suspended one. */
+  static Optional<JpaConnectionTakeoverGuard> findInnermostGuard(DataSource database) {
+    for (TransactionAppendState one = findInnermostOpen();
+        one != null;
+        one = one.enclosingTransactionAppends) {
+      if (one.takeoverGuard.isPresent()
+          && database.equals(one.commitListener.databaseOfEntities())) {
+        return one.takeoverGuard;
+      }
+    }
+    return Optional.empty();
+  }
+
   private static @Nullable ConnectionHandle threadBoundConnectionHandle(
       @Nullable DataSource database) {
     return database != null
@@ -117,13 +131,6 @@ final class TransactionAppendState implements TransactionSynchronization {
         && commitListener.shouldDeferAppendToCommit(isPublishedEvent)) {
       deferredAppends = new DeferredAppends(connection);
       deferredAppends.bindToThread();
-    }
-  }
-
-  /** Records an append, so that a JDBC manager's rollback of it fails this transaction too. */
-  void recordAppend(DataSource outboxDatabase) {
-    if (outboxDatabase.equals(database)) {
-      takeoverGuard.ifPresent(JpaConnectionTakeoverGuard::recordJpaAppend);
     }
   }
 
@@ -160,6 +167,11 @@ final class TransactionAppendState implements TransactionSynchronization {
     finalCheckBeforeCommit.run();
   }
 
+  /** Records that Hibernate writes nothing more, so that its listeners may use a JDBC manager. */
+  void recordLastWrite() {
+    takeoverGuard.ifPresent(JpaConnectionTakeoverGuard::recordEndOfJpaTransaction);
+  }
+
   @Override
   public void suspend() {
     suspended = true;
@@ -183,13 +195,12 @@ final class TransactionAppendState implements TransactionSynchronization {
 
   @Override
   public void afterCompletion(int status) {
-
     stopTrackingAppends();
     INNERMOST_TRANSACTION_APPENDS.set(enclosingTransactionAppends);
   }
 
   private void stopTrackingAppends() {
-    takeoverGuard.ifPresent(JpaConnectionTakeoverGuard::recordEndOfJpaTransaction);
+
     if (deferredAppends != null) {
       deferredAppends.unbindFromThread();
       deferredAppends = null;

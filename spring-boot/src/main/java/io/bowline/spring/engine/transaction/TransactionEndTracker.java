@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.bowline.spring.engine.transaction;
 
+import io.bowline.jdbc.JdbcOutbox;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
@@ -82,6 +83,9 @@ public final class TransactionEndTracker implements BeanPostProcessor {
         listeners.add(new DeferredAppendCommitListener(manager, deferralPolicy));
       }
       manager.setTransactionExecutionListeners(listeners);
+    } else if (HAS_JPA && HAS_JDBC && bean instanceof JdbcOutbox outbox) {
+      // The application may write to this outbox directly, with the connection of its transaction.
+      outbox.setWriteCheck(JpaConnectionTakeoverGuard::beforeOutboxWrite);
     }
     return bean;
   }

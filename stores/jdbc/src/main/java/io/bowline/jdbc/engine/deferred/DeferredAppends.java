@@ -30,7 +30,7 @@ public final class DeferredAppends {
    * deferred appends.
    */
   public static final String IMMEDIATE_APPENDS_ADVICE =
-      "or set bowline.outbox.immediate-appends=true";
+      "or set bowline.outbox.immediate-appends=true and flush JPA before each append";
 
   /**
    * The most memory that a transaction's deferred messages may take: 32 MiB. Further appends are

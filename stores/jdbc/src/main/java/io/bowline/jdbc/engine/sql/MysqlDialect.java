@@ -73,6 +73,8 @@ final class MysqlDialect extends Dialect {
 
   private static final int MAX_KEYS_PER_DELETE = 256;
 
+  static final int DEADLOCK_CODE = 1213;
+  static final int TABLE_DEFINITION_CHANGED_CODE = 1412;
   private static final int DUPLICATE_ENTRY_CODE = 1062;
   private static final int NO_SUCH_SAVEPOINT_CODE = 1305;
   private static final int READ_ONLY_TRANSACTION_CODE = 1792;
@@ -83,7 +85,7 @@ final class MysqlDialect extends Dialect {
    * replication, lock refused by NOWAIT.
    */
   private static final Set<Integer> CONFLICT_CODES =
-      Set.of(1020, 1205, 1206, 1213, 1614, 3058, 3101, 3572);
+      Set.of(1020, 1205, 1206, DEADLOCK_CODE, 1614, 3058, 3101, 3572);
 
   /** The error codes for a server shutdown and a killed connection. */
   private static final Set<Integer> BROKEN_CONNECTION_CODES = Set.of(1053, 1927);

@@ -138,7 +138,7 @@ final class PostgresqlDialect extends Dialect {
   private static final int MAX_TABLE_LOCK_ATTEMPTS = 30;
 
   private static final String LOCK_NOT_AVAILABLE_SQL_STATE = "55P03";
-  private static final String DEADLOCK_SQL_STATE = "40P01";
+  static final String DEADLOCK_SQL_STATE = "40P01";
   private static final String TRANSACTION_ABORTED_SQL_STATE = "25P02";
   private static final String READ_ONLY_TRANSACTION_SQL_STATE = "25006";
   private static final String IO_ERROR_SQL_STATE = "58030";

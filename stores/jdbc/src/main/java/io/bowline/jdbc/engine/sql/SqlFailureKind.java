@@ -82,6 +82,17 @@ public enum SqlFailureKind {
     return Dialect.sqlStateOf(failure).matches("42P01|42S0[234]");
   }
 
+  /** Whether PostgreSQL, MariaDB or MySQL has ended a deadlock by aborting the transaction. */
+  public static boolean isDeadlock(SQLException failure) {
+    return Dialect.sqlStateOf(failure).equals(PostgresqlDialect.DEADLOCK_SQL_STATE)
+        || failure.getErrorCode() == MysqlDialect.DEADLOCK_CODE;
+  }
+
+  /** Whether MariaDB or MySQL refuses a table that is newer than the transaction's first read. */
+  public static boolean isTableNewerThanSnapshot(SQLException failure) {
+    return failure.getErrorCode() == MysqlDialect.TABLE_DEFINITION_CHANGED_CODE;
+  }
+
   /** A failure and those that are chained to it: a batch may have one for each statement. */
   static List<SQLException> chainedFailures(SQLException failure) {
     List<SQLException> chain = new ArrayList<>();
