@@ -69,6 +69,10 @@ public final class Bulkheads {
     private Resource(String name) {
       this.name = name;
     }
+
+    private boolean isSlow() {
+      return calls.meanDuration().compareTo(MIN_SLOW_CALL) >= 0;
+    }
   }
 
   /**
@@ -137,6 +141,9 @@ public final class Bulkheads {
     resourcesByName.values().removeIf(resource -> resource.calls.wasIdleInPeriod());
     for (Resource resource : resourcesByName.values()) {
       resource.calls.endPeriod(nanoClock.getAsLong());
+      if (overflow == null || !resource.isSlow()) {
+        continue;
+      }
       int keysAhead = 0;
       for (int left = resource.waitingKeys.size(); left > 0; left--) {
         WaitingKey key = resource.waitingKeys.element();
@@ -151,10 +158,10 @@ public final class Bulkheads {
   }
 
   private boolean tryMoveToOverflow(Resource resource, WaitingKey key, int waitingKeysAhead) {
-    Duration call = resource.calls.meanDuration();
-    if (overflow == null || call.compareTo(MIN_SLOW_CALL) < 0) {
+    if (overflow == null || !resource.isSlow()) {
       return false;
     }
+    Duration call = resource.calls.meanDuration();
     long allKeysAhead = (long) resource.calls.runningCount() + waitingKeysAhead;
     long callsPerMessage = allKeysAhead / rule.callsPerResource + 1;
     key.front.wasOfferedToOverflow = true;
