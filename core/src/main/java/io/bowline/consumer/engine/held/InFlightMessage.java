@@ -60,6 +60,9 @@ public final class InFlightMessage {
   /** Whether the message was offered to the retry store because its database is slow. */
   public boolean wasOfferedToOverflow;
 
+  /** Whether the retry store has failed to write the message although it could be reached. */
+  public boolean wasRefusedByRetryStore;
+
   /** Whether the subscription has accepted the acknowledgement; confined to the polling thread. */
   public boolean acknowledged;
 

@@ -369,6 +369,7 @@ final class RetryStoreWriter {
       if (request.waitOfNewKey == null) {
         returnToHandlers(request);
       } else {
+        request.front.wasRefusedByRetryStore = true;
         scheduleRetryInMemory(request);
       }
     } else if (part.messages.isEmpty()) {

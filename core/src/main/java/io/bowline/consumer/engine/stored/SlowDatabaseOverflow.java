@@ -58,6 +58,7 @@ final class SlowDatabaseOverflow implements Bulkheads.Overflow {
       return tryReturnLeasedKey(lease, wait);
     }
     if (!wasRecentlyCongested(front.lane)
+        || !canEnterStore(front)
         || wait.ofLastMessage().compareTo(MIN_WAIT_WORTH_STORING) < 0
         || !parts.settings().isLongEnoughToStore(wait.ofLastMessage())) {
       return false;
@@ -65,6 +66,16 @@ final class SlowDatabaseOverflow implements Bulkheads.Overflow {
     writer.storeKey(queue, front, new Wait(Optional.of(Duration.ZERO), describeReason(wait)));
     SafeLogging.run(() -> warnOfMovedBacklog(front, wait));
     return true;
+  }
+
+  /**
+   * Whether the store is expected to accept the key. A key that comes back waits behind all others,
+   * so one that did so at each check would get no call.
+   */
+  private boolean canEnterStore(InFlightMessage front) {
+    return !front.wasRefusedByRetryStore
+        && parts.state().roomForKeys() > 0
+        && parts.state().roomForMessages() > 0;
   }
 
   private boolean wasRecentlyCongested(AssignedLaneState lane) {

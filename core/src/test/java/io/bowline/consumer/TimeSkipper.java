@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.consumer;
+
+import io.bowline.machine.Machine;
+import io.bowline.retry.SteadyClock;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Provides a machine whose running clock the test puts forward, and whose periodic tasks it runs.
+ */
+final class TimeSkipper {
+  private final AtomicLong skippedNanos = new AtomicLong();
+  private final List<Runnable> periodicTasks = new CopyOnWriteArrayList<>();
+
+  void skip(Duration time) {
+    skippedNanos.addAndGet(time.toNanos());
+  }
+
+  void runPeriodicTasks() {
+    periodicTasks.forEach(Runnable::run);
+  }
+
+  Machine machine() {
+    return createProxy(
+        Machine.class,
+        (proxy, method, arguments) ->
+            switch (method.getName()) {
+              case "clock" ->
+                  new SteadyClock(Instant.EPOCH, () -> System.nanoTime() + skippedNanos.get());
+              case "timer" -> withholdPeriodicTasks(method.invoke(Machine.REAL, arguments));
+              default -> method.invoke(Machine.REAL, arguments);
+            });
+  }
+
+  private ScheduledExecutorService withholdPeriodicTasks(Object timer) {
+    return createProxy(
+        ScheduledExecutorService.class,
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("scheduleWithFixedDelay")) {
+            periodicTasks.add((Runnable) arguments[0]);
+            arguments[0] = (Runnable) () -> {};
+          }
+          return method.invoke(timer, arguments);
+        });
+  }
+
+  private static <T> T createProxy(Class<T> type, InvocationHandler calls) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            TimeSkipper.class.getClassLoader(),
+            new Class<?>[] {type},
+            (proxy, method, arguments) -> {
+              try {
+                return calls.invoke(proxy, method, arguments);
+              } catch (InvocationTargetException failure) {
+                throw Objects.requireNonNull(failure.getCause());
+              }
+            }));
+  }
+}
