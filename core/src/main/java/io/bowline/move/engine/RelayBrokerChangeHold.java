@@ -33,7 +33,7 @@ public final class RelayBrokerChangeHold {
       Optional.of("The relay sends nothing until its broker answers which cluster it is");
 
   private final @Nullable TopicBrokerPlacementCheck check;
-  private final String outbox;
+  private final String outboxLabel;
   private final Machine machine;
   private final SteadyClock clock;
   private final Set<String> encounteredTopics = ConcurrentHashMap.newKeySet();
@@ -42,11 +42,12 @@ public final class RelayBrokerChangeHold {
   private volatile long nextCheckNanos;
   private volatile Optional<String> reason = Optional.empty();
 
-  public RelayBrokerChangeHold(Connected broker, Optional<PlacementStore> store, String outbox) {
+  public RelayBrokerChangeHold(
+      Connected broker, Optional<PlacementStore> store, String outbox, String outboxLabel) {
     this.check =
         TopicBrokerPlacementCheck.of(
             broker, store, TopicBrokerPlacement.GroupOrOutbox.outbox(outbox), Set.of());
-    this.outbox = outbox;
+    this.outboxLabel = outboxLabel;
     this.machine = broker.machine();
     this.clock = machine.clock();
     this.nextCheckNanos = clock.nanos();
@@ -94,8 +95,8 @@ public final class RelayBrokerChangeHold {
           findReasonToWait(check, withoutLease || reason.equals(UNIDENTIFIED_REASON));
       if (!now.equals(reason)) {
         now.ifPresentOrElse(
-            why -> log.warn("Outbox {}: {}", outbox, why),
-            () -> log.info("The relay of outbox {} sends again", outbox));
+            why -> log.warn("Outbox {}: {}", outboxLabel, why),
+            () -> log.info("The relay of outbox {} sends again", outboxLabel));
       }
       reason = now;
       nextCheckNanos = clock.nanos() + TopicBrokerPlacementCheck.readIntervalNanos(now.isEmpty());
@@ -130,7 +131,8 @@ public final class RelayBrokerChangeHold {
   private void identifyInBackground(TopicBrokerPlacementCheck placementCheck, Duration maxWait) {
     if (identityRequestDone.getCount() == 0) {
       CountDownLatch asked = new CountDownLatch(1);
-      machine.start(() -> requestIdentity(placementCheck, asked), "bowline-placement-" + outbox);
+      machine.start(
+          () -> requestIdentity(placementCheck, asked), "bowline-placement-" + outboxLabel);
       identityRequestDone = asked; // set only now, since starting the thread may fail
     }
     try {
@@ -149,7 +151,7 @@ public final class RelayBrokerChangeHold {
         log.warn(
             "The broker of outbox {} cannot be identified; it is retried. Logged at most once a"
                 + " minute",
-            outbox,
+            outboxLabel,
             failure);
       }
     } finally {

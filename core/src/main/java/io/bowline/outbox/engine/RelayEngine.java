@@ -141,7 +141,7 @@ public final class RelayEngine implements AutoCloseable {
             MAX_SENDER_THREADS, threadFactoryFor("sender"), (late, closedPool) -> late.run());
     this.brokerChangeHold =
         new RelayBrokerChangeHold(
-            settings.producer().broker(), PlacementStore.of(store), store.name());
+            settings.producer().broker(), PlacementStore.of(store), store.name(), outboxLabel);
 
     this.relayStore = new RelayStoreAdapter(outboxLabel, store);
     this.relayLog = new RelayWarningLog(outboxLabel, clock::nanos);

@@ -86,7 +86,9 @@ public final class SteppedRelay implements AutoCloseable {
     ProducerBuilder builder = new ProducerBuilder(connected, "trades");
     Retry retry = Retry.forever();
     producer = builder.openForRelay(retry, numbered);
-    hold = new RelayBrokerChangeHold(connected, Optional.of(outbox.placements), outbox.name());
+    hold =
+        new RelayBrokerChangeHold(
+            connected, Optional.of(outbox.placements), outbox.name(), outbox.name());
     SentLaneNumberRecorder numbers = new SentLaneNumberRecorder(store, nanos::get);
     OutboxRowSender sender = new OutboxRowSender(outbox, builder, producer, numbers);
     destinations =
