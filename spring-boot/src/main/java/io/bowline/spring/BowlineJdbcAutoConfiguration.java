@@ -25,7 +25,6 @@ import io.bowline.spring.engine.transaction.DatabaseProperties;
 import io.bowline.spring.engine.transaction.InboxProperties;
 import io.bowline.spring.engine.transaction.JdbcOutboxWriter;
 import io.bowline.spring.engine.transaction.KeySequenceProperties;
-import io.bowline.spring.engine.transaction.OutboxProperties;
 import io.bowline.spring.engine.transaction.PlatformTransactionRunner;
 import io.bowline.spring.engine.transaction.SpringTransactionConnections;
 import java.util.Optional;
@@ -308,12 +307,10 @@ public final class BowlineJdbcAutoConfiguration {
         DataSource database,
         DatabaseProperties routing,
         ObjectProvider<PlatformTransactionManager> managers,
-        OutboxProperties properties,
         ObjectProvider<ValueMessageConverter> values) {
       requireOneDatabase(routing, database, outbox);
       return new TransactionalOutbox(
-          new JdbcOutboxWriter(
-              outbox, database, managers.getIfUnique(), properties.areAllAppendsImmediate()),
+          new JdbcOutboxWriter(outbox, database, managers.getIfUnique()),
           values.getIfAvailable(TransactionalOutbox::textAndBytesConverter));
     }
 

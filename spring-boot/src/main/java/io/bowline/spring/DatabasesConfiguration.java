@@ -67,8 +67,7 @@ final class DatabasesConfiguration {
       JdbcOutbox store = stores.createOutbox(pool, source, transactions);
       return new DatabaseOutbox(
           store,
-          new JdbcOutboxWriter(
-              store, stores.database(), transactions, relays.properties().areAllAppendsImmediate()),
+          new JdbcOutboxWriter(store, stores.database(), transactions),
           relays.createRelay(store, store.name() + "/" + database, source, requireTables),
           store.watchTables());
     };

@@ -2,13 +2,11 @@
 package io.bowline.spring;
 
 import static io.bowline.spring.AppendingService.commit;
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.bowline.jdbc.JdbcOutbox;
 import io.bowline.spring.AppendingService.ParcelStored;
 import io.bowline.spring.JpaServiceIT.Parcel;
 import io.bowline.spring.JpaServiceIT.Stock;
@@ -18,36 +16,27 @@ import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.LockModeType;
 import java.util.List;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Phaser;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
-import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationEventPublisher;
-import org.springframework.context.annotation.Bean;
 import org.springframework.dao.QueryTimeoutException;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
-import org.springframework.transaction.support.DefaultTransactionDefinition;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** When an append locks its key, and what other transaction managers may do to its connection. */
+/** When an append locks its key, and when it is written. */
 @ParameterizedClass(name = "{0}")
 @ValueSource(strings = {"PostgreSQL", "MariaDB"})
 final class AppendTransactionsIT {
@@ -75,74 +64,6 @@ final class AppendTransactionsIT {
   /** Fails after the lock timeout if the calling transaction has locked the key. */
   private static void appendMeanwhile(AppendingService service, long id) {
     startCommit(service.jpaBean, () -> service.append(KEY, id)).join();
-  }
-
-  private static PlatformTransactionManager jpaManager(AppendingService service, boolean bean) {
-    return bean
-        ? service.jpaBean
-        : new JpaTransactionManager(service.context.getBean(EntityManagerFactory.class));
-  }
-
-  @ParameterizedTest(name = "bean: {0}")
-  @ValueSource(booleans = {true, false})
-  void aJdbcManagerInsideJpaIsRefusedOnlyBetweenAnAppendAndItsCommit(boolean bean) {
-    run(
-        service -> {
-          var jpa = jpaManager(service, bean);
-          for (var other : List.of(service.jdbcBean, service.ofLibrary)) {
-            Runnable catching =
-                () -> {
-                  service.persist(1);
-                  service.append(KEY, 1);
-                  assertThatThrownBy(() -> commit(other, () -> {}))
-                      .hasStackTraceContaining(IMMEDIATE);
-                };
-            assertThatThrownBy(() -> commit(jpa, catching)).hasMessageContaining(IMMEDIATE);
-          }
-          commit(
-              jpa,
-              () -> {
-                commit(service.ofLibrary, () -> service.insert(2));
-                service.append(KEY, 2);
-                TransactionSynchronizationManager.registerSynchronization(
-                    new TransactionSynchronization() {
-                      @Override
-                      public void afterCommit() {
-                        commit(service.ofLibrary, () -> service.insert(3));
-                      }
-                    });
-              });
-          assertEquals(List.of(2L, 3L), service.stored());
-          assertEquals(List.of(2L), service.awaitSent());
-        });
-  }
-
-  @ParameterizedTest(name = "bean: {0}")
-  @ValueSource(booleans = {true, false})
-  void withImmediateAppendsAJdbcManagerMayCommitButItsRollbackFailsTheTransaction(boolean bean) {
-    shop.property(IMMEDIATE, "true");
-    run(
-        service -> {
-          var jpa = jpaManager(service, bean);
-          commit(
-              jpa,
-              () -> {
-                service.persist(1);
-                service.append(KEY, 1);
-                commit(service.ofLibrary, () -> {});
-                assertEquals(List.of(1L), service.awaitSent());
-              });
-          Runnable rollingBack =
-              () -> {
-                service.persist(2);
-                service.append(KEY, 2);
-                service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
-              };
-          assertThatThrownBy(() -> commit(jpa, rollingBack))
-              .hasMessageContaining("rolled back the connection");
-          assertEquals(List.of(1L), service.stored());
-          assertEquals(List.of(1L), service.awaitSent());
-        });
   }
 
   record AppendingBean(TransactionalOutbox outbox) {}
@@ -203,294 +124,19 @@ final class AppendTransactionsIT {
   }
 
   @Test
-  void aJdbcManagerInsideJpaMayAppendOnlyIfAllEntitiesAreWritten() {
-    run(
-        service -> {
-          Runnable order =
-              () -> {
-                service.persist(1);
-                service.append(KEY, 1);
-              };
-          Runnable appendFirst =
-              () -> {
-                service.append(KEY, 1);
-                service.persist(1);
-              };
-          Runnable inLastCallback =
-              () ->
-                  TransactionSynchronizationManager.registerSynchronization(
-                      new TransactionSynchronization() {
-                        @Override
-                        public void beforeCommit(boolean readOnly) {
-                          order.run();
-                        }
-                      });
-          for (var jdbc : List.of(service.jdbcBean, service.ofLibrary)) {
-            for (Runnable inner : List.of(order, appendFirst, inLastCallback)) {
-              Runnable catching = () -> assertThatThrownBy(() -> commit(jdbc, inner));
-              assertThatThrownBy(() -> commit(service.jpaBean, catching))
-                  .hasMessageContaining("unwritten changes");
-            }
-          }
-          Runnable flushedOrder =
-              () -> {
-                service.persist(2);
-                service.entities.flush();
-                service.append(KEY, 2);
-              };
-          commit(service.jpaBean, () -> commit(service.ofLibrary, flushedOrder));
-          assertEquals(List.of(2L), service.stored());
-          assertEquals(List.of(2L), service.awaitSent());
-        });
-  }
-
-  @Test
-  void anEntityIsNotWrittenAgainAfterAJdbcManagerRolledBackItsMessage() {
-    run(
-        service -> {
-          service.insert(1);
-          Runnable catching =
-              () -> {
-                Parcel parcel = service.entities.find(Parcel.class, 1L);
-                var inner = service.ofLibrary.getTransaction(null);
-                parcel.street = "announced";
-                service.entities.flush();
-                service.append(KEY, 1);
-                service.ofLibrary.rollback(inner);
-                parcel.street += " and changed";
-                assertThatThrownBy(() -> commit(service.ofLibrary, service.entities::flush));
-              };
-          assertThatThrownBy(() -> commit(service.jpaBean, catching))
-              .hasMessageContaining("rolled back the connection");
-          assertEquals("", service.jdbc.queryForObject("select street from parcel", String.class));
-        });
-  }
-
-  @Test
   void withoutImmediateAppendsAJdbcOutboxLocksItsKeyAtTheCommitToo() {
     shop.property(IMMEDIATE, "false");
     run(
         service -> {
-          commit(
-              service.jdbcBean,
-              () -> {
-                service.appendDirectly(KEY, 2);
-                appendMeanwhile(service, 1);
-              });
-          assertEquals(List.of(1L, 2L), service.awaitSent());
-        });
-  }
-
-  /** Replaces the starter's outbox. */
-  static class OwnOutbox {
-    @Bean
-    JdbcOutbox outbox(DataSource database) {
-      return JdbcOutbox.in(database, "trades").keySequences("shop");
-    }
-  }
-
-  @ParameterizedTest(name = "own outbox and Hibernate''s manager: {0}")
-  @ValueSource(booleans = {false, true})
-  void aJdbcManagerMayOnlyCommitADirectAppendWhoseChangesAreWritten(boolean own) {
-    if (own) {
-      shop.with(OwnOutbox.class);
-    }
-    run(
-        service -> {
-          var jpa = own ? service.createHibernateManager() : service.jpaBean;
-          Runnable order =
-              () -> {
-                service.persist(1);
-                service.appendDirectly(KEY, 1);
-              };
-          Runnable rollBack =
-              () -> service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
-          Runnable caughtCommit =
-              () -> assertThatThrownBy(() -> commit(service.ofLibrary, () -> {}));
-
-          assertThatThrownBy(() -> commitSteps(jpa, order, caughtCommit))
-              .hasMessageContaining("unwritten changes");
-          assertThatThrownBy(() -> commitSteps(jpa, order, service.entities::flush, rollBack))
-              .hasMessageContaining("and with it the appended messages");
-          assertThatThrownBy(() -> commitSteps(jpa, rollBack, order))
-              .hasMessageContaining("before an append");
-          assertEquals(List.of(), service.stored());
-
-          commitSteps(
-              jpa,
-              order,
-              service.entities::flush,
-              () -> commit(service.ofLibrary, () -> {}),
-              rollBack);
-          assertEquals(List.of(1L), service.stored());
-          assertEquals(List.of(1L), service.awaitSent());
-        });
-  }
-
-  private static void commitSteps(PlatformTransactionManager manager, Runnable... steps) {
-    commit(manager, () -> List.of(steps).forEach(Runnable::run));
-  }
-
-  @Test
-  void anAppendOnAnotherConnectionThanThatOfTheEntitiesIsRefused() {
-    run(
-        service -> {
-          Runnable caughtAppend = () -> assertThatThrownBy(() -> service.append(KEY, 1));
-          Runnable onSecondConnection =
-              () ->
-                  commitSteps(
-                      service.ofLibrary,
-                      () -> service.insert(1),
-                      () -> service.persist(3),
-                      service.entities::flush,
-                      caughtAppend);
-          Runnable onFirstConnection =
-              () -> commit(service.ofLibrary, () -> assertThatThrownBy(onSecondConnection::run));
-          assertThatThrownBy(
-                  () -> commit(service.jpaBean, () -> assertThatThrownBy(onFirstConnection::run)))
-              .hasMessageContaining("second connection");
-          assertEquals(List.of(), service.stored());
-
-          // JPA's own manager suspends the session too.
-          var withoutJpa = new TransactionTemplate(service.jpaBean);
-          withoutJpa.setPropagationBehavior(TransactionDefinition.PROPAGATION_NOT_SUPPORTED);
-          Runnable append = () -> commit(service.jdbcBean, () -> service.append(KEY, 2));
-          commit(service.jpaBean, () -> withoutJpa.executeWithoutResult(status -> append.run()));
-          assertEquals(List.of(2L), service.awaitSent());
-        });
-  }
-
-  @Test
-  void anAppendInsideATransactionOfAnotherDatabaseStaysGuardedAfterIt() {
-    var other = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
-    run(
-        service -> {
-          assertThatThrownBy(
-                  () ->
-                      commitSteps(
-                          service.jpaBean,
-                          () -> service.persist(1),
-                          () -> commit(other, () -> service.append(KEY, 1)),
-                          () -> service.ofLibrary.rollback(service.ofLibrary.getTransaction(null))))
-              .hasStackTraceContaining("JpaTransactionManager");
-          assertEquals(List.of(), service.stored());
-        });
-  }
-
-  @Test
-  @ExtendWith(OutputCaptureExtension.class)
-  void withImmediateAppendsAFailureAfterTheCommitOfAJdbcManagerIsLogged(CapturedOutput output) {
-    shop.property(IMMEDIATE, "true");
-    run(
-        service -> {
-          var job = new DefaultTransactionDefinition();
-          job.setName("job-" + UUID.randomUUID());
-          var succeeding = service.jpaBean.getTransaction(job);
-          commit(service.ofLibrary, () -> service.append(KEY, 1));
-          service.jpaBean.commit(succeeding);
-          assertThat(output).doesNotContain(job.getName());
-
-          var failing = service.jpaBean.getTransaction(job);
-          service.append(KEY, 2);
-          commit(service.ofLibrary, () -> {});
-          service.jpaBean.rollback(failing);
-          assertThat(output).contains(job.getName() + " failed after a JDBC transaction manager");
-        });
-  }
-
-  @ParameterizedTest(name = "bean: {0}")
-  @ValueSource(booleans = {true, false})
-  void afterTheCommitOfJpaAJdbcManagerMayAppendAndRollBack(boolean bean) {
-    run(
-        service -> {
-          TransactionSynchronization followUp =
-              new TransactionSynchronization() {
-                @Override
-                public void afterCommit() {
-                  var failing = service.jdbcBean.getTransaction(null);
-                  service.append(KEY, 2);
-                  service.jdbcBean.rollback(failing);
-                  commit(service.jdbcBean, () -> service.append(KEY, 3));
-                }
-              };
-          commit(
-              jpaManager(service, bean),
-              () -> {
-                service.append(KEY, 1);
-                TransactionSynchronizationManager.registerSynchronization(followUp);
-              });
-          assertEquals(List.of(1L, 3L), service.awaitSent());
-        });
-  }
-
-  /** JPA's session would keep the entity if the JDBC manager had a connection of its own. */
-  @ParameterizedTest(name = "immediate: {0}")
-  @ValueSource(booleans = {true, false})
-  void anEntityFromAFailedBlockOfAJdbcManagerIsNotStoredWithoutItsMessage(boolean immediate) {
-    shop.property(IMMEDIATE, String.valueOf(immediate));
-    run(
-        service -> {
-          Runnable failing =
-              () -> {
-                service.persist(2);
-                service.append("other", 2);
-                throw new UnsupportedOperationException();
-              };
-          Runnable catching = () -> assertThatThrownBy(() -> commit(service.ofLibrary, failing));
-          assertThatThrownBy(() -> commit(service.jpaBean, catching))
-              .hasMessageContaining("JpaTransactionManager");
-          assertThatThrownBy(
-                  () -> commitSteps(service.jpaBean, () -> service.append(KEY, 1), catching))
-              .hasMessageContaining("JpaTransactionManager");
-          assertEquals(List.of(), service.stored());
-          assertEquals(List.of(), service.awaitSent());
-        });
-  }
-
-  @Test
-  void anEarlierRollbackFailsAnAppendOnlyIfItWasOnTheSameConnection() {
-    run(
-        service -> {
-          var separate =
-              new DefaultTransactionDefinition(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-          Consumer<PlatformTransactionManager> placeOrder =
-              inner ->
-                  commit(
-                      service.jpaBean,
-                      () -> {
-                        service.insert(1);
-                        inner.rollback(inner.getTransaction(separate));
-                        service.append(KEY, 1);
-                      });
-          for (var jdbc : List.of(service.jdbcBean, service.ofLibrary)) {
-            assertThatThrownBy(() -> placeOrder.accept(jdbc))
-                .hasMessageContaining("rolled back the connection");
+          for (var manager : List.of(service.jdbcBean, service.jpaBean)) {
+            commit(
+                manager,
+                () -> {
+                  service.appendDirectly(KEY, 2);
+                  appendMeanwhile(service, 1);
+                });
           }
-          placeOrder.accept(service.jpaBean);
-          assertEquals(List.of(1L), service.stored());
-          assertEquals(List.of(1L), service.awaitSent());
-        });
-  }
-
-  @Test
-  void aTransactionWithoutAppendsIsLeftToItsManagers() {
-    run(
-        service -> {
-          commit(
-              service.jpaBean,
-              () -> {
-                service.ofLibrary.rollback(service.ofLibrary.getTransaction(null));
-                service.persist(1);
-              });
-          Runnable doomed =
-              () -> {
-                service.insert(2);
-                service.jpaBean.rollback(service.jpaBean.getTransaction(null));
-                commit(service.ofLibrary, () -> {});
-              };
-          assertThatThrownBy(() -> commit(service.jpaBean, doomed))
-              .hasMessageContaining("rollback-only");
-          assertEquals(List.of(1L), service.stored());
+          assertEquals(List.of(1L, 2L, 1L, 2L), service.awaitSent());
         });
   }
 
@@ -683,7 +329,8 @@ final class AppendTransactionsIT {
     var other = new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
     run(
         service -> {
-          for (var own : List.of(service.jpaBean, service.jdbcBean)) {
+          for (var own :
+              List.of(service.jpaBean, service.jdbcBean, service.createHibernateManager())) {
             commit(
                 own,
                 () -> {
@@ -692,7 +339,7 @@ final class AppendTransactionsIT {
                   commit(service.ofLibrary, () -> service.publish(KEY, 2));
                 });
           }
-          assertEquals(List.of(2L, 2L), service.awaitSent());
+          assertEquals(List.of(2L, 2L, 2L), service.awaitSent());
         });
   }
 

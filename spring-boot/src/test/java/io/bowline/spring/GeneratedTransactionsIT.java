@@ -76,7 +76,7 @@ final class GeneratedTransactionsIT {
   /** One transaction, whose steps are drawn while it runs. */
   private static final class Generated {
     private final AppendingService service;
-    private final boolean immediate;
+
     private final boolean refusesCommits;
 
     /** Whether it also appends through the JdbcOutbox, and uses entities under a JDBC manager. */
@@ -104,7 +104,7 @@ final class GeneratedTransactionsIT {
 
     Generated(AppendingService service, String database, boolean immediate, long seed, int index) {
       this.service = service;
-      this.immediate = immediate;
+
       mixesApis = seed % 2 != 0;
       refusesCommits = database.equals("PostgreSQL") && !immediate && !mixesApis;
       random = new SplittableRandom(seed);
@@ -182,7 +182,7 @@ final class GeneratedTransactionsIT {
           };
       if (!jpa && hasSession && mixesApis && draw("entity", 2)) {
         service.persist(id);
-        flushIf(immediate || draw("flushed", 2));
+        flushIf(draw("flushed", 2));
         send.run();
       } else if (!jpa || draw("by SQL", 4)) {
         service.insert(id);
@@ -217,7 +217,7 @@ final class GeneratedTransactionsIT {
         inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
       }
       if (inJpa && !jpa) {
-        flushIf(immediate);
+
         mayFail = true;
         mayStorePart = true;
       }

@@ -540,7 +540,7 @@ final class SharedTransactionsIT {
   }
 
   @Test
-  void aListenerThatCatchesTheRefusalOfASecondManagerLosesNoWork() {
+  void theWorkOfASecondManagerIsStoredOnceForEachMessage() {
     run(
         service -> {
           var other = new DataSourceTransactionManager(service.context.getBean(DataSource.class));
@@ -550,16 +550,11 @@ final class SharedTransactionsIT {
               .postProcessBeforeInitialization(other, "");
           service.jdbc.execute("create table audit (id int)");
           service.steps.listener =
-              (booking, message) -> {
-                try {
+              (booking, message) ->
                   new TransactionTemplate(other)
                       .executeWithoutResult(
                           status ->
                               service.jdbc.update("insert into audit values (?)", booking.id));
-                } catch (IllegalStateException refused) {
-                  booking.note = "not audited";
-                }
-              };
           service.handle(orders());
           assertThat(service.numbers("id from audit")).hasSize(ORDERS).doesNotHaveDuplicates();
         });

@@ -26,8 +26,8 @@ public final class AppendDeferralPolicy {
     this.beans = beans;
   }
 
-  boolean defersNothing() {
-    return Boolean.TRUE.equals(immediateAppends);
+  boolean defersEverything() {
+    return Boolean.FALSE.equals(immediateAppends);
   }
 
   /**

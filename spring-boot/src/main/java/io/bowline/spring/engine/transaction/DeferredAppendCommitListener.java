@@ -6,12 +6,10 @@ import java.util.Map;
 import java.util.WeakHashMap;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
-import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.transaction.TransactionExecution;
 import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.DefaultTransactionStatus;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /**
  * Gives each transaction of a manager its {@link TransactionAppendState}, and writes them at the
@@ -59,31 +57,14 @@ final class DeferredAppendCommitListener implements TransactionExecutionListener
     return jpa != null && jpa.isHibernate();
   }
 
-  /** Whether the application has turned the deferral of appends off. */
-  boolean hasImmediateAppends() {
-    return deferralPolicy.defersNothing();
+  /** Whether the application has asked for the deferral of all appends. */
+  boolean defersEverything() {
+    return deferralPolicy.defersEverything();
   }
 
   /** Whether an append to the outbox makes the transaction defer its appends until the commit. */
   boolean shouldDeferAppendToCommit(boolean isPublishedEvent) {
     return deferralPolicy.defersAppend(jpa != null, isPublishedEvent);
-  }
-
-  /**
-   * Keeps a JDBC transaction manager from committing a JPA transaction that several messages share.
-   * A new JDBC transaction finds a connection bound to the thread only if it is about to take over
-   * that of JPA.
-   */
-  @Override
-  public void beforeBegin(TransactionExecution transaction) {
-    if (TransactionEndTracker.HAS_JPA
-        && transaction.isNewTransaction()
-        && transactionManager instanceof DataSourceTransactionManager jdbc
-        && TransactionSynchronizationManager.getResource(jdbc.getResourceFactory())
-            instanceof ConnectionHolder holder
-        && holder.getConnectionHandle() != null) {
-      SharedInboxTransaction.refuseEarlyCommit();
-    }
   }
 
   @Override

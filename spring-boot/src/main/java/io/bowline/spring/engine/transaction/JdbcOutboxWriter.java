@@ -9,7 +9,6 @@ import java.sql.SQLDataException;
 import java.sql.SQLException;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -18,7 +17,8 @@ import org.springframework.transaction.PlatformTransactionManager;
 public final class JdbcOutboxWriter implements OutboxWriter {
   private static final String DEADLOCK_ADVICE =
       " ended in a deadlock. Append after your changes, with all messages in one list, or set"
-          + " bowline.outbox.immediate-appends=false to lock keys at the commit";
+          + " bowline.outbox.immediate-appends=false so that a JDBC or JPA manager locks keys at"
+          + " the commit";
   private static final String NEW_TABLE_ADVICE =
       " failed, since its tables were created or rebuilt after the transaction's first read. Repeat"
           + " the transaction. If a bean publishes while it starts, give it"
@@ -27,28 +27,22 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   private final JdbcOutbox outbox;
   private final DataSource database;
   private final SpringTransactionConnections connections;
-  private final boolean immediateAppends;
 
   private interface OutboxOperation<T> {
     T apply(Connection connection, OutboxWriteVerifier appended) throws SQLException;
   }
 
   public JdbcOutboxWriter(JdbcOutbox outbox, DataSource database) {
-    this(outbox, database, null, true);
+    this(outbox, database, null);
   }
 
   /**
    * Writes to this outbox.
    *
    * @param manager the application's; if it is that of JTA, it saves a probe of each connection
-   * @param immediateAppends whether other code may commit the appends of a manager that is no bean
    */
   public JdbcOutboxWriter(
-      JdbcOutbox outbox,
-      DataSource database,
-      @Nullable PlatformTransactionManager manager,
-      boolean immediateAppends) {
-    this.immediateAppends = immediateAppends;
+      JdbcOutbox outbox, DataSource database, @Nullable PlatformTransactionManager manager) {
     this.outbox = outbox;
     this.database = SpringTransactionConnections.unwrapProxy(database);
     this.connections =
@@ -132,26 +126,22 @@ public final class JdbcOutboxWriter implements OutboxWriter {
 
   @Override
   public void preventCommit(RuntimeException cause) {
+    JpaConnectionTakeoverGuard.bindToJpaTransaction(database);
     Connection connection = connections.acquireTransactionConnection();
     try {
       OutboxWriteVerifier.ofCurrentTransaction(outbox, connection)
           .recordFailure(new SQLDataException("Its message was refused", cause));
+      JpaConnectionTakeoverGuard.recordWrite(database);
     } finally {
       connections.release(connection);
     }
   }
 
   private <T> T changeInTransaction(String operation, OutboxOperation<T> change) {
-
-    Optional<TransactionAppendState> late = TransactionAppendState.current();
-    Optional<JpaConnectionTakeoverGuard> guard =
-        JpaConnectionTakeoverGuard.bindToJpaTransaction(
-            database,
-            late.map(TransactionAppendState::hasImmediateAppends).orElse(immediateAppends));
+    JpaConnectionTakeoverGuard.bindToJpaTransaction(database);
 
     Connection connection = connections.acquireTransactionConnection();
     OutboxWriteVerifier appended = OutboxWriteVerifier.ofCurrentTransaction(outbox, connection);
-    guard.ifPresent(bound -> bound.guardAppends(appended));
 
     try {
       checkForTakeover(appended);
@@ -171,7 +161,7 @@ public final class JdbcOutboxWriter implements OutboxWriter {
   /** The outbox does not make this check itself if it is no bean, or has another data source. */
   private void checkForTakeover(OutboxWriteVerifier appended) {
     try {
-      JpaConnectionTakeoverGuard.beforeOutboxWrite(database);
+      JpaConnectionTakeoverGuard.recordWrite(database);
     } catch (IllegalStateException refusal) {
       appended.recordFailure(new SQLException("The append was refused", refusal));
       throw refusal;

@@ -54,10 +54,13 @@ final class JpaSessions {
             });
   }
 
-  /** Whether a session has changes that it has not written; assumed for providers but Hibernate. */
-  static boolean hasUnflushedChanges() {
+  /**
+   * Whether a session manages entities, which it may write later; assumed for providers but
+   * Hibernate.
+   */
+  static boolean hasEntities() {
     return currentEntityManagers().stream()
-        .anyMatch(entities -> !HAS_HIBERNATE || HibernateSessions.isDirty(entities));
+        .anyMatch(entities -> !HAS_HIBERNATE || HibernateSessions.hasEntities(entities));
   }
 
   /**
@@ -91,8 +94,9 @@ final class JpaSessions {
    * Hibernate.
    */
   private static final class HibernateSessions {
-    static boolean isDirty(EntityManager entities) {
-      return !(entities.getDelegate() instanceof Session session) || session.isDirty();
+    static boolean hasEntities(EntityManager entities) {
+      return !(entities.getDelegate() instanceof Session session)
+          || session.getStatistics().getEntityCount() > 0;
     }
 
     /**

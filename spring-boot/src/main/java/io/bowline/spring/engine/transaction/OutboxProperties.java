@@ -50,10 +50,6 @@ public record OutboxProperties(
       @DefaultValue("5s") Duration maxBackoff,
       @Nullable Duration warnAfter) {}
 
-  public boolean areAllAppendsImmediate() {
-    return Boolean.TRUE.equals(immediateAppends);
-  }
-
   public boolean isRelayEnabled() {
     return relay.enabled;
   }

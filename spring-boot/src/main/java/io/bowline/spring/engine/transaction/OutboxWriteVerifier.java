@@ -135,20 +135,6 @@ public final class OutboxWriteVerifier
             thrown));
   }
 
-  /** Whether the transaction has changed the outbox. */
-  boolean hasWritten() {
-    return firstAppended.value != null || dueTimesById.value != null;
-  }
-
-  /**
-   * Forgets which outbox rows to verify at the commit, once they are already committed. Such rows
-   * prove nothing about the rest of the transaction, and a relay deletes them.
-   */
-  void stopVerifyingCommittedWrites() {
-    firstAppended.value = null;
-    dueTimesById.value = null;
-  }
-
   void requireNoFailure() {
     if (failurePreventingCommit.value != null) {
       throw translateException(

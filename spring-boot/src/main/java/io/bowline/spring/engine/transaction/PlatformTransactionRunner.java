@@ -154,6 +154,9 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
             "The work of an outbox was not run, since "
                 + TransactionEndTracker.ALREADY_ENDED_MESSAGE);
       }
+      if (servesInbox()) {
+        JpaConnectionTakeoverGuard.recordWrite(database);
+      }
       Connection connection = connections.acquireTransactionConnection();
       try {
         connectionCheck.in(connection);

@@ -12,7 +12,6 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.transaction.TransactionStatus;
@@ -36,11 +35,7 @@ public final class SharedInboxTransaction {
   private static final String EVENT_CALLBACK_PACKAGE =
       TransactionalApplicationListener.class.getPackageName();
 
-  /**
-   * The shared transaction of this thread; null unless the thread is handling more than one
-   * message.
-   */
-  private static final ThreadLocal<@Nullable SharedInboxTransaction> CURRENT = new ThreadLocal<>();
+  private final boolean hasSeveralMessages;
 
   private final TransactionStatus status =
       PlatformTransactionRunner.currentInboxTransactionStatus();
@@ -50,47 +45,31 @@ public final class SharedInboxTransaction {
   private final Set<TransactionSynchronization> callbacksBeforeCurrentMessage =
       Collections.newSetFromMap(new IdentityHashMap<>());
 
-  private SharedInboxTransaction() {
+  private SharedInboxTransaction(boolean hasSeveralMessages) {
+    this.hasSeveralMessages = hasSeveralMessages;
     callbacksBeforeCurrentMessage.addAll(TransactionSynchronizationManager.getSynchronizations());
   }
 
   /** Calls the listener for each message, in the current transaction of an inbox. */
   public static void handleEach(List<Received> messages, Connection connection, Handler listener)
       throws Exception {
-    SharedInboxTransaction transaction = new SharedInboxTransaction();
+    SharedInboxTransaction transaction = new SharedInboxTransaction(messages.size() > 1);
     if (messages.size() == 1) {
       transaction.handleInMessageScope(messages.get(0), listener);
       return;
     }
     CommitBlocker commits = CommitBlocker.blockCommits(connection);
-    CURRENT.set(transaction);
-    try {
-      for (Received message : messages) {
-        if (TransactionEndTracker.HAS_JPA) {
-          JpaSessions
-              .bypassSecondLevelCache(); // each time, since JTA opens a session at its first use
-        }
-        transaction.handleInMessageScope(message, listener);
-        commits.verifyStillBlocking();
-      }
-    } finally {
-      CURRENT.remove();
-    }
-    commits.allowCommit();
-  }
 
-  /**
-   * Refuses a commit by another manager, which would record messages that are not handled yet. They
-   * then get a transaction each, also if the listener catches the exception.
-   */
-  static void refuseEarlyCommit() {
-    SharedInboxTransaction shared = CURRENT.get();
-    if (shared != null) {
-      shared.status.setRollbackOnly();
-      throw new IllegalStateException(
-          "A listener with messages-per-transaction uses a JDBC transaction manager, which would"
-              + " commit the transaction of JPA that other messages share. Use the manager of JPA");
+    for (Received message : messages) {
+      if (TransactionEndTracker.HAS_JPA) {
+        // This is repeated for each message, since JTA opens a session at its first use.
+        JpaSessions.bypassSecondLevelCache();
+      }
+      transaction.handleInMessageScope(message, listener);
+      commits.verifyStillBlocking();
     }
+
+    commits.allowCommit();
   }
 
   private void handleInMessageScope(Received message, Handler listener) throws Exception {
@@ -143,7 +122,7 @@ public final class SharedInboxTransaction {
     if (callbacksBeforeCurrentMessage.containsAll(all)) {
       return;
     }
-    if (CURRENT.get() != null
+    if (hasSeveralMessages
         && all.stream().anyMatch(TransactionAwareCacheDetector::isCacheProxyOrCallback)) {
       // The start-up check did not find this cache's manager.
       throw new IllegalStateException(

@@ -34,6 +34,7 @@ final class TransactionAppendState implements TransactionSynchronization {
 
   private final DeferredAppendCommitListener commitListener;
   private final @Nullable DataSource database;
+  private final @Nullable DataSource databaseOfEntities;
   private final @Nullable ConnectionHandle connectionHandle;
   private final @Nullable TransactionAppendState enclosingTransactionAppends = findInnermostOpen();
   private @Nullable DeferredAppends deferredAppends;
@@ -48,7 +49,9 @@ final class TransactionAppendState implements TransactionSynchronization {
     this.transaction = transaction;
     this.commitListener = commitListener;
     this.database = commitListener.database();
-    this.connectionHandle = threadBoundConnectionHandle(database);
+    this.databaseOfEntities = commitListener.databaseOfEntities();
+    this.connectionHandle =
+        threadBoundConnectionHandle(database == null ? databaseOfEntities : database);
   }
 
   /** Starts to track the outbox appends of a transaction that has just begun. */
@@ -56,12 +59,13 @@ final class TransactionAppendState implements TransactionSynchronization {
     TransactionAppendState appends = new TransactionAppendState(transaction, commitListener);
     TransactionSynchronizationManager.registerSynchronization(appends);
     INNERMOST_TRANSACTION_APPENDS.set(appends);
-    DataSource jpaDatabase = commitListener.databaseOfEntities();
-    if (jpaDatabase != null) {
+    if (appends.databaseOfEntities != null) {
       appends.takeoverGuard =
-          JpaConnectionTakeoverGuard.bindToJpaTransaction(
-              jpaDatabase, commitListener.hasImmediateAppends());
-    } else if (appends.database != null && appends.connectionHandle != null) {
+          JpaConnectionTakeoverGuard.bindToJpaTransaction(appends.databaseOfEntities);
+    }
+    if (commitListener.defersEverything()
+        && appends.database != null
+        && appends.connectionHandle != null) {
       // Appends through a JdbcOutbox do not start the deferral, but must lock in the same order.
       appends.deferIfApplicable(appends.database, appends.connectionHandle.getConnection(), false);
     }
@@ -101,8 +105,7 @@ final class TransactionAppendState implements TransactionSynchronization {
     for (TransactionAppendState one = findInnermostOpen();
         one != null;
         one = one.enclosingTransactionAppends) {
-      if (one.takeoverGuard.isPresent()
-          && database.equals(one.commitListener.databaseOfEntities())) {
+      if (one.takeoverGuard.isPresent() && database.equals(one.databaseOfEntities)) {
         return one.takeoverGuard;
       }
     }
@@ -118,16 +121,16 @@ final class TransactionAppendState implements TransactionSynchronization {
         : null;
   }
 
-  boolean hasImmediateAppends() {
-    return commitListener.hasImmediateAppends();
-  }
-
-  /** Defers this and all later appends, if the transaction is of their database. */
+  /**
+   * Defers this and all later appends, if the transaction is of their database. A JDBC transaction
+   * on the connection of JPA leaves that to the JPA transaction.
+   */
   void deferIfApplicable(
       DataSource outboxDatabase, Connection connection, boolean isPublishedEvent) {
     if (deferredAppends == null
         && !deferredWritten
         && outboxDatabase.equals(database)
+        && !SpringTransactionConnections.isJdbcTransactionInsideJpa(outboxDatabase)
         && commitListener.shouldDeferAppendToCommit(isPublishedEvent)) {
       deferredAppends = new DeferredAppends(connection);
       deferredAppends.bindToThread();

@@ -85,7 +85,7 @@ public final class TransactionEndTracker implements BeanPostProcessor {
       manager.setTransactionExecutionListeners(listeners);
     } else if (HAS_JPA && HAS_JDBC && bean instanceof JdbcOutbox outbox) {
       // The application may write to this outbox directly, with the connection of its transaction.
-      outbox.setWriteCheck(JpaConnectionTakeoverGuard::beforeOutboxWrite);
+      outbox.setWriteCheck(JpaConnectionTakeoverGuard::recordWrite);
     }
     return bean;
   }

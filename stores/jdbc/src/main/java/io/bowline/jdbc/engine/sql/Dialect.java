@@ -286,6 +286,11 @@ public abstract class Dialect {
   /** Whether a transaction is open on a connection without auto-commit. Changes nothing on it. */
   abstract boolean isInTransaction(Connection connection) throws SQLException;
 
+  /** Whether an application's connection may have uncommitted work. Ends no transaction. */
+  public boolean mayHaveOpenTransaction(Connection connection) throws SQLException {
+    return isInTransaction(connection);
+  }
+
   /**
    * Begins a transaction at READ COMMITTED with an {@linkplain #setIdleTimeout idle limit}, on a
    * connection without auto-commit.

@@ -463,6 +463,16 @@ final class MysqlDialect extends Dialect {
   }
 
   /**
+   * MariaDB is asked, since its driver would log the error of a trial. MySQL has no such variable.
+   */
+  @Override
+  public boolean mayHaveOpenTransaction(Connection connection) throws SQLException {
+    return connection.getMetaData().getDatabaseProductVersion().contains("MariaDB")
+        ? queryBoolean(connection, "select @@in_transaction")
+        : connection.isReadOnly() || isInTransaction(connection);
+  }
+
+  /**
    * Detects an open transaction by trying to make the next transaction read-write, which is the
    * default anyway. The server refuses that while a transaction is open.
    */

@@ -433,7 +433,7 @@ final class PostgresqlDialect extends Dialect {
 
   /** The driver knows without asking the server whether a transaction is open. */
   @Override
-  boolean isInTransaction(Connection connection) throws SQLException {
+  public boolean mayHaveOpenTransaction(Connection connection) throws SQLException {
     try {
       connection.setReadOnly(connection.isReadOnly());
       return false;
@@ -441,6 +441,14 @@ final class PostgresqlDialect extends Dialect {
       if (!TRANSACTION_OPEN_SQL_STATE.equals(open.getSQLState())) {
         throw open;
       }
+      return true;
+    }
+  }
+
+  @Override
+  boolean isInTransaction(Connection connection) throws SQLException {
+    if (!mayHaveOpenTransaction(connection)) {
+      return false;
     }
     if (holdsLocksOrIsAborted(connection)) {
       return true;

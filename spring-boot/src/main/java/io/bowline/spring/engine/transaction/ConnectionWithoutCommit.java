@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.bowline.spring.engine.transaction;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import org.jspecify.annotations.Nullable;
+import org.springframework.jdbc.datasource.ConnectionProxy;
+
+/**
+ * A connection for code that has joined the transaction of another manager, which alone commits and
+ * closes it. The proxy equals its target, so that Spring and the deferred appends recognize it.
+ */
+final class ConnectionWithoutCommit implements InvocationHandler {
+  private final Connection target;
+
+  private ConnectionWithoutCommit(Connection target) {
+    this.target = target;
+  }
+
+  static Connection wrap(Connection target) {
+    return (Connection)
+        Proxy.newProxyInstance(
+            ConnectionProxy.class.getClassLoader(),
+            new Class<?>[] {ConnectionProxy.class},
+            new ConnectionWithoutCommit(target));
+  }
+
+  @Override
+  public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
+    try {
+      return switch (method.getName()) {
+        case "commit", "close" -> null;
+        case "equals" -> proxy == arguments[0] || target.equals(arguments[0]);
+        case "getTargetConnection" -> target;
+        default -> method.invoke(target, arguments);
+      };
+    } catch (InvocationTargetException failure) {
+      throw failure.getTargetException();
+    }
+  }
+}
