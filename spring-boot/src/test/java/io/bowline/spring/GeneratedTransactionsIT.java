@@ -93,7 +93,8 @@ final class GeneratedTransactionsIT {
     private boolean hasSession;
 
     /**
-     * Whether an append has thrown. The manual forbids a COMMIT between a change and its append.
+     * Whether a change may have outlived its append. Bowline could not keep a COMMIT from storing
+     * it.
      */
     private boolean hasChangeWithoutMessage;
 
@@ -170,16 +171,7 @@ final class GeneratedTransactionsIT {
       long id = nextId++;
       steps.add("parcel " + id);
       String key = scope + "-" + random.nextInt(2);
-      Runnable append = drawSend(key, id);
-      Runnable send =
-          () -> {
-            try {
-              append.run();
-            } catch (IllegalStateException refused) {
-              hasChangeWithoutMessage = true;
-              throw refused;
-            }
-          };
+      Runnable send = drawSend(key, id);
       if (!jpa && hasSession && mixesApis && draw("entity", 2)) {
         service.persist(id);
         flushIf(draw("flushed", 2));
@@ -212,7 +204,7 @@ final class GeneratedTransactionsIT {
       if (draw("REQUIRES_NEW", 2)) {
         inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
         mayStorePart = true;
-        scope += "-inner";
+        scope += "-inner" + steps.size();
       } else if (!jpa && draw("NESTED", 2)) {
         inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_NESTED);
       }
@@ -225,6 +217,7 @@ final class GeneratedTransactionsIT {
         inner.executeWithoutResult(status -> runSteps(jpa, depth));
       } catch (RuntimeException failure) {
         mayUndoPart = true;
+        hasChangeWithoutMessage |= (hasSession && !jpa) || failure instanceof DataAccessException;
         // JPA forbids the use of a session after it has thrown.
         if (!mayFail || (!jpa && failure instanceof PersistenceException) || !draw("caught", 2)) {
           throw failure;
@@ -237,11 +230,11 @@ final class GeneratedTransactionsIT {
 
     /** JPA does not know of the savepoint, so its changes are flushed on both sides. */
     private void runAfterSavepoint(boolean jpa, int depth) {
-      flushIf(jpa);
+      flushIf(hasSession);
       service.jdbc.execute("savepoint part" + depth);
       runSteps(jpa, depth);
       if (draw("rolled back", 2)) {
-        flushIf(jpa);
+        flushIf(hasSession);
         mayUndoPart = true;
         service.jdbc.execute("rollback to savepoint part" + depth);
       }

@@ -7,9 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.bowline.jdbc.JdbcOutbox;
+import io.bowline.message.Message;
 import io.bowline.spring.JpaServiceIT.Parcel;
 import io.bowline.testkit.Patience;
 import jakarta.persistence.EntityManagerFactory;
+import jakarta.transaction.Synchronization;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,6 +21,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import javax.sql.DataSource;
+import org.hibernate.Session;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -25,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.ConnectionCallback;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.orm.jpa.JpaTransactionManager;
@@ -187,6 +193,100 @@ final class JdbcManagerInsideJpaIT {
         });
   }
 
+  @Test
+  void theCallbacksOfAJoinedTransactionWaitForTheEndOfJpa() {
+    run(
+        service -> {
+          List<String> seen = new ArrayList<>();
+          TransactionSynchronization callback =
+              new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                  commit(service.jpaBean, () -> seen.add("stored " + service.stored()));
+                }
+
+                @Override
+                public void afterCompletion(int status) {
+                  seen.add(status == STATUS_COMMITTED ? "committed" : "rolled back");
+                }
+              };
+          var serializable = new TransactionTemplate(service.jdbcBean);
+          serializable.setIsolationLevel(TransactionDefinition.ISOLATION_SERIALIZABLE);
+          Runnable work =
+              () -> {
+                service.append(KEY, 1);
+                serializable.executeWithoutResult(
+                    status -> {
+                      service.insert(1);
+                      TransactionSynchronizationManager.registerSynchronization(callback);
+                    });
+              };
+          Runnable doomSession =
+              () -> ((Session) service.entities.getDelegate()).getTransaction().setRollbackOnly();
+
+          assertThatThrownBy(() -> commitSteps(service.jpaBean, doomSession, work, this::fail))
+              .isInstanceOf(UnsupportedOperationException.class);
+          commit(service.jpaBean, work);
+
+          assertEquals(List.of("rolled back", "stored [1]", "committed"), seen);
+        });
+  }
+
+  @Test
+  void joinedAppendsLockTheirKeyAtTheCommitAndKeepTheirOrderThroughAProxy() {
+    shop.property("bowline.outbox.scheduling", "true");
+    run(
+        service -> {
+          JdbcOutbox outbox = service.context.getBean(JdbcOutbox.class);
+          Message third = Message.to(Shop.TOPIC).key(KEY).text("3");
+          ConnectionCallback<String> appendThroughProxy = proxy -> outbox.append(proxy, third);
+          commitSteps(
+              service.jpaBean,
+              () -> service.persist(1),
+              () ->
+                  commitSteps(
+                      service.jdbcBean,
+                      () -> service.append(KEY, 2),
+                      () ->
+                          service.outbox.schedule(
+                              Message.to(Shop.TOPIC).id("reminder"), Instant.EPOCH)),
+              () -> commit(service.jpaBean, () -> service.append(KEY, 1)),
+              () -> commit(service.ofLibrary, () -> service.jdbc.execute(appendThroughProxy)),
+              () -> service.outbox.cancel("reminder"));
+
+          assertEquals(List.of(1L, 2L, 3L), service.awaitSent());
+        });
+  }
+
+  @Test
+  void inHibernatesCallbackAfterTheCommitItCommitsOnItsOwn() {
+    shop.property("spring.datasource.hikari.auto-commit", "false");
+    run(
+        service -> {
+          AtomicLong id = new AtomicLong();
+          Synchronization callback =
+              new Synchronization() {
+                @Override
+                public void beforeCompletion() {}
+
+                @Override
+                public void afterCompletion(int status) {
+                  commit(service.ofLibrary, () -> service.insert(id.incrementAndGet()));
+                }
+              };
+          for (var jpa : List.of(service.jpaBean, service.createHibernateManager())) {
+            commitSteps(
+                jpa,
+                () -> service.append(KEY, 1),
+                () ->
+                    ((Session) service.entities.getDelegate())
+                        .getTransaction()
+                        .registerSynchronization(callback));
+          }
+          assertEquals(List.of(1L, 2L), service.stored());
+        });
+  }
+
   /** Runs what the test sets. */
   static class Depot {
     volatile Runnable work = () -> {};
@@ -236,7 +336,7 @@ final class JdbcManagerInsideJpaIT {
                 service.append(KEY, 1);
                 service.ofLibrary.rollback(inner);
                 parcel.street += " and changed";
-                assertThatThrownBy(() -> commit(service.ofLibrary, service.entities::flush));
+                commit(service.ofLibrary, service.entities::flush);
               };
           assertThatThrownBy(() -> commit(service.jpaBean, catching))
               .hasMessageContaining("rolled back the connection");

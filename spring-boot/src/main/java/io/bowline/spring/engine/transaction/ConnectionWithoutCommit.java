@@ -15,24 +15,31 @@ import org.springframework.jdbc.datasource.ConnectionProxy;
  */
 final class ConnectionWithoutCommit implements InvocationHandler {
   private final Connection target;
+  private final Runnable onCommit;
 
-  private ConnectionWithoutCommit(Connection target) {
+  private ConnectionWithoutCommit(Connection target, Runnable onCommit) {
+    this.onCommit = onCommit;
     this.target = target;
   }
 
-  static Connection wrap(Connection target) {
+  static Connection wrap(Connection target, Runnable onCommit) {
     return (Connection)
         Proxy.newProxyInstance(
             ConnectionProxy.class.getClassLoader(),
             new Class<?>[] {ConnectionProxy.class},
-            new ConnectionWithoutCommit(target));
+            new ConnectionWithoutCommit(target, onCommit));
   }
 
   @Override
   public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
     try {
       return switch (method.getName()) {
-        case "commit", "close" -> null;
+        case "commit" -> {
+          onCommit.run();
+          yield null;
+        }
+        // A change of the level would fail on PostgreSQL, and commit on H2.
+        case "close", "setTransactionIsolation" -> null;
         case "equals" -> proxy == arguments[0] || target.equals(arguments[0]);
         case "getTargetConnection" -> target;
         default -> method.invoke(target, arguments);

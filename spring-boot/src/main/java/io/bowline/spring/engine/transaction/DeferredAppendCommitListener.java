@@ -96,7 +96,7 @@ final class DeferredAppendCommitListener implements TransactionExecutionListener
   private void writeDeferredRecordingFailure(TransactionAppendState appends) {
     try {
       appends.writeDeferred();
-      appends.recordLastWrite();
+
     } catch (RuntimeException failure) {
       deferredAppendFailures.put(appends.transaction, failure);
       throw failure;

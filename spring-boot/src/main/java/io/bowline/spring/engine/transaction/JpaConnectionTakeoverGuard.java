@@ -6,7 +6,9 @@ import io.bowline.jdbc.engine.sql.Dialects;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Savepoint;
+import java.util.ArrayList;
 import java.util.Date;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import javax.sql.DataSource;
@@ -14,8 +16,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.springframework.jdbc.datasource.ConnectionHolder;
+import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionSynchronizationUtils;
 
 /**
  * Makes JDBC managers join a JPA transaction that has written to an outbox or an inbox. Left alone,
@@ -39,9 +43,9 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
           + ADVICE;
 
   private static final String ROLLBACK_AFTER_WRITE_MESSAGE =
-      "A JDBC transaction manager rolled back the connection of this JPA transaction after a write"
-          + " to the outbox or the inbox. The entities might no longer match that, so the JPA"
-          + " transaction is rolled back too."
+      "A JDBC transaction manager rolled back the connection of this JPA transaction, wholly or to"
+          + " a savepoint, after a write to the outbox or the inbox. The entities might no longer"
+          + " match that write, so the JPA transaction is rolled back too."
           + ADVICE;
 
   private static final String SECOND_CONNECTION_MESSAGE =
@@ -54,13 +58,15 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
 
   private Phase phase = Phase.NOTHING_WRITTEN;
   private @Nullable JdbcTransaction jdbcTransaction;
-  private @Nullable String refusalReason;
+
+  /** Why the transaction must not commit, with the stack of the code that caused it. */
+  private @Nullable IllegalStateException refusal;
 
   /** What joined transactions get; null until one of them has used the connection. */
   private @Nullable Connection connectionWithoutCommit;
 
-  /** The first appends of a joined transaction, which JPA's commit verifies again. */
-  private Optional<OutboxWriteVerifier> joinedAppends = Optional.empty();
+  /** The callbacks of joined transactions, which wait for the end of the JPA transaction. */
+  private final List<TransactionSynchronization> postponedCallbacks = new ArrayList<>();
 
   private enum Phase {
     /** JDBC managers may end the transaction, as they do without Bowline. */
@@ -117,8 +123,13 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     if (TransactionSynchronizationManager.getResource(database)
         instanceof JpaConnectionTakeoverGuard guard) {
       guard.recordWriteOnOwnConnection();
+      if (guard.isTransactionActive() && guard.mustJoin()) {
+        TransactionAppendState.findInnermostOfJpa(database)
+            .ifPresent(TransactionAppendState::deferJoinedAppends);
+      }
     } else {
-      TransactionAppendState.findInnermostGuard(database)
+      TransactionAppendState.findInnermostOfJpa(database)
+          .flatMap(TransactionAppendState::takeoverGuard)
           .ifPresent(JpaConnectionTakeoverGuard::checkWriteOnSecondConnection);
     }
   }
@@ -153,26 +164,26 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
 
   private void preventCommit(String reason) {
     phase = Phase.JDBC_MUST_JOIN;
-    refusalReason = Objects.requireNonNullElse(refusalReason, reason);
+    if (refusal == null) {
+      refusal = new IllegalStateException(reason);
+    }
   }
 
   /** Fails if a JDBC manager might have separated changes from their messages. */
   void requireNoRefusal() {
-    if (refusalReason != null) {
-      throw new IllegalStateException(refusalReason);
+    if (refusal != null) {
+      throw new IllegalStateException(refusal.getMessage(), refusal);
     }
-  }
-
-  /** Records that JPA writes nothing more, so that later callbacks may use a JDBC manager. */
-  void recordEndOfJpaTransaction() {
-    phase = Phase.ENDED;
   }
 
   /** A JDBC manager calls this first when it takes over, before it has used the connection. */
   @Override
   public void setSynchronizedWithTransaction(boolean takenOver) {
+    // Hibernate's own listeners run after its commit, but before Spring's callbacks.
+    if (takenOver && TransactionEndTracker.HAS_JPA && JpaSessions.haveTransactionsEnded()) {
+      phase = Phase.ENDED;
+    }
     if (takenOver && phase != Phase.ENDED) {
-      requireNoRefusal();
       jdbcTransaction =
           new JdbcTransaction(
               phase != Phase.NOTHING_WRITTEN || hasEntities() || mayHaveRunStatements());
@@ -183,7 +194,9 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   private boolean mayHaveRunStatements() {
     Connection connection = super.getConnection();
     try {
-      return Dialects.of(connection.getMetaData()).mayHaveOpenTransaction(connection);
+      // A lazy proxy is not asked, since it would choose its database too early.
+      return connection instanceof ConnectionProxy
+          || Dialects.of(connection.getMetaData()).mayHaveOpenTransaction(connection);
     } catch (SQLException | RuntimeException unknown) {
       log.debug("The state of a JPA transaction's connection cannot be read", unknown);
       return true;
@@ -193,23 +206,52 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   /** A JDBC manager calls this for its statements, and again for its commit or rollback. */
   @Override
   public Connection getConnection() {
-    if (jdbcTransaction == null || !isTransactionActive()) {
-      return super.getConnection();
-    }
-    if (TransactionSynchronizationManager.isSynchronizationActive()) {
+    if (jdbcTransaction != null
+        && isTransactionActive()
+        && TransactionSynchronizationManager.isSynchronizationActive()) {
       TransactionSynchronizationManager.registerSynchronization(jdbcTransaction);
     }
-    // Without entities, a JDBC transaction can commit its own appends: all changes are written.
-    if (jdbcTransaction.hasWritten && hasEntities()) {
-      phase = Phase.JDBC_MUST_JOIN;
-    }
-    if (phase != Phase.JDBC_MUST_JOIN) {
+    if (jdbcTransaction == null || !mustJoin()) {
       return super.getConnection();
     }
     if (connectionWithoutCommit == null) {
-      connectionWithoutCommit = ConnectionWithoutCommit.wrap(super.getConnection());
+      connectionWithoutCommit =
+          ConnectionWithoutCommit.wrap(super.getConnection(), this::postponeCallbacks);
     }
     return connectionWithoutCommit;
+  }
+
+  /**
+   * Without entities, a JDBC transaction can commit its own appends, since all changes are written.
+   */
+  private boolean mustJoin() {
+    if (jdbcTransaction != null && jdbcTransaction.hasWritten && hasEntities()) {
+      phase = Phase.JDBC_MUST_JOIN;
+    }
+    return phase == Phase.JDBC_MUST_JOIN;
+  }
+
+  /**
+   * Takes the callbacks from a joined transaction, except ours that follow its end. They expect its
+   * work to be committed.
+   */
+  private void postponeCallbacks() {
+    if (!isTransactionActive() || !TransactionSynchronizationManager.isSynchronizationActive()) {
+      return;
+    }
+    List<TransactionSynchronization> callbacks =
+        TransactionSynchronizationManager.getSynchronizations();
+    TransactionSynchronizationManager.clearSynchronization();
+    TransactionSynchronizationManager.initSynchronization();
+    for (TransactionSynchronization callback : callbacks) {
+      if (callback instanceof JdbcTransaction
+          || callback instanceof TransactionAppendState
+          || callback instanceof TransactionEndTracker.TrackedTransaction) {
+        TransactionSynchronizationManager.registerSynchronization(callback);
+      } else {
+        postponedCallbacks.add(callback);
+      }
+    }
   }
 
   /**
@@ -266,13 +308,6 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     @Override
     public void afterCommit() {
       hasEnded = true;
-      if (phase == Phase.JDBC_MUST_JOIN && joinedAppends.isEmpty()) {
-        joinedAppends =
-            TransactionSynchronizationManager.getSynchronizations().stream()
-                .filter(OutboxWriteVerifier.class::isInstance)
-                .map(OutboxWriteVerifier.class::cast)
-                .findFirst();
-      }
     }
 
     @Override
@@ -296,18 +331,23 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
     @Override
     public void beforeCommit(boolean readOnly) {
       requireNoRefusal();
-      joinedAppends.ifPresent(appends -> appends.beforeCommit(readOnly));
+      postponedCallbacks.stream()
+          .filter(OutboxWriteVerifier.class::isInstance)
+          .map(OutboxWriteVerifier.class::cast)
+          .findFirst()
+          .ifPresent(OutboxWriteVerifier::verifyAppendsAgain);
     }
 
     @Override
     public void afterCommit() {
-      recordEndOfJpaTransaction();
-      joinedAppends.ifPresent(OutboxWriteVerifier::afterCommit);
+      phase = Phase.ENDED;
+      TransactionSynchronizationUtils.invokeAfterCommit(postponedCallbacks);
     }
 
     @Override
     public void afterCompletion(int status) {
-      recordEndOfJpaTransaction();
+      phase = Phase.ENDED;
+      TransactionSynchronizationUtils.invokeAfterCompletion(postponedCallbacks, status);
       if (status == STATUS_COMMITTED || connectionWithoutCommit == null) {
         return;
       }

@@ -82,6 +82,17 @@ final class JpaSessions {
         : null;
   }
 
+  /** Whether the thread has sessions, and all of them have committed or rolled back. */
+  static boolean haveTransactionsEnded() {
+    List<EntityManager> sessions = currentEntityManagers();
+    try {
+      return !sessions.isEmpty()
+          && sessions.stream().noneMatch(entities -> entities.getTransaction().isActive());
+    } catch (IllegalStateException ofJta) {
+      return false;
+    }
+  }
+
   private static List<EntityManager> currentEntityManagers() {
     return TransactionSynchronizationManager.getResourceMap().values().stream()
         .filter(EntityManagerHolder.class::isInstance)

@@ -168,6 +168,15 @@ public final class OutboxWriteVerifier
     }
   }
 
+  /**
+   * Verifies the appends before the commit of an enclosing transaction, which may have changed the
+   * due times.
+   */
+  void verifyAppendsAgain() {
+    dueTimesById.value = null;
+    beforeCommit(false);
+  }
+
   private void verifyWritesStillExist() throws SQLException {
     if (firstAppended.value != null) {
       outbox.verify(connection, firstAppended.value.message, firstAppended.value.id);

@@ -336,9 +336,10 @@ public final class PlatformTransactionRunner implements ManagedTransactions {
     public void suspend() {
       if (warningLimiter.allows("suspended")) {
         log.warn(
-            "A handler with an inbox calls something with REQUIRES_NEW or NOT_SUPPORTED: that is"
-                + " not part of the inbox's transaction, and happens again if the message is"
-                + " handled again. Use REQUIRED. Logged at most once a minute",
+            "A handler with an inbox calls something with REQUIRES_NEW or NOT_SUPPORTED, or with"
+                + " another transaction manager. What commits separately from the inbox's"
+                + " transaction happens again if the message is handled again. Use REQUIRED, with"
+                + " the inbox's manager. Logged at most once a minute",
             new IllegalStateException("Called here"));
       }
     }

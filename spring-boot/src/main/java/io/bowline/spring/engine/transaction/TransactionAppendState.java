@@ -100,13 +100,15 @@ final class TransactionAppendState implements TransactionSynchronization {
     return false;
   }
 
-  /** The guard of the thread's innermost JPA transaction of this database, also a suspended one. */
-  static Optional<JpaConnectionTakeoverGuard> findInnermostGuard(DataSource database) {
+  /**
+   * The appends of the thread's innermost JPA transaction of this database, also a suspended one.
+   */
+  static Optional<TransactionAppendState> findInnermostOfJpa(DataSource database) {
     for (TransactionAppendState one = findInnermostOpen();
         one != null;
         one = one.enclosingTransactionAppends) {
       if (one.takeoverGuard.isPresent() && database.equals(one.databaseOfEntities)) {
-        return one.takeoverGuard;
+        return Optional.of(one);
       }
     }
     return Optional.empty();
@@ -130,11 +132,26 @@ final class TransactionAppendState implements TransactionSynchronization {
     if (deferredAppends == null
         && !deferredWritten
         && outboxDatabase.equals(database)
-        && !SpringTransactionConnections.isJdbcTransactionInsideJpa(outboxDatabase)
+        && (takeoverGuard.isPresent()
+            || !SpringTransactionConnections.isJdbcTransactionInsideJpa(outboxDatabase))
         && commitListener.shouldDeferAppendToCommit(isPublishedEvent)) {
       deferredAppends = new DeferredAppends(connection);
       deferredAppends.bindToThread();
     }
+  }
+
+  /** Defers the appends of a JDBC transaction that has joined this one, in order with its own. */
+  void deferJoinedAppends() {
+    if (database != null && connectionHandle != null) {
+      deferIfApplicable(database, connectionHandle.getConnection(), false);
+    }
+    if (deferredAppends != null) {
+      deferredAppends.resume();
+    }
+  }
+
+  Optional<JpaConnectionTakeoverGuard> takeoverGuard() {
+    return takeoverGuard;
   }
 
   boolean hasDeferredMessages() {
@@ -168,11 +185,6 @@ final class TransactionAppendState implements TransactionSynchronization {
           "Writing the appended messages before the commit", failure);
     }
     finalCheckBeforeCommit.run();
-  }
-
-  /** Records that Hibernate writes nothing more, so that its listeners may use a JDBC manager. */
-  void recordLastWrite() {
-    takeoverGuard.ifPresent(JpaConnectionTakeoverGuard::recordEndOfJpaTransaction);
   }
 
   @Override

@@ -122,7 +122,7 @@ public final class TransactionEndTracker implements BeanPostProcessor {
   }
 
   /** Records that a transaction has ended, before any other of its callbacks runs. */
-  private static final class TrackedTransaction implements TransactionSynchronization {
+  static final class TrackedTransaction implements TransactionSynchronization {
     final TransactionExecution transaction;
     final @Nullable TrackedTransaction enclosing;
     boolean ended;
