@@ -224,7 +224,7 @@
         <!-- These depend on how Spring and Hibernate end a transaction. -->
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
-          <test>AppendTransactionsIT,JdbcManagerInsideJpaIT,SharedTransactionsIT</test>
+          <test>AppendTransactionsIT,JdbcInsideJpaIT,SharedTransactionsIT</test>
         </configuration>
       </plugin>
     </plugins>
@@ -272,7 +272,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
             <configuration>
-              <test>Ported*IT,AppendTransactionsIT,JdbcManagerInsideJpaIT,SharedTransactionsIT</test>
+              <test>Ported*IT,AppendTransactionsIT,JdbcInsideJpaIT,SharedTransactionsIT</test>
             </configuration>
           </plugin>
         </plugins>

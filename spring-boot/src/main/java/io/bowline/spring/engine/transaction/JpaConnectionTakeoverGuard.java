@@ -222,7 +222,8 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   }
 
   /**
-   * Without entities, a JDBC transaction can commit its own appends, since all changes are written.
+   * Decides whether a JDBC transaction has to join. Without entities, it can commit its own
+   * appends, since all changes are written.
    */
   private boolean mustJoin() {
     if (jdbcTransaction != null && jdbcTransaction.hasWritten && hasEntities()) {
@@ -232,8 +233,8 @@ final class JpaConnectionTakeoverGuard extends ConnectionHolder {
   }
 
   /**
-   * Takes the callbacks from a joined transaction, except ours that follow its end. They expect its
-   * work to be committed.
+   * Postpones the callbacks of a joined transaction, since they expect its work to be committed.
+   * Those that only track its end stay.
    */
   private void postponeCallbacks() {
     if (!isTransactionActive() || !TransactionSynchronizationManager.isSynchronizationActive()) {

@@ -44,14 +44,14 @@ import org.springframework.transaction.support.TransactionTemplate;
 /** What a JDBC transaction manager may do to the connection of a JPA transaction. */
 @ParameterizedClass(name = "{0}")
 @ValueSource(strings = {"PostgreSQL", "MariaDB"})
-final class JdbcManagerInsideJpaIT {
+final class JdbcInsideJpaIT {
   private static final String IMMEDIATE = "bowline.outbox.immediate-appends";
   private static final String KEY = "anna";
 
   private final boolean postgres;
   private final Shop shop;
 
-  JdbcManagerInsideJpaIT(String database) {
+  JdbcInsideJpaIT(String database) {
     postgres = database.equals("PostgreSQL");
     shop = AppendingService.shopOn(database);
   }
