@@ -96,7 +96,6 @@ final class DeferredAppendCommitListener implements TransactionExecutionListener
   private void writeDeferredRecordingFailure(TransactionAppendState appends) {
     try {
       appends.writeDeferred();
-
     } catch (RuntimeException failure) {
       deferredAppendFailures.put(appends.transaction, failure);
       throw failure;

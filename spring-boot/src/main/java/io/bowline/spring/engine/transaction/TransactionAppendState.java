@@ -215,7 +215,6 @@ final class TransactionAppendState implements TransactionSynchronization {
   }
 
   private void stopTrackingAppends() {
-
     if (deferredAppends != null) {
       deferredAppends.unbindFromThread();
       deferredAppends = null;

@@ -97,7 +97,7 @@ interface AppendRollbackDetector {
             "bowline_appends",
             "A transaction was committed on its connection after an append to the outbox."
                 + " Nothing is stored. Leave the commit to the transaction manager, "
-                + DeferredAppends.IMMEDIATE_APPENDS_ADVICE);
+                + "or set bowline.outbox.immediate-appends=true and flush JPA before each append");
 
     /**
      * Closes the cursor that blocks the commit. The statement tolerates a missing cursor, since a

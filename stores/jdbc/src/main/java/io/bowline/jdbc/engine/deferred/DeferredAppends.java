@@ -26,13 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeferredAppends {
   /**
-   * The advice that ends the error message when application code commits a transaction that has
-   * deferred appends.
-   */
-  public static final String IMMEDIATE_APPENDS_ADVICE =
-      "or set bowline.outbox.immediate-appends=true and flush JPA before each append";
-
-  /**
    * The most memory that a transaction's deferred messages may take: 32 MiB. Further appends are
    * not deferred, and lock the counters of their keys at once.
    */

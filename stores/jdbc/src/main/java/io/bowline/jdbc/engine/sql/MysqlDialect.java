@@ -125,7 +125,7 @@ final class MysqlDialect extends Dialect {
   @Override
   public Dialect forSession(Connection connection) throws SQLException {
     boolean on =
-        connection.getMetaData().getDatabaseProductVersion().contains("MariaDB")
+        isMariaDb(connection.getMetaData())
             && new Transaction(connection, this)
                 .queryList(SHOW_SNAPSHOT_ISOLATION, row -> row.getString(2))
                 .contains("ON");
@@ -352,8 +352,7 @@ final class MysqlDialect extends Dialect {
 
   @Override
   boolean supportsSkipLocked(DatabaseMetaData server) throws SQLException {
-    return versionNumber(server)
-        >= (server.getDatabaseProductVersion().contains("MariaDB") ? 1006 : 800);
+    return versionNumber(server) >= (isMariaDb(server) ? 1006 : 800);
   }
 
   @Override
@@ -467,7 +466,7 @@ final class MysqlDialect extends Dialect {
    */
   @Override
   public boolean mayHaveOpenTransaction(Connection connection) throws SQLException {
-    return connection.getMetaData().getDatabaseProductVersion().contains("MariaDB")
+    return isMariaDb(connection.getMetaData())
         ? queryBoolean(connection, "select @@in_transaction")
         : connection.isReadOnly() || isInTransaction(connection);
   }
@@ -534,9 +533,7 @@ final class MysqlDialect extends Dialect {
   private static String nextTransactionSettingSql(Connection connection, String assignment)
       throws SQLException {
     DatabaseMetaData server = connection.getMetaData();
-    boolean renamed =
-        versionNumber(server)
-            >= (server.getDatabaseProductVersion().contains("MariaDB") ? 1101 : 800);
+    boolean renamed = versionNumber(server) >= (isMariaDb(server) ? 1101 : 800);
     return (renamed ? "set @@transaction_" : "set @@tx_") + assignment;
   }
 
@@ -656,5 +653,9 @@ final class MysqlDialect extends Dialect {
   private static boolean isWriteRefusedByDriver(SQLException failure) {
     return sqlStateOf(failure).equals("S1009")
         && String.valueOf(failure.getMessage()).startsWith("Connection is read-only");
+  }
+
+  private static boolean isMariaDb(DatabaseMetaData server) throws SQLException {
+    return server.getDatabaseProductVersion().contains("MariaDB");
   }
 }
